@@ -7,8 +7,8 @@ using Microsoft.Playwright;
 namespace Raft.Tests;
 
 /// <summary>
-/// A Chromium that all tests of a project share. The system must provide it, because Playwright would download its own. The NuGet
-/// package contains the driver. The projects with tests of pages include this file.
+/// A Chromium instance shared by all tests in a project. Chromium must be installed on the system, so that Playwright does not have to
+/// download a browser; the NuGet package contains the driver. Every project with browser tests includes this file.
 /// </summary>
 public sealed class Browser : IAsyncLifetime
 {
@@ -16,7 +16,7 @@ public sealed class Browser : IAsyncLifetime
     private IPlaywright? _playwright;
     private IBrowser? _browser;
 
-    /// <summary>A folder for the pages of a test run.</summary>
+    /// <summary>A temporary directory for the pages that the tests generate.</summary>
     public DirectoryInfo Folder { get; } = Directory.CreateTempSubdirectory("raft-pages-");
 
     public async ValueTask InitializeAsync()
@@ -25,16 +25,16 @@ public sealed class Browser : IAsyncLifetime
         _browser = await _playwright.Chromium.LaunchAsync(new BrowserTypeLaunchOptions
         {
             ExecutablePath = FindExecutable(),
-            ChromiumSandbox = !Environment.IsPrivilegedProcess, // The sandbox does not support root.
+            ChromiumSandbox = !Environment.IsPrivilegedProcess, // The sandbox does not work when running as root.
             Args = ["--disable-gpu", "--disable-quic", "--no-first-run", "--disable-background-networking", "--disable-component-update", "--disable-sync"],
         });
     }
 
-    /// <summary>Opens a page from a file, as a user does.</summary>
+    /// <summary>Opens a local HTML file in the browser.</summary>
     /// <param name="file">The path of the file.</param>
-    /// <param name="fragment">The fragment of the address, with <c>#</c>.</param>
-    /// <param name="scheme">The preferred colors of the user.</param>
-    /// <param name="width">The width of the window. A narrow window has the height of a phone.</param>
+    /// <param name="fragment">The URL fragment, including the leading <c>#</c>.</param>
+    /// <param name="scheme">The preferred color scheme.</param>
+    /// <param name="width">The viewport width in pixels. A narrow viewport also gets the height of a phone screen.</param>
     internal async Task<OpenPage> OpenFileAsync(string file, string fragment = "", ColorScheme scheme = ColorScheme.Light, int width = 1400)
     {
         var context = await _browser!.NewContextAsync(new BrowserNewContextOptions
@@ -62,7 +62,7 @@ public sealed class Browser : IAsyncLifetime
         ?? throw new FileNotFoundException($"no browser found on PATH; install one of {string.Join(", ", Names)}");
 }
 
-/// <summary>An open page and its problems: errors, warnings, and requests to the network.</summary>
+/// <summary>An open page that records errors, warnings and network requests as problems.</summary>
 internal sealed class OpenPage : IAsyncDisposable
 {
     private static readonly string[] LocalSchemes = ["file:", "data:", "blob:"];
@@ -91,7 +91,7 @@ internal sealed class OpenPage : IAsyncDisposable
     /// <summary>Evaluates an expression in the page.</summary>
     public Task<T> EvaluateAsync<T>(string expression) => Page.EvaluateAsync<T>(expression);
 
-    /// <summary>Stores a screenshot if the environment variable <c>SCREENSHOTS</c> names a folder.</summary>
+    /// <summary>Saves a screenshot to the directory in the <c>SCREENSHOTS</c> environment variable, if the variable is set.</summary>
     public async Task ScreenshotAsync(string name)
     {
         if (Environment.GetEnvironmentVariable("SCREENSHOTS") is { Length: > 0 } folder)

@@ -17,9 +17,9 @@ internal static class Until
     /// <inheritdoc cref="TrueAsync(string, TimeSpan, Func{Task{bool}})"/>
     public static Task TrueAsync(string condition, Func<Task<bool>> isTrue) => TrueAsync(condition, DefaultTimeout, isTrue);
 
-    /// <param name="condition">The condition, for the error message.</param>
-    /// <param name="timeout">The maximum duration. By default, it is one minute.</param>
-    /// <param name="isTrue">Returns whether the condition is true. Its exceptions end the wait.</param>
+    /// <param name="condition">A description of the condition, used in the error message.</param>
+    /// <param name="timeout">The maximum time to wait. Defaults to one minute.</param>
+    /// <param name="isTrue">Evaluates the condition. Exceptions propagate to the caller.</param>
     /// <exception cref="TimeoutException">The condition did not become true in time.</exception>
     public static async Task TrueAsync(string condition, TimeSpan timeout, Func<Task<bool>> isTrue)
     {
@@ -32,14 +32,14 @@ internal static class Until
         }
     }
 
-    /// <summary>Waits until a condition has no problem. After a timeout, the exception contains the last problem.</summary>
-    /// <param name="condition">The condition, for the error message.</param>
-    /// <param name="timeout">The maximum duration.</param>
+    /// <summary>Polls until a check no longer reports a problem. On timeout, the exception contains the last problem reported.</summary>
+    /// <param name="condition">A description of the condition, used in the error message.</param>
+    /// <param name="timeout">The maximum time to wait.</param>
     /// <param name="getProblem">
-    /// Returns why the condition is not true, or null if it is true. Its exceptions also count as problems, because pods refuse connections
+    /// Returns why the condition is not true, or null if it is true. Exceptions also count as problems, because pods refuse connections
     /// while they restart.
     /// </param>
-    /// <exception cref="TimeoutException">The problem was not solved in time.</exception>
+    /// <exception cref="TimeoutException">The problem was not resolved in time.</exception>
     public static async Task NoProblemAsync(string condition, TimeSpan timeout, Func<CancellationToken, Task<string?>> getProblem)
     {
         string? last = "the condition was not checked";

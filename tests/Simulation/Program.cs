@@ -2,7 +2,7 @@
 
 using Raft.Simulation.Tests;
 
-// Runs the simulator if an option of it is present, and the tests otherwise. The second part is the entry point that xunit would generate.
+// Runs the simulator if a simulator option is given. Otherwise, runs the tests in the same way as xunit's generated entry point.
 if (SimulatorCommand.TryParse(args, out var command))
     return command.Run();
 return args.Any(argument => argument is "--server" or "--internal-msbuild-node")

@@ -6,9 +6,9 @@ using Raft.World;
 namespace Raft.Simulation.Tests;
 
 /// <summary>
-/// The settings of a run. Each seed selects a different combination and intensity of faults (swarm testing, Groce et al., 2012),
-/// because a fault that always occurs hides the defects that appear only without it. Chances are in 1/10,000, and times in
-/// simulated milliseconds.
+/// The settings of a run. Each seed selects a different combination and intensity of faults (swarm testing, Groce et al., 2012), because a
+/// fault that always occurs hides the defects that appear only without it. Chances are in units of 1/10,000, and times are in simulated
+/// milliseconds.
 /// </summary>
 internal sealed record RunSettings
 {
@@ -29,13 +29,13 @@ internal sealed record RunSettings
 
     public required int SyncMilliseconds { get; init; }
 
-    /// <summary>Size of a log segment. With a small size, new segments are frequent.</summary>
+    /// <summary>The log segment size. Small segments cause frequent rollovers.</summary>
     public required int SegmentBytes { get; init; }
 
     /// <summary>Whether log segments are prepared in advance.</summary>
     public required bool ZeroAhead { get; init; }
 
-    /// <summary>Chance, every 100 ms, that a member loses power within its next steps.</summary>
+    /// <summary>Chance, every 100 ms, that a member loses power within its next few steps.</summary>
     public required int CrashChance { get; init; }
 
     /// <summary>Chance, every 100 ms, that a stopped member starts.</summary>
@@ -45,13 +45,12 @@ internal sealed record RunSettings
     public required int PauseChance { get; init; }
 
     /// <summary>
-    /// Chance, every 100 ms, that a leader is suspended and isolated until the others have elected a new leader, of which it
-    /// learns late.
+    /// Chance, every 100 ms, that a leader is suspended and isolated until well after its peers have elected a new leader.
     /// </summary>
     public required int SuspendedLeaderChance { get; init; }
 
     /// <summary>
-    /// Chance that a client or a lease holder stays connected to a leader as long as it responds. Such a client mostly reads, and
+    /// Chance that a client or a lease holder stays connected to a leader as long as that leader responds. Such a client mostly reads, and
     /// such a lease holder renews its lease at short intervals.
     /// </summary>
     public required int StickyChance { get; init; }
@@ -71,7 +70,7 @@ internal sealed record RunSettings
     /// <summary>Chance, every 100 ms, that the wall clock of a member jumps.</summary>
     public required int ClockJumpChance { get; init; }
 
-    /// <summary>Chance, every 100 ms, that a member receives a wrong report that another member refuses connections.</summary>
+    /// <summary>Chance, every 100 ms, that a member receives a false report that another member refuses connections.</summary>
     public required int FalseRefusedConnectionChance { get; init; }
 
     public required int PartitionChance { get; init; }
@@ -83,10 +82,10 @@ internal sealed record RunSettings
 
     public required int TransferChance { get; init; }
 
-    /// <summary>The number of applied entries between two flushes of the state.</summary>
+    /// <summary>The number of applied entries between state flushes.</summary>
     public required int SnapshotEntries { get; init; }
 
-    /// <summary>The number of entries that the log keeps for followers that are behind.</summary>
+    /// <summary>The number of entries that the log keeps for lagging followers.</summary>
     public required int CatchUpEntries { get; init; }
 
     public required int Clients { get; init; }
@@ -97,7 +96,7 @@ internal sealed record RunSettings
     /// <summary>Chance that a client connects to a leader instead of keeping its connection.</summary>
     public required int PrefersLeaderChance { get; init; }
 
-    /// <summary>Maximum time between a response and the next request of a client.</summary>
+    /// <summary>Maximum time that a client waits after a response before it sends its next request.</summary>
     public required int ThinkMilliseconds { get; init; }
 
     public required int AppendsInFlightMax { get; init; }
@@ -107,7 +106,7 @@ internal sealed record RunSettings
     public required int CommittedBytesMax { get; init; }
 
     /// <summary>
-    /// Maximum number of keys that a command may access within an iteration of the event loop. Other commands run in the
+    /// Maximum number of keys that a command may access within an iteration of the event loop. Commands that access more keys run in the
     /// background and take simulated time.
     /// </summary>
     public required int KeysPerIterationMax { get; init; }
@@ -128,7 +127,7 @@ internal sealed record RunSettings
         var suspendsLeaders = random.Below(4) == 0;
         var abandonsSnapshots = random.Below(3) == 0;
 
-        // With frequent crashes and losses, no member would be leader long enough to be suspended.
+        // Reduce other faults in runs that suspend leaders. Otherwise, no member would lead long enough to be suspended.
         int Reduced(int most) => OftenZero(suspendsLeaders ? most / 10 : most);
         return new RunSettings
         {

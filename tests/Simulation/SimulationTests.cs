@@ -2,7 +2,7 @@
 
 namespace Raft.Simulation.Tests;
 
-/// <summary>Runs a small number of seeds. The command line runs any number (<see cref="SimulatorCommand"/>).</summary>
+/// <summary>Runs a small number of seeds. Use the command line to run more (<see cref="SimulatorCommand"/>).</summary>
 public class SimulationTests
 {
     public static TheoryData<int> Batches => [.. Enumerable.Range(0, 10)];
@@ -46,8 +46,7 @@ public class SimulationTests
     }
 
     /// <summary>
-    /// A run does not depend on the machine. If you change the behaviour of the members or of the simulator on purpose, update the
-    /// hashes. A refactoring must not change them.
+    /// If you change the behaviour of the members or of the simulator on purpose, update the hashes. A refactoring must not change them.
     /// </summary>
     [Theory]
     [InlineData(1, 0xa245b729c220e419UL)]

@@ -16,9 +16,9 @@ using Raft.World.Checks;
 namespace Raft.Simulation.Tests;
 
 /// <summary>
-/// Runs one seed: real members with a simulated clock, network and disks, in a single thread. Faults are injected during the
-/// first phase, in which no invariant may be violated. Then all faults end, and within a time limit the cluster must serve all
-/// clients and all members must reach the same state.
+/// Runs one seed: real members with a simulated clock, network and disks, in a single thread. Faults are injected during the first phase,
+/// in which no invariant may be violated. Then all faults are cleared, and within a time limit the cluster must serve all clients and all
+/// members must reach the same state.
 /// </summary>
 internal sealed class Simulator
 {
@@ -64,7 +64,7 @@ internal sealed class Simulator
             _batches = new BatchWriter(this, _random.Fork());
     }
 
-    /// <summary>The settings that a seed selects.</summary>
+    /// <summary>Returns the settings derived from a seed.</summary>
     public static RunSettings SettingsOf(ulong seed) => RunSettings.Draw(new SeededRandom(seed).Fork());
 
     public long Now { get; private set; }
@@ -87,7 +87,7 @@ internal sealed class Simulator
 
     public LeaseChecker Leases { get; }
 
-    /// <summary>Whether the phase with faults has ended.</summary>
+    /// <summary>Whether the fault phase is over and recovery has begun.</summary>
     public bool IsHealing { get; private set; }
 
     public IReadOnlyCollection<SimulatedMember> Members => _members.Values;
@@ -130,17 +130,17 @@ internal sealed class Simulator
     /// <summary>Schedules an event. Events with the same time run in the order in which they were scheduled.</summary>
     public void Schedule(long milliseconds, Action action) => _events.Enqueue(action, (Now + milliseconds, _order++));
 
-    /// <summary>Schedules an event for the completion of a task.</summary>
+    /// <summary>Schedules an action to run when a task completes.</summary>
     public void OnCompleted<T>(Task<T> task, Action<Task<T>> action)
     {
-        // The continuation of a completed task would run on another thread.
+        // Handle completed tasks directly, because their continuations would run on another thread.
         if (task.IsCompleted)
             Schedule(0, () => action(task));
         else
             task.ConfigureAwait(false).GetAwaiter().UnsafeOnCompleted(() => Schedule(0, () => action(task)));
     }
 
-    /// <summary>The member, or null if it is not running.</summary>
+    /// <summary>Returns the member, or null if it is not running.</summary>
     public SimulatedMember? FindRunning(MemberId id) => _members.GetValueOrDefault(id) is { IsUp: true } member ? member : null;
 
     public SimulatedMember? Find(MemberId id) => _members.GetValueOrDefault(id);
@@ -176,8 +176,8 @@ internal sealed class Simulator
     };
 
     /// <summary>
-    /// Whether an entry is durable on a quorum. During a configuration change, the entry may have been committed by a quorum of
-    /// either configuration, because the leader uses the new one only after it has applied the change.
+    /// Whether an entry is durable on a quorum. During a membership change, the entry may have been committed by a quorum of either
+    /// configuration, because the leader uses the new configuration only after it has applied the change.
     /// </summary>
     public bool IsDurableOnQuorum(EntryId entry) =>
         IsDurableOnQuorum(entry, Membership.LatestConfiguration) || IsDurableOnQuorum(entry, Membership.PreviousConfiguration);
@@ -195,9 +195,9 @@ internal sealed class Simulator
     }
 
     /// <summary>
-    /// Ends all faults and runs the cluster until it has recovered: each client has received responses to all kinds of requests,
-    /// each watcher has received all events, abandoned leases have expired, and all members of the latest configuration have
-    /// applied all committed entries. Their states must be identical.
+    /// Clears all faults and runs the cluster until it has recovered: each client has received responses to all kinds of requests, each
+    /// watcher has received all events, abandoned leases have expired, and all members of the latest configuration have applied all
+    /// committed entries. Their states must be identical.
     /// </summary>
     private void Heal()
     {
@@ -239,7 +239,9 @@ internal sealed class Simulator
 
     private bool IsAbandoned(long lease) => !_holders.Exists(holder => holder.Keeps(lease));
 
-    /// <summary>Repeats, because a member may detect the failure of its disk later.</summary>
+    /// <summary>
+    /// Starts all stopped members. This repeats every second, because a member may notice an earlier disk failure and stop later.
+    /// </summary>
     private void StartStoppedMembers()
     {
         foreach (var member in _members.Values

@@ -28,13 +28,13 @@ internal sealed record SimulatorCommand
 
     public string? MutationName { get; private init; }
 
-    /// <summary>The folder for timelines, which is created if necessary.</summary>
+    /// <summary>The output directory for timelines. It is created if necessary.</summary>
     public string Pages { get; private init; } = "";
 
-    /// <summary>Describes an invalid argument, if there is one.</summary>
+    /// <summary>The error message for an invalid argument, or null if all arguments are valid.</summary>
     public string? Error { get; private init; }
 
-    /// <returns>False if the arguments contain no option of the simulator.</returns>
+    /// <returns>False if the arguments contain no simulator option.</returns>
     public static bool TryParse(string[] arguments, out SimulatorCommand command)
     {
         string? GetValue(string option)
@@ -79,7 +79,7 @@ internal sealed record SimulatorCommand
         return 2;
     }
 
-    /// <summary>Runs an action, and returns the description of its failure or null.</summary>
+    /// <summary>Runs an action and returns a description of its failure, or null if it succeeds.</summary>
     internal static string? GetFailure(Action run) => Catch(run) is { } failure ? Describe(failure) : null;
 
     private static Exception? Catch(Action run)
@@ -121,7 +121,7 @@ internal sealed record SimulatorCommand
             lock (failed)
             {
                 total += simulator.Summary;
-                hash ^= simulator.Trace.Hash; // XOR does not depend on the order in which the runs end.
+                hash ^= simulator.Trace.Hash; // XOR does not depend on the order in which the runs finish.
                 if (failure is not null)
                 {
                     failed.Add(From + (ulong)offset);

@@ -14,7 +14,7 @@ namespace Raft.Simulation.Tests;
 /// printed trace and the timeline.
 /// </summary>
 /// <remarks>
-/// The hash covers the kind, the time and the numbers of each event, but not its wording. It stays the same if a message is
+/// The hash covers the kind, the time and the numeric arguments of each event, but not its wording. It stays the same if a message is
 /// reworded, and changes if a member sends an additional request.
 /// </remarks>
 internal sealed class Trace(Func<long> now, bool keepsText, TimelineRecorder? timeline)
@@ -53,7 +53,7 @@ internal sealed class Trace(Func<long> now, bool keepsText, TimelineRecorder? ti
         timeline?.Note(now(), member, text);
     }
 
-    /// <summary>Records a fault or its end.</summary>
+    /// <summary>Records the start or end of a fault.</summary>
     public void Fault(MemberId? member, FormattableString message)
     {
         var text = Write(EventKind.Fault, message);
@@ -90,7 +90,7 @@ internal sealed class Trace(Func<long> now, bool keepsText, TimelineRecorder? ti
             status.Applied.Value);
     }
 
-    /// <summary>Records that a message is sent.</summary>
+    /// <summary>Records that a message was sent.</summary>
     /// <returns>The number of the message.</returns>
     public long Sent(Packet packet)
     {
@@ -157,7 +157,7 @@ internal sealed class Trace(Func<long> now, bool keepsText, TimelineRecorder? ti
     }
 
     /// <summary>
-    /// Hashes the numbers of an argument. Strings are not hashed, because they are wording, such as the message of an exception.
+    /// Hashes the numbers in an argument. Strings, such as exception messages, are skipped so that rewording them does not change the hash.
     /// </summary>
     private void HashNumbers(object? argument)
     {

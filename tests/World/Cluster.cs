@@ -8,8 +8,8 @@ using Raft.World.Rules;
 namespace Raft.World;
 
 /// <summary>
-/// A cluster in simulated time. The scenario determines every event. Violations are recorded, and the run continues, so that the
-/// damage that follows from a cause can be seen.
+/// A cluster in simulated time. The scenario determines every event. The run continues after a violation is recorded, so that the resulting
+/// damage becomes visible.
 /// </summary>
 internal sealed class Cluster
 {
@@ -21,7 +21,7 @@ internal sealed class Cluster
     private const int ViolationsMax = 50;
     private const int MembersMax = 9;
 
-    /// <summary>The entry that represents the first configuration.</summary>
+    /// <summary>The entry that represents the initial configuration.</summary>
     public static readonly EntryId Origin = new(new Term(1), new LogIndex(1));
 
     private readonly SortedDictionary<MemberId, ClusterMember> _members = [];
@@ -56,7 +56,7 @@ internal sealed class Cluster
 
     public IReadOnlyList<Violation> Violations => _violations;
 
-    /// <summary>Results of actions that are not visible in the state of a member.</summary>
+    /// <summary>Messages that describe action results which the member state does not show.</summary>
     public IReadOnlyList<string> Notes => _notes;
 
     /// <summary>The leader of the latest term. A leader of an earlier term may not have stepped down yet.</summary>
@@ -85,9 +85,10 @@ internal sealed class Cluster
     }
 
     /// <summary>
-    /// Executes the next event, unless it happens after a time. Simultaneous events have a fixed order: messages, then members by ID.
+    /// Executes the next event, unless it is due after the given time. Simultaneous events have a fixed order: messages, then members by
+    /// ID.
     /// </summary>
-    /// <returns>False if no event happens until then. The time has advanced to <paramref name="until"/>.</returns>
+    /// <returns>False if no event is due by then, in which case the clock advances to <paramref name="until"/>.</returns>
     public bool Step(long until)
     {
         var (at, next) = (long.MaxValue, (Action?)null);
@@ -116,7 +117,7 @@ internal sealed class Cluster
         return true;
     }
 
-    /// <summary>Executes an action of a script at the current time.</summary>
+    /// <summary>Executes a script action at the current time.</summary>
     /// <exception cref="FormatException">The verb is unknown, or an argument is invalid.</exception>
     public void Act(ScriptAction action)
     {
@@ -148,7 +149,7 @@ internal sealed class Cluster
         }
     }
 
-    /// <summary>Checks the first application of an entry, and follows the configuration.</summary>
+    /// <summary>Runs the safety checks for an applied entry and tracks membership changes.</summary>
     public void Apply(MemberId member, Term memberTerm, LogEntry entry)
     {
         if (entry.Id.Index > _checker.LastApplied)
@@ -162,7 +163,7 @@ internal sealed class Cluster
         Check(checker => checker.CheckApplied(member, memberTerm, entry));
     }
 
-    /// <summary>Runs a check and records its violation.</summary>
+    /// <summary>Runs a check and records any violation.</summary>
     public void Check(Action<SafetyChecker> check)
     {
         try
@@ -234,14 +235,14 @@ internal sealed class Cluster
     {
         var result = core.ProposeChange(new ConfigurationChange(kind, id, ReadOnlyMemory<byte>.Empty));
         if (result.Outcome != ProposalOutcome.Accepted)
-            Note($"The leader rejects the change of member {id}: {Describe(result.Outcome)}.");
+            Note($"The leader rejects the membership change for member {id}: {Describe(result.Outcome)}.");
     });
 
     private static string Describe(ProposalOutcome outcome) => outcome switch
     {
         ProposalOutcome.ChangeInProgress => "the previous change is still in progress",
-        ProposalOutcome.TransferInProgress => "it is transferring the leadership",
-        _ => "it does not fit the current configuration",
+        ProposalOutcome.TransferInProgress => "a leadership transfer is in progress",
+        _ => "the change is invalid for the current configuration",
     };
 
     private void Cut(ScriptAction action)

@@ -14,7 +14,9 @@ internal sealed class ClusterMember(Cluster cluster, MemberId id, SeededRandom r
 {
     private const int OutputsMax = 1000;
 
-    /// <summary>Two election timeouts, plus the time for a delayed response.</summary>
+    /// <summary>
+    /// How long a leader may go without hearing from a quorum: two election timeouts, plus a margin for delayed responses.
+    /// </summary>
     private const int SilenceMsMax = ((2 * Cluster.ElectionTicks) + 5) * Cluster.TickMs;
 
     private readonly MemberLog _disk = new();
@@ -30,7 +32,7 @@ internal sealed class ClusterMember(Cluster cluster, MemberId id, SeededRandom r
 
     public MemberId Id => id;
 
-    /// <summary>Null while the member is stopped.</summary>
+    /// <summary>The consensus core, or null while the member is stopped.</summary>
     public ConsensusModule? Core { get; private set; }
 
     /// <summary>The log as the member sees it, including entries that are not durable yet.</summary>
@@ -45,10 +47,10 @@ internal sealed class ClusterMember(Cluster cluster, MemberId id, SeededRandom r
 
     public long NextSync => _writes.TryPeek(out var write) ? Math.Max(write.CompletesAt, StalledUntil) : long.MaxValue;
 
-    /// <summary>Until this time, the disk completes no writes.</summary>
+    /// <summary>The time until which the disk completes no writes.</summary>
     public long StalledUntil { get; private set; }
 
-    /// <summary>Increases with each visible change.</summary>
+    /// <summary>A counter that is incremented on every visible state change.</summary>
     public int Version { get; private set; }
 
     public bool HoldsDurably(EntryId entry) => _disk.Holds(entry);
@@ -69,7 +71,7 @@ internal sealed class ClusterMember(Cluster cluster, MemberId id, SeededRandom r
                     Random = random.Below,
                     HeartbeatTicks = Cluster.HeartbeatTicks,
                     ElectionTicks = Cluster.ElectionTicks,
-                    AppendBytesMax = 1, // Each message contains one entry, so that it can be seen and dropped on its own.
+                    AppendBytesMax = 1, // One entry per message, so that entries can be shown and dropped individually.
                     Rules = cluster.Rule.Rules,
                 },
                 new RecoveredState(_hardState, _disk.Base, [.. _disk.Entries], _disk.Base.Index, _baseConfiguration));
@@ -77,7 +79,7 @@ internal sealed class ClusterMember(Cluster cluster, MemberId id, SeededRandom r
         });
     }
 
-    /// <summary>Stops the process. The operating system completes its writes, unless the power fails as well.</summary>
+    /// <summary>Stops the process. The operating system completes the pending writes, unless the power fails as well.</summary>
     public void Stop(bool losesPower)
     {
         while (!losesPower && _writes.TryDequeue(out var write))
@@ -106,7 +108,7 @@ internal sealed class ClusterMember(Cluster cluster, MemberId id, SeededRandom r
 
     public void StallDisk(long until) => StalledUntil = until;
 
-    /// <summary>Replaces the applied entries by a snapshot.</summary>
+    /// <summary>Replaces the applied entries with a snapshot.</summary>
     public void Compact() => Do(core =>
     {
         var applied = core.State.LastApplied;
@@ -116,10 +118,10 @@ internal sealed class ClusterMember(Cluster cluster, MemberId id, SeededRandom r
         Log.CompactTo(applied);
     });
 
-    /// <summary>Requests a linearizable read for a client that knows the effect of all entries up to an index.</summary>
+    /// <summary>Requests a linearizable read for a client that has already observed all entries up to the given index.</summary>
     public bool Read(ulong request, LogIndex known)
     {
-        // The response may arrive within the call.
+        // Register the read first, because it may complete synchronously.
         _reads[request] = (long)known.Value;
         var isAccepted = false;
         Do(core => isAccepted = core.RequestRead(request));
@@ -166,7 +168,7 @@ internal sealed class ClusterMember(Cluster cluster, MemberId id, SeededRandom r
         ProcessOutput();
     });
 
-    /// <summary>The command of an entry, or the change of the membership.</summary>
+    /// <summary>Returns the display text of an entry: its command or its membership change.</summary>
     public static string WordOf(LogEntry entry)
     {
         if (entry.Kind == EntryKind.Command)
@@ -175,7 +177,9 @@ internal sealed class ClusterMember(Cluster cluster, MemberId id, SeededRandom r
         return $"{(change.IsRemoval ? '-' : '+')}{change.Member}";
     }
 
-    /// <summary>Writes the state of a founder, as if entry 1 had created the cluster. See <c>datastore/Node/InitialState.cs</c>.</summary>
+    /// <summary>
+    /// Writes the state of an initial member, as if entry 1 had created the cluster. See <c>datastore/Node/InitialState.cs</c>.
+    /// </summary>
     private void Initialize()
     {
         _hardState = new HardState(Cluster.Origin.Term, MemberId.None, Cluster.Origin.Index);
@@ -183,7 +187,7 @@ internal sealed class ClusterMember(Cluster cluster, MemberId id, SeededRandom r
         _disk.Reset(Cluster.Origin, []);
     }
 
-    /// <summary>Stops the member if it detects an inconsistency in its own state, as in production.</summary>
+    /// <summary>Runs an action and stops the member if it detects an inconsistency in its own state, as in production.</summary>
     private void Run(Action action)
     {
         try
@@ -248,7 +252,7 @@ internal sealed class ClusterMember(Cluster cluster, MemberId id, SeededRandom r
 
     private void Send(ConsensusModule core, Message message)
     {
-        // Only these kinds are checked, because a copy of the status is expensive.
+        // Check only the relevant message kinds, because copying the status is expensive.
         if (message.Kind is MessageKind.PreVoteResponse or MessageKind.VoteRequest)
             cluster.Check(checker => checker.CheckPreVote(message, core.Status, core.State.Configuration.Quorum));
         else if (message.Kind is MessageKind.VoteResponse or MessageKind.AppendResponse)

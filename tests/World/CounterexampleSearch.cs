@@ -5,23 +5,27 @@ using Raft.World.Rules;
 
 namespace Raft.World;
 
-/// <summary>Searches random scripts for one that loses data under a broken rule, and removes the actions that are not necessary.</summary>
+/// <summary>
+/// Searches for a random script that loses data under a broken rule, then shrinks the script by removing unnecessary actions.
+/// </summary>
 internal static class CounterexampleSearch
 {
     private const int ActionsMin = 3;
     private const int ActionsMax = 16;
 
-    /// <summary>The time after the last action in which the damage can occur.</summary>
+    /// <summary>How long to wait for damage after the last action.</summary>
     private const int SettleMs = 4000;
 
-    /// <summary>The time that a reader sees after the damage.</summary>
+    /// <summary>How long a scenario continues after the damage, so that the viewer can see it.</summary>
     private const int TailMs = 300;
 
     /// <summary>Tries one random script.</summary>
     /// <param name="rule">The broken rule.</param>
-    /// <param name="seed">Selects the script.</param>
-    /// <param name="isHit">Whether a violation is a counterexample. The default accepts only damage, not its causes.</param>
-    /// <returns>A short scenario with the damage, or null if the script causes none.</returns>
+    /// <param name="seed">The seed from which the script is generated.</param>
+    /// <param name="isHit">
+    /// Decides whether a violation counts as a counterexample. By default, only actual damage or a stopped member counts.
+    /// </param>
+    /// <returns>A short scenario that reproduces the damage, or null if the script causes none.</returns>
     public static Scenario? Try(BrokenRule rule, ulong seed, Predicate<Violation>? isHit = null)
     {
         isHit ??= static violation => violation.IsDamage || violation.IsStop;
@@ -30,7 +34,7 @@ internal static class CounterexampleSearch
     }
 
     /// <summary>Runs a random script, whose actions depend on the current state of the cluster.</summary>
-    /// <returns>The scenario, and the first violation that is a hit.</returns>
+    /// <returns>The scenario and the first violation that counts as a counterexample, if any.</returns>
     public static (Scenario Scenario, Violation? Hit) Generate(BrokenRule rule, ulong seed, Predicate<Violation> isHit)
     {
         var random = new SeededRandom(seed);
@@ -76,7 +80,7 @@ internal static class CounterexampleSearch
     private static Violation? FindHit(Scenario scenario, Predicate<Violation> isHit) =>
         Cluster.Run(scenario).Violations.FirstOrDefault(violation => isHit(violation));
 
-    /// <summary>Returns one action, or several that happen at once, separated by commas.</summary>
+    /// <summary>Returns a random action, or a comma-separated list of simultaneous actions.</summary>
     private static string Draw(Cluster cluster, SeededRandom random)
     {
         var members = cluster.Members.ToList();

@@ -19,7 +19,7 @@ internal sealed class MemberLog
 
     public LogEntry? Find(LogIndex index) => index > Base.Index && index <= Last.Index ? _entries[Position(index)] : null;
 
-    /// <summary>The ID of an entry, which the log or the snapshot contains.</summary>
+    /// <summary>Returns the ID of the entry at the given index, or the base if the log has no such entry.</summary>
     public EntryId IdAt(LogIndex index) => Find(index)?.Id ?? Base;
 
     public void Reset(EntryId @base, IEnumerable<LogEntry> entries)
@@ -29,7 +29,7 @@ internal sealed class MemberLog
         _entries.AddRange(entries);
     }
 
-    /// <summary>Appends an entry, which replaces all entries from its index on.</summary>
+    /// <summary>Writes an entry, replacing any entries at or after its index.</summary>
     public void Write(LogEntry entry)
     {
         var kept = Position(entry.Id.Index);

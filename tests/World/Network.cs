@@ -21,13 +21,15 @@ internal sealed class Flight(int number, Message message, long sentAt)
     public bool IsLost { get; set; }
 }
 
-/// <summary>The messages in flight and the interrupted links.</summary>
+/// <summary>The simulated network. It tracks the messages in flight and the links that are cut.</summary>
 internal sealed class Network(SeededRandom random)
 {
     private const int DelayMs = 80;
     private const int JitterMs = 40;
 
-    /// <summary>Further messages are lost. Under a broken rule, members can send more and more messages.</summary>
+    /// <summary>
+    /// Maximum number of messages in flight; excess messages are dropped. A broken rule can make members send messages without bound.
+    /// </summary>
     private const int InFlightMax = 200;
 
     private readonly List<Flight> _inFlight = [];
@@ -36,10 +38,10 @@ internal sealed class Network(SeededRandom random)
 
     public IReadOnlyList<Flight> InFlight => _inFlight;
 
-    /// <summary>The interrupted links, each in one direction.</summary>
+    /// <summary>The links that are cut. Each direction is listed separately.</summary>
     public IReadOnlyCollection<(MemberId From, MemberId To)> Cut => _cut;
 
-    /// <summary>Increases with each change.</summary>
+    /// <summary>A counter that is incremented on every change to the network.</summary>
     public int Version { get; private set; }
 
     public void Send(Message message, long now)
@@ -71,8 +73,8 @@ internal sealed class Network(SeededRandom random)
     }
 
     /// <summary>
-    /// The message that an action names by its kind, sender and receiver: the latest one, or one of its predecessors. Returns null if
-    /// there is none, because the timing may have changed since the script was written.
+    /// Finds the in-flight message that an action identifies by kind, sender and receiver. The latest match is used unless the action
+    /// selects an earlier one. Returns null if nothing matches, which can happen if the timing has changed since the script was written.
     /// </summary>
     public Flight? Find(ScriptAction action)
     {

@@ -11,8 +11,8 @@ using Raft.World.Rules;
 namespace Raft.World;
 
 /// <summary>
-/// Runs a scenario and describes it as JSON frames for the page of the lab. A frame contains the time and the parts that have changed:
-/// single members, or the complete lists of messages and of interrupted links.
+/// Runs a scenario and describes it as JSON frames for the lab page. A frame contains the time and the parts that have changed: individual
+/// members, or the complete lists of messages and cut links.
 /// </summary>
 /// <remarks>Only <c>tests/Lab/Page/run.js</c> reads this format.</remarks>
 internal sealed class Recorder
@@ -38,9 +38,9 @@ internal sealed class Recorder
     /// </summary>
     public string Hash => (_hash & 0xffffff).ToString("x6", CultureInfo.InvariantCulture);
 
-    /// <summary>Continues the run up to a time.</summary>
-    /// <param name="from">Earlier frames are omitted. The first frame that is included is complete.</param>
-    /// <param name="until">The time in milliseconds.</param>
+    /// <summary>Advances the run to the given time and records its frames.</summary>
+    /// <param name="from">The time at which recording starts. The first recorded frame contains the complete state.</param>
+    /// <param name="until">The time at which recording stops, in milliseconds.</param>
     /// <returns>A JSON array of frames.</returns>
     public string Record(long from, long until)
     {
@@ -113,7 +113,9 @@ internal sealed class Recorder
         json.WriteEndObject();
     }
 
-    /// <summary>Whether a member has changed since the last call with the same versions.</summary>
+    /// <summary>
+    /// Whether a member has changed since its version was last stored in the given dictionary. Stores the current version.
+    /// </summary>
     private static bool HasChanged(ClusterMember member, Dictionary<MemberId, int> versions)
     {
         if (versions.TryGetValue(member.Id, out var version) && version == member.Version)

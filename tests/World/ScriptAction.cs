@@ -7,8 +7,8 @@ using Raft.Consensus;
 namespace Raft.World;
 
 /// <summary>
-/// One action of a script, such as <c>1000 cut 1 / 2 3</c>: the simulated time in milliseconds, a verb and its arguments.
-/// <see cref="Cluster.Act"/> lists the verbs. Scripts are part of links, so all arguments are validated.
+/// A script action, such as <c>1000 cut 1 / 2 3</c>: the simulated time in milliseconds, a verb and its arguments.
+/// <see cref="Cluster.Act"/> lists the verbs. Scripts come from untrusted links, so all arguments are validated.
 /// </summary>
 internal sealed partial record ScriptAction(long At, string Verb, IReadOnlyList<string> Arguments)
 {
@@ -35,7 +35,7 @@ internal sealed partial record ScriptAction(long At, string Verb, IReadOnlyList<
         return new(at, words[1], words[2..]);
     }
 
-    /// <summary>The argument at a position as a member ID.</summary>
+    /// <summary>Parses the argument at the given position as a member ID.</summary>
     public MemberId Member(int position = 0) => new(Number(position));
 
     public ulong Number(int position) =>

@@ -30,6 +30,6 @@ internal sealed class SeededRandom(ulong seed)
 
     public T Pick<T>(IReadOnlyList<T> items) => items[Below(items.Count)];
 
-    /// <summary>Creates an independent sequence, so that additional draws in one component do not change those of others.</summary>
+    /// <summary>Creates an independent sequence, so that additional draws in one component do not affect other components.</summary>
     public SeededRandom Fork() => new(NextUInt64());
 }

@@ -8,7 +8,9 @@ namespace Raft.World;
 /// <summary>A violated rule.</summary>
 internal sealed record Violation(long At, SafetyRule Rule, string Observation, MemberId? Member)
 {
-    /// <summary>The properties whose violation loses data or shows wrong data. Violations of other rules are causes of such damage.</summary>
+    /// <summary>
+    /// The safety properties whose violation means lost or incorrect data. Violations of the other rules can only lead to such damage.
+    /// </summary>
     private static readonly SafetyRule[] Properties =
     [
         SafetyRule.ElectionSafety, SafetyRule.LeaderAppendOnly, SafetyRule.LogMatching, SafetyRule.LeaderCompleteness,

@@ -19,16 +19,16 @@ public sealed class InMemoryDisk : IDisk
     /// <summary>Called before each change. It can throw an exception to simulate an error.</summary>
     public Action OnOperation { get; set; } = static () => { };
 
-    /// <summary>The number of changes that succeed before all further ones fail.</summary>
+    /// <summary>The number of changes that succeed before the disk starts to fail.</summary>
     public int OperationsUntilFailure { get; set; } = int.MaxValue;
 
-    /// <summary>Called during each successful sync of a file.</summary>
+    /// <summary>Called during each successful file sync.</summary>
     public Action OnSync { get; set; } = static () => { };
 
-    /// <summary>The capacity for all files, in bytes.</summary>
+    /// <summary>The total disk capacity, in bytes.</summary>
     public long CapacityBytes { get; set; } = long.MaxValue;
 
-    /// <summary>The number of successful syncs of files.</summary>
+    /// <summary>The number of successful file syncs.</summary>
     public int Syncs { get; private set; }
 
     /// <summary>The current content of a file, including unsynced writes.</summary>
@@ -222,7 +222,7 @@ public sealed class InMemoryDisk : IDisk
             }
             catch
             {
-                // A failed write can have written a part of the data.
+                // Simulate a partial write before the failure.
                 content.Write(offset, bytes[..(bytes.Length / 2)]);
                 throw;
             }

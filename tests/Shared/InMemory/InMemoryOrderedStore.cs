@@ -26,7 +26,7 @@ public sealed class InMemoryOrderedStore : IOrderedStore
     /// <summary>Returns an independent store with the same content.</summary>
     public InMemoryOrderedStore Clone() => new(_entries);
 
-    /// <summary>Replaces the content with that of another store, like the installation of a snapshot.</summary>
+    /// <summary>Replaces the content with another store's content, as installing a snapshot does.</summary>
     public void ReplaceWith(InMemoryOrderedStore other) => _entries = other._entries;
 
     public IOrderedReader OpenView() => new InMemoryOrderedStore(_entries);
@@ -58,7 +58,7 @@ public sealed class InMemoryOrderedStore : IOrderedStore
                     RemoveRange(entries, entry.Key, end: entry.Value);
                     break;
                 default:
-                    throw new ArgumentException($"The batch contains a write of the unknown kind {write.Kind}.", nameof(batch));
+                    throw new ArgumentException($"The batch contains a write of unknown kind {write.Kind}.", nameof(batch));
             }
         }
 

@@ -61,7 +61,7 @@ internal sealed class EventList
             yield return entry;
     }
 
-    /// <summary>Whether one operation returned before another. Also supports removed operations.</summary>
+    /// <summary>Whether one operation returned before another. This also works for removed operations.</summary>
     public bool ReturnsBefore(int one, int other) => _positions[_count + one] < _positions[_count + other];
 
     public void Remove(int operation)

@@ -3,8 +3,8 @@
 namespace Raft.Linearizability;
 
 /// <summary>
-/// A hash of 128 bits for a set of operations (Zobrist: the exclusive or of their hashes) or for a state. The search stores these
-/// hashes instead of the configurations. For ten million configurations, the probability of a collision is about 10^-24.
+/// A 128-bit hash of a state or of a set of operations (Zobrist hashing: the XOR of the operation hashes). The search stores these hashes
+/// instead of whole configurations. With ten million configurations, the probability of a collision is about 10^-24.
 /// </summary>
 internal static class Fingerprint
 {

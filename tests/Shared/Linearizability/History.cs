@@ -12,7 +12,7 @@ public sealed class History
     private readonly Dictionary<long, Operation> _operations = [];
     private long _last;
 
-    /// <summary>All operations so far, ordered by their invocation.</summary>
+    /// <summary>All operations recorded so far, ordered by invocation time.</summary>
     public IReadOnlyList<Operation> Operations
     {
         get

@@ -15,7 +15,7 @@ internal sealed record KeyChange(long Revision, string? Value, Operation? By)
     public long? Version { get; set; }
 }
 
-/// <summary>The changes of a key, ordered by their revisions, and the writes with unknown outcomes.</summary>
+/// <summary>The known changes to a key in revision order, and the writes to that key whose outcome is unknown.</summary>
 internal sealed class KeyHistory(long firstRevision)
 {
     private readonly SortedList<long, KeyChange> _changes =
@@ -31,10 +31,10 @@ internal sealed class KeyHistory(long firstRevision)
             _witnessed[value] = Witnessed(value) + 1;
     }
 
-    /// <summary>The number of revisions at which reads show a write of this value whose response is missing.</summary>
+    /// <summary>Returns the number of distinct revisions at which reads saw this value although no completed write explains it.</summary>
     public int Witnessed(string value) => _witnessed.GetValueOrDefault(value);
 
-    /// <summary>The last change up to a revision.</summary>
+    /// <summary>Returns the last change at or before the given revision.</summary>
     public KeyChange At(long revision)
     {
         var (low, high) = (0, _changes.Count - 1);

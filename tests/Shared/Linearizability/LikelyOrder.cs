@@ -7,7 +7,7 @@ namespace Raft.Linearizability;
 /// </summary>
 internal static class LikelyOrder
 {
-    /// <summary>A rank for each operation. The search tries the lowest rank first.</summary>
+    /// <summary>Returns a rank for each operation. The search tries the lowest rank first.</summary>
     public static int[] Ranks(IReadOnlyList<Operation> operations)
     {
         var witnesses = Witnesses(operations);
@@ -23,8 +23,8 @@ internal static class LikelyOrder
     }
 
     /// <summary>
-    /// A write precedes the reads at its revision. A write with an unknown outcome precedes the reads that return its value, or
-    /// comes last.
+    /// Returns the sort key of an operation. A write precedes the reads at its revision. A write with an unknown outcome precedes the reads
+    /// that return its value, or comes last if no read does.
     /// </summary>
     private static (long Revision, bool IsRead) Hint(Operation operation, Dictionary<(string Key, string Value), long> witnesses) =>
         operation.Response is { } response

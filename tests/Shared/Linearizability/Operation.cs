@@ -3,13 +3,13 @@
 namespace Raft.Linearizability;
 
 /// <summary>
-/// An operation of a client. If a client retries an operation with exactly-once semantics, all attempts are a single operation,
-/// from the first invocation to the last response.
+/// A client operation. If a client retries an operation with exactly-once semantics, all attempts count as a single operation, from the
+/// first invocation to the last response.
 /// </summary>
-/// <param name="Client">The client, for reports.</param>
+/// <param name="Client">The client number, used in reports.</param>
 /// <param name="Invoked">
-/// The time at which the request was sent, on a clock that all clients share. Operations overlap if one is invoked at the time at
-/// which the other returns.
+/// The time at which the request was sent, on a clock that all clients share. Two operations count as overlapping even if the second is
+/// invoked at the instant the first returns.
 /// </param>
 public sealed record Operation(int Client, long Invoked, Request Request)
 {

@@ -3,15 +3,14 @@
 namespace Raft.Linearizability;
 
 /// <summary>
-/// Searches for an order of the operations of one partition that explains all responses, with the algorithm of Wing and Gong
-/// (1993). Like Lowe (2017), it remembers configurations without a solution, and like Porcupine, it uses a list of calls and
-/// returns.
+/// Searches for an order of a partition's operations that explains all responses, using the algorithm of Wing and Gong (1993). It memoizes
+/// dead-end configurations, as in Lowe (2017), and keeps calls and returns in a linked list, as Porcupine does.
 /// </summary>
 /// <remarks>
-/// Three optimizations keep the search almost linear. Revisions determine the order of all completed operations, so that only
-/// writes with unknown outcomes are tried at different positions. An operation that is explained and changes nothing is placed at
-/// once, because a later position cannot be better. Among indistinguishable operations with unknown outcomes, only the earliest
-/// is tried.
+/// Three optimizations keep the search almost linear. Revisions determine the order of all completed operations, so that only writes with
+/// unknown outcomes are tried at different positions. An operation that matches the current state and changes nothing is placed
+/// immediately, because a later position cannot be better. Among indistinguishable operations with unknown outcomes, only the earliest is
+/// tried.
 /// </remarks>
 internal sealed class OrderSearch
 {
@@ -134,7 +133,9 @@ internal sealed class OrderSearch
         _places.StepBack(operation);
     }
 
-    /// <summary>For each operation with an unknown outcome, the previous one that is indistinguishable from it, or -1.</summary>
+    /// <summary>
+    /// Maps each operation with an unknown outcome to the closest earlier operation that is indistinguishable from it, or to -1.
+    /// </summary>
     private int[] EarlierTwins()
     {
         var twins = new int[_operations.Count];
@@ -152,8 +153,8 @@ internal sealed class OrderSearch
     }
 
     /// <summary>
-    /// Remembers the latest response that the search cannot explain. It ends the shortest prefix of the history that no order
-    /// explains.
+    /// Records the latest response that the search cannot explain. That response marks the end of the shortest prefix of the history that
+    /// no order explains.
     /// </summary>
     private void RecordDeadEnd()
     {
@@ -181,7 +182,9 @@ internal sealed class OrderSearch
             [.. shown]);
     }
 
-    /// <summary>A step of the current path: its choices, which start at <see cref="First"/>, and the placed operation.</summary>
+    /// <summary>
+    /// A frame of the search stack: the candidate operations, which start at <see cref="First"/>, and the operation that was placed.
+    /// </summary>
     private record struct Frame(int First, int Next, int Placed, KeyState[] Before);
 
     private readonly record struct Choice(int Operation, bool Succeeded);

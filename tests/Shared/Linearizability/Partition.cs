@@ -2,7 +2,7 @@
 
 namespace Raft.Linearizability;
 
-/// <summary>Keys that operations combine, and the operations on them.</summary>
+/// <summary>A group of keys that are accessed together, and the operations on those keys.</summary>
 internal sealed record Partition(IReadOnlyList<string> Keys, IReadOnlyList<Operation> Operations)
 {
     /// <summary>

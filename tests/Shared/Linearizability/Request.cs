@@ -5,12 +5,12 @@ using System.Collections.Immutable;
 namespace Raft.Linearizability;
 
 /// <summary>
-/// A request of a client, in the form of an etcd transaction. If all comparisons are true, all steps of <see cref="Then"/> take
-/// effect at once, otherwise those of <see cref="Else"/>. A single get, put or delete is a transaction without comparisons.
+/// A client request in the form of an etcd transaction. If all comparisons are true, all steps of <see cref="Then"/> take effect
+/// atomically; otherwise, the steps of <see cref="Else"/> do. A single get, put or delete is a transaction without comparisons.
 /// </summary>
 /// <param name="If">The comparisons.</param>
-/// <param name="Then">The steps if all comparisons are true.</param>
-/// <param name="Else">The steps if a comparison is false.</param>
+/// <param name="Then">The steps to execute if all comparisons are true.</param>
+/// <param name="Else">The steps to execute if any comparison is false.</param>
 public sealed record Request(ImmutableArray<Comparison> If, ImmutableArray<Step> Then, ImmutableArray<Step> Else)
 {
     /// <summary>
@@ -37,12 +37,12 @@ public sealed record Request(ImmutableArray<Comparison> If, ImmutableArray<Step>
         CompareAndSwap(expected is null ? new Comparison.Version(key, 0) : new Comparison.Value(key, expected), value);
 
     /// <summary>
-    /// Writes a key if its mod revision is the expected one, where 0 means that the key does not exist. Otherwise, reads it.
+    /// Writes a key if it has the expected mod revision, and reads it otherwise. A mod revision of 0 means that the key does not exist.
     /// </summary>
     public static Request CompareAndSwap(string key, long modRevision, string value) =>
         CompareAndSwap(new Comparison.ModRevision(key, modRevision), value);
 
-    /// <summary>The steps for a result of the comparisons.</summary>
+    /// <summary>Returns the steps to execute for the given comparison result.</summary>
     public ImmutableArray<Step> Branch(bool succeeded) => succeeded ? Then : Else;
 
     public override string ToString()
@@ -58,7 +58,7 @@ public sealed record Request(ImmutableArray<Comparison> If, ImmutableArray<Step>
         new([expected], [new Step.Put(expected.Key, value)], [new Step.Get(expected.Key)]);
 }
 
-/// <summary>A step of a request, which accesses one key.</summary>
+/// <summary>A request step that accesses a single key.</summary>
 public abstract record Step(string Key)
 {
     public sealed record Get(string Key) : Step(Key)
@@ -66,7 +66,7 @@ public abstract record Step(string Key)
         public override string ToString() => $"get {Key}";
     }
 
-    /// <summary>Writes a key. The checks are strongest if each put of a history has a unique value.</summary>
+    /// <summary>Writes a key. The checks are strongest if each put in a history has a unique value.</summary>
     public sealed record Put(string Key, string Value) : Step(Key)
     {
         public override string ToString() => $"put {Key}={Value}";

@@ -7,15 +7,15 @@ namespace Raft.Linearizability;
 /// <summary>The response to a request.</summary>
 /// <param name="Succeeded">Whether all comparisons were true. Always true for a request without comparisons.</param>
 /// <param name="Revision">
-/// The revision in the header: that of the write, or the current one for other requests. 0 if it is unknown.
+/// The header revision: the new revision for a write, or the current revision for other requests. 0 if unknown.
 /// </param>
 /// <param name="Results">The results of the executed steps.</param>
 public sealed record Response(bool Succeeded, long Revision, ImmutableArray<StepResult> Results)
 {
-    /// <summary>The response to a single get, with the pair or <see cref="Observation.Absent"/>.</summary>
+    /// <summary>The response to a single get, with the key-value pair or <see cref="Observation.Absent"/>.</summary>
     public static Response Got(Observation seen, long revision = 0) => new(true, revision, [new StepResult(seen)]);
 
-    /// <summary>The response to a single put, with the previous pair if it was requested.</summary>
+    /// <summary>The response to a single put, with the previous key-value pair if it was requested.</summary>
     public static Response Put(long revision = 0, Observation? previous = null) => new(true, revision, [new StepResult(previous)]);
 
     public static Response Deleted(bool deleted, long revision = 0, Observation? previous = null) =>
@@ -24,10 +24,10 @@ public sealed record Response(bool Succeeded, long Revision, ImmutableArray<Step
     /// <summary>The response to a successful compare-and-swap.</summary>
     public static Response Swapped(long revision = 0) => new(true, revision, [new StepResult(null)]);
 
-    /// <summary>The response to a compare-and-swap that has found another value.</summary>
+    /// <summary>The response to a compare-and-swap that found a different value.</summary>
     public static Response NotSwapped(Observation? found = null, long revision = 0) => new(false, revision, [new StepResult(found)]);
 
-    /// <summary>Whether the request has changed the store, according to this response. In this case, it has its own revision.</summary>
+    /// <summary>Whether this response shows that the request changed the store and therefore created a revision.</summary>
     public bool Wrote(Request request) =>
         request.Branch(Succeeded)
             .Zip(Results)
@@ -42,9 +42,9 @@ public sealed record Response(bool Succeeded, long Revision, ImmutableArray<Step
 
 /// <summary>The result of a step.</summary>
 /// <param name="Seen">
-/// The pair before the step, if the response contains it: the result of a get, or the previous pair of a put or delete.
+/// The key-value pair before the step, if the response contains it: the result of a get, or the <c>prev_kv</c> of a put or delete.
 /// </param>
-/// <param name="Deleted">The number of keys that a delete has removed, which is 0 or 1.</param>
+/// <param name="Deleted">The number of deleted keys: 0 or 1.</param>
 public readonly record struct StepResult(Observation? Seen, long Deleted = 0)
 {
     public override string ToString() => Seen is { } seen ? $"saw {seen}" : Deleted > 0 ? "deleted" : "";

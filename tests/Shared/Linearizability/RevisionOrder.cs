@@ -21,8 +21,9 @@ internal static class RevisionOrder
     }
 
     /// <summary>
-    /// An operation that is invoked after another one has returned has at least the same revision, and a higher one if it is a
-    /// write. A serializable read may have a lower revision, but later operations must not.
+    /// Checks that revisions never go backwards. An operation that is invoked after a response must have at least the revision of that
+    /// response, or a higher revision if it is a write. Serializable reads are exempt, but their revisions still constrain later
+    /// operations.
     /// </summary>
     public static Verdict.Broken? NoneGoesBack(IReadOnlyList<Operation> completed)
     {
@@ -52,8 +53,8 @@ internal static class RevisionOrder
     }
 
     /// <summary>
-    /// Up to each returned revision, the number of revisions without a completed write must not exceed the number of writes with
-    /// unknown outcomes that had been sent.
+    /// Checks that a write accounts for every revision. At each returned revision, the revisions that no completed write created must not
+    /// outnumber the writes with unknown outcomes that had been sent by then.
     /// </summary>
     public static Verdict.Broken? EachHasAWrite(IReadOnlyList<Operation> history, IReadOnlyList<Operation> completed, long firstRevision)
     {
@@ -65,7 +66,7 @@ internal static class RevisionOrder
         var writes = completed.Count(operation => operation.Response!.Wrote(operation.Request));
         var candidates = sent.Count;
         var earliestReturn = long.MaxValue;
-        // In descending order, because the return at a revision is an upper limit for the time of all lower revisions.
+        // Iterate in descending order: by the time a revision is returned, all lower revisions must already exist.
         foreach (var operation in completed
             .OrderByDescending(operation => operation.Response!.Revision)
             .ThenBy(operation => operation.Response!.Wrote(operation.Request)))

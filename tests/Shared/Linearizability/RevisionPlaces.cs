@@ -5,8 +5,8 @@ using System.Collections.Immutable;
 namespace Raft.Linearizability;
 
 /// <summary>
-/// Derives from revisions where completed operations can be placed: the writes of a key in the order of their revisions, and
-/// other operations after the writes up to their revision and before the next write. The search only has to try the positions of
+/// Uses revisions to restrict where completed operations can be placed. Writes to a key are placed in revision order. Any other operation
+/// is placed between the last write at or before its revision and the next write. The search then only has to try different positions for
 /// writes with unknown outcomes.
 /// </summary>
 internal sealed class RevisionPlaces
@@ -93,7 +93,7 @@ internal sealed class RevisionPlaces
         var written = operation.Request.Branch(response.Succeeded).Zip(response.Results)
             .Where(part => part.First is Step.Put || (part.First is Step.Delete && part.Second.Deleted > 0))
             .Select(part => part.First.Key).ToHashSet();
-        // Keys that a writing transaction only reads are omitted, because it has read them at the revision before its own.
+        // Omit the keys that a write transaction only reads, because it read them at the preceding revision.
         return [.. operation.Request.Keys
             .Where(key => written.Count == 0 || written.Contains(key))
             .Select(key => new Touch(key, response.Revision, written.Contains(key), Saw(operation, key)))];
@@ -102,7 +102,9 @@ internal sealed class RevisionPlaces
     private static long? Saw(Operation operation, string key) => operation.Request.Branch(operation.Response!.Succeeded)
         .Zip(operation.Response.Results).FirstOrDefault(part => part.First.Key == key).Second.Seen?.ModRevision;
 
-    /// <summary>The number of completed writes of a key before an operation.</summary>
+    /// <summary>
+    /// The position of an operation in a key's history, given as the number of completed writes that precede the operation.
+    /// </summary>
     private readonly record struct Place(int Key, int Writes, bool IsWrite, bool SawLastWrite);
 
     private readonly record struct Touch(string Key, long Revision, bool Writes, long? Saw);

@@ -2,9 +2,7 @@
 
 namespace Raft.Linearizability;
 
-/// <summary>
-/// Replays the writes of a history in the order of their revisions, and compares the results with all reads and comparisons.
-/// </summary>
+/// <summary>Replays the writes of a history in revision order and compares the results with all reads and comparisons.</summary>
 internal sealed class RevisionReplay
 {
     private readonly IReadOnlyList<Operation> _completed;
@@ -68,8 +66,7 @@ internal sealed class RevisionReplay
     }
 
     /// <summary>
-    /// A read that returns the value of a write with an unknown outcome determines the revision of this write for all other
-    /// reads.
+    /// Records the writes with unknown outcomes that an operation has read. A read fixes the revision of such a write for all other reads.
     /// </summary>
     private Verdict.Broken? AccountForReads(Operation operation)
     {
@@ -116,7 +113,7 @@ internal sealed class RevisionReplay
         _witnessed[revision] = writers;
         if (isNew)
             key.Add(new KeyChange(revision, value, null));
-        // A transaction may also have changed other keys at this revision, which no read has returned.
+        // Only a single-key write fully explains the revision. A transaction may also have changed keys that no read has returned.
         if (writers.All(writer => writer.Request.Keys.Count() == 1))
             _accounted.Add(revision);
         return null;
@@ -194,7 +191,7 @@ internal sealed class RevisionReplay
         Unaccounted(since.Revision, revision) > 0
         && _keys[key].Unknown.Any(entry => entry.Step is not Step.Get && entry.Operation.Invoked <= until);
 
-    /// <summary>The number of revisions that no known operation explains, after one revision and up to another.</summary>
+    /// <summary>Counts the revisions in the range (after, upTo] that no known operation explains.</summary>
     private long Unaccounted(long after, long upTo) => upTo - after - (Count(upTo) - Count(after));
 
     private int Count(long upTo)

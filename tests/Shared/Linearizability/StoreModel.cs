@@ -3,14 +3,13 @@
 namespace Raft.Linearizability;
 
 /// <summary>
-/// The state of a key in the model. The mod revision is unknown after a write with a missing response. <see cref="ModRevision"/>
-/// is then the last known one, and the actual one is higher.
+/// The state of a key in the model. The mod revision is unknown after a write with a missing response. <see cref="ModRevision"/> is then
+/// the last known mod revision, and the actual value is higher.
 /// </summary>
 internal readonly record struct KeyState(int Value, long Version, long ModRevision, bool IsModRevisionKnown)
 {
     /// <summary>
-    /// Represents all values that no response and no comparison contains. They are equivalent, which reduces the number of
-    /// states.
+    /// Represents every value that appears in no response or comparison. Treating these values as equal reduces the number of states.
     /// </summary>
     public const int Unobserved = 0;
 
@@ -53,7 +52,7 @@ internal sealed class StoreModel
 
     public KeyState[] Initial { get; }
 
-    /// <summary>A text that is equal for requests whose effects are indistinguishable.</summary>
+    /// <summary>Returns a string that is identical for requests whose effects are indistinguishable.</summary>
     public string Signature(Request request) => string.Join('|',
     [
         .. request.If.Select(static comparison => comparison.ToString()),
@@ -95,7 +94,9 @@ internal sealed class StoreModel
         return wrote || operation.Response is not null ? after : null;
     }
 
-    /// <summary>Whether the comparisons can have the given result. A comparison with an unknown mod revision determines it.</summary>
+    /// <summary>
+    /// Whether the comparisons can have the given result. If a key's mod revision is unknown, a successful comparison fixes its value.
+    /// </summary>
     private bool CanCompareAs(KeyState[] state, Request request, bool succeeded)
     {
         var mayFail = false;

@@ -7,16 +7,16 @@ namespace Raft.Linearizability;
 /// <summary>The result of a check.</summary>
 public abstract record Verdict
 {
-    /// <summary>An order explains the whole history.</summary>
+    /// <summary>The history is valid: some order of the operations explains all responses.</summary>
     public sealed record Holds : Verdict;
 
-    /// <summary>No order explains the history.</summary>
+    /// <summary>The history is invalid: no order of the operations explains all responses.</summary>
     public sealed record Broken(Violation Violation) : Verdict
     {
         public override string ToString() => Violation.ToString();
     }
 
-    /// <summary>The search ended at its limit without a result. The history may or may not be valid.</summary>
+    /// <summary>The search reached its limit without a result. The history may or may not be valid.</summary>
     public sealed record Undecided(string Reason) : Verdict;
 
     private Verdict()
@@ -25,10 +25,10 @@ public abstract record Verdict
 }
 
 /// <summary>A violated rule, with an explanation for the report.</summary>
-/// <param name="Rule">The rule.</param>
-/// <param name="Keys">The involved keys.</param>
-/// <param name="Explanation">The observation.</param>
-/// <param name="Operations">The operations that show the violation, ordered by their invocation.</param>
+/// <param name="Rule">The name of the violated rule.</param>
+/// <param name="Keys">The keys involved.</param>
+/// <param name="Explanation">A description of the observed behaviour.</param>
+/// <param name="Operations">The operations that show the violation, ordered by invocation time.</param>
 public sealed record Violation(string Rule, IReadOnlyList<string> Keys, string Explanation, IReadOnlyList<Operation> Operations)
 {
     public override string ToString()

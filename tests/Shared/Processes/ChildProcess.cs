@@ -6,7 +6,7 @@ using System.Text;
 
 namespace Raft.Processes;
 
-/// <summary>A process that a test has started. It is killed when it is disposed, and when the test process exits.</summary>
+/// <summary>A process started by a test. It is killed on disposal or when the test process exits.</summary>
 public sealed class ChildProcess : IAsyncDisposable
 {
     private const int RecentLines = 60;
@@ -45,7 +45,9 @@ public sealed class ChildProcess : IAsyncDisposable
         }
     }
 
-    /// <summary>The last lines of the output, or the first lines of a panic in Go, which start with its reason.</summary>
+    /// <summary>
+    /// The last lines of the output. After a Go panic, the first lines of the panic instead, because they contain the cause.
+    /// </summary>
     public string RecentOutput
     {
         get
@@ -56,7 +58,7 @@ public sealed class ChildProcess : IAsyncDisposable
         }
     }
 
-    /// <summary>Maximum size of its resident memory so far.</summary>
+    /// <summary>The peak resident set size of the process, in bytes.</summary>
     public long PeakResidentBytes
     {
         get
@@ -66,10 +68,10 @@ public sealed class ChildProcess : IAsyncDisposable
         }
     }
 
-    /// <param name="program">The program, which is searched in PATH if it is a name without a folder.</param>
-    /// <param name="arguments">Its arguments.</param>
+    /// <param name="program">The executable. A name without a directory is looked up in PATH.</param>
+    /// <param name="arguments">The command-line arguments.</param>
     /// <param name="environment">Additional environment variables.</param>
-    /// <param name="onLine">Called with each line of its output.</param>
+    /// <param name="onLine">Called for each line of output.</param>
     public static ChildProcess Start(
         string program, IEnumerable<string> arguments, IEnumerable<KeyValuePair<string, string>>? environment = null,
         Action<string>? onLine = null)

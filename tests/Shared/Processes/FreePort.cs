@@ -6,8 +6,8 @@ using System.Net.Sockets;
 namespace Raft.Processes;
 
 /// <summary>
-/// Selects ports for the servers of tests. They are below the range for outgoing connections, so that no connection can take a port
-/// before the server listens on it.
+/// Allocates ports for test servers. The ports are below the ephemeral range, so an outgoing connection cannot take a port before the
+/// server listens on it.
 /// </summary>
 public static class FreePort
 {

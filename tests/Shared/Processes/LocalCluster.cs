@@ -25,7 +25,7 @@ public sealed class LocalCluster : IAsyncDisposable
 
     /// <summary>Creates the members without starting them.</summary>
     /// <param name="size">The number of members.</param>
-    /// <param name="parentFolder">The folder for the data. The default is that for temporary files.</param>
+    /// <param name="parentFolder">The parent directory for the cluster's data. Defaults to the temporary directory.</param>
     public LocalCluster(ServerProgram program, int size, string? parentFolder = null)
     {
         Program = program;
@@ -40,10 +40,10 @@ public sealed class LocalCluster : IAsyncDisposable
 
     public List<LocalMember> Members { get; } = [];
 
-    /// <summary>The client URLs of all members, as a list for etcdctl.</summary>
+    /// <summary>The client URLs of all members, as a comma-separated list for etcdctl.</summary>
     public string Endpoints => string.Join(',', Members.Select(static member => member.ClientUrl));
 
-    /// <summary>Starts a new cluster of the server of this build and waits until all members are ready.</summary>
+    /// <summary>Starts a new cluster with the server from this build and waits until all members are ready.</summary>
     public static Task<LocalCluster> StartAsync(int size, params string[] options) => StartAsync(ServerProgram.Raft.With(options), size);
 
     /// <summary>Starts a new cluster and waits until all members are ready.</summary>
@@ -63,7 +63,7 @@ public sealed class LocalCluster : IAsyncDisposable
         }
     }
 
-    /// <summary>Creates a further member without starting it.</summary>
+    /// <summary>Creates an additional member without starting it.</summary>
     public LocalMember AddMember(string name)
     {
         var member = new LocalMember(name, Path.Combine(Folder, name))
@@ -93,9 +93,9 @@ public sealed class LocalCluster : IAsyncDisposable
     /// <summary>Starts all members as a new cluster.</summary>
     public void StartAll() => Members.ForEach(member => Start(member));
 
-    /// <summary>Starts a member. If its folder contains data, it continues with its identity.</summary>
+    /// <summary>Starts a member. A member whose data directory already contains data keeps its identity.</summary>
     /// <param name="state">The value of <c>--initial-cluster-state</c>: new, existing or await.</param>
-    /// <param name="options">Flags in addition to those of the program.</param>
+    /// <param name="options">Additional flags for this member.</param>
     public void Start(LocalMember member, string state = "new", params string[] options)
     {
         var initialCluster = string.Join(',', Members.Select(other => $"{other.Name}={other.PeerUrl}"));
@@ -110,13 +110,13 @@ public sealed class LocalCluster : IAsyncDisposable
         Restart(member);
     }
 
-    /// <summary>Starts a member with the arguments of its last start.</summary>
+    /// <summary>Restarts a member with its previous arguments.</summary>
     public void Restart(LocalMember member) => member.Process = ChildProcess.Start(Program.Path, member.Arguments, Program.Variables);
 
-    /// <summary>The channel to the client URL of a member. The cluster disposes it.</summary>
+    /// <summary>Returns the channel to a member's client URL. The cluster owns and disposes the channel.</summary>
     public GrpcChannel GetChannel(LocalMember member) => GetChannel(member.ClientUrl);
 
-    /// <summary>The channel to the peer URL of a member. The cluster disposes it.</summary>
+    /// <summary>Returns the channel to a member's peer URL. The cluster owns and disposes the channel.</summary>
     public GrpcChannel GetPeerChannel(LocalMember member) => GetChannel(member.PeerUrl);
 
     /// <summary>Waits until all members are ready.</summary>
@@ -150,7 +150,7 @@ public sealed class LocalCluster : IAsyncDisposable
         return leader!;
     }
 
-    /// <summary>Waits for a condition. Failed requests count as false.</summary>
+    /// <summary>Polls until a condition is true. A failed request counts as false.</summary>
     /// <exception cref="InvalidOperationException">The member has exited. The message contains its output.</exception>
     /// <exception cref="TimeoutException">The condition remained false. The message contains the output of the member.</exception>
     public static async Task WaitUntilAsync(string condition, LocalMember member, Func<Task<bool>> isTrue)
@@ -165,7 +165,7 @@ public sealed class LocalCluster : IAsyncDisposable
             }
             catch (Exception error) when (error is HttpRequestException or RpcException or TaskCanceledException)
             {
-                // The member does not respond yet.
+                // The member is not responding yet; retry.
             }
 
             if (!member.IsRunning)

@@ -26,7 +26,7 @@ public sealed class LocalMember(string name, string dataDirectory)
 
     public string MetricsUrl => $"{MetricsScheme}://127.0.0.1:{_metricsPort}";
 
-    /// <summary>The process of the last start. It may have exited.</summary>
+    /// <summary>The most recently started process, which may have exited.</summary>
     public ChildProcess? Process { get; internal set; }
 
     public bool IsRunning => Process is { HasExited: false };

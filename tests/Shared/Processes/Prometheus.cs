@@ -5,10 +5,10 @@ using System.Text.Json;
 
 namespace Raft.Processes;
 
-/// <summary>An address that Prometheus scrapes, and the labels of its series. Labels of the metrics themselves take precedence.</summary>
+/// <summary>A scrape target and the labels to add to its series. Labels that the target exports take precedence.</summary>
 public sealed record PrometheusTarget(string Url, IReadOnlyDictionary<string, string> Labels);
 
-/// <summary>A real Prometheus that scrapes its targets and evaluates its rules every second.</summary>
+/// <summary>A real Prometheus server that scrapes its targets and evaluates its rules every second.</summary>
 public sealed class Prometheus : IAsyncDisposable
 {
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("raft-prometheus-");
@@ -17,7 +17,7 @@ public sealed class Prometheus : IAsyncDisposable
 
     private Prometheus(IEnumerable<PrometheusTarget> targets, string rules)
     {
-        // JSON is valid YAML.
+        // Write the configuration as JSON, which is valid YAML.
         var configuration = new
         {
             global = new { scrape_interval = "1s", scrape_timeout = "1s", evaluation_interval = "1s" },
@@ -42,11 +42,11 @@ public sealed class Prometheus : IAsyncDisposable
         ]);
     }
 
-    /// <param name="targets">The targets.</param>
+    /// <param name="targets">The scrape targets.</param>
     /// <param name="rules">The content of a rule file, as YAML or JSON.</param>
     public static Prometheus Start(IEnumerable<PrometheusTarget> targets, string rules = "{}") => new(targets, rules);
 
-    /// <summary>Returns the number of series that a query returns now; 0 also while Prometheus starts.</summary>
+    /// <summary>Returns the number of series that an instant query yields, or 0 while Prometheus is starting.</summary>
     /// <exception cref="InvalidOperationException">The query is invalid.</exception>
     public async Task<int> CountAsync(string query)
     {
@@ -67,7 +67,7 @@ public sealed class Prometheus : IAsyncDisposable
     }
 
     /// <summary>Waits until each of the queries has returned a series at least once.</summary>
-    /// <returns>The queries that have returned none within the timeout.</returns>
+    /// <returns>The queries that returned no series within the timeout.</returns>
     public async Task<IReadOnlyList<string>> FindEmptyAsync(IEnumerable<string> queries, TimeSpan timeout)
     {
         var empty = queries.ToList();

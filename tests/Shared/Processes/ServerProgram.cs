@@ -2,22 +2,22 @@
 
 namespace Raft.Processes;
 
-/// <summary>A server that speaks etcd's API, and the command line of its members.</summary>
-/// <param name="Name">Its name in messages.</param>
-/// <param name="Path">The path of the program.</param>
-/// <param name="ReadyPath">The HTTP path that returns a success when a member is ready.</param>
+/// <summary>A server binary that implements the etcd API, and the command line used to start its members.</summary>
+/// <param name="Name">The name used in messages.</param>
+/// <param name="Path">The path to the binary.</param>
+/// <param name="ReadyPath">The HTTP path that returns a success status when a member is ready.</param>
 public sealed record ServerProgram(string Name, string Path, string ReadyPath)
 {
     /// <summary>
-    /// The server of this build, or the program in <c>RAFT_SERVER</c>, for example that of the container image. The test project must
-    /// reference the server.
+    /// The server from this build, or the binary that <c>RAFT_SERVER</c> points to, such as the binary from the container image. The test
+    /// project must reference the server project.
     /// </summary>
     public static ServerProgram Raft => new(
         "raft", Environment.GetEnvironmentVariable("RAFT_SERVER") ?? System.IO.Path.Combine(AppContext.BaseDirectory, "Raft.Server"),
         "/readyz");
 
-    /// <summary>The etcd 3.5 that <c>tests/etcd.sh</c> installs.</summary>
-    /// <exception cref="InvalidOperationException">It is not installed.</exception>
+    /// <summary>The etcd 3.5 binary that <c>tests/etcd.sh</c> installs.</summary>
+    /// <exception cref="InvalidOperationException">etcd is not installed.</exception>
     public static ServerProgram Etcd
     {
         get
@@ -32,20 +32,18 @@ public sealed record ServerProgram(string Name, string Path, string ReadyPath)
         }
     }
 
-    /// <summary>Flags in addition to those for the cluster.</summary>
+    /// <summary>Flags to pass in addition to the cluster flags.</summary>
     public IReadOnlyList<string> Options { get; init; } = [];
 
-    /// <summary>
-    /// Creates the arguments of a member. The default are the flags for its cluster, which all servers with etcd's flags support.
-    /// </summary>
+    /// <summary>Builds a member's command-line arguments. If null, the member gets etcd's standard cluster flags.</summary>
     public Func<LocalMember, IEnumerable<string>>? CreateArguments { get; init; }
 
-    /// <summary>Environment variables of the members.</summary>
+    /// <summary>Environment variables for the member processes.</summary>
     public IReadOnlyDictionary<string, string> Variables { get; init; } = new Dictionary<string, string>();
 
     public ServerProgram With(params IEnumerable<string> options) => this with { Options = [.. Options, .. options] };
 
-    /// <summary>The flags of a member that joins or starts a cluster.</summary>
+    /// <summary>Returns the flags with which a member bootstraps or joins a cluster.</summary>
     public static IEnumerable<string> GetClusterFlags(
         string name, string dataDirectory, string clientUrl, string peerUrl, string initialCluster, string state) =>
     [

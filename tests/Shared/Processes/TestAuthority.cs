@@ -23,13 +23,13 @@ public sealed class TestAuthority : IDisposable
     public X509Certificate2 Certificate { get; }
 
     /// <summary>Writes NAME.crt and NAME.key for this machine. Existing files are replaced atomically.</summary>
-    /// <param name="folder">The folder for the files.</param>
+    /// <param name="folder">The output directory.</param>
     /// <param name="name">The common name of the certificate.</param>
-    /// <param name="usages">The extended key usages. The default is both server and client.</param>
+    /// <param name="usages">The extended key usages. Defaults to both server and client authentication.</param>
     public void Issue(string folder, string name, params string[] usages) =>
         Issue(folder, name, usages.Length == 0 ? [ServerUsage, ClientUsage] : usages, []);
 
-    /// <summary>Writes a certificate for servers and clients that is also valid for other host names.</summary>
+    /// <summary>Writes a server and client certificate that is also valid for the given host names.</summary>
     public void IssueFor(string folder, string name, params string[] hostNames) =>
         Issue(folder, name, [ServerUsage, ClientUsage], hostNames);
 

@@ -4,7 +4,10 @@ using Raft.World.Checks;
 
 namespace Raft.Simulation.Tests.Checks;
 
-/// <summary>Records the time until which each lease must exist, and the time at which it ends. Lease IDs are not reused.</summary>
+/// <summary>
+/// Checks that no lease expires early. It records how long each lease is guaranteed to exist and when the lease is deleted. Lease IDs are
+/// never reused.
+/// </summary>
 /// <param name="now">The simulated time in milliseconds.</param>
 internal sealed class LeaseChecker(Func<long> now)
 {
@@ -18,13 +21,13 @@ internal sealed class LeaseChecker(Func<long> now)
     public int EndedCount => _endedAt.Count;
 
     /// <summary>
-    /// Called for the response to a grant or a renewal. The lease exists for its time to live from the time of the request, measured
-    /// with the fastest clock, minus one tick, because the first tick may follow at once. This holds for every leader.
+    /// Records a successful grant or renewal. The lease must then exist for its TTL, counted from the time of the request, even if the
+    /// leader changes. The TTL is measured on the fastest clock and reduced by one tick, because the first tick may occur immediately.
     /// </summary>
     /// <param name="lease">The ID of the lease.</param>
     /// <param name="requestedAt">The time at which the request was sent.</param>
-    /// <param name="ttlSeconds">The time to live in the response.</param>
-    /// <param name="tickMs">The time between two ticks of the fastest clock.</param>
+    /// <param name="ttlSeconds">The TTL in the response.</param>
+    /// <param name="tickMs">The tick interval of the fastest clock.</param>
     public void OnRenewed(long lease, long requestedAt, long ttlSeconds, int tickMs)
     {
         var until = requestedAt + (((ttlSeconds * TicksPerSecond) - 1) * tickMs);
@@ -38,13 +41,13 @@ internal sealed class LeaseChecker(Func<long> now)
         }
     }
 
-    /// <summary>Called before a client revokes a lease. After this call, the lease may end at any time.</summary>
+    /// <summary>Called before a client revokes a lease. After this call, the lease may be deleted at any time.</summary>
     public void OnRevoking(long lease) => _maybeRevoked.Add(lease);
 
     /// <summary>Whether a lease must exist now.</summary>
     public bool MustExist(long lease) => !_maybeRevoked.Contains(lease) && now() < _guaranteedUntil.GetValueOrDefault(lease);
 
-    /// <summary>Called when the first member applies the end of a lease.</summary>
+    /// <summary>Called when the first member applies the expiry or revocation of a lease.</summary>
     public void OnEnded(long lease)
     {
         _endedAt[lease] = now();

@@ -9,8 +9,8 @@ using Raft.Protocol.V1;
 namespace Raft.Simulation.Tests.Checks;
 
 /// <summary>
-/// A state machine that never crashes. It applies each entry as soon as a member has applied it, and provides the complete
-/// history of keys and leases, with which the events of watchers are compared.
+/// A state machine that never crashes. It applies each entry as soon as a member has applied it, and provides the complete history of keys
+/// and leases against which watch events are checked.
 /// </summary>
 /// <param name="leaseEnded">Called with the ID of each lease that expires or is revoked.</param>
 internal sealed class ReferenceStore(Action<long> leaseEnded)
@@ -23,7 +23,7 @@ internal sealed class ReferenceStore(Action<long> leaseEnded)
     private readonly List<long> _otherRevisions = [];
     private readonly HashSet<long> _leases = [];
 
-    /// <summary>All changes of keys, in the order of their revisions.</summary>
+    /// <summary>All key changes, in revision order.</summary>
     public IReadOnlyList<StoreEvent> Events => _events;
 
     public long Revision => _store.Revision;
@@ -52,8 +52,8 @@ internal sealed class ReferenceStore(Action<long> leaseEnded)
     }
 
     /// <summary>
-    /// Converts a revision to one that counts only changes of the checked keys. This preserves their order, and the checkers of
-    /// linearizability can account for every revision.
+    /// Renumbers a revision so that only changes to the checked keys count. This preserves their order and lets the linearizability
+    /// checkers account for every revision.
     /// </summary>
     public long WithoutOtherKeys(long revision)
     {
@@ -61,7 +61,7 @@ internal sealed class ReferenceStore(Action<long> leaseEnded)
         return revision - (position >= 0 ? position + 1 : ~position);
     }
 
-    /// <summary>The position in <see cref="Events"/> of the first event with at least this revision.</summary>
+    /// <summary>Returns the index in <see cref="Events"/> of the first event at or after the given revision.</summary>
     public int FindRevision(long revision)
     {
         var (from, until) = (0, _events.Count);

@@ -7,8 +7,8 @@ using Raft.World.Checks;
 namespace Raft.Simulation.Tests.Checks;
 
 /// <summary>
-/// A hash of the replicated state: the data that clients can read, the configuration and the client sessions. The progress of a
-/// member in deleting compacted versions is local and not included.
+/// A hash of the replicated state: the data that clients can read, the configuration and the client sessions. Compaction progress is
+/// excluded, because it differs between members.
 /// </summary>
 internal static class StateHash
 {

@@ -9,17 +9,17 @@ using Raft.World.Checks;
 namespace Raft.Simulation.Tests.Checks;
 
 /// <summary>
-/// Compares the events that one watcher receives with the history. The watcher may continue on other members and streams.
+/// Checks the events that a watcher receives against the history, even if the watcher resumes on another member or stream.
 /// </summary>
 /// <param name="name">The name of the watcher, for messages.</param>
 /// <param name="history">The events that the watcher must receive.</param>
 /// <param name="request">The watched keys and options.</param>
 internal sealed class WatchChecker(string name, ReferenceStore history, WatchCreateRequest request)
 {
-    /// <summary>Position in the history. The watcher does not need any event before it.</summary>
+    /// <summary>The current index in the history. The watcher needs no earlier events.</summary>
     private int _position;
 
-    /// <summary>The revision from which the watcher continues, or 0 if it starts with the revision of the next response.</summary>
+    /// <summary>The revision from which the watcher resumes, or 0 if it starts with the revision of the next response.</summary>
     public long Next { get; private set; }
 
     /// <summary>The member to which the watcher is connected.</summary>
@@ -30,7 +30,7 @@ internal sealed class WatchChecker(string name, ReferenceStore history, WatchCre
 
     public long DeliveredEvents { get; private set; }
 
-    /// <summary>The request with which the watcher continues.</summary>
+    /// <summary>Creates the request that resumes the watch.</summary>
     public WatchCreateRequest ToRequest()
     {
         var resumed = request.Clone();
@@ -38,7 +38,7 @@ internal sealed class WatchChecker(string name, ReferenceStore history, WatchCre
         return resumed;
     }
 
-    /// <summary>Continues from a revision, which the watcher may already have seen.</summary>
+    /// <summary>Resumes from the given revision, which the watcher may already have seen.</summary>
     public void GoTo(long revision) => (Next, _position) = (revision, history.FindRevision(revision));
 
     public void OnCreated(WatchMessage response)
@@ -51,7 +51,7 @@ internal sealed class WatchChecker(string name, ReferenceStore history, WatchCre
     }
 
     /// <summary>
-    /// Called when the watch is cancelled because its next revision is compacted. It continues after the compacted revisions.
+    /// Called when the watch is cancelled because its next revision has been compacted. The watcher resumes after the compacted revisions.
     /// </summary>
     public void OnCompacted(WatchMessage response)
     {
@@ -91,7 +91,7 @@ internal sealed class WatchChecker(string name, ReferenceStore history, WatchCre
         var mayOmitPrevious = !request.PrevKv || expected!.PrevKv is null || expected.Kv.ModRevision <= history.CompactedRevision;
         Verify(
             received.PrevKv is null ? mayOmitPrevious : request.PrevKv && received.PrevKv.Equals(expected!.PrevKv),
-            $"{name} receives {Describe(received)} with the previous pair {received.PrevKv}, but it was {expected!.PrevKv}");
+            $"{name} receives {Describe(received)} with prev_kv {received.PrevKv}, but expected {expected!.PrevKv}");
         _position++;
         DeliveredEvents++;
     }

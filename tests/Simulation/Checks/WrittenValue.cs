@@ -5,12 +5,12 @@ using Raft.Protocol.V1;
 
 namespace Raft.Simulation.Tests.Checks;
 
-/// <summary>The value that a client writes with a command.</summary>
+/// <summary>Extracts the written value from a command.</summary>
 internal static class WrittenValue
 {
     /// <summary>
-    /// Returns the value if the client has no session. The log may contain a request of a session several times; the history shows
-    /// whether it takes effect once.
+    /// Returns the value that an entry writes, or null if the request belongs to a session. Such a request may legitimately appear in the
+    /// log several times; the history check verifies that it takes effect only once.
     /// </summary>
     public static string? Of(LogEntry entry)
     {

@@ -8,7 +8,7 @@ using Raft.World;
 
 namespace Raft.Simulation.Tests.Clients;
 
-/// <summary>Changes several keys in one revision. Watchers must receive these changes together.</summary>
+/// <summary>A client that changes several keys in one revision. Watchers must receive these changes together.</summary>
 internal sealed class BatchWriter(Simulator simulator, SeededRandom random)
 {
     private const int Keys = 6;
@@ -18,7 +18,7 @@ internal sealed class BatchWriter(Simulator simulator, SeededRandom random)
     private int _lastValue;
     private int _servedAfterRecovery;
 
-    /// <summary>Whether enough requests have succeeded since the end of the faults.</summary>
+    /// <summary>Whether enough requests have succeeded during recovery.</summary>
     public bool IsDone => _servedAfterRecovery >= RequestsAfterRecovery;
 
     public void Begin() => simulator.Schedule(random.Between(0, 500), Send);

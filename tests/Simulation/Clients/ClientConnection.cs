@@ -10,8 +10,8 @@ namespace Raft.Simulation.Tests.Clients;
 /// <summary>
 /// Sends the requests of one client, one at a time, to the member to which it is connected. This member may be a follower.
 /// </summary>
-/// <param name="simulator">The run.</param>
-/// <param name="random">The source of all choices.</param>
+/// <param name="simulator">The simulator that runs the client.</param>
+/// <param name="random">The source of randomness.</param>
 /// <param name="isSticky">
 /// Whether the client stays connected to a leader as long as this member responds and considers itself the leader.
 /// </param>
@@ -26,18 +26,19 @@ internal sealed class ClientConnection(Simulator simulator, SeededRandom random,
     public bool IsSticky => isSticky;
 
     /// <summary>
-    /// The members to which clients connect: all that ever existed, and after the end of the faults only the current voters.
+    /// Returns the members that clients may connect to: every member that ever existed during the fault phase, and only the current voters
+    /// during recovery.
     /// </summary>
     public static List<SimulatedMember> Known(Simulator simulator) => !simulator.IsHealing
         ? [.. simulator.Members]
         : [.. simulator.Members.Where(member => simulator.Membership.LatestConfiguration.Voters.Contains(member.Id))];
 
-    /// <summary>Connects to another member for the next request.</summary>
+    /// <summary>Drops the connection, so that the next request selects a member again.</summary>
     public void Disconnect() => Member = null;
 
     /// <summary>
-    /// Sends a request. Calls <paramref name="onResponse"/> with the response, or <paramref name="onFailure"/> with the reason
-    /// and whether it is certain that the request is never executed.
+    /// Sends a request. Calls <paramref name="onResponse"/> with the response, or <paramref name="onFailure"/> with the reason and whether
+    /// the error is definite.
     /// </summary>
     public void Call(Func<Node.Node, Task<CommandResult>> send, Action<CommandResult> onResponse, Action<bool, string> onFailure)
     {
@@ -53,7 +54,7 @@ internal sealed class ClientConnection(Simulator simulator, SeededRandom random,
         Member = Choose();
         if (Member.Node is not { } node)
         {
-            // The request was not sent.
+            // The request was never sent, so the error is definite.
             Complete(() => onFailure(true, "connection refused"));
             return;
         }

@@ -9,8 +9,8 @@ using Raft.World.Checks;
 namespace Raft.Simulation.Tests.Clients;
 
 /// <summary>
-/// Records the requests and responses of all clients for the checkers of linearizability. The checkers do not know the other keys, so the
-/// revisions count only changes of the checked keys.
+/// Records the requests and responses of all clients for the linearizability checkers. The checkers see only a subset of the keys, so
+/// revisions are renumbered to count only changes to those keys.
 /// </summary>
 internal sealed class ClientHistory(ReferenceStore reference)
 {
@@ -33,8 +33,8 @@ internal sealed class ClientHistory(ReferenceStore reference)
             _history.Return(number, Convert(response), now);
     }
 
-    /// <summary>Checks that a single order of all requests, which agrees with their revisions, explains all responses.</summary>
-    /// <exception cref="SafetyViolationException">No such order exists.</exception>
+    /// <summary>Checks that the history is linearizable and consistent with its revisions.</summary>
+    /// <exception cref="SafetyViolationException">The history is not linearizable.</exception>
     public void Check()
     {
         var operations = _history.Operations;

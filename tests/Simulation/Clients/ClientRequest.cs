@@ -6,7 +6,7 @@ using Raft.Protocol.V1;
 
 namespace Raft.Simulation.Tests.Clients;
 
-/// <summary>A request of a simulated client. Writes become commands, and reads use a view of the store.</summary>
+/// <summary>A request from a simulated client. Writes become commands, and reads use a view of the store.</summary>
 internal sealed record ClientRequest
 {
     public required RequestKind Kind { get; init; }
@@ -16,7 +16,7 @@ internal sealed record ClientRequest
     /// <summary>The value that a put or a compare-and-swap writes. It is unique within a run.</summary>
     public string Value { get; init; } = "";
 
-    /// <summary>For a compare-and-swap, the expected mod revision of the key. For a compaction, its revision. Otherwise 0.</summary>
+    /// <summary>For a compare-and-swap, the expected mod revision of the key. For a compaction, the target revision. Otherwise 0.</summary>
     public long Revision { get; init; }
 
     public bool IsWrite => Kind is not (RequestKind.Read or RequestKind.SerializableRead);

@@ -5,7 +5,7 @@ using Raft.Protocol.V1;
 
 namespace Raft.Simulation.Tests.Clients;
 
-/// <summary>The session of a client. It numbers the requests, so that the store can detect repeated ones.</summary>
+/// <summary>A client session. It numbers requests so that the store can detect retries.</summary>
 internal sealed class ClientSession
 {
     private ulong _id;
@@ -17,10 +17,10 @@ internal sealed class ClientSession
 
     public void Close() => _id = 0;
 
-    /// <summary>The number of a new request. The client no longer needs the responses to earlier requests.</summary>
+    /// <summary>Returns the session stamp for a new request. The stamp acknowledges all earlier responses.</summary>
     public SessionStamp Next() => new() { Session = _id, Sequence = ++_sequence, Acknowledged = _sequence - 1 };
 
-    /// <summary>Whether an error does not reveal if earlier attempts of the request were executed.</summary>
+    /// <summary>Whether an earlier attempt may have been executed despite this error.</summary>
     public static bool IsOutcomeUnknown(StoreError error) =>
         error == StoreError.SessionNotFound || error == StoreError.SequenceAcknowledged;
 }

@@ -12,8 +12,9 @@ using Raft.World.Checks;
 namespace Raft.Simulation.Tests.Clients;
 
 /// <summary>
-/// Grants a lease, attaches keys to it and renews it. After some time, it revokes or abandons the lease and grants the next one.
-/// Reports all responses to the <see cref="LeaseChecker"/>. After the end of the faults, it renews or abandons its last lease.
+/// A client that grants a lease, attaches keys to it and renews it. After a while, the client revokes or abandons the lease and grants a
+/// new one. It reports all responses to the <see cref="LeaseChecker"/>. During recovery, it either keeps renewing its last lease or
+/// abandons it.
 /// </summary>
 internal sealed class LeaseHolder(Simulator simulator, int number, SeededRandom random)
 {
@@ -31,12 +32,10 @@ internal sealed class LeaseHolder(Simulator simulator, int number, SeededRandom 
     private int _renewedAfterRecovery;
     private int _puts;
 
-    /// <summary>
-    /// Whether enough renewals have succeeded since the end of the faults. Always true if the last lease is abandoned.
-    /// </summary>
+    /// <summary>Whether enough renewals have succeeded during recovery. Always true if the last lease is abandoned.</summary>
     public bool IsDone => !_keepsLastLease || _renewedAfterRecovery >= RenewalsAfterRecovery;
 
-    /// <summary>Whether it renews this lease until the end of the run.</summary>
+    /// <summary>Whether this client keeps renewing the given lease until the end of the run.</summary>
     public bool Keeps(long lease) => _keepsLastLease && lease == _lease;
 
     public void Begin() => simulator.Schedule(random.Between(0, 500), Grant);
@@ -65,7 +64,7 @@ internal sealed class LeaseHolder(Simulator simulator, int number, SeededRandom 
     private void Put()
     {
         var key = $"l{number}.{_lease}.{_keys.Count}";
-        var put = new PutRequest { Key = Bytes(key), Value = Bytes($"{key} {++_puts}"), Lease = _lease }; // A retry writes another value.
+        var put = new PutRequest { Key = Bytes(key), Value = Bytes($"{key} {++_puts}"), Lease = _lease }; // A retry uses a new value.
         Send(
             $"put {key}",
             node => node.ProposeAsync(new Command { Put = put }),

@@ -24,7 +24,7 @@ internal sealed class SimulatedClient(Simulator simulator, int number, bool hasS
     private int _lastValue;
     private int _servedAfterRecovery;
 
-    /// <summary>Whether enough requests have succeeded since the end of the faults.</summary>
+    /// <summary>Whether enough requests have succeeded during recovery.</summary>
     public bool IsDone => _servedAfterRecovery >= RequestsAfterRecovery;
 
     public void Begin() => simulator.Schedule(random.Between(0, 500), Send);
@@ -107,7 +107,7 @@ internal sealed class SimulatedClient(Simulator simulator, int number, bool hasS
         SendNext();
     }
 
-    /// <summary>Handles an error from the state machine, which is final.</summary>
+    /// <summary>Handles a rejection by the state machine. The request is not retried.</summary>
     private void OnRejected(Attempt attempt, StoreError error)
     {
         simulator.Trace.Note(_connection.Member?.Id, $"client {number}: {attempt.Request}: {error.Message}");
@@ -118,7 +118,9 @@ internal sealed class SimulatedClient(Simulator simulator, int number, bool hasS
         SendNext();
     }
 
-    /// <summary>A client with a session sends the request again with the same number. Others leave the outcome open.</summary>
+    /// <summary>
+    /// Handles a failed attempt. A client with a session retries with the same sequence number; a client without a session gives up.
+    /// </summary>
     private void OnFailure(Attempt attempt, bool isDefinite, string reason)
     {
         simulator.Trace.Note(_connection.Member?.Id, $"client {number}: {attempt.Request}: {reason}");
@@ -193,7 +195,7 @@ internal sealed class SimulatedClient(Simulator simulator, int number, bool hasS
     };
 
     /// <summary>An attempt to send a request.</summary>
-    /// <param name="Operation">Its number in the history.</param>
+    /// <param name="Operation">The operation number in the history.</param>
     /// <param name="KnownBefore">The latest revision that any client knew when the request was created.</param>
     private sealed record Attempt(ClientRequest Request, long? Operation, long KnownBefore)
     {

@@ -11,15 +11,15 @@ using Raft.World.Checks;
 namespace Raft.Simulation.Tests.Clients;
 
 /// <summary>
-/// A client that watches some keys and reads quickly or slowly. From time to time, and whenever its member fails, it continues on
-/// another member. After the end of the faults, it must receive all events.
+/// A client that watches a set of keys and consumes events at varying speeds. It resumes on another member occasionally, and whenever its
+/// current member fails. It must have received all events by the end of recovery.
 /// </summary>
 internal sealed class SimulatedWatcher
 {
     private const int CheckIntervalMsMax = 400;
     private const int RepeatedRevisionsMax = 50;
 
-    // A slow watcher must also receive all events before the end of the recovery.
+    // Maximum delay between reads during recovery, so that even a slow watcher catches up in time.
     private const int RecoveryReadMsMax = 20;
 
     private readonly Simulator _simulator;
@@ -40,7 +40,7 @@ internal sealed class SimulatedWatcher
         _readMs = random.Pick([1, 20, 500]);
     }
 
-    /// <summary>Whether the watcher is connected and has received all events since the end of the faults.</summary>
+    /// <summary>Whether the watcher is connected, has made progress during recovery, and has received all events.</summary>
     public bool IsDone => _hasProgressAfterRecovery && IsConnected && _watch.HasAll;
 
     public long DeliveredEvents => _watch.DeliveredEvents;
@@ -72,7 +72,7 @@ internal sealed class SimulatedWatcher
         (_incarnation, _watch.Member) = (_member.Incarnation, _member.Id);
         if (_watch.Next > 1 && _random.Below(8) == 0)
         {
-            // Receives some events again.
+            // Rewind, so that some events are delivered again.
             _watch.GoTo(_random.Between((int)Math.Max(1, _watch.Next - RepeatedRevisionsMax), (int)_watch.Next));
         }
 
@@ -109,7 +109,7 @@ internal sealed class SimulatedWatcher
         });
     }
 
-    /// <summary>Takes pending messages, as the server does.</summary>
+    /// <summary>Dequeues pending messages from the watch channel, as the server does.</summary>
     private void Read(WatchChannel channel)
     {
         for (var count = _random.Between(1, 4); count > 0; count--)

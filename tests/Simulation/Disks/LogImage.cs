@@ -18,22 +18,20 @@ internal sealed class LogImage
 
     public HardState HardState { get; private set; }
 
-    /// <summary>The entry before the first one in the list.</summary>
+    /// <summary>The ID of the entry that precedes the first entry in the list.</summary>
     public EntryId Base { get; private set; }
 
     public EntryId Last => _entries.Count > 0 ? _entries[^1].Id : Base;
 
     public IReadOnlyList<LogEntry> Entries => _entries;
 
-    /// <summary>
-    /// Whether the log contains an entry, or the state contains its effect because the entry is at or before the base.
-    /// </summary>
+    /// <summary>Whether the entry is in the log, or is at or before the base and therefore already part of the state.</summary>
     public bool Holds(EntryId id) => id.Index <= Base.Index || At(id.Index)?.Id == id;
 
     public LogEntry? At(LogIndex index) =>
         index > Base.Index && index <= Last.Index ? _entries[(int)(index.Value - Base.Index.Value) - 1] : null;
 
-    /// <summary>The entry before an index, or the base.</summary>
+    /// <summary>Returns the ID of the entry before the given index, or the base if the list has no such entry.</summary>
     public EntryId Before(LogIndex index) => At(index.Previous)?.Id ?? Base;
 
     public void Write(LogWrite write)

@@ -2,5 +2,5 @@
 
 namespace Raft.Simulation.Tests.Disks;
 
-/// <summary>The member loses power at the current step.</summary>
+/// <summary>Thrown to simulate a power failure at the member's current step.</summary>
 internal sealed class PowerLossException : Exception;

@@ -12,26 +12,26 @@ using WireConfiguration = Raft.Protocol.V1.ConfigurationRecord;
 namespace Raft.Simulation.Tests.Disks;
 
 /// <summary>
-/// An ordered store that loses recent batches in a crash. It keeps at least the batches before the last completed flush, because
-/// a real store can also flush on its own.
+/// An ordered store that loses recent batches in a crash. Batches written before the last completed flush always survive. Later batches may
+/// survive too, because a real store also flushes automatically.
 /// </summary>
 internal sealed class SimulatedStore : IStateStore
 {
     private readonly InMemoryOrderedStore _present = new();
 
-    // The states that may remain after a crash: that of the last flush, and the state after each later batch.
+    // The states that may survive a crash: the state at the last flush and the state after each later batch.
     private readonly List<InMemoryOrderedStore> _recoverable = [new()];
 
     /// <summary>Called at each point at which the member may crash.</summary>
     public Action OnStep { get; set; } = static () => { };
 
-    /// <summary>Called when a batch with a new applied index is visible.</summary>
+    /// <summary>Called when a batch with a new applied index becomes visible.</summary>
     public Action<EntryId, Configuration> OnApplied { get; set; } = static (_, _) => { };
 
     /// <summary>Called when a snapshot has replaced the content.</summary>
     public Action<EntryId, Configuration> OnInstalled { get; set; } = static (_, _) => { };
 
-    /// <summary>Runs an action after the duration of a flush.</summary>
+    /// <summary>Schedules an action to run after the simulated flush latency.</summary>
     public Action<Action> Later { get; set; } = static done => done();
 
     public InMemoryOrderedStore Present => _present;
@@ -104,7 +104,7 @@ internal sealed class SimulatedStore : IStateStore
 
     public Task DefragmentAsync() => Task.CompletedTask;
 
-    /// <summary>Reverts to a state that may remain after a crash.</summary>
+    /// <summary>Reverts to a randomly chosen state that could survive a crash.</summary>
     public void Crash(SeededRandom random)
     {
         var remaining = _recoverable[random.Below(_recoverable.Count)];
@@ -130,7 +130,7 @@ internal sealed class SimulatedStore : IStateStore
                 [.. members.Learners.Select(id => new MemberId(id))]));
     }
 
-    /// <summary>A snapshot in memory. The simulated network transfers it without files.</summary>
+    /// <summary>An in-memory snapshot. The simulated network transfers it without files.</summary>
     internal sealed class Snapshot(InMemoryOrderedStore content) : IStateSnapshot, IReceivedSnapshot
     {
         public InMemoryOrderedStore Content => content;

@@ -8,8 +8,8 @@ using Raft.World;
 namespace Raft.Simulation.Tests.Faults;
 
 /// <summary>
-/// Changes the configuration and transfers the leadership during all other faults. It also starts new members, and replaces
-/// members whose log is corrupt.
+/// Changes the membership and transfers leadership while other faults are being injected. It also starts new members and replaces members
+/// whose log is corrupt.
 /// </summary>
 internal sealed class MembershipNemesis
 {
@@ -53,8 +53,8 @@ internal sealed class MembershipNemesis
     public bool IsRemoved(MemberId member) => _removed.Contains(member);
 
     /// <summary>
-    /// Whether the log of a member may become corrupt. The other members must remain available without it. Therefore, no other
-    /// member may be corrupt, and no other change may be pending.
+    /// Whether the simulator may corrupt this member's log. The cluster must remain available without the member, so no other member may be
+    /// corrupt and no membership change may be pending.
     /// </summary>
     public bool CanLose(MemberId member) =>
         LatestConfiguration.Voters.Count >= 3
@@ -64,7 +64,7 @@ internal sealed class MembershipNemesis
             .Any(entry => entry.Id.Index > _latestChange && entry.Kind == EntryKind.ConfigurationChange)
         && LatestConfiguration.Members.All(id => id == member || _simulator.Find(id) is { Disk.IsCorrupt: false });
 
-    /// <summary>Called when a member applies a configuration change.</summary>
+    /// <summary>Called when a member applies a membership change.</summary>
     public void OnConfigurationApplied(LogIndex index, Configuration configuration)
     {
         if (index <= _latestChange)
@@ -80,8 +80,8 @@ internal sealed class MembershipNemesis
     }
 
     /// <summary>
-    /// Called with the applied index of the leader, or of a member that has applied its own removal. It confirms all changes up
-    /// to this index.
+    /// Confirms all membership changes up to the given index, which is the applied index of the leader or of a member that has applied its
+    /// own removal.
     /// </summary>
     public void OnChangeConfirmed(LogIndex applied)
     {
@@ -119,7 +119,7 @@ internal sealed class MembershipNemesis
     private void TransferLeadership(SimulatedMember leader)
     {
         var target = _random.Pick([.. LatestConfiguration.Members]);
-        _simulator.Trace.Note(leader.Id, $"request to member {leader.Id}: transfer the leadership to member {target}");
+        _simulator.Trace.Note(leader.Id, $"request to member {leader.Id}: transfer leadership to member {target}");
         Ignore(leader.Node!.TransferLeadershipAsync(target));
     }
 
@@ -166,7 +166,7 @@ internal sealed class MembershipNemesis
     private void Track<T>(Task<T> request, ConfigurationChangeKind kind)
     {
         _pendingRequests++;
-        _simulator.Schedule(RequestTimeoutMs, () => _pendingRequests--); // With or without a response.
+        _simulator.Schedule(RequestTimeoutMs, () => _pendingRequests--); // Runs whether or not a response arrives.
         _simulator.OnCompleted(request, done =>
         {
             _isWaiting = false;

@@ -5,7 +5,7 @@ using Raft.World;
 
 namespace Raft.Simulation.Tests.Faults;
 
-/// <summary>Injects faults with the probabilities of the run, until the recovery begins.</summary>
+/// <summary>Injects faults with the configured probabilities until recovery begins.</summary>
 internal sealed class Nemesis(Simulator simulator, SeededRandom random)
 {
     private const int PeriodMs = 100;
@@ -43,8 +43,8 @@ internal sealed class Nemesis(Simulator simulator, SeededRandom random)
     }
 
     /// <summary>
-    /// Suspends a leader and isolates it until some time after it has resumed. In the meantime, the others elect a new leader. The old
-    /// leader cannot detect this: according to its clock, it has just received messages from all of them.
+    /// Suspends a leader and isolates it until some time after it has resumed. In the meantime, its peers elect a new leader. The old
+    /// leader cannot detect this: according to its clock, it has just received messages from all peers.
     /// </summary>
     private void SuspendLeader(SimulatedMember leader)
     {
@@ -86,14 +86,14 @@ internal sealed class Nemesis(Simulator simulator, SeededRandom random)
     private void ReportRefusedConnection(SimulatedMember member)
     {
         var other = random.Pick([.. simulator.Members]).Id;
-        simulator.Trace.Fault(member.Id, $"member {member.Id} receives a wrong report that member {other} refuses connections");
+        simulator.Trace.Fault(member.Id, $"member {member.Id} receives a false report that member {other} refuses connections");
         member.Node?.ConnectionRefused(other);
     }
 
     private void ChangeClock(SimulatedMember member)
     {
         member.ClockOffsetMs = random.Between(-100_000, 100_000);
-        simulator.Trace.Fault(member.Id, $"the clock of member {member.Id} is wrong by {member.ClockOffsetMs} ms");
+        simulator.Trace.Fault(member.Id, $"the clock of member {member.Id} is off by {member.ClockOffsetMs} ms");
     }
 
     private void FailDisk(SimulatedMember member)

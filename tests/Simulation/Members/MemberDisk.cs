@@ -12,16 +12,16 @@ internal sealed class MemberDisk(Simulator simulator, SimulatedMember member)
 {
     public InMemoryDisk Content { get; private set; } = new();
 
-    /// <summary>Syncs that start earlier take until this time.</summary>
+    /// <summary>The time until which the disk is stalled. No new sync completes before then.</summary>
     public long StalledUntil { get; set; }
 
-    /// <summary>Whether a bit has been flipped. The member must detect this, and then never starts again.</summary>
+    /// <summary>Whether a bit has been flipped. The member must detect the corruption and fail to start.</summary>
     public bool IsCorrupt { get; private set; }
 
-    /// <summary>Draws the duration of the next sync.</summary>
+    /// <summary>Returns a random duration for the next sync, including any remaining stall.</summary>
     public int DrawSyncMs() => member.Random.Below(simulator.SyncMilliseconds + 1) + (int)Math.Max(0, StalledUntil - simulator.Now);
 
-    /// <summary>Flips one bit of the log that was durable before the last sync.</summary>
+    /// <summary>Flips one bit in the part of the log that was already durable before the last sync.</summary>
     public void FlipBit()
     {
         var files = Content.List().Where(name => name.EndsWith(".log", StringComparison.Ordinal)).ToList();
@@ -68,7 +68,7 @@ internal sealed class MemberDisk(Simulator simulator, SimulatedMember member)
     }
 
     /// <summary>
-    /// Stops all operations. A power failure loses writes that were not synced; after the crash of a process, the kernel has them.
+    /// Simulates either a power failure, which can lose unsynced writes, or a process crash, which leaves them in the page cache.
     /// </summary>
     public void Crash()
     {
@@ -76,6 +76,6 @@ internal sealed class MemberDisk(Simulator simulator, SimulatedMember member)
         Content = member.Random.Below(3) == 0 ? Content.Copy() : Content.Crash(member.Random.Below);
     }
 
-    /// <summary>Ends all faults except corruption.</summary>
+    /// <summary>Clears all faults except corruption.</summary>
     public void Heal() => (StalledUntil, Content.OperationsUntilFailure, Content.CapacityBytes) = (0, int.MaxValue, long.MaxValue);
 }

@@ -12,7 +12,9 @@ namespace Raft.Simulation.Tests.Members;
 /// <summary>Observes one member through its ports and its status, and checks the rules that concern a single member.</summary>
 internal sealed class MemberMonitor(Simulator simulator, SimulatedMember member)
 {
-    /// <summary>Two election timeouts, plus the time for a delayed response.</summary>
+    /// <summary>
+    /// How long a leader may go without hearing from a quorum: two election timeouts, plus a margin for delayed responses.
+    /// </summary>
     private const long SilentTicksMax = 25;
 
     private readonly Dictionary<MemberId, long> _lastMessageAt = [];
@@ -99,7 +101,7 @@ internal sealed class MemberMonitor(Simulator simulator, SimulatedMember member)
         simulator.Checker.SampleState(member.Id, last, () => StateHash.Of(member.Store.Present));
     }
 
-    /// <summary>Called when the state contains the effects of further entries.</summary>
+    /// <summary>Called after the member has applied more entries.</summary>
     public void OnApplied(EntryId last, Configuration configuration)
     {
         if (last.Index < _applied.Index || (last.Index == _applied.Index && _applied.Term != default))
@@ -107,7 +109,7 @@ internal sealed class MemberMonitor(Simulator simulator, SimulatedMember member)
             SafetyChecker.Verify(
                 last == _applied, SafetyRule.ApplyOrder, $"member {member.Id} applies entry {last.Index} after entry {_applied.Index}",
                 member.Id);
-            return; // A batch without entries, such as a step of a compaction.
+            return; // A batch without entries, such as a compaction step.
         }
 
         for (var index = _applied.Index.Next; index <= last.Index; index = index.Next)

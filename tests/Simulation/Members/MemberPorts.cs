@@ -8,7 +8,7 @@ using Message = Raft.Consensus.Message;
 
 namespace Raft.Simulation.Tests.Members;
 
-/// <summary>Connects the node of one member to the simulated network, and checks everything that it sends.</summary>
+/// <summary>Connects a member's node to the simulated network and checks every message that the node sends.</summary>
 internal sealed class MemberPorts(Simulator simulator, SimulatedMember member) : IPeers, IForwarder
 {
     public void Update(IReadOnlyDictionary<MemberId, IReadOnlyList<string>> peerUrls)

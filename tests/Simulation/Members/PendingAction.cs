@@ -3,8 +3,8 @@
 namespace Raft.Simulation.Tests.Members;
 
 /// <summary>
-/// An action that a member runs after a delay. While it is scheduled, further requests have no effect. It ends with the
-/// incarnation of the member that has created it.
+/// An action that a member runs after a delay. Scheduling it again while it is pending has no effect. The action is cancelled when the
+/// member stops.
 /// </summary>
 internal sealed class PendingAction(SimulatedMember member, Func<int> drawDelayMs, Action action)
 {

@@ -64,7 +64,8 @@ internal sealed class SimulatedLog : IWriteAheadLog
     }
 
     /// <summary>
-    /// Writes some of the pending batches, because in production the log thread may start while the event loop appends more.
+    /// Writes and syncs a random prefix of the pending writes. This mimics production, where the log thread may start a sync while the
+    /// event loop is still appending.
     /// </summary>
     private void Sync()
     {
@@ -115,7 +116,7 @@ internal sealed class SimulatedLog : IWriteAheadLog
             PrepareNextSegment();
     }
 
-    /// <summary>Preparing a segment is an optimization, so its failure has no consequences.</summary>
+    /// <summary>Prepares the next segment. I/O errors are ignored, because this is only an optimization.</summary>
     private void PrepareNextSegment()
     {
         try

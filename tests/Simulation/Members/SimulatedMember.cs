@@ -14,12 +14,12 @@ using Message = Raft.Consensus.Message;
 namespace Raft.Simulation.Tests.Members;
 
 /// <summary>
-/// One member: the production node and log with a simulated disk, clock and network. It can crash at any step, and starts again
-/// with the durable content of its disks.
+/// A simulated member: the production node and log with a simulated disk, clock and network. It can crash at any step and restarts from the
+/// durable content of its disks.
 /// </summary>
 internal sealed class SimulatedMember
 {
-    /// <summary>Time between two ticks of the fastest clock.</summary>
+    /// <summary>The tick interval of the fastest clock.</summary>
     public const int FastestTickMilliseconds = 90;
 
     /// <summary>Maximum duration of an expensive command in the background.</summary>
@@ -38,8 +38,8 @@ internal sealed class SimulatedMember
     private int _stepsUntilCrash = int.MaxValue;
 
     /// <summary>
-    /// Creates and initializes the disk of a member. <paramref name="initialMembers"/> are the members of a new cluster, or null if the
-    /// member joins an existing one.
+    /// Creates a member and initializes its disk. <paramref name="initialMembers"/> are the members of a new cluster, or null if the member
+    /// joins an existing one.
     /// </summary>
     public SimulatedMember(Simulator simulator, MemberId id, IReadOnlyList<Member>? initialMembers, SeededRandom random)
     {
@@ -72,10 +72,10 @@ internal sealed class SimulatedMember
 
     public SimulatedStore Store { get; } = new();
 
-    /// <summary>Null while the member is stopped.</summary>
+    /// <summary>The write-ahead log, or null while the member is stopped.</summary>
     public SimulatedLog? Log { get; private set; }
 
-    /// <summary>Null while the member is stopped.</summary>
+    /// <summary>The node, or null while the member is stopped.</summary>
     public Node.Node? Node { get; private set; }
 
     public bool IsUp => Node is not null;
@@ -83,10 +83,10 @@ internal sealed class SimulatedMember
     /// <summary>Whether the member was removed from the cluster and will not start again.</summary>
     public bool IsDecommissioned { get; private set; }
 
-    /// <summary>Increases with each start and each stop.</summary>
+    /// <summary>A counter that is incremented whenever the member starts or stops.</summary>
     public int Incarnation { get; private set; }
 
-    /// <summary>Time between two ticks. It differs between the members, because clocks drift.</summary>
+    /// <summary>The tick interval. It varies between members to simulate clock drift.</summary>
     public int TickMilliseconds { get; }
 
     /// <summary>Difference between the member's wall clock and the simulated time.</summary>
@@ -110,7 +110,7 @@ internal sealed class SimulatedMember
         (_isPublishingName, _pausedUntil, _failure) = (false, 0, null);
         _iteration = new PendingAction(this, () => Random.Below(4), RunIterations);
         _poll = new PendingAction(this, () => Random.Between(1, 5), () => Node!.SendDeferredCommit());
-        // With a limit of one change for each step, watchers must still catch up before the end of the recovery.
+        // Use shorter delays during recovery, so that watchers catch up in time even if each step reads only one change.
         _catchUp = new PendingAction(this, () => Random.Below(_simulator.IsHealing ? 4 : 20), CatchUp);
         var dispatch = new PendingAction(this, () => Random.Below(20), () => Node!.Watches.Dispatch());
         Disk.Access(() =>
@@ -166,14 +166,14 @@ internal sealed class SimulatedMember
     /// <summary>Makes the member lose power after a number of steps. A step writes to a disk or sends a message.</summary>
     public void CrashAfter(int steps) => _stepsUntilCrash = steps;
 
-    /// <summary>Ends all faults of this member except a corrupt log.</summary>
+    /// <summary>Clears all faults on this member except log corruption.</summary>
     public void Heal()
     {
         (_stepsUntilCrash, _pausedUntil) = (int.MaxValue, 0);
         Disk.Heal();
     }
 
-    /// <summary>Counts a step.</summary>
+    /// <summary>Counts a step and triggers the scheduled power failure if it is due.</summary>
     /// <exception cref="PowerLossException">The member loses power before this step.</exception>
     public void CrashIfDue()
     {
@@ -230,7 +230,7 @@ internal sealed class SimulatedMember
         After(TickMilliseconds, Tick);
     }
 
-    /// <summary>Publishes the name of a member that was added without one, as the server does after its start.</summary>
+    /// <summary>Publishes the name of a member that was added without one, as the server does on startup.</summary>
     private void PublishName()
     {
         if (_isPublishingName || Node!.Members.FirstOrDefault(member => member.ID == Id.Value) is not { Name.Length: 0 })

@@ -9,7 +9,7 @@ using Raft.Storage.Disk;
 
 namespace Raft.Simulation.Tests.Mutations;
 
-/// <summary>The components of a member that a mutation can replace. Each mutation breaks one rule.</summary>
+/// <summary>The member components that a mutation can replace. Each mutation breaks one rule.</summary>
 internal class Components
 {
     /// <summary>The production components.</summary>

@@ -10,7 +10,7 @@ internal sealed record Mutation(string Name, Components Components)
         [.. CoreMutations.All, .. LogMutations.All, .. StateMutations.All, .. ForwardingMutations.All, .. LeaseMutations.All];
 
     /// <summary>Runs seeds until one detects the mutation.</summary>
-    /// <returns>The seed and its observation, or null if no seed has detected the mutation.</returns>
+    /// <returns>The seed and the violation that it found. The violation is null if no seed detected the mutation.</returns>
     public (ulong Seed, string? Observation) Detect(ulong from, int seeds)
     {
         for (var seed = from; seed < from + (ulong)seeds; seed++)

@@ -6,7 +6,7 @@ using Raft.Simulation.Tests.Disks;
 
 namespace Raft.Simulation.Tests.Mutations;
 
-/// <summary>Breaks the rules of the store that holds the state.</summary>
+/// <summary>Breaks the rules of the state store.</summary>
 internal static class StateMutations
 {
     public static IReadOnlyList<Mutation> All { get; } =
@@ -158,7 +158,7 @@ internal static class StateMutations
                 ? write with { Value = KeyOnly(write.Value.Span) }
                 : write)));
 
-        // A byte with flags precedes the pair, which starts with the tag and the length of its key.
+        // A change consists of a flags byte followed by the key-value pair, which starts with the key's tag and length.
         private static ReadOnlyMemory<byte> KeyOnly(ReadOnlySpan<byte> change) => (change[0] & Replaces) == 0
             ? change.ToArray()
             : (byte[])[(byte)(change[0] & ~Replaces), .. change.Slice(3, change[2])];

@@ -4,11 +4,11 @@ using Raft.Consensus;
 
 namespace Raft.Simulation.Tests.Network;
 
-/// <summary>A message of the consensus core on the simulated network, or a call between two members or its response.</summary>
+/// <summary>A packet on the simulated network: a consensus message, a call between members, or the response to a call.</summary>
 /// <param name="From">The sender.</param>
 /// <param name="To">The receiver.</param>
 /// <param name="Kind">The name of the <see cref="MessageKind"/>, or "Call" or "Response".</param>
-/// <param name="Message">Null for calls and their responses.</param>
+/// <param name="Message">The consensus message, or null for calls and their responses.</param>
 internal readonly record struct Packet(MemberId From, MemberId To, string Kind, Message? Message)
 {
     public Packet(Message message)
@@ -16,7 +16,7 @@ internal readonly record struct Packet(MemberId From, MemberId To, string Kind, 
     {
     }
 
-    /// <summary>The fields that are relevant to a reader of the trace.</summary>
+    /// <summary>The message fields to show in the trace.</summary>
     public string Detail => Message is null ? "" : $"term {Message.Term}, log {Message.Log}, commit {Message.Commit}"
         + (Message.Entries.Count > 0 ? $", entries {Message.Entries.Count}" : "")
         + (Message.Context > 0 ? $", round {Message.Context}" : "")

@@ -10,7 +10,7 @@ using Raft.World;
 
 namespace Raft.Simulation.Tests.Network;
 
-/// <summary>Links that lose, duplicate, delay and reorder messages, and can be interrupted in one or both directions.</summary>
+/// <summary>A network whose links lose, duplicate, delay and reorder messages. A link can be cut in one or both directions.</summary>
 internal sealed class SimulatedNetwork(Simulator simulator, SeededRandom random, RunSettings settings)
 {
     private const int CallTimeoutMs = 3_000;
@@ -27,7 +27,7 @@ internal sealed class SimulatedNetwork(Simulator simulator, SeededRandom random,
 
     public long Lost { get; private set; }
 
-    /// <summary>The number of messages that arrived after one that was sent later on the same link.</summary>
+    /// <summary>The number of messages that were overtaken by a later message on the same link.</summary>
     public long Reordered { get; private set; }
 
     /// <summary>The number of duplicated messages.</summary>
@@ -42,8 +42,8 @@ internal sealed class SimulatedNetwork(Simulator simulator, SeededRandom random,
     }
 
     /// <summary>
-    /// Transfers a snapshot on its own stream. A large snapshot can be outdated when it arrives. The
-    /// sender may also abandon the transfer and send another snapshot while the receiver still reads the first one.
+    /// Transfers a snapshot on its own stream. A large snapshot can be stale by the time it arrives. The sender may also abandon the
+    /// transfer and send another snapshot while the receiver is still reading the first one.
     /// </summary>
     public void SendSnapshot(Message message, InMemoryOrderedStore content, Action<bool> completed)
     {
@@ -74,8 +74,7 @@ internal sealed class SimulatedNetwork(Simulator simulator, SeededRandom random,
     }
 
     /// <summary>
-    /// Calls a member. If the link to it is interrupted, the caller learns that the request was not executed. In all other
-    /// failures, the outcome is unknown.
+    /// Sends a request to a member. If the link is cut, the caller gets a definite error. All other failures are ambiguous.
     /// </summary>
     public Task<T> CallAsync<T>(MemberId from, MemberId to, Func<Node.Node, Task<T>> handle)
     {
@@ -123,8 +122,8 @@ internal sealed class SimulatedNetwork(Simulator simulator, SeededRandom random,
     }
 
     /// <summary>
-    /// Called when a member stops. Its callers lose their connections. If its machine is still running, it refuses new
-    /// connections, which the other members notice.
+    /// Called when a member stops. Its callers lose their connections. If only the process died, the host refuses new connections, and the
+    /// peers are notified of that.
     /// </summary>
     public void OnStopped(MemberId member, int incarnation)
     {
@@ -145,7 +144,7 @@ internal sealed class SimulatedNetwork(Simulator simulator, SeededRandom random,
     }
 
     /// <summary>
-    /// Draws a new partition: none, one isolated member (in one or both directions), or two halves. In half of all cases, the
+    /// Chooses a random network partition: none, one isolated member (in one or both directions), or two halves. In half of all cases, the
     /// isolated member is a leader. Clients can still reach it.
     /// </summary>
     public void ChangePartition(IReadOnlyList<MemberId> members, IReadOnlyList<MemberId> leaders)
@@ -206,7 +205,7 @@ internal sealed class SimulatedNetwork(Simulator simulator, SeededRandom random,
 
     private int Delay => _isHealed ? 2 : settings.DelayMilliseconds;
 
-    /// <summary>Delays all messages that are sent on a link until a certain time. They are not lost.</summary>
+    /// <summary>Holds back all messages on a link for a random period, without dropping them.</summary>
     private void Clog(MemberId from, MemberId to)
     {
         var milliseconds = random.Between(200, 5_000);
@@ -243,7 +242,7 @@ internal sealed class SimulatedNetwork(Simulator simulator, SeededRandom random,
         });
     }
 
-    /// <summary>The error that the caller receives from a remote member.</summary>
+    /// <summary>Converts an exception on the remote member into the error that the caller receives.</summary>
     private static Exception ToCallerError(Exception error) => error switch
     {
         RequestRejectedException refused when refused.Error == NodeError.NotLeader =>

@@ -9,8 +9,8 @@ using System.Text.RegularExpressions;
 namespace Raft.Simulation.Tests.Timeline;
 
 /// <summary>
-/// Assembles the page from the files in <c>Page/</c>. The page is self-contained, and its content security policy prevents it
-/// from loading anything. It can be opened from a disk, sent by mail, or kept as an artifact of a failed build.
+/// Assembles the page from the files in <c>Page/</c>. The page is self-contained, and its content security policy prevents it from loading
+/// anything. It can be opened from disk, sent by email, or kept as an artifact of a failed build.
 /// </summary>
 internal static partial class TimelinePage
 {
@@ -20,7 +20,7 @@ internal static partial class TimelinePage
         "timeline.js", "controls.js",
     ];
 
-    /// <summary>Returns the page of a recorded run.</summary>
+    /// <summary>Returns the HTML page for a recorded run.</summary>
     /// <param name="title">The title, which this method escapes.</param>
     /// <param name="json">The recorded run, which must be safe inside a script element.</param>
     public static string Of(string title, string json)
@@ -30,7 +30,7 @@ internal static partial class TimelinePage
         var script = string.Concat(Scripts.Select(Part));
         var style = Part("colors.css") + Part("timeline.css");
 
-        // A single pass, so that placeholders in recorded texts are not replaced.
+        // Substitute in a single pass, so that placeholders inside recorded text are left alone.
         return Placeholder().Replace(Part("timeline.html"), match => match.Groups["name"].Value switch
         {
             "title" => WebUtility.HtmlEncode(title),
@@ -43,7 +43,7 @@ internal static partial class TimelinePage
         });
     }
 
-    // CSP level 2 allows only the script and the style with these hashes.
+    // Returns the CSP hash source that allows an inline script or style (CSP level 2).
     private static string HashOf(string text) => $"'sha256-{Convert.ToBase64String(SHA256.HashData(Encoding.UTF8.GetBytes(text)))}'";
 
     [GeneratedRegex(@"\{\{(?<name>[a-z-]+)\}\}")]

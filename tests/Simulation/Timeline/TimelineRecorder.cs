@@ -15,7 +15,7 @@ namespace Raft.Simulation.Tests.Timeline;
 /// event takes about 40 bytes of memory.
 /// </para>
 /// <para>
-/// In the JSON data, an event is an array with a letter, the time and the arguments of the call. Texts and members are represented
+/// In the JSON data, an event is an array with a letter, the time and the arguments of the call. Strings and members are represented
 /// by their positions in <c>words</c> and <c>members</c>. Only <c>Page/model.js</c> reads this format.
 /// </para>
 /// </remarks>
@@ -27,54 +27,56 @@ public sealed class TimelineRecorder(ulong seed, string description)
     private readonly Dictionary<string, int> _words = [];
     private readonly Dictionary<MemberId, int> _members = [];
 
-    /// <summary>Adds a member, at the start or when it joins the cluster.</summary>
+    /// <summary>Adds a lane for an initial member or for a member that joins later.</summary>
     public void Lane(long at, MemberId member) => _events.Add("n", at, Position(member));
 
-    /// <summary>A member stops. Until <see cref="Up"/> it neither receives nor sends messages.</summary>
+    /// <summary>Records that a member has stopped. It neither sends nor receives messages until <see cref="Up"/> is called.</summary>
     public void Down(long at, MemberId member, string reason) => _events.Add("x", at, Position(member), Word(reason));
 
     public void Up(long at, MemberId member) => _events.Add("u", at, Position(member));
 
-    /// <summary>A message is sent.</summary>
-    /// <param name="message">The number of the message, which is unique in the run.</param>
+    /// <summary>Records that a message was sent.</summary>
+    /// <param name="message">A message number that is unique within the run.</param>
     /// <param name="from">The sender.</param>
     /// <param name="to">The receiver.</param>
     /// <param name="kind">The name of the <see cref="MessageKind"/>, which determines the colour and the filter.</param>
-    /// <param name="detail">The fields of the message for readers.</param>
+    /// <param name="detail">The message fields in human-readable form.</param>
     public void Sent(long at, long message, MemberId from, MemberId to, string kind, string detail) =>
         _events.Add("s", at, message, Position(from), Position(to), Word(kind), Word(detail));
 
-    /// <summary>A message reaches its receiver. A duplicated message is delivered more than once.</summary>
+    /// <summary>Records that a message was delivered. A duplicated message is delivered more than once.</summary>
     public void Delivered(long at, long message) => _events.Add("d", at, message);
 
-    /// <summary>A message is lost. A message that is neither delivered nor lost is in flight at the end of the run.</summary>
+    /// <summary>Records that a message was lost. A message that is neither delivered nor lost is in flight at the end of the run.</summary>
     public void Lost(long at, long message, string reason) => _events.Add("l", at, message, Word(reason));
 
-    /// <summary>The state of a member after an iteration that has changed it.</summary>
-    /// <param name="role">Its role.</param>
-    /// <param name="term">Its term.</param>
-    /// <param name="logBase">The index of the last entry that its log does not contain, because a snapshot replaces it, or 0.</param>
-    /// <param name="logLast">The index of the last entry of its log.</param>
-    /// <param name="commit">Its commit index.</param>
-    /// <param name="applied">Its applied index.</param>
+    /// <summary>Records a member's state after an iteration has changed it.</summary>
+    /// <param name="role">The member's role.</param>
+    /// <param name="term">The member's current term.</param>
+    /// <param name="logBase">The index of the last compacted entry, or 0 if there is none.</param>
+    /// <param name="logLast">The index of the last log entry.</param>
+    /// <param name="commit">The commit index.</param>
+    /// <param name="applied">The applied index.</param>
     public void State(long at, MemberId member, Role role, ulong term, ulong logBase, ulong logLast, ulong commit, ulong applied) =>
         _events.Add("r", at, Position(member), (long)role, (long)term, (long)logBase, (long)logLast, (long)commit, (long)applied);
 
-    /// <summary>A fault or its end. It concerns a single member, or the cluster if <paramref name="member"/> is null.</summary>
+    /// <summary>
+    /// Records the start or end of a fault. The fault affects a single member, or the cluster if <paramref name="member"/> is null.
+    /// </summary>
     public void Fault(long at, MemberId? member, string text) => _events.Add("f", at, PositionOrCluster(member), Word(text));
 
-    /// <summary>Another event, such as a request of a client, a configuration change or a snapshot.</summary>
+    /// <summary>Records any other event, such as a client request, a membership change or a snapshot.</summary>
     public void Note(long at, MemberId? member, string text) => _events.Add("o", at, PositionOrCluster(member), Word(text));
 
-    /// <summary>A violated rule.</summary>
-    /// <param name="at">The time at which it was detected.</param>
+    /// <summary>Records a rule violation.</summary>
+    /// <param name="at">The time at which the violation was detected.</param>
     /// <param name="member">The member that violated the rule, or null.</param>
     /// <param name="rule">The name of the rule.</param>
-    /// <param name="text">The observation.</param>
+    /// <param name="text">A description of the violation.</param>
     public void Violation(long at, MemberId? member, string rule, string text) =>
         _events.Add("v", at, PositionOrCluster(member), Word(rule), Word(text));
 
-    /// <summary>Writes the page and creates the missing folders. An existing page is replaced.</summary>
+    /// <summary>Writes the page, creating any missing directories and overwriting an existing file.</summary>
     /// <exception cref="IOException">The page cannot be written.</exception>
     public void WriteHtml(string path)
     {
@@ -83,10 +85,12 @@ public sealed class TimelineRecorder(ulong seed, string description)
         File.WriteAllText(path, ToHtml());
     }
 
-    /// <summary>The page with the events so far.</summary>
+    /// <summary>Returns the HTML page for the events recorded so far.</summary>
     public string ToHtml() => TimelinePage.Of($"Seed {seed}", ToJson());
 
-    /// <summary>The recorded data. Characters with a meaning in HTML are escaped, so that it is safe inside a script element.</summary>
+    /// <summary>
+    /// Returns the recorded data as JSON. HTML special characters are escaped, so the result is safe inside a script element.
+    /// </summary>
     internal string ToJson()
     {
         var words = JsonSerializer.Serialize(_words.OrderBy(word => word.Value).Select(word => word.Key));

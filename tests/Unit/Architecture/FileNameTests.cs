@@ -6,7 +6,7 @@ namespace Raft.Architecture.Tests;
 
 public sealed partial class FileNameTests
 {
-    /// <summary>The name of a file must show its purpose. Names such as these fit any content.</summary>
+    /// <summary>A file name must convey the file's purpose, so generic names are not allowed.</summary>
     [Fact]
     public void Files_are_named_after_a_concept()
     {

@@ -18,10 +18,10 @@ public sealed class FolderDependencyTests
         AssertHasNoCycle(project, SourceFile.ReadAll(project.Directory!));
     }
 
-    /// <summary>The files in the root folder of a test project are often both its entry point and its fixtures.</summary>
+    /// <summary>Root files are exempt, because in a test project they often include both the entry point and the fixtures.</summary>
     [Theory]
     [MemberData(nameof(TestProjects))]
-    public void Folders_of_tests_have_no_dependency_cycles_except_through_root_files(string name)
+    public void Test_folders_have_no_dependency_cycles_except_through_root_files(string name)
     {
         var project = Repository.TestProjects().Single(project => Repository.NameOf(project) == name);
 

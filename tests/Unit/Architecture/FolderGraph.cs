@@ -5,18 +5,18 @@ using System.Text.RegularExpressions;
 namespace Raft.Architecture.Tests;
 
 /// <summary>
-/// The dependencies between the folders of a project, read from the using directives and type names in its files. Each file in the root
-/// folder of the project is a node of its own: some of these files use the folders, and the folders use others.
+/// The dependencies between the folders of a project, read from the using directives and type names in its files. Each file in the project
+/// root is a separate node, because some root files depend on the folders while the folders depend on other root files.
 /// </summary>
 internal sealed partial class FolderGraph
 {
-    /// <summary>For each node, the nodes that it uses, each with the name of a file that contains such a dependency.</summary>
+    /// <summary>Maps each node to its dependencies, and each dependency to a file that introduces it.</summary>
     private readonly SortedDictionary<string, SortedDictionary<string, string>> _uses = new(StringComparer.Ordinal);
 
     private readonly SortedSet<string> _folders;
 
     /// <param name="rootNamespace">The namespace of the project.</param>
-    /// <param name="files">The source files with their paths in the project.</param>
+    /// <param name="files">The source files with their project-relative paths.</param>
     public FolderGraph(string rootNamespace, IReadOnlyCollection<SourceFile> files)
     {
         _folders = new(files.Select(static file => file.Folder).Where(static folder => folder.Length > 0), StringComparer.Ordinal);
@@ -37,12 +37,12 @@ internal sealed partial class FolderGraph
     }
 
     /// <summary>
-    /// Describes the shortest cycle through the first folder that is part of one. Returns null if there are no such cycles: files in the
-    /// same folder may depend on each other.
+    /// Finds the first folder that is part of a cycle and describes its shortest cycle. Returns null if no folder is part of a cycle. Files
+    /// in the same folder may depend on each other.
     /// </summary>
     public string? FindCycle() => _folders.Select(FindCycle).FirstOrDefault(static cycle => cycle is not null);
 
-    /// <summary>Matches the references to the types of a node.</summary>
+    /// <summary>Returns a regex that matches references to a node's types.</summary>
     private static Regex References(string rootNamespace, string folder, IReadOnlyCollection<string> types)
     {
         var root = Regex.Escape(rootNamespace);

@@ -7,7 +7,7 @@ public sealed class LineLengthTests
     /// <summary>The value of <c>max_line_length</c> in .editorconfig, which the compiler does not check.</summary>
     private const int ColumnsMax = 140;
 
-    /// <summary>The remaining long lines are mostly test data. Lower the numbers when you shorten some, and never raise them.</summary>
+    /// <summary>The remaining long lines are mostly test data. Lower these limits when you shorten lines; never raise them.</summary>
     [Theory]
     [InlineData("datastore", 90)]
     [InlineData("operator", 40)]

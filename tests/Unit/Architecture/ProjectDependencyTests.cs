@@ -5,7 +5,7 @@ using System.Xml.Linq;
 namespace Raft.Architecture.Tests;
 
 /// <summary>
-/// The dependencies between the projects of the product. <c>docs/explanation/architecture.md</c> shows them as a diagram.
+/// Verifies the dependencies between the production projects. <c>docs/explanation/architecture.md</c> shows them as a diagram.
 /// </summary>
 public sealed class ProjectDependencyTests
 {
@@ -44,8 +44,8 @@ public sealed class ProjectDependencyTests
     }
 
     /// <summary>
-    /// With <c>-p:UseKubeOpsPackage=true</c>, no assembly of the operator contains or references the bundled runtime. Only the tests of this
-    /// runtime still do.
+    /// With <c>-p:UseKubeOpsPackage=true</c>, no operator assembly contains or references the bundled runtime. Only the runtime's own tests
+    /// still do.
     /// </summary>
     [Fact]
     public void The_published_packages_can_replace_the_bundled_runtime()

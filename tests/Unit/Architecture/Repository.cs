@@ -7,29 +7,31 @@ namespace Raft.Architecture.Tests;
 /// <summary>The source tree that the tests examine. It is found by walking up from the test binary to <c>Raft.sln</c>.</summary>
 internal static class Repository
 {
-    /// <summary>Folders with the output of builds and tests.</summary>
+    /// <summary>Directories that contain build or test output.</summary>
     private static readonly HashSet<string> GeneratedFolders =
         ["bin", "obj", "artifacts", "TestResults", "BenchmarkDotNet.Artifacts", ".git", ".run", ".vs"];
 
     public static DirectoryInfo Root { get; } = FindRoot();
 
-    /// <summary>The projects of the product: <c>datastore/*</c> and <c>operator/*</c>.</summary>
+    /// <summary>The production projects: <c>datastore/*</c> and <c>operator/*</c>.</summary>
     public static IEnumerable<FileInfo> Projects() =>
         new[] { "datastore", "operator" }.SelectMany(folder => Files(folder, "*.csproj"));
 
-    /// <summary>The projects with tests, and the libraries that they share.</summary>
+    /// <summary>The test projects and their shared libraries.</summary>
     public static IEnumerable<FileInfo> TestProjects() => Files("tests", "*.csproj");
 
-    /// <summary>The C# files below a folder.</summary>
+    /// <summary>Returns the C# files under a directory.</summary>
     public static IEnumerable<FileInfo> Sources(string folder) => Files(folder, "*.cs");
 
-    /// <summary>The files below a folder, which is relative to the root, except generated ones.</summary>
+    /// <summary>
+    /// Returns the matching files under a directory, excluding generated files. The directory is relative to the repository root.
+    /// </summary>
     public static IEnumerable<FileInfo> Files(string folder, string pattern) =>
         Files(new DirectoryInfo(Path.Combine(Root.FullName, folder)), pattern);
 
     public static string PathOf(FileInfo file) => Path.GetRelativePath(Root.FullName, file.FullName).Replace('\\', '/');
 
-    /// <summary>The names in the elements <c>ProjectReference</c> or <c>PackageReference</c> of a project.</summary>
+    /// <summary>Returns the names in a project's <c>ProjectReference</c> or <c>PackageReference</c> elements.</summary>
     public static IReadOnlyList<string> References(FileInfo project, string element) =>
         [.. XDocument.Load(project.FullName).Descendants(element)
             .Select(reference => (string?)reference.Attribute("Include"))

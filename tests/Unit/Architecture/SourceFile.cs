@@ -4,22 +4,22 @@ using System.Text.RegularExpressions;
 
 namespace Raft.Architecture.Tests;
 
-/// <summary>A C# file of a project.</summary>
-/// <param name="path">The path in the project, with slashes.</param>
+/// <summary>A C# file in a project.</summary>
+/// <param name="path">The project-relative path, with forward slashes.</param>
 internal sealed partial class SourceFile(string path, string source)
 {
     public string Name { get; } = Path.GetFileName(path);
 
-    /// <summary>The folder as part of a namespace. Empty for the root folder of the project.</summary>
+    /// <summary>The folder in namespace notation, or an empty string for the project root.</summary>
     public string Folder { get; } = Path.GetDirectoryName(path)!.Replace('/', '.');
 
-    /// <summary>The folder, or the file itself if it is in the root folder of the project.</summary>
+    /// <summary>The file's node in the dependency graph: its folder, or its own name if it is in the project root.</summary>
     public string Node => Folder.Length > 0 ? Folder : Name;
 
     /// <summary>The source text without comments.</summary>
     public string Code { get; } = Comment().Replace(source, "");
 
-    /// <summary>The names of the types that are not nested in another type.</summary>
+    /// <summary>The names of the top-level types.</summary>
     public IEnumerable<string> DeclaredTypes => TypeDeclaration().Matches(Code).Select(static type => type.Groups["name"].Value);
 
     /// <summary>Reads the C# files of a project.</summary>

@@ -4,9 +4,9 @@ namespace Raft.Architecture.Tests;
 
 public sealed class TypeNameTests
 {
-    /// <summary>A reader who searches for a type must find only one.</summary>
+    /// <summary>Searching for a type by name must yield a single result.</summary>
     [Fact]
-    public void Types_of_the_product_have_unique_names()
+    public void Production_types_have_unique_names()
     {
         var duplicates =
             from project in Repository.Projects()

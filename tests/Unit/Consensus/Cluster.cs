@@ -4,9 +4,7 @@ using System.Text;
 
 namespace Raft.Consensus.Tests;
 
-/// <summary>
-/// A cluster of consensus modules. Unless a test changes it, the network delivers all messages immediately and in order.
-/// </summary>
+/// <summary>A cluster of consensus modules. By default, the network delivers all messages immediately and in order.</summary>
 internal sealed class Cluster
 {
     private readonly HashSet<(ulong From, ulong To)> _cut = [];
@@ -27,13 +25,13 @@ internal sealed class Cluster
     /// <summary>All sent messages, including lost ones.</summary>
     public List<Message> Sent { get; } = [];
 
-    /// <summary>Whether a message is delivered; otherwise it is lost.</summary>
+    /// <summary>Decides whether a message is delivered or dropped.</summary>
     public Func<Message, bool> Delivers { get; set; } = _ => true;
 
     /// <summary>Whether snapshots are delivered immediately; otherwise they remain in flight.</summary>
     public bool DeliversSnapshots { get; set; } = true;
 
-    /// <summary>Called for each message: whether it reaches its receiver.</summary>
+    /// <summary>Called for each message, with a flag that indicates whether it was delivered.</summary>
     public Action<Message, bool>? OnMessage { get; set; }
 
     /// <summary>Called after each change to a member.</summary>
@@ -51,7 +49,7 @@ internal sealed class Cluster
 
     public static byte[] Bytes(string word) => Encoding.UTF8.GetBytes(word);
 
-    /// <summary>Starts a member with an empty disk that is not part of the configuration yet.</summary>
+    /// <summary>Starts a member with an empty disk. The member is not part of the configuration yet.</summary>
     public Member AddMember(ulong id) => _members[id] = new Member(new MemberId(id), Configuration.Empty, Options);
 
     public void Cut(ulong from, ulong to) => _cut.Add((from, to));
@@ -68,13 +66,13 @@ internal sealed class Cluster
     public void Heal() => _cut.Clear();
 
     /// <summary>
-    /// Loses all append requests with which the receiver would store an entry of a term. Requests that it rejects still arrive,
-    /// so that the leader can replicate earlier entries.
+    /// Drops every append request that would make the receiver store an entry from the given term. Requests that the receiver rejects are
+    /// still delivered, so that the leader can replicate earlier entries.
     /// </summary>
     public void LoseEntriesOf(Term term) => Delivers = message =>
         !(message.Entries.Any(entry => entry.Id.Term == term) && this[message.To.Value].HoldsDurably(message.Log));
 
-    /// <summary>Delivers a message that no member has sent.</summary>
+    /// <summary>Queues a message that the test has constructed.</summary>
     public void Inject(Message message) => _network.Enqueue(message);
 
     /// <summary>Processes the output of all members and delivers all messages, until there is nothing left to do.</summary>
@@ -178,7 +176,7 @@ internal sealed class Cluster
         receiver.Module.Receive(message);
     }
 
-    // The election timeout increases with the ID, so member 1 always campaigns first.
+    // Returns a member's options. The election timeout increases with the ID, so member 1 always campaigns first.
     private ConsensusOptions Options(MemberId id) => _tune(new ConsensusOptions
     {
         Id = id,

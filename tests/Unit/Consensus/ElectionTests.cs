@@ -6,7 +6,7 @@ namespace Raft.Consensus.Tests;
 public class ElectionTests
 {
     [Fact]
-    public void A_member_campaigns_if_it_hears_no_leader_for_an_election_timeout_section_5_2()
+    public void A_member_campaigns_if_it_hears_from_no_leader_for_an_election_timeout_section_5_2()
     {
         var cluster = new Cluster(3);
 
@@ -29,7 +29,7 @@ public class ElectionTests
     }
 
     [Fact]
-    public void The_first_election_timeout_after_a_start_is_shorter()
+    public void The_first_election_timeout_after_startup_is_shorter()
     {
         var cluster = new Cluster(3);
 
@@ -53,7 +53,7 @@ public class ElectionTests
     }
 
     [Fact]
-    public void A_wrong_report_of_a_refused_connection_does_not_depose_the_leader()
+    public void A_false_report_of_a_refused_connection_does_not_depose_the_leader()
     {
         var cluster = new Cluster(3);
         cluster.Elect(2);
@@ -207,7 +207,7 @@ public class ElectionTests
     }
 
     [Fact]
-    public void A_follower_with_a_live_leader_ignores_vote_requests_of_newer_terms_thesis_4_2_3()
+    public void A_follower_with_a_live_leader_ignores_vote_requests_from_newer_terms_thesis_4_2_3()
     {
         var cluster = new Cluster(3);
         cluster.Elect(1);

@@ -48,7 +48,7 @@ public class ExampleTests
     }
 
     [Fact]
-    public void The_documentation_contains_the_code_of_the_test()
+    public void The_documented_example_matches_the_test_code()
     {
         var test = File.ReadAllLines(Path.Combine(Root(), "tests/Unit/Consensus/ExampleTests.cs")).Select(static line => line.Trim());
         var module = File.ReadAllText(Path.Combine(Root(), "datastore/Consensus/ConsensusModule.cs"));

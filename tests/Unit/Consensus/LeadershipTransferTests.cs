@@ -53,7 +53,7 @@ public class LeadershipTransferTests
     }
 
     [Fact]
-    public void The_leader_repeats_a_lost_request_to_campaign()
+    public void The_leader_resends_a_lost_TimeoutNow_message()
     {
         var cluster = new Cluster(3);
         cluster.Elect(1);

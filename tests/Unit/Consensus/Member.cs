@@ -97,7 +97,7 @@ internal sealed class Member
     }
 
     /// <summary>
-    /// Restarts with a log that contains entries of the given terms. Tests use this to start from a figure of the paper.
+    /// Restarts with a log that contains entries of the given terms. Tests use this to start from a figure in the Raft paper.
     /// </summary>
     public void RestartWith(HardState state, params ReadOnlySpan<ulong> termsOfEntries)
     {

@@ -2,7 +2,7 @@
 
 namespace Raft.Consensus.Tests;
 
-/// <summary>Configuration changes, one at a time (Raft thesis, chapter 4).</summary>
+/// <summary>Single-server membership changes (Raft thesis, chapter 4).</summary>
 public class MembershipTests
 {
     [Fact]
@@ -12,7 +12,7 @@ public class MembershipTests
         cluster.Elect(1);
         cluster.Propose("a");
 
-        // The initial configuration is not in the log, so a new member can only receive it with a snapshot.
+        // The initial configuration is not in the log, so a new member can only receive it in a snapshot.
         cluster[1].Compact(cluster[1].Status.Applied);
         cluster.AddMember(2);
 
@@ -97,14 +97,13 @@ public class MembershipTests
     }
 
     [Fact]
-    public void A_removed_leader_leads_again_after_a_restart_until_the_others_know_of_its_removal()
+    public void A_removed_leader_leads_again_after_a_restart_until_its_peers_know_of_its_removal()
     {
         var cluster = new Cluster(2);
         cluster.Elect(1);
         var removal = cluster[1].Status.Last.Index.Next;
 
-        // Both members have the removal, but only the leader knows that it is committed. A later entry makes the leader's log the
-        // longer one.
+        // Both members have the removal entry, but only the leader knows that it is committed. A later entry makes the leader's log longer.
         cluster.Delivers = message => message.To != Cluster.Id(2) || (message.Commit < removal && message.Log.Index < removal);
         Assert.Equal(ProposalOutcome.Accepted, cluster.Change(ConfigurationChangeKind.RemoveMember, 1).Outcome);
         cluster.Propose("a");
@@ -171,7 +170,7 @@ public class MembershipTests
     [InlineData(ConfigurationChangeKind.PromoteLearner, 1UL)]
     [InlineData(ConfigurationChangeKind.PromoteLearner, 9UL)]
     [InlineData(ConfigurationChangeKind.AddLearner, 0UL)]
-    public void The_leader_rejects_a_change_that_does_not_fit_the_configuration(ConfigurationChangeKind kind, ulong member)
+    public void The_leader_rejects_a_change_that_is_invalid_for_the_current_configuration(ConfigurationChangeKind kind, ulong member)
     {
         var cluster = new Cluster(1, learners: 1);
         cluster.Elect(1);

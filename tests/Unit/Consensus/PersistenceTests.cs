@@ -3,7 +3,8 @@
 namespace Raft.Consensus.Tests;
 
 /// <summary>
-/// Messages wait for the writes that they depend on, with any number of writes in flight (Raft paper, figure 2; thesis, §10.2.1).
+/// Verifies that messages are held until the writes they depend on are durable, however many writes are in flight (Raft paper, figure 2;
+/// thesis, §10.2.1).
 /// </summary>
 public class PersistenceTests
 {
@@ -120,14 +121,14 @@ public class PersistenceTests
     }
 
     [Fact]
-    public void A_completed_write_does_not_make_replacements_of_its_entries_durable()
+    public void A_completed_write_does_not_mark_entries_as_durable_if_they_have_since_been_replaced()
     {
         var follower = new Member(Cluster.Id(1), new Configuration([Cluster.Id(1), Cluster.Id(2), Cluster.Id(3)], []), Options)
         {
             SyncsImmediately = false,
         };
 
-        // Two writes are in flight: entries 1 and 2 of term 1, and the committed entry 2 of term 2 that replaces the latter.
+        // Two writes are in flight. The first contains 1@1 and 2@1; the second replaces 2@1 with the committed entry 2@2.
         follower.Module.Receive(Append(from: 2, term: 1, previous: (0, 0), commit: 0, (1, 1), (1, 2)));
         follower.Work();
         follower.Module.Receive(Append(from: 3, term: 2, previous: (1, 1), commit: 2, (2, 2)));
@@ -162,7 +163,7 @@ public class PersistenceTests
     }
 
     [Fact]
-    public void A_write_does_not_make_entries_after_a_newer_snapshot_durable()
+    public void A_write_issued_before_a_snapshot_does_not_mark_later_entries_as_durable()
     {
         var follower = new Member(Cluster.Id(1), new Configuration([Cluster.Id(1), Cluster.Id(2), Cluster.Id(3)], []), Options)
         {
@@ -194,7 +195,7 @@ public class PersistenceTests
     }
 
     [Fact]
-    public void A_restarted_member_infers_the_commit_index_from_the_last_configuration_change_but_one()
+    public void A_restarted_member_infers_the_commit_index_from_the_second_to_last_configuration_change()
     {
         var change = new ConfigurationChange(ConfigurationChangeKind.AddLearner, Cluster.Id(9), default).Encode();
         LogEntry[] log =
@@ -213,7 +214,7 @@ public class PersistenceTests
     }
 
     [Fact]
-    public void A_member_does_not_start_if_the_applied_index_exceeds_the_log()
+    public void A_member_does_not_start_if_the_applied_index_exceeds_the_last_log_index()
     {
         var state = new RecoveredState(default, EntryId.Zero, [], new LogIndex(5), Configuration.Empty);
 

@@ -52,8 +52,7 @@ public class ReadIndexTests
         Assert.Equal(before, cluster.Sent.Count);
         Assert.Empty(cluster[1].Reads);
 
-        // The responses of the round were lost, but those to the next heartbeat confirm it. Then the other reads start the next
-        // round.
+        // The responses for this round were lost, so the next heartbeat confirms it. The remaining reads then start a new round.
         cluster.Delivers = _ => true;
         cluster.TickOnly(1, 1);
         Assert.Equal([1UL, 2, 3, 4, 5], cluster[1].Reads.Select(read => read.Context));
@@ -108,7 +107,7 @@ public class ReadIndexTests
     }
 
     [Fact]
-    public void Responses_of_learners_do_not_confirm_a_round()
+    public void Responses_from_learners_do_not_confirm_a_round()
     {
         var cluster = new Cluster(3, learners: 2);
         cluster.Elect(1);

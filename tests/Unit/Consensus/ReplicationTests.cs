@@ -47,7 +47,7 @@ public class ReplicationTests
     }
 
     [Fact]
-    public void A_leader_does_not_commit_entries_of_earlier_terms_by_counting_figure_8()
+    public void A_leader_does_not_commit_entries_of_earlier_terms_by_counting_replicas_figure_8()
     {
         var cluster = new Cluster(3, tune: static options => options with { AppendBytesMax = 1 });
         var state = new HardState(new Term(3), MemberId.None, LogIndex.Zero);
@@ -73,7 +73,7 @@ public class ReplicationTests
         var cluster = new Cluster(3);
         cluster[2].RestartWith(new HardState(new Term(2), MemberId.None, new LogIndex(1)), 1, 1, 2);
 
-        // The leader has committed another entry 3 than the one in the log of the follower.
+        // The entry that the leader committed at index 3 differs from the follower's entry at that index.
         cluster[2].Module.Receive(new Message
         {
             Kind = MessageKind.AppendRequest,
@@ -138,7 +138,7 @@ public class ReplicationTests
     }
 
     [Fact]
-    public void The_leader_repeats_a_lost_append_request()
+    public void The_leader_resends_a_lost_append_request()
     {
         var cluster = new Cluster(3);
         cluster.Elect(1);

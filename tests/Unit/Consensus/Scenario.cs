@@ -136,7 +136,7 @@ internal sealed class Scenario
         Write($"the leader returns {_cluster.Leader.Module.ProposeChange(change).Outcome}");
     }
 
-    /// <summary>Interrupts all links between the groups of a command such as "partition 1 2 | 3 4 5".</summary>
+    /// <summary>Cuts all links between the groups in a command such as "partition 1 2 | 3 4 5".</summary>
     private void Partition(string groups)
     {
         _cluster.Heal();
@@ -152,7 +152,7 @@ internal sealed class Scenario
         }
     }
 
-    /// <summary>Writes what has changed since the last call.</summary>
+    /// <summary>Prints the state changes since the last call.</summary>
     private void Observe()
     {
         foreach (var member in _cluster.Members.Where(static member => member.IsUp))
@@ -217,7 +217,7 @@ internal sealed class Scenario
         _ => "leader",
     };
 
-    /// <summary>The error that figure 8 of the Raft paper describes.</summary>
+    /// <summary>Introduces the bug shown in figure 8 of the Raft paper.</summary>
     private sealed class WithoutCommitRule : ConsensusRules
     {
         public override bool CanCommit(Term entryTerm, Term currentTerm) => true;

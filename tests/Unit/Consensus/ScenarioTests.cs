@@ -2,7 +2,9 @@
 
 namespace Raft.Consensus.Tests;
 
-/// <summary>Compares the output of all files in <c>tests/Scenarios</c>. <c>make scenarios-update</c> rewrites it.</summary>
+/// <summary>
+/// Verifies the expected output in every file in <c>tests/Scenarios</c>. <c>make scenarios-update</c> regenerates that output.
+/// </summary>
 public class ScenarioTests
 {
     private static readonly string Folder = Path.Combine(ExampleTests.Root(), "tests/Scenarios");

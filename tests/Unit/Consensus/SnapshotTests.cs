@@ -33,7 +33,7 @@ public class SnapshotTests
     }
 
     [Fact]
-    public void The_leader_repeats_a_snapshot_that_was_not_delivered()
+    public void The_leader_resends_a_snapshot_that_was_not_delivered()
     {
         var cluster = Compacted();
         cluster.DeliversSnapshots = false;
@@ -48,7 +48,7 @@ public class SnapshotTests
     }
 
     [Fact]
-    public void The_leader_repeats_a_snapshot_that_was_delivered_but_not_installed()
+    public void The_leader_resends_a_snapshot_that_was_delivered_but_not_installed()
     {
         var cluster = Compacted();
         cluster.DeliversSnapshots = false;
@@ -102,7 +102,7 @@ public class SnapshotTests
     }
 
     [Fact]
-    public void A_snapshot_of_entries_that_the_log_contains_only_advances_the_commit_index_section_7()
+    public void A_snapshot_that_matches_the_log_only_advances_the_commit_index_section_7()
     {
         var cluster = new Cluster(3);
         cluster.Elect(1);
@@ -126,7 +126,7 @@ public class SnapshotTests
     }
 
     [Fact]
-    public void Entries_that_are_not_applied_cannot_be_compacted()
+    public void Unapplied_entries_cannot_be_compacted()
     {
         var cluster = new Cluster(1);
         cluster.Elect(1);
@@ -134,7 +134,7 @@ public class SnapshotTests
         Assert.Throws<InvariantViolationException>(() => cluster[1].Module.Compact(new LogIndex(5)));
     }
 
-    // Member 3 is partitioned while the others append ten entries and compact them.
+    // Creates a cluster in which member 3 was isolated while its peers appended and compacted ten entries.
     private static Cluster Compacted()
     {
         var cluster = new Cluster(3);

@@ -11,7 +11,7 @@ public sealed class AlarmTests
     private readonly TestStore _store = new();
 
     [Fact]
-    public void The_alarm_NOSPACE_rejects_puts_but_not_deletes()
+    public void The_NOSPACE_alarm_rejects_puts_but_not_deletes()
     {
         _store.Put("a", "1");
         Alarm(AlarmAction.Activate, AlarmType.Nospace, 7);
@@ -25,7 +25,7 @@ public sealed class AlarmTests
     }
 
     [Fact]
-    public void The_alarm_CORRUPT_rejects_writes_but_not_reads()
+    public void The_CORRUPT_alarm_rejects_writes_but_not_reads()
     {
         _store.Put("a", "1");
         Alarm(AlarmAction.Activate, AlarmType.Corrupt, 7);

@@ -79,7 +79,7 @@ public sealed class CompactionTests
     }
 
     [Fact]
-    public void Several_steps_can_compact_a_revision_with_many_changes()
+    public void A_revision_with_many_changes_can_be_compacted_in_several_steps()
     {
         for (var key = 0; key < 50; key++)
             _store.Put($"many/{key}", "x");

@@ -21,7 +21,7 @@ public sealed class CostTests
     private const int Size = 4_000;
 
     /// <summary>
-    /// The maximum increase of the cost for twice the size. A log-linear cost has a factor just above 2, a quadratic one has 4.
+    /// The maximum factor by which the cost may grow when the size doubles. Log-linear growth gives just over 2; quadratic growth gives 4.
     /// </summary>
     private const double FactorMax = 2.6;
 
@@ -53,7 +53,7 @@ public sealed class CostTests
     }
 
     [Fact]
-    public void The_cost_of_a_put_does_not_depend_on_the_number_of_keys_of_its_lease()
+    public void The_cost_of_a_put_does_not_depend_on_the_number_of_keys_attached_to_its_lease()
     {
         var fixture = AuthFixture.Enabled();
         fixture.AddUserWith("alice", (Kind.Readwrite, "a", "b"), (Kind.Readwrite, "c", "d"));
@@ -78,7 +78,7 @@ public sealed class CostTests
     }
 
     [Fact]
-    public void Limits_the_total_number_of_operations_of_nested_transactions()
+    public void Limits_the_total_number_of_operations_in_nested_transactions()
     {
         const int Max = 10;
         Assert.Null(RequestValidator.ValidateOperations(
@@ -95,7 +95,8 @@ public sealed class CostTests
     }
 
     /// <summary>
-    /// The limits are settings of the member that accepts a request. All members must obtain the same result from its log entry.
+    /// The limits are per-member settings and are checked when a request is accepted. Enforcing them in the state machine could make
+    /// members apply the same entry differently.
     /// </summary>
     [Fact]
     public void The_state_machine_does_not_limit_the_number_of_operations()
@@ -131,7 +132,7 @@ public sealed class CostTests
         Assert.NotNull(view.CheckCost(new() { Txn = new() { Success = { old } } }, 100));
     }
 
-    /// <summary>Small requests that read or copy large values repeatedly, with the default limit.</summary>
+    /// <summary>Each request is small, but reads or copies enough large values to exceed the default limit.</summary>
     [Theory]
     [InlineData("ranges of one key at an older revision")]
     [InlineData("puts that keep the value")]
@@ -172,7 +173,9 @@ public sealed class CostTests
         Assert.Equal(StoreError.TooManyKeys(50_000), view.CheckCost(new() { Txn = new() { Success = { Put("a"), operations } } }, 50_000));
     }
 
-    /// <summary>A range without keys can be expensive: the store skips the entries that a compaction has deleted.</summary>
+    /// <summary>
+    /// Even an empty range can be expensive to read, because the store must skip the entries that compaction has deleted.
+    /// </summary>
     [Fact]
     public void Counts_the_deleted_entries_that_the_store_skips()
     {
@@ -217,7 +220,7 @@ public sealed class CostTests
     }
 
     [Fact]
-    public void Deletes_the_keys_of_a_large_lease_in_batches_but_not_keys_that_have_left_the_lease()
+    public void Deletes_the_keys_of_a_large_lease_in_batches_and_skips_detached_keys()
     {
         var store = new TestStore();
         store.Do<LeaseGrantResponse>(new LeaseGrantRequest { ID = 7, TTL = 60 });

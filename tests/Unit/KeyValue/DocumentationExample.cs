@@ -2,7 +2,7 @@
 
 namespace Raft.KeyValue.Tests;
 
-/// <summary>Checks that the example in a documentation comment is the code of a test.</summary>
+/// <summary>Checks that the example in a documentation comment matches the code in a test.</summary>
 internal static class DocumentationExample
 {
     public static void AssertTested(string documentedFile, string testFile)

@@ -31,6 +31,6 @@ public sealed class ExampleTests
     }
 
     [Fact]
-    public void The_documentation_contains_the_code_of_the_test() =>
+    public void The_documented_example_matches_the_test_code() =>
         DocumentationExample.AssertTested("datastore/KeyValue/KeyValueStore.cs", "tests/Unit/KeyValue/ExampleTests.cs");
 }

@@ -4,7 +4,7 @@ using CsCheck;
 
 namespace Raft.KeyValue.Tests;
 
-/// <summary>The hash for the comparison of members with different applied and compacted revisions.</summary>
+/// <summary>Tests the hash that is used to compare members whose applied and compacted revisions differ.</summary>
 public sealed class HashTests
 {
     [Fact]
@@ -69,7 +69,7 @@ public sealed class HashTests
         return view.HashBetween(compacted, revision, _ => { });
     }
 
-    /// <summary>Makes a change that only depends on the number.</summary>
+    /// <summary>Applies a deterministic change derived from the given number.</summary>
     private static void Change(TestStore store, int number)
     {
         var key = ((char)('a' + (number % 5))).ToString();

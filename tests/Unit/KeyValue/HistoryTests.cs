@@ -71,7 +71,7 @@ public sealed class HistoryTests
     }
 
     [Fact]
-    public void Rejects_data_in_a_different_format_and_names_the_remedy()
+    public void Rejects_data_in_a_different_format_and_explains_how_to_fix_it()
     {
         var store = new TestStore();
         store.Put("a", "1");

@@ -31,7 +31,7 @@ public sealed class LayoutTests
         }, iter: RandomCases.Scale(20_000));
 
     [Fact]
-    public void There_is_no_position_between_a_position_and_the_next_one() =>
+    public void No_position_sorts_between_a_position_and_its_successor() =>
         Position.Sample(position =>
         {
             if (position.Main == long.MaxValue)
@@ -86,9 +86,9 @@ public sealed class LayoutTests
                 Math.Sign(KeyLayout.ChangeKey(left).AsSpan().SequenceCompareTo(KeyLayout.ChangeKey(right))));
         });
 
-    /// <summary>Watch responses contain the stored bytes.</summary>
+    /// <summary>The encodings must match, because the stored bytes are copied directly into watch responses.</summary>
     [Fact]
-    public void The_encoding_of_pairs_equals_that_of_protobuf() =>
+    public void Key_value_pairs_are_encoded_exactly_as_in_protobuf() =>
         Gen.Select(UserKey, Gen.Long, Gen.Long, Gen.Long, Gen.Byte.Array[0, 300], Gen.Long)
             .Sample((key, created, modified, version, value, lease) =>
             {
@@ -108,7 +108,7 @@ public sealed class LayoutTests
             });
 
     [Fact]
-    public void Corrupt_pairs_cause_only_the_documented_exception() =>
+    public void Corrupt_key_value_pairs_cause_only_the_documented_exception() =>
         Gen.Byte.Array[0, 40].Sample(bytes =>
         {
             try
@@ -117,7 +117,7 @@ public sealed class LayoutTests
             }
             catch (InvalidDataException)
             {
-                // Expected.
+                // This is the documented exception. Any other exception fails the test.
             }
         });
 }

@@ -83,9 +83,9 @@ public sealed class LeaseTests
         Revoke(7);
     }
 
-    /// <summary>Compares the stored keys of each lease with the lease in each pair.</summary>
+    /// <summary>Compares the keys stored for each lease with the lease ID in each key-value pair.</summary>
     [Fact]
-    public void The_keys_of_a_lease_are_consistent_with_the_pairs() =>
+    public void The_keys_attached_to_a_lease_are_consistent_with_the_key_value_pairs() =>
         Gen.Int[1, int.MaxValue].Sample(
             static seed =>
             {

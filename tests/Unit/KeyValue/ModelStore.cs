@@ -180,7 +180,7 @@ internal sealed class ModelStore
         var isSorted = range.SortOrder != SortOrder.None;
         var isFiltered = range.MinModRevision != 0 || range.MaxModRevision != 0
             || range.MinCreateRevision != 0 || range.MaxCreateRevision != 0;
-        // As in etcd, a sort target without a sort order sorts only the pairs within the limit.
+        // As in etcd, a sort target without a sort order sorts only the key-value pairs within the limit.
         IEnumerable<Pair> pairs = range.Limit > 0 && !isSorted && !isFiltered ? all.Take((int)range.Limit + 1) : all;
         pairs = pairs.Where(pair =>
             (range.MinModRevision == 0 || pair.ModRevision >= range.MinModRevision)

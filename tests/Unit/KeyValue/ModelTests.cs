@@ -13,14 +13,14 @@ public sealed class ModelTests
 {
     private static readonly Gen<RelativeRequest[]> History = RandomRequests.Any.Array[1, 60];
 
-    /// <summary>The number of commands in a transaction, and the number of changes that a compaction step deletes after each one.</summary>
+    /// <summary>The number of commands per transaction, and the number of changes that each subsequent compaction step deletes.</summary>
     private static readonly Gen<(int BatchSize, int StepSize)> Batching = Gen.Select(Gen.Int[1, 9], Gen.Int[0, 5]);
 
     private static readonly (string Key, string End)[] Probes =
         [("\0", "\0"), ("a", "b"), ("a\0", "\0"), ("a\0\0b", "c"), ("a", ""), ("a\0", ""), ("ÿÿ", "")];
 
     [Fact]
-    public void Responses_equal_those_of_the_model_regardless_of_batching_and_compaction() =>
+    public void Responses_match_the_model_regardless_of_batching_and_compaction() =>
         Gen.Select(History, Batching).Sample((history, batching) =>
         {
             var (store, model) = (new TestStore(), new ModelStore());
@@ -31,7 +31,7 @@ public sealed class ModelTests
         }, iter: RandomCases.Scale(1500));
 
     [Fact]
-    public void Equal_commands_lead_to_equal_data_on_disk_regardless_of_batching() =>
+    public void The_same_commands_produce_the_same_data_on_disk_regardless_of_batching() =>
         Gen.Select(History, Batching, Batching).Sample((history, one, other) =>
         {
             var (left, right) = (new TestStore(), new TestStore());
@@ -86,7 +86,7 @@ public sealed class ModelTests
                 {
                     var message = change.ToMessage(withPrevious: true);
                     Assert.Equal((store.Revision, sub), (message.Kv.ModRevision, change.Sub));
-                    // The event of a created key has no previous pair, even if the same revision deleted the key before (etcd:
+                    // A create event has no previous key-value pair, even if the key was deleted earlier in the same revision (etcd:
                     // IsCreateEvent).
                     var creates = message.Type == Event.Types.EventType.Put && message.Kv.CreateRevision == message.Kv.ModRevision;
                     Assert.Equal(creates ? null : earlier.GetValueOrDefault(message.Kv.Key), message.PrevKv);
@@ -101,7 +101,7 @@ public sealed class ModelTests
         }, iter: RandomCases.Scale(300));
 
     [Fact]
-    public void The_pages_of_a_range_equal_the_complete_range() =>
+    public void A_paginated_range_returns_the_same_keys_as_a_single_request() =>
         Gen.Select(History, RandomRequests.Range.Array[1, 10], Gen.Int[1, 40]).Sample((history, ranges, pageBytes) =>
         {
             var store = new TestStore();

@@ -8,8 +8,10 @@ using static Raft.Protocol.Etcd.RangeRequest.Types;
 
 namespace Raft.KeyValue.Tests;
 
-/// <summary>A request with revisions relative to the current one, which is only known when the request is executed.</summary>
-/// <param name="At">Creates the request for a current revision.</param>
+/// <summary>
+/// A request whose revisions are relative to the store's current revision, which is not known until the request is executed.
+/// </summary>
+/// <param name="At">Creates the request, given the current revision.</param>
 internal sealed record RelativeRequest(Func<long, IMessage> At)
 {
     /// <summary>Describes a failing sample as if the current revision were 100.</summary>
@@ -23,7 +25,7 @@ internal sealed record RelativeRequest(Func<long, IMessage> At)
 /// <summary>Generates valid and invalid requests for a few similar keys, with common prefixes and the bytes 0 and 255.</summary>
 internal static class RandomRequests
 {
-    /// <summary>The number of keys is small enough that etcd uses an insertion sort, which is stable.</summary>
+    /// <summary>The test keys. The set is small enough that etcd sorts it with insertion sort, which is stable.</summary>
     private static readonly string[] Keys = ["a", "a\0", "a\0\0b", "a\0ÿ", "ab", "b", "bÿ", "c", "\0", "ÿÿ"];
 
     private static readonly Gen<ByteString> Key =

@@ -6,7 +6,7 @@ using static Raft.Protocol.Etcd.AlarmRequest.Types;
 
 namespace Raft.KeyValue.Tests;
 
-/// <summary>The preparation of a backup for a new cluster.</summary>
+/// <summary>Tests how a backup is reset before it is restored into a new cluster.</summary>
 public sealed class ResetForRestoreTests
 {
     private readonly TestStore _store = new();

@@ -10,7 +10,7 @@ public sealed class RevisionTests
     private readonly TestStore _store = new();
 
     [Fact]
-    public void The_largest_limit_returns_all_pairs()
+    public void The_largest_limit_returns_all_keys()
     {
         _store.Put("a", "1");
         _store.Put("b", "1");
@@ -21,7 +21,7 @@ public sealed class RevisionTests
     [Theory]
     [InlineData(RangeRequest.Types.SortTarget.Value)]
     [InlineData(RangeRequest.Types.SortTarget.Mod)]
-    public void A_range_can_be_canceled_while_it_sorts(RangeRequest.Types.SortTarget target)
+    public void A_range_request_can_be_canceled_during_sorting(RangeRequest.Types.SortTarget target)
     {
         const int Keys = 20_000;
         var puts = Enumerable.Range(0, Keys).Select(static i => new RequestOp { RequestPut = new() { Key = Bytes($"{i}") } });
@@ -110,7 +110,7 @@ public sealed class RevisionTests
     }
 
     [Fact]
-    public void Commands_see_earlier_ones_of_the_same_transaction_and_views_see_them_after_the_commit()
+    public void Writes_are_visible_immediately_within_a_transaction_and_to_views_after_the_commit()
     {
         var transaction = _store.Store.Begin();
         transaction.Apply(Command(new PutRequest { Key = Bytes("a"), Value = Bytes("1") }));

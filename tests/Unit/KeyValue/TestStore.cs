@@ -9,7 +9,7 @@ using static Raft.KeyValue.Tests.TestCommands;
 
 namespace Raft.KeyValue.Tests;
 
-/// <summary>A store in memory that commits each command on its own.</summary>
+/// <summary>An in-memory store that commits each command separately.</summary>
 internal sealed class TestStore
 {
     public TestStore(SessionLimits? limits = null) => Store = new KeyValueStore(Disk, limits ?? SessionLimits.Default);

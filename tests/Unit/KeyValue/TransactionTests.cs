@@ -14,7 +14,7 @@ public sealed class TransactionTests
     private readonly TestStore _store = new();
 
     [Fact]
-    public void Operations_share_a_revision_and_see_earlier_ones_of_the_same_transaction()
+    public void Operations_share_a_revision_and_see_earlier_writes_in_the_same_transaction()
     {
         _store.Put("old", "0");
         var response = _store.Txn(new TxnRequest { Success = { Put("a", "1"), Range("a"), Delete("old"), Range("old"), Put("b", "2") } });
@@ -29,9 +29,9 @@ public sealed class TransactionTests
             _store.LastEvents.Select(change => (change.Revision, change.Sub, Encoding.UTF8.GetString(change.Key))));
     }
 
-    /// <summary>In etcd, a negative revision selects the current one, except in a transaction.</summary>
+    /// <summary>In etcd, a negative revision selects the current revision, except in a transaction.</summary>
     [Fact]
-    public void A_negative_revision_is_compacted_only_within_a_transaction()
+    public void A_negative_revision_is_rejected_as_compacted_only_within_a_transaction()
     {
         _store.Put("a", "1");
         _store.Compact(2);
@@ -94,9 +94,9 @@ public sealed class TransactionTests
         Assert.Equal(before, _store.Disk.Content);
     }
 
-    /// <summary>This request makes all members of an etcd 3.4 cluster panic, also after each restart.</summary>
+    /// <summary>This request makes all members of an etcd 3.4 cluster panic, and they panic again after every restart.</summary>
     [Fact]
-    public void Rejects_a_put_that_keeps_a_value_which_the_transaction_deletes()
+    public void Rejects_a_put_with_ignore_value_if_the_transaction_deletes_the_key()
     {
         _store.Put("b", "1");
         var keep = Put("b", "");

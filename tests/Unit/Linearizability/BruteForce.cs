@@ -3,8 +3,8 @@
 namespace Raft.Linearizability.Tests;
 
 /// <summary>
-/// The definition of linearizability. It tries every order that agrees with the real time, and every combination of operations
-/// with unknown outcomes.
+/// Checks linearizability directly from its definition. It tries every order that is consistent with real time and every subset of the
+/// operations with unknown outcomes.
 /// </summary>
 internal static class BruteForce
 {
@@ -24,7 +24,7 @@ internal static class BruteForce
         return false;
     }
 
-    /// <summary>Whether a response agrees with the complete response. It may omit information.</summary>
+    /// <summary>Whether a recorded response, which may omit fields, is consistent with the complete response.</summary>
     private static bool Agrees(Response? response, Response full)
     {
         if (response is null)

@@ -2,7 +2,7 @@
 
 namespace Raft.Linearizability.Tests;
 
-/// <summary>Compares the checkers with the definition, on small random histories.</summary>
+/// <summary>Compares the checkers with a brute-force search on small random histories.</summary>
 public sealed class BruteForceTests
 {
     private static readonly int Histories = RandomCases.Scale(20_000);

@@ -72,7 +72,7 @@ public sealed class KnownHistoriesTests
     }
 
     [Fact]
-    public void Detects_repeated_writes_by_values_in_between()
+    public void Detects_repeated_writes_by_intervening_values()
     {
         Completed(0, 9, Request.Put("k", "a"), Response.Put(2));
         Completed(1, 2, Request.Get("k"), Got("a"));
@@ -215,7 +215,7 @@ public sealed class KnownHistoriesTests
     }
 
     [Fact]
-    public void Violations_contain_the_key_the_time_and_the_involved_operations()
+    public void Violations_contain_the_key_the_time_and_the_operations_involved()
     {
         for (var i = 0; i < 50; i++)
             Completed(10 * i, (10 * i) + 5, Request.Put("k", $"v{i}"), Response.Put());
@@ -234,7 +234,7 @@ public sealed class KnownHistoriesTests
     }
 
     [Fact]
-    public void Is_undecided_after_the_maximum_number_of_configurations()
+    public void The_verdict_is_undecided_when_the_configuration_limit_is_reached()
     {
         for (var i = 0; i < 12; i++)
             Completed(0, 100, Request.Put("k", $"v{i}"), Response.Put());

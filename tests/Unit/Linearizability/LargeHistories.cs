@@ -2,7 +2,7 @@
 
 namespace Raft.Linearizability.Tests;
 
-/// <summary>Generates the history of concurrent clients of a correct store. Some responses are lost.</summary>
+/// <summary>Generates a history in which concurrent clients use a correct store. Some responses are lost.</summary>
 internal sealed record LargeHistories(int Operations, int Clients, int Keys, double UnknownShare, bool HasRevisions)
 {
     public IReadOnlyList<Operation> Draw(int seed)
@@ -58,7 +58,7 @@ internal sealed record LargeHistories(int Operations, int Clients, int Keys, dou
             < 14 => Request.Put(key, $"value{sequence}"),
             < 16 => Request.CompareAndSwap(key, $"value{random.Next(sequence + 1)}", $"value{sequence}"),
             < 18 => Request.CompareAndSwap(key, null, $"value{sequence}"),
-            // Transactions combine only pairs of keys. Otherwise, the whole history would be a single partition.
+            // Transactions access only fixed pairs of keys. Otherwise, the whole history would be a single partition.
             18 when Keys > 1 => new Request(
                 [], [new Step.Put($"key{place & ~1}", $"value{sequence}"), new Step.Put($"key{place | 1}", $"value{sequence}")], []),
             _ => Request.Delete(key),

@@ -2,7 +2,7 @@
 
 namespace Raft.Linearizability.Tests;
 
-/// <summary>A minimal implementation of etcd's semantics, with which the checkers are compared.</summary>
+/// <summary>A minimal implementation of etcd's semantics that serves as the reference for testing the checkers.</summary>
 internal sealed class SequentialStore
 {
     private readonly Dictionary<string, (string Value, long Version, long ModRevision)> _keys;

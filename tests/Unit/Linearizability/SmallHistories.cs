@@ -9,8 +9,8 @@ internal sealed record SmallHistories(bool HasRevisions, bool HasUnknownOutcomes
     private static readonly string[] Values = ["x", "y", "z"];
 
     /// <summary>
-    /// Generates some overlapping operations, which a store executes at random times. The responses contain more or less
-    /// information. In most histories, some of them are then changed. The history may still be linearizable.
+    /// Generates a few overlapping operations, which a store executes at random times. The responses vary in their level of detail. In most
+    /// histories, some responses are then altered, although the result may still be linearizable.
     /// </summary>
     public IReadOnlyList<Operation> Draw(Random random)
     {

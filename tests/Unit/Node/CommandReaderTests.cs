@@ -47,7 +47,7 @@ public sealed class CommandReaderTests
     public void Decodes_encoded_commands() =>
         Commands.Sample(command => Assert.Equal(command, CommandReader.Read(command.ToByteArray())));
 
-    /// <summary>The data is truncated, has a changed byte, or has additional fields, as a newer member might write them.</summary>
+    /// <summary>The input is truncated, has a modified byte, or contains extra fields such as a newer member might write.</summary>
     [Fact]
     public void Decodes_or_rejects_modified_data_like_protobuf() => Gen.Select(Commands, Gen.Int[0, 200], Gen.Byte, Bytes).Sample(
         (command, position, changed, added) =>

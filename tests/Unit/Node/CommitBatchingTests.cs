@@ -26,7 +26,8 @@ public sealed class CommitBatchingTests
         WriteFrequently();
         var frequent = CountMessages(() => _cluster.Complete(_cluster.Leader.Put("a", "2")));
 
-        // Each of the two followers receives an append request and sends a response. A separate update costs as much again.
+        // Each of the two followers receives an append request and sends a response. A separate commit-index update doubles the number of
+        // messages.
         Assert.Equal(8, single);
         Assert.Equal(4, frequent);
     }
@@ -92,7 +93,7 @@ public sealed class CommitBatchingTests
     }
 
     [Fact]
-    public void Batching_ends_when_writes_become_rare()
+    public void Batching_stops_when_writes_become_rare()
     {
         WriteFrequently();
         Assert.True(_cluster.Leader.Node.DefersCommitUpdates);

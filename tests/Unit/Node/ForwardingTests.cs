@@ -21,7 +21,7 @@ public sealed class ForwardingTests
     }
 
     [Fact]
-    public void Errors_of_the_state_machine_reach_the_client_of_a_follower()
+    public void State_machine_errors_reach_a_client_connected_to_a_follower()
     {
         var cluster = new TestCluster().Elect();
         var write = cluster.Follower.Put("", "1");
@@ -30,7 +30,9 @@ public sealed class ForwardingTests
         Assert.Equal("etcdserver: key is not provided", rejection.Error.Message);
     }
 
-    /// <summary>A newer follower can send such commands. If they reached the log, they would stop every older member.</summary>
+    /// <summary>
+    /// A newer follower can send commands that the leader does not support. If they reached the log, they would stop every older member.
+    /// </summary>
     [Fact]
     public void The_leader_rejects_unsupported_commands()
     {
@@ -59,7 +61,7 @@ public sealed class ForwardingTests
     }
 
     [Fact]
-    public void Writes_without_a_leader_expire_as_definite_failures()
+    public void Writes_without_a_leader_time_out_with_a_definite_error()
     {
         var cluster = new TestCluster();
         cluster[2].Crash();
@@ -72,7 +74,7 @@ public sealed class ForwardingTests
     }
 
     [Fact]
-    public void A_write_is_not_repeated_if_its_response_was_lost()
+    public void A_write_is_not_retried_if_its_response_was_lost()
     {
         var cluster = new TestCluster().Elect();
         cluster.Network.DropsForwardedResponses = true;
@@ -97,7 +99,7 @@ public sealed class ForwardingTests
     }
 
     [Fact]
-    public void Forwarded_writes_expire_if_the_leader_does_not_respond()
+    public void Forwarded_writes_time_out_if_the_leader_does_not_respond()
     {
         var cluster = new TestCluster().Elect();
         foreach (var member in cluster.Running)

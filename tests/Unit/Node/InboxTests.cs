@@ -34,7 +34,7 @@ public sealed class InboxTests
     }
 
     [Fact]
-    public void The_next_input_wakes_an_event_loop_that_found_nothing_to_do()
+    public void The_next_input_wakes_an_idle_event_loop()
     {
         _inbox.Post(static () => { });
         Assert.True(_inbox.ProcessInputs());

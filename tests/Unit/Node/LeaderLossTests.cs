@@ -5,11 +5,11 @@ using Raft.Node.Tests.Fakes;
 
 namespace Raft.Node.Tests;
 
-/// <summary>The result of a write whose leader is replaced before the write is committed.</summary>
+/// <summary>Tests the outcome of a write whose leader is replaced before the write is committed.</summary>
 public sealed class LeaderLossTests
 {
     [Fact]
-    public void A_write_that_a_new_leader_replaces_is_a_definite_failure()
+    public void A_write_that_a_new_leader_replaces_fails_with_a_definite_error()
     {
         var cluster = new TestCluster().Elect();
         cluster.Network.Isolate(cluster[1].Id);
@@ -28,14 +28,14 @@ public sealed class LeaderLossTests
     }
 
     [Fact]
-    public void A_write_that_a_snapshot_replaces_is_an_ambiguous_failure()
+    public void A_write_that_a_snapshot_replaces_fails_with_an_ambiguous_error()
     {
         var cluster = new TestCluster(
             configure: options => options with { SnapshotEntries = 10, CatchUpEntries = 5, LagFactorMax = 2 }).Elect();
         var previous = cluster[1];
 
-        // The followers receive the entry, but the leader does not learn that. They commit it after the next election, and the
-        // previous leader receives its effect only as a part of a snapshot.
+        // The followers receive the entry, but their acknowledgements are dropped. They commit it after the next election, and the previous
+        // leader receives its effect only as part of a snapshot.
         cluster.Network.Drops = message => message is { Kind: MessageKind.AppendResponse, Reject: false } && message.To == previous.Id;
         var write = previous.Put("a", "1");
         cluster.Settle();
@@ -58,7 +58,7 @@ public sealed class LeaderLossTests
     }
 
     [Fact]
-    public void A_write_that_remains_uncommitted_expires_as_an_ambiguous_failure()
+    public void A_write_that_remains_uncommitted_times_out_with_an_ambiguous_error()
     {
         var cluster = new TestCluster().Elect();
         cluster.Network.Isolate(cluster[1].Id);

@@ -65,7 +65,7 @@ public sealed class LeadershipTransferTests
     }
 
     [Fact]
-    public void Only_the_leader_transfers_the_leadership_and_only_to_voters()
+    public void Only_the_leader_transfers_leadership_and_only_to_voters()
     {
         var cluster = new TestCluster().Elect();
         Assert.Equal(NodeError.NotLeader, cluster.GetRejection(cluster[2].Node.TransferLeadershipAsync(new MemberId(3))).Error);
@@ -77,7 +77,7 @@ public sealed class LeadershipTransferTests
     }
 
     [Fact]
-    public void A_failed_transfer_ends_with_a_timeout_and_the_leader_continues()
+    public void A_failed_transfer_times_out_and_the_leader_keeps_leading()
     {
         var cluster = new TestCluster().Elect();
         cluster[3].Crash();

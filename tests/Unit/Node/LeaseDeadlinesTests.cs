@@ -9,7 +9,7 @@ public sealed class LeaseDeadlinesTests
 {
     private const int TickMs = 100;
 
-    /// <summary>Revoked leases used to occupy memory until their original deadline.</summary>
+    /// <summary>Regression test: revoked leases used to occupy memory until their original deadline.</summary>
     [Fact]
     public void Revoked_leases_release_their_memory()
     {
@@ -26,7 +26,7 @@ public sealed class LeaseDeadlinesTests
         Assert.Equal([1L], deadlines.TakeExpired(now: 36_000, max: 10, retryTicks: 30));
     }
 
-    /// <summary>The schedule still contains the deadline of the first lease.</summary>
+    /// <summary>When the ID is reused, the expiry schedule still contains the deadline of the earlier lease.</summary>
     [Fact]
     public void A_lease_with_a_reused_ID_expires_once_at_its_own_deadline()
     {

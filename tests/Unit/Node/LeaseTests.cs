@@ -28,7 +28,7 @@ public sealed class LeaseTests
 
     /// <summary>A single command that deletes all keys would block other writes while it runs.</summary>
     [Fact]
-    public void A_lease_with_very_many_keys_expires_in_several_commands()
+    public void A_lease_with_a_large_number_of_keys_expires_in_several_commands()
     {
         const int Batches = 2;
         var cluster = new TestCluster().Elect();
@@ -46,7 +46,7 @@ public sealed class LeaseTests
     }
 
     [Fact]
-    public void A_lease_can_be_renewed_through_every_member()
+    public void A_lease_can_be_renewed_through_any_member()
     {
         var cluster = new TestCluster().Elect();
         Grant(cluster, 7, ttl: 2);
@@ -73,7 +73,7 @@ public sealed class LeaseTests
     }
 
     [Fact]
-    public void Every_member_returns_the_remaining_time_and_the_keys()
+    public void Every_member_returns_the_remaining_TTL_and_the_attached_keys()
     {
         var cluster = new TestCluster().Elect();
         Grant(cluster, 7, ttl: 60);
@@ -89,7 +89,7 @@ public sealed class LeaseTests
     }
 
     [Fact]
-    public void A_new_leader_restarts_the_time_to_live_of_all_leases()
+    public void A_new_leader_resets_the_TTL_of_all_leases()
     {
         var cluster = new TestCluster().Elect();
         Grant(cluster, 7, ttl: 5);

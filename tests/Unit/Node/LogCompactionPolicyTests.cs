@@ -25,7 +25,7 @@ public sealed class LogCompactionPolicyTests
     }
 
     [Fact]
-    public void Limits_the_size_of_the_entries()
+    public void Limits_the_size_of_the_retained_entries()
     {
         var policy = new LogCompactionPolicy(Options(snapshotEntries: 1000, catchUpEntries: 500) with { SnapshotBytes = 100 });
         for (var i = 1; i <= 9; i++)

@@ -77,7 +77,7 @@ public sealed class MembershipTests
     }
 
     [Fact]
-    public void Rejections_have_the_error_messages_of_etcd()
+    public void Rejections_use_the_same_error_messages_as_etcd()
     {
         var cluster = new TestCluster().Elect();
         var leader = cluster.Leader.Node;
@@ -97,7 +97,7 @@ public sealed class MembershipTests
     }
 
     [Fact]
-    public void Followers_return_the_rejections_of_the_leader()
+    public void Followers_relay_rejections_from_the_leader()
     {
         var cluster = new TestCluster().Elect();
         var removal = cluster.Follower.Node.RemoveMemberAsync(new() { ID = 99 });

@@ -24,7 +24,7 @@ public sealed class ProposalQueueTests
     }
 
     [Fact]
-    public void An_entry_of_another_leader_rejects_the_proposal_at_its_index()
+    public void A_proposal_is_rejected_when_an_entry_from_another_leader_takes_its_index()
     {
         var proposal = CreateProposal();
         _queue.Add(proposal, Entry(term: 1, index: 5));

@@ -66,7 +66,7 @@ public sealed class ReadBarrierTests
     }
 
     [Fact]
-    public void A_read_expires_if_no_quorum_confirms_the_leader()
+    public void A_read_times_out_if_no_quorum_confirms_the_leader()
     {
         var cluster = new TestCluster().Elect();
         cluster.Network.Isolate(cluster[1].Id);
@@ -76,7 +76,7 @@ public sealed class ReadBarrierTests
     }
 
     [Fact]
-    public void Reads_on_a_new_leader_contain_the_writes_of_earlier_terms()
+    public void Reads_on_a_new_leader_see_writes_from_earlier_terms()
     {
         var cluster = new TestCluster().Elect();
         cluster.Complete(cluster.Leader.Put("a", "1"));

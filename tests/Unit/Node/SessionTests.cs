@@ -13,7 +13,7 @@ namespace Raft.Node.Tests;
 public sealed class SessionTests
 {
     [Fact]
-    public void The_next_leader_returns_the_first_response_to_a_retry()
+    public void The_next_leader_returns_the_original_response_to_a_retry()
     {
         var cluster = new TestCluster().Elect();
         var session = Open(cluster, cluster.Leader);
@@ -33,7 +33,7 @@ public sealed class SessionTests
     }
 
     [Fact]
-    public void A_leader_returns_the_first_response_from_its_snapshot_to_a_retry()
+    public void A_leader_restored_from_a_snapshot_returns_the_original_response_to_a_retry()
     {
         var cluster = new TestCluster(
             configure: static options => options with { SnapshotEntries = 10, CatchUpEntries = 5, LagFactorMax = 2 }).Elect();
@@ -85,7 +85,7 @@ public sealed class SessionTests
     }
 
     [Fact]
-    public void A_write_can_be_repeated_after_its_response_was_lost()
+    public void A_write_can_be_retried_after_its_response_was_lost()
     {
         var cluster = new TestCluster().Elect();
         var session = Open(cluster, cluster.Leader);

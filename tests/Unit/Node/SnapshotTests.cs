@@ -9,7 +9,7 @@ namespace Raft.Node.Tests;
 /// <summary>Log compaction and snapshots (Raft paper, §7).</summary>
 public sealed class SnapshotTests
 {
-    // Compacts the log after 10 entries.
+    // A cluster that compacts its log after 10 entries.
     private readonly TestCluster _cluster = new TestCluster(
         configure: static options => options with { SnapshotEntries = 10, CatchUpEntries = 5, LagFactorMax = 2 }).Elect();
 

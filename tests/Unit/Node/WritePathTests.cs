@@ -59,7 +59,7 @@ public sealed class WritePathTests
     }
 
     [Fact]
-    public void Writes_continue_without_a_minority_of_the_members()
+    public void Writes_continue_while_a_minority_of_members_is_unavailable()
     {
         var cluster = new TestCluster().Elect();
         cluster[3].Crash();
@@ -91,7 +91,7 @@ public sealed class WritePathTests
     }
 
     [Fact]
-    public void Rejects_requests_beyond_the_maximum_number()
+    public void Rejects_requests_when_too_many_are_pending()
     {
         var cluster = new TestCluster(configure: options => options with { PendingRequestsMax = 10 }).Elect();
         foreach (var member in cluster.Running)
@@ -111,7 +111,7 @@ public sealed class WritePathTests
     }
 
     [Fact]
-    public void Rejects_requests_beyond_the_maximum_size_except_for_a_single_one()
+    public void Rejects_requests_beyond_the_pending_size_limit_but_admits_a_single_large_request()
     {
         var cluster = new TestCluster(configure: options => options with { PendingBytesMax = 1000 }).Elect();
         cluster.Complete(cluster.Leader.Put("large", new string('v', 2000)));
@@ -122,7 +122,7 @@ public sealed class WritePathTests
     }
 
     [Fact]
-    public void Commands_contain_the_time_of_the_member_that_proposes_them()
+    public void Commands_are_timestamped_by_the_member_that_proposes_them()
     {
         var cluster = new TestCluster().Elect();
         var command = new Protocol.V1.Command { Put = new PutRequest { Key = Google.Protobuf.ByteString.CopyFromUtf8("a") } };

@@ -46,9 +46,9 @@ public sealed class ConcurrentStoreTests
         Assert.Throws<ObjectDisposedException>(() => view.Range(new RangeRequest { Key = Bytes("a") }));
     }
 
-    /// <summary>Linearizable reads depend on this.</summary>
+    /// <summary>Linearizable reads depend on this guarantee.</summary>
     [Fact]
-    public async Task A_view_contains_all_commits_before_it_was_opened()
+    public async Task A_view_contains_all_commits_made_before_it_was_opened()
     {
         const int Commits = 5000;
         var disk = new CountingStore();
@@ -76,7 +76,7 @@ public sealed class ConcurrentStoreTests
         Assert.Equal(disk.Opened, disk.Closed);
     }
 
-    /// <summary>Each commit puts two keys to the same value, so a reader would see a partial commit.</summary>
+    /// <summary>Each commit sets two keys to the same value, so different values would reveal a partial commit.</summary>
     [Fact]
     public async Task Concurrent_readers_see_complete_commits()
     {

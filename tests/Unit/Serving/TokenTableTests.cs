@@ -74,7 +74,7 @@ public sealed class TokenTableTests : IDisposable
     }
 
     [Fact]
-    public void A_changed_password_a_deleted_user_and_disabled_authentication_revoke_tokens()
+    public void Changing_a_password_deleting_a_user_or_disabling_authentication_revokes_tokens()
     {
         GrantAll();
         Execute(new AuthUserChangePasswordRequest { Name = "alice" });

@@ -70,7 +70,7 @@ public sealed class VersionCacheTests
         Assert.False(Get("a", at: 4).IsKnown);
     }
 
-    /// <summary>While a snapshot is being installed, views can already contain its data, which the cache does not know.</summary>
+    /// <summary>While a snapshot is being installed, views can already contain its data, which the cache has not seen.</summary>
     [Fact]
     public void Views_after_the_last_known_commit_do_not_use_the_cache()
     {

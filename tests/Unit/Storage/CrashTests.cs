@@ -11,7 +11,7 @@ using Raft.Storage.Ordered;
 namespace Raft.Storage.Tests;
 
 /// <summary>
-/// Kills processes with SIGKILL while they write, and checks their data. The test program starts itself as the writer; an environment
+/// Kills processes with SIGKILL while they write, and checks their data. The test executable starts itself as the writer; an environment
 /// variable selects what it writes.
 /// </summary>
 [Trait("Starts", "processes")]
@@ -131,7 +131,9 @@ public sealed class CrashTests : IDisposable
         }
     }
 
-    /// <summary>Starts a writer, kills it after it has printed this number of lines, and returns the last number that it printed.</summary>
+    /// <summary>
+    /// Starts a writer, kills it after it has printed the given number of lines, and returns the last number that it printed.
+    /// </summary>
     private async Task<long> KillAfterLinesAsync(string role, int lines)
     {
         var start = new ProcessStartInfo(Environment.ProcessPath!) { RedirectStandardOutput = true };

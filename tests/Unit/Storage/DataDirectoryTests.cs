@@ -47,7 +47,7 @@ public sealed class DataDirectoryTests : IDisposable
 
     [Fact]
     [UnsupportedOSPlatform("windows")]
-    public void Only_its_user_can_access_a_new_directory_and_its_files()
+    public void Only_the_owner_can_access_a_new_directory_and_its_files()
     {
         using (var directory = Initialized())
         {
@@ -152,7 +152,7 @@ public sealed class DataDirectoryTests : IDisposable
     }
 
     [Fact]
-    public void Rejects_an_identity_file_of_a_newer_version()
+    public void Rejects_an_identity_file_from_a_newer_version()
     {
         Initialized().Dispose();
         var path = Path.Combine(Data, "identity");

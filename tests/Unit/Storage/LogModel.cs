@@ -31,7 +31,7 @@ internal sealed record LogModel(HardState HardState, EntryId Snapshot, IReadOnly
     }
 
     /// <summary>
-    /// Whether a recovered log has this content. It can start earlier, because compaction deletes only complete segments.
+    /// Whether a recovered log has this content. The recovered log can start earlier, because compaction deletes only complete segments.
     /// </summary>
     public bool Matches(RecoveredLog log) =>
         log.HardState == HardState
@@ -63,7 +63,7 @@ internal sealed record LogModel(HardState HardState, EntryId Snapshot, IReadOnly
             var data = new byte[random.Next(10) == 0 ? random.Next(3000) : random.Next(60)];
             if (random.Next(3) != 0)
             {
-                random.NextBytes(data); // otherwise zeros, which unwritten space also contains
+                random.NextBytes(data); // otherwise all zeros, like unwritten space
             }
 
             entries.Add(new(new(term, last), (EntryKind)random.Next(2), data));

@@ -5,7 +5,7 @@ using Xunit.Runner.InProc.SystemConsole;
 
 namespace Raft.Storage.Tests;
 
-/// <summary>Replaces the entry point that xunit generates, because the crash tests start this program as the process to kill.</summary>
+/// <summary>Replaces the entry point that xunit generates, because the crash tests start this executable as the process to kill.</summary>
 internal static class Program
 {
     private static Task<int> Main(string[] args)

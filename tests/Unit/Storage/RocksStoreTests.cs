@@ -64,7 +64,7 @@ public sealed class RocksStoreTests : OrderedStoreContract, IDisposable
     }
 
     [Fact]
-    public async Task An_interrupted_installation_is_removed_at_the_next_start()
+    public async Task An_interrupted_installation_is_cleaned_up_on_the_next_start()
     {
         var store = Open("s");
         Write(store, batch => batch.Put(B("a"), B("1")));
@@ -159,7 +159,7 @@ public sealed class RocksStoreTests : OrderedStoreContract, IDisposable
 
     /// <summary>If the deleted entries remained, each later scan of the range would skip all of them.</summary>
     [Fact]
-    public void Removes_many_deleted_entries_without_a_request()
+    public void Purges_large_numbers_of_deleted_entries_automatically()
     {
         using var store = Open("s");
         const int Count = 60_000;

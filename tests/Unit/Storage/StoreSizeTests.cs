@@ -7,7 +7,7 @@ namespace Raft.Storage.Tests;
 public class StoreSizeTests
 {
     [Fact]
-    public void Measures_once_for_readers_in_quick_succession()
+    public void Reads_in_quick_succession_share_one_measurement()
     {
         var size = new StoreSize();
         Assert.Equal(1, size.Get(() => new(1, 1)).Total);

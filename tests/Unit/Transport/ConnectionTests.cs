@@ -20,7 +20,7 @@ public sealed class ConnectionTests
     private static CancellationToken Stop => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task Reads_frames_that_arrive_in_single_bytes()
+    public async Task Reads_frames_that_arrive_one_byte_at_a_time()
     {
         await using var two = await TestMember.StartAsync(Options(Two));
         using var connection = await RawConnection.OpenAsync(two);
@@ -40,7 +40,8 @@ public sealed class ConnectionTests
     [Fact]
     public async Task Serves_more_connections_than_it_has_dedicated_threads()
     {
-        // The connections stay idle, so the member would close them on a slow machine before the test has opened all.
+        // Use a long keepalive timeout. Otherwise, on a slow machine, the member would close idle connections before the test has opened
+        // them all.
         await using var two = await TestMember.StartAsync(Options(Two) with { KeepAliveTimeout = TimeSpan.FromMinutes(10) });
         List<RawConnection> connections = [];
         for (ulong context = 1; context <= 80; context++)
@@ -60,7 +61,7 @@ public sealed class ConnectionTests
     [InlineData("RAF")]
     [InlineData("RAFT/1\r\n")]
     [InlineData("RAFT/1\r\n\0\0")]
-    public async Task Closes_a_connection_whose_handshake_takes_too_long(string sent)
+    public async Task Closes_a_connection_whose_handshake_times_out(string sent)
     {
         await using var two = await TestMember.StartAsync(Options(Two), handshakeTimeout: TimeSpan.FromMilliseconds(50));
         using var connection = await RawConnection.OpenAsync(two);
@@ -69,7 +70,7 @@ public sealed class ConnectionTests
     }
 
     [Fact]
-    public async Task Rejects_an_unknown_version_of_the_protocol()
+    public async Task Rejects_an_unknown_protocol_version()
     {
         await using var two = await TestMember.StartAsync(Options(Two));
         using var connection = await RawConnection.OpenAsync(two);
@@ -104,7 +105,7 @@ public sealed class ConnectionTests
     }
 
     [Fact]
-    public async Task Delivers_complete_frames_of_a_connection_that_ends_within_a_frame()
+    public async Task Delivers_the_complete_frames_when_a_connection_closes_mid_frame()
     {
         await using var two = await TestMember.StartAsync(Options(Two));
         using var connection = await RawConnection.OpenAcceptedAsync(two);
@@ -212,7 +213,7 @@ public sealed class ConnectionTests
     }
 
     [Fact]
-    public async Task Reports_a_peer_URL_of_another_service()
+    public async Task Reports_a_peer_URL_that_points_to_another_service()
     {
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
@@ -223,7 +224,7 @@ public sealed class ConnectionTests
         await one.Log.UntilContainsAsync("the peer does not use the protocol of this member");
     }
 
-    /// <summary>Each label value creates a permanent series.</summary>
+    /// <summary>Each label value creates a permanent time series, so unverified IDs would allow unbounded cardinality.</summary>
     [Fact]
     public async Task An_unverified_member_ID_does_not_become_a_metric_label()
     {

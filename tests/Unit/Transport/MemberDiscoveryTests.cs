@@ -38,7 +38,7 @@ public sealed class MemberDiscoveryTests
     }
 
     [Fact]
-    public async Task Reports_the_members_that_have_been_started_but_no_unknown_callers()
+    public async Task Reports_the_members_that_have_been_started_but_not_unknown_callers()
     {
         await using var one = await TestMember.StartAsync(Options(One));
         await using var two = await TestMember.StartAsync(Options(Two));
@@ -56,7 +56,7 @@ public sealed class MemberDiscoveryTests
     }
 
     [Fact]
-    public async Task Ignores_everything_else_that_a_caller_without_a_cluster_sends()
+    public async Task Serves_only_discovery_to_a_caller_without_a_cluster()
     {
         await using var two = await TestMember.StartAsync(Options(Two));
         using var connection = await RawConnection.OpenAsync(two);

@@ -179,7 +179,7 @@ public sealed class MessageLinkTests
     }
 
     [Fact]
-    public async Task Closes_the_connection_after_a_message_with_another_sender()
+    public async Task Closes_the_connection_after_a_message_with_the_wrong_sender_ID()
     {
         await using var one = await TestMember.StartAsync(Options(One));
         await using var two = await TestMember.StartAsync(Options(Two));

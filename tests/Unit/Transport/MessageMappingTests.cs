@@ -11,7 +11,7 @@ namespace Raft.Transport.Tests;
 public sealed class MessageMappingTests
 {
     [Fact]
-    public void Converts_random_messages_and_back() =>
+    public void Random_messages_survive_a_round_trip() =>
         Gen.Int.Sample(seed =>
         {
             var message = RandomMessage(new Random(seed));

@@ -5,13 +5,13 @@ using static Raft.Transport.Tests.TestMessages;
 
 namespace Raft.Transport.Tests;
 
-/// <summary>A member that returns with another data directory has lost its data. Its peers reject it.</summary>
+/// <summary>A member that returns with a different data directory has lost its data. Its peers reject it.</summary>
 public sealed class PeerDirectoriesTests
 {
     private static readonly MemberId Three = new(0x3333);
 
     [Fact]
-    public async Task Rejects_a_member_that_returns_with_another_data_directory()
+    public async Task Rejects_a_member_that_returns_with_a_different_data_directory()
     {
         await using var two = await TestMember.StartAsync(Options(Two) with { DirectoryId = 2 });
         await using (var one = await TestMember.StartAsync(Options(One) with { DirectoryId = 1 }))
@@ -71,7 +71,7 @@ public sealed class PeerDirectoriesTests
     }
 
     [Fact]
-    public void Accepts_no_member_whose_directory_could_not_be_recorded()
+    public void Rejects_a_member_whose_directory_could_not_be_recorded()
     {
         var isFull = true;
         var directories = new PeerDirectories(new Dictionary<ulong, ulong>(), _ =>

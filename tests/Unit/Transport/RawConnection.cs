@@ -9,7 +9,7 @@ using static Raft.Transport.Tests.TestMessages;
 
 namespace Raft.Transport.Tests;
 
-/// <summary>A connection on which a test controls each byte.</summary>
+/// <summary>A connection on which a test controls every byte sent.</summary>
 internal sealed class RawConnection(TcpClient client) : IDisposable
 {
     private readonly NetworkStream _stream = client.GetStream();
@@ -47,7 +47,7 @@ internal sealed class RawConnection(TcpClient client) : IDisposable
 
     public Task SendAsync(PeerFrame frame) => SendAsync(Frame(frame));
 
-    /// <summary>Closes this side of the connection.</summary>
+    /// <summary>Shuts down the sending side of the connection.</summary>
     public void EndSending() => client.Client.Shutdown(SocketShutdown.Send);
 
     public async Task<byte[]> ReadBytesAsync(int count)

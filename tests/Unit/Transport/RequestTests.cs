@@ -55,7 +55,7 @@ public sealed class RequestTests
     }
 
     [Fact]
-    public async Task Assigns_the_responses_to_concurrent_requests_in_any_order()
+    public async Task Matches_out_of_order_responses_to_concurrent_requests()
     {
         await using var one = await TestMember.StartAsync(Options(One));
         await using var two = await TestMember.StartAsync(Options(Two));
@@ -132,7 +132,7 @@ public sealed class RequestTests
     }
 
     [Fact]
-    public async Task Rejects_requests_of_removed_members_and_of_other_clusters()
+    public async Task Rejects_requests_from_removed_members_and_other_clusters()
     {
         await using var one = await TestMember.StartAsync(Options(One));
         await using var foreign = await TestMember.StartAsync(Options(new(3), cluster: 8));
@@ -149,7 +149,7 @@ public sealed class RequestTests
     }
 
     [Fact]
-    public async Task Returns_the_state_hash_only_of_the_expected_member_and_only_within_the_cluster()
+    public async Task Returns_the_state_hash_only_from_the_expected_member_and_only_within_the_cluster()
     {
         await using var one = await TestMember.StartAsync(Options(One));
         await using var foreign = await TestMember.StartAsync(Options(new(3), cluster: 8));

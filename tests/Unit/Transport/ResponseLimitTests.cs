@@ -93,7 +93,7 @@ public sealed class ResponseLimitTests
             responses.AddRange((await connection.ReadAsync(PeerReply.Parser))!.Responses);
         }
 
-        // The socket buffers contain several megabytes of responses in addition.
+        // The bounds are loose because the socket buffers hold several more megabytes of responses.
         Assert.Contains(responses, static response => response.Forward is not null);
         Assert.InRange(responses.Count(static response => response.Error is not null), Requests / 2, Requests);
     }

@@ -60,7 +60,7 @@ public sealed class SnapshotTests : IAsyncLifetime
     [Theory]
     [InlineData("invalid", "invalid file name")]
     [InlineData("full-disk", "the snapshot could not be stored: No space left on device")]
-    public async Task The_sender_logs_the_reason_of_a_rejection_and_the_receiver_deletes_the_snapshot(string file, string reason)
+    public async Task The_sender_logs_the_reason_for_a_rejection_and_the_receiver_deletes_the_snapshot(string file, string reason)
     {
         using var snapshot = new SourceSnapshot((file, [1]));
         Assert.False(await SendAsync(snapshot));
@@ -88,7 +88,7 @@ public sealed class SnapshotTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Rejects_parts_without_a_valid_start()
+    public async Task Rejects_snapshot_parts_without_a_valid_first_part()
     {
         var heartbeat = new SnapshotPart { Start = MessageMapping.ToWire(Heartbeat(1)) };
         var otherSender = new SnapshotPart { Start = MessageMapping.ToWire(Snapshot(9) with { From = new(3) }) };

@@ -9,7 +9,7 @@ using Raft.Protocol.V1;
 
 namespace Raft.Transport.Tests;
 
-/// <summary>Records what a member receives. Tests can wait for it.</summary>
+/// <summary>Records everything that a member receives and lets tests wait for it.</summary>
 internal sealed class TestInbox : IPeerInbox
 {
     private readonly Channel<Message> _messages = Channel.CreateUnbounded<Message>();
@@ -24,10 +24,10 @@ internal sealed class TestInbox : IPeerInbox
     /// <summary>Completes when a member refuses connections.</summary>
     public TaskCompletionSource<MemberId> RefusedConnection { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    /// <summary>Completes when another member reports that this one has been removed.</summary>
+    /// <summary>Completes when a peer reports that this member has been removed.</summary>
     public TaskCompletionSource<MemberId> ReportedRemoval { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    /// <summary>Completes when another member reports that this one has lost its data.</summary>
+    /// <summary>Completes when a peer reports that this member has lost its data.</summary>
     public TaskCompletionSource<MemberId> ReportedDataLoss { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     public ConcurrentDictionary<MemberId, bool> RemovedMembers { get; } = new();

@@ -5,7 +5,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Raft.Transport.Tests;
 
-/// <summary>Records log messages. Tests can wait for them.</summary>
+/// <summary>Records log messages and lets tests wait for a specific message.</summary>
 internal sealed class TestLog : ILoggerProvider, ILogger
 {
     private readonly ConcurrentQueue<string> _lines = new();

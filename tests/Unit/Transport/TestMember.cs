@@ -44,7 +44,7 @@ internal sealed class TestMember : IAsyncDisposable
     public int Port => new Uri(Url).Port;
 
     /// <summary>Starts a member.</summary>
-    /// <param name="port">The port, or 0 for any free one.</param>
+    /// <param name="port">The port, or 0 for any free port.</param>
     /// <param name="useTls">Configures TLS, if not null.</param>
     /// <param name="isRunning">Whether the member accepts peers. Otherwise, it behaves like an uninitialized member.</param>
     /// <param name="handshakeTimeout">Overrides the default timeout.</param>

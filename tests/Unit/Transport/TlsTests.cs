@@ -16,7 +16,7 @@ public sealed class TlsTests
     private static readonly X509Certificate2 OtherAuthority = NewAuthority("other authority");
 
     [Fact]
-    public async Task Members_with_certificates_of_the_same_authority_connect()
+    public async Task Members_with_certificates_from_the_same_CA_connect()
     {
         await using var one = await TestMember.StartAsync(Options(One) with { ClientTls = () => Tls(Issue(Authority)) });
         await using var two = await TestMember.StartAsync(Options(Two), useTls: ListenTls);

@@ -4,7 +4,7 @@ using System.Text.Json;
 
 namespace Raft.World.Tests;
 
-/// <summary>An experiment of the lab.</summary>
+/// <summary>A lab experiment.</summary>
 internal sealed record Experiment(string Id, string Link, string Code, string? Violation)
 {
     public static IReadOnlyList<Experiment> All { get; } = Read();

@@ -5,7 +5,7 @@ using Raft.World.Rules;
 
 namespace Raft.World.Tests;
 
-/// <summary>The experiments of the lab show what their texts say.</summary>
+/// <summary>Verifies that each lab experiment behaves as described.</summary>
 public sealed class ExperimentTests
 {
     public static TheoryData<string> WithBrokenRule =>
@@ -33,7 +33,9 @@ public sealed class ExperimentTests
         Assert.Empty(cluster.Violations);
     }
 
-    /// <summary>The roles and terms of all members, and the commands that a majority knows to be committed.</summary>
+    /// <summary>
+    /// The result consists of the roles and terms of all members, and the commands that a majority knows to be committed.
+    /// </summary>
     [Theory]
     [InlineData("election", "F2 F2 L2")]
     [InlineData("write", "L2 F2 -2 a")]
@@ -42,7 +44,7 @@ public sealed class ExperimentTests
     [InlineData("odd", "F2 F2 P2 P2")]
     [InlineData("split-vote", "F3 F3 L3 F3 -1")]
     [InlineData("transfer", "F3 F3 L3")]
-    public void Ends_in_the_stated_result(string id, string expected)
+    public void Each_experiment_has_the_documented_result(string id, string expected)
     {
         var cluster = Cluster.Run(Experiment.Find(id).Scenario);
 
@@ -64,8 +66,10 @@ public sealed class ExperimentTests
 
     [Theory]
     [MemberData(nameof(All))]
-    public void The_stated_code_exists(string id) => Assert.True(SourceFile.Declares(Experiment.Find(id).Code), Experiment.Find(id).Code);
+    public void Each_experiment_refers_to_an_existing_method(
+        string id) => Assert.True(SourceFile.Declares(Experiment.Find(id).Code), Experiment.Find(id).Code);
 
     [Fact]
-    public void The_code_of_each_rule_exists() => Assert.All(BrokenRules.All, static rule => Assert.True(SourceFile.Declares(rule.Code), rule.Code));
+    public void Each_rule_refers_to_an_existing_method(
+        ) => Assert.All(BrokenRules.All, static rule => Assert.True(SourceFile.Declares(rule.Code), rule.Code));
 }

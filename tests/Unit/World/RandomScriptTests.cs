@@ -4,7 +4,9 @@ using Raft.World.Rules;
 
 namespace Raft.World.Tests;
 
-/// <summary>Random actions at random times. If a test fails, its message contains a link for the lab (<c>make lab</c>).</summary>
+/// <summary>
+/// Runs random actions at random times. If a test fails, its message contains a link that replays the run in the lab (<c>make lab</c>).
+/// </summary>
 public sealed class RandomScriptTests
 {
     [Fact]
@@ -29,7 +31,7 @@ public sealed class RandomScriptTests
         Assert.Empty(Cluster.Run(scenario).Violations);
     }
 
-    /// <summary>The exception needs a combination of delayed responses that only the simulator produces.</summary>
+    /// <summary>The one exception requires a combination of delayed responses that only the simulator produces.</summary>
     [Fact]
     public void Each_rule_except_one_has_an_example_or_an_experiment()
     {

@@ -4,7 +4,7 @@ using System.Text.Json;
 
 namespace Raft.World.Tests;
 
-/// <summary>Links to the lab and the recording of runs.</summary>
+/// <summary>Tests lab links and run recordings.</summary>
 public sealed class ScenarioTests
 {
     private const string Link = "v=1&members=5&seed=7&rule=half-quorum&do=10+timeout+1,1000+cut+1+/+2+3,1200+drop+AppendRequest+1+3&at=2500";
@@ -36,7 +36,7 @@ public sealed class ScenarioTests
         Assert.Throws<FormatException>(() => Cluster.Run(Scenario.Parse($"do=10+{action.Replace(' ', '+')}&at=20")));
 
     [Fact]
-    public void A_recording_does_not_depend_on_its_parts()
+    public void Recording_in_several_parts_gives_the_same_result()
     {
         var whole = new Recorder(Scenario.Parse(Link));
         var parts = new Recorder(Scenario.Parse(Link));
@@ -49,7 +49,7 @@ public sealed class ScenarioTests
     }
 
     [Fact]
-    public void A_recording_can_start_later()
+    public void A_recording_can_start_in_the_middle_of_a_run()
     {
         var whole = Frames(new Recorder(Scenario.Parse(Link)).Record(0, 2500));
         var end = Frames(new Recorder(Scenario.Parse(Link)).Record(1000, 2500));

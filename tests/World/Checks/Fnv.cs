@@ -5,7 +5,7 @@ using Raft.Consensus;
 
 namespace Raft.World.Checks;
 
-/// <summary>FNV-1a with 64 bits (Fowler, Noll, Vo), which gives the same results on all machines.</summary>
+/// <summary>The 64-bit FNV-1a hash (Fowler, Noll, Vo), which gives the same results on all machines.</summary>
 internal static class Fnv
 {
     public const ulong Offset = 14695981039346656037;

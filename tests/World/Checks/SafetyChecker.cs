@@ -108,16 +108,14 @@ internal sealed class SafetyChecker(Func<LogEntry, string?> getWrittenValue)
             LastApplied = entry.Id.Index;
     }
 
-    /// <summary>
-    /// Compares the state at certain indexes, which are the same for all members, because a hash of the state is expensive.
-    /// </summary>
+    /// <summary>Compares member states at fixed index intervals only, because hashing the state is expensive.</summary>
     public void SampleState(MemberId member, EntryId applied, Func<ulong> hash)
     {
         if (applied.Index.Value % StateSampleInterval == 0)
             CheckState(member, applied, hash());
     }
 
-    /// <summary>Compares the state of a member with those of other members at the same index.</summary>
+    /// <summary>Checks that all members have the same state at the given applied index.</summary>
     public void CheckState(MemberId member, EntryId applied, ulong hash)
     {
         if (!_stateHashes.TryAdd(applied.Index.Value, hash))
@@ -130,13 +128,15 @@ internal sealed class SafetyChecker(Func<LogEntry, string?> getWrittenValue)
         }
     }
 
-    /// <summary>Checks the first application of an entry. After that, no combination of crashes may revert the entry.</summary>
+    /// <summary>
+    /// Checks that an entry is durable on a quorum when it is first applied, so that no combination of crashes can undo it.
+    /// </summary>
     public static void CheckDurableOnQuorum(MemberId member, EntryId entry, bool isDurableOnQuorum) => Verify(
         isDurableOnQuorum, SafetyRule.DurableCommit, $"member {member} applies entry {entry.Index}, which no quorum has persisted", member);
 
     /// <summary>
-    /// Checks the entry up to which a leader commits. The data loss in figure 8 of the Raft paper takes five steps in a certain order,
-    /// which random runs rarely produce. Therefore, this check detects its cause.
+    /// Checks that a leader advances its commit index only to an entry from its own term. The data loss in figure 8 of the Raft paper
+    /// requires five steps in a specific order, which random runs rarely produce, so this check detects the cause instead.
     /// </summary>
     public static void CheckCommittedTerm(MemberId leader, EntryId committed, Term term) => Verify(
         committed.Term == term,
@@ -144,7 +144,7 @@ internal sealed class SafetyChecker(Func<LogEntry, string?> getWrittenValue)
         $"member {leader}, the leader of term {term}, commits up to entry {committed.Index} of term {committed.Term}",
         leader);
 
-    /// <summary>Records pre-votes, and checks the vote requests of candidates.</summary>
+    /// <summary>Records granted pre-votes and checks that a candidate had a quorum of them before it requested votes.</summary>
     /// <remarks>
     /// A candidate sends its vote requests after it has persisted its vote. In the meantime, it may have followed another leader of this
     /// term and applied a larger configuration. Its vote requests then have no effect, and are not checked.
@@ -191,7 +191,9 @@ internal sealed class SafetyChecker(Func<LogEntry, string?> getWrittenValue)
         }
     }
 
-    /// <summary>Checks the revision of a response against the latest one that any client knew when the request was sent.</summary>
+    /// <summary>
+    /// Checks that a response is at least as recent as the latest revision that any client had seen when the request was sent.
+    /// </summary>
     public void CheckResponse(string request, long knownBefore, long revision, MemberId? member)
     {
         Responses++;
@@ -204,7 +206,7 @@ internal sealed class SafetyChecker(Func<LogEntry, string?> getWrittenValue)
         KnownRevision = Math.Max(KnownRevision, revision);
     }
 
-    /// <summary>Checks a change of the persistent state.</summary>
+    /// <summary>Checks that the term never decreases and that a vote never changes within a term.</summary>
     public static void CheckHardState(MemberId member, HardState before, HardState after) => Verify(
         after.Term > before.Term || (after.Term == before.Term && (before.Vote == MemberId.None || before.Vote == after.Vote)),
         SafetyRule.PersistentState,

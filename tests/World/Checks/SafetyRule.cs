@@ -3,7 +3,7 @@
 namespace Raft.World.Checks;
 
 /// <summary>An invariant that the simulator checks in every run.</summary>
-/// <param name="Name">The name in the Raft paper, if it has one there.</param>
+/// <param name="Name">The name of the rule, taken from the Raft paper where possible.</param>
 /// <param name="Explanation">The condition that always holds.</param>
 internal sealed record SafetyRule(string Name, string Explanation)
 {

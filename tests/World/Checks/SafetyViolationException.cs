@@ -4,7 +4,9 @@ using Raft.Consensus;
 
 namespace Raft.World.Checks;
 
-/// <summary>A rule was violated. The first line of the message is the observation, and the second line explains the rule.</summary>
+/// <summary>
+/// Thrown when a safety rule is violated. The first line of the message is the observation, and the second line explains the rule.
+/// </summary>
 /// <param name="rule">The violated rule.</param>
 /// <param name="observation">The observed violation.</param>
 /// <param name="member">The member that violated the rule, or null if several members are involved.</param>

@@ -4,7 +4,7 @@ using Raft.Consensus;
 
 namespace Raft.World.Rules;
 
-/// <summary>All rules of the consensus core that the simulator and the lab can break, each on its own.</summary>
+/// <summary>The consensus rules that the simulator and the lab can break, one at a time.</summary>
 internal static class BrokenRules
 {
     public static IReadOnlyList<BrokenRule> All { get; } =
@@ -50,7 +50,7 @@ internal static class BrokenRules
             "members=3&do=2000+lead+1&at=2500"),
     ];
 
-    /// <summary>All rules hold.</summary>
+    /// <summary>The baseline in which no rule is broken.</summary>
     public static BrokenRule None { get; } = new("", "all rules hold", "");
 
     /// <exception cref="FormatException">No rule has this ID.</exception>

@@ -1,4 +1,5 @@
-// Draws the visible messages as arrows between lanes. A lost message ends with a cross, and one in flight at the end of the run with a ring.
+// Draws the visible messages as arrows between lanes. A lost message ends with a cross, and a message that is still in flight at the end of
+// the run ends with a ring.
 
 Object.assign(Drawing.prototype, {
   drawMessages() {
@@ -68,11 +69,11 @@ Object.assign(Drawing.prototype, {
     context.moveTo(x2 - size * Math.cos(angle - 0.4), y2 - size * Math.sin(angle - 0.4));
     context.lineTo(x2, y2);
     context.lineTo(x2 - size * Math.cos(angle + 0.4), y2 - size * Math.sin(angle + 0.4));
-    // Responses have an open head.
+    // Responses have an open arrowhead.
     if (message.isResponse) context.stroke(); else context.fill();
   },
 
-  // Draws the names of messages along their arrows, except where they would overlap other texts.
+  // Draws message names along their arrows, except where they would overlap other labels.
   drawNames() {
     const { context, theme } = this;
     const taken = this.labels.map(({ x, y, width, height }) => ({ left: x, right: x + width, top: y, bottom: y + height }));
@@ -82,7 +83,7 @@ Object.assign(Drawing.prototype, {
       const text = item.kind.replace(/Request$/, '').replace(/Response$/, ' reply');
       const width = context.measureText(text).width;
       if (Math.hypot(x2 - x1, y2 - y1) < width + 70 || Math.abs(y2 - y1) > Math.abs(x2 - x1)) continue;
-      // Not in the middle, where the arrows of several responses cross.
+      // Place the name off-centre, because response arrows cross in the middle.
       const x = x1 + (x2 - x1) * 0.36, y = y1 + (y2 - y1) * 0.36;
       const box = { left: x - width / 2 - 5, right: x + width / 2 + 5, top: y - 8, bottom: y + 8 };
       const crowded = taken.some(other => box.left < other.right && other.left < box.right && box.top < other.bottom && other.top < box.bottom);

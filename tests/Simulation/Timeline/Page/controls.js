@@ -92,7 +92,7 @@ Object.assign(Timeline.prototype, {
       if (event.key === 'Enter' && event.shiftKey) { event.preventDefault(); this.nextFound(-1); }
     });
     element('search').addEventListener('submit', event => { event.preventDefault(); this.nextFound(1); });
-    // The guide is open at the first visit. Afterwards, the browser remembers whether it was closed.
+    // The guide is open on the first visit. Afterwards, the browser remembers whether it was closed.
     this.open('guide', 'help', remembered('guide') !== 'closed');
   },
 
@@ -131,7 +131,7 @@ Object.assign(Timeline.prototype, {
   },
 });
 
-// The storage may be unavailable for a page that was opened from a file.
+// localStorage may be unavailable for a page that was opened from a file.
 function remembered(name) {
   try { return localStorage.getItem(`raft-timeline-${name}`); } catch { return null; }
 }

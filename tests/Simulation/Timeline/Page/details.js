@@ -1,4 +1,4 @@
-// The side panel with the details and the consequences of the selected event, or with a summary of the run.
+// The side panel. It shows the details and consequences of the selected event, or a summary of the run.
 
 const StoryItemsMax = 400;
 
@@ -95,7 +95,7 @@ class Details {
     }
   }
 
-  // `at` replaces the times of the events, for example with the time at which a message was received.
+  // Adds a list of events. `at` overrides the displayed time, for example to show when a message was received.
   list(title, items, otherwise, at) {
     if (!items.length && !otherwise) return;
     this.add('h3', title);
@@ -116,7 +116,7 @@ class Details {
   }
 }
 
-// Converts details such as "term 3, index 12" to rows of a table. Other texts are not changed.
+// Converts details such as "term 3, index 12" to table rows. Any other text is shown unchanged.
 function fieldsOf(detail) {
   if (!detail) return [];
   const parts = detail.split(/,\s+|;\s+/);

@@ -2,7 +2,7 @@
 
 const Gutter = 76, BarHalf = 8, StripeWidth = 4, RibbonLeft = BarHalf + 3, RibbonWidth = 24;
 const LabelsFrom = RibbonLeft + RibbonWidth + 5;
-// With more visible arrows, their heads or names are not drawn, because they would overlap.
+// Arrowheads and names are omitted when the number of visible arrows exceeds these limits, because they would overlap.
 const HeadsMax = 2500, NamesMax = 220;
 
 class Drawing {
@@ -43,7 +43,7 @@ class Drawing {
       .filter(message => this.view.shows(message) && this.lanes[message.member] && this.lanes[message.to]);
     this.dense = this.messages.length > HeadsMax;
     this.drawTimes();
-    // Many arrows would hide the lanes, so they are drawn first.
+    // In a dense view, draw the arrows first so that they do not hide the lanes.
     if (this.dense) this.drawMessages();
     this.eachLane((member, x) => this.drawLane(member, x));
     if (!this.dense) this.drawMessages();
@@ -58,7 +58,7 @@ class Drawing {
 
   font(size, weight = 400) { this.context.font = `${weight} ${size}px system-ui, "DejaVu Sans", sans-serif`; }
 
-  // Draws a text on a translucent background, so that it is readable above arrows.
+  // Draws text on a translucent background, so that it is readable on top of arrows.
   label(text, x, y, colour, align = 'left') {
     const { context } = this;
     const width = context.measureText(text).width;
@@ -94,7 +94,7 @@ class Drawing {
     for (let time = Math.ceil(this.from / step) * step; time <= this.to;) {
       while (this.folds[nextFold]?.to <= time) nextFold++;
       if (this.folds[nextFold]?.from < time) {
-        // No times are shown within a shortened period.
+        // Skip time labels within a collapsed idle period.
         time = Math.ceil(this.folds[nextFold].to / step) * step;
         continue;
       }
@@ -123,7 +123,7 @@ class Drawing {
     context.fillText('⋮', Gutter - 30, (top + bottom) / 2);
   }
 
-  // Labels the shortened periods between the lanes.
+  // Draws labels for collapsed idle periods between the lanes.
   drawFoldNames() {
     this.font(10.5);
     for (const fold of this.folds) {
@@ -194,14 +194,14 @@ class Drawing {
     context.restore();
   }
 
-  // The log next to the bar: committed entries (dark) and all entries (light). The width covers the range from the lowest commit
-  // index to the highest last index in view, so that members that are behind are easy to see.
+  // Draws a member's log next to its bar: committed entries (dark) and all entries (light). The width covers the range from the lowest
+  // commit index to the highest last index in view, so that lagging members are easy to see.
   drawRibbon(states, first, x) {
     const { context, theme } = this;
     const [low, high] = this.logRange();
     if (high <= low) return;
     const width = index => RibbonWidth * Math.max(0, Math.min(1, (index - low) / (high - low)));
-    // Rounds to whole pixels to avoid gaps. States of less than a pixel are not drawn.
+    // Rounds to whole pixels to avoid gaps. States shorter than a pixel are not drawn.
     const edge = index => Math.max(-2, Math.min(this.height + 2, Math.round(this.y(index < states.length ? states[index].at : this.run.end))));
     let top = edge(first);
     for (let index = first; index < states.length && states[index].at <= this.to; index++) {

@@ -1,4 +1,4 @@
-// Draws faults, notes and violations as signs with a short text, and highlights selected and found events.
+// Draws faults, notes and violations as labelled markers, and highlights the selection and search matches.
 
 Object.assign(Drawing.prototype, {
   drawMarks() {
@@ -19,7 +19,7 @@ Object.assign(Drawing.prototype, {
     this.drawEnd();
   },
 
-  // Signs that would overlap are drawn next to each other, with the text of the most important one.
+  // Groups markers that would overlap. They are drawn side by side, and only the most important marker is labelled.
   groupMark(item, groups) {
     const y = this.y(item.at);
     const group = groups.get(item.member);
@@ -148,7 +148,7 @@ Object.assign(Drawing.prototype, {
     context.globalAlpha = 1;
   },
 
-  // The item at a position. Signs have priority over arrows, and arrows over bars.
+  // Returns the item at a position. Markers take priority over arrows, and arrows over bars.
   at(x, y) {
     const signs = this.shapes.findLast(({ rect }) =>
       rect && x >= rect.x - 2 && x <= rect.x + rect.width + 2 && y >= rect.y - 2 && y <= rect.y + rect.height + 2);

@@ -1,11 +1,11 @@
 'use strict';
-// Converts the JSON data of TimelineRecorder into items that can be drawn, selected and found.
+// Converts the JSON data from TimelineRecorder into items that can be drawn, selected and searched.
 
 const Roles = ['Follower', 'PreCandidate', 'Candidate', 'Leader'];
 const RoleLetters = ['F', 'P', 'C', 'L'];
 const Cluster = -1;
 
-// Related kinds of messages have the same colour. The names are those of MessageKind.
+// Maps a MessageKind name to its family. Messages in the same family share a colour.
 function familyOf(kind) {
   if (/vote/i.test(kind)) return 'vote';
   if (/append/i.test(kind)) return 'append';
@@ -101,7 +101,7 @@ class Run {
     });
   }
 
-  // Stores in the item the state of the member from this time on.
+  // Records the member's new state in the item.
   stand(item, changed) {
     const states = this.states[item.member];
     const before = states.at(-1);
@@ -122,20 +122,20 @@ class Run {
     message.inFlight = message.arrivals.length + message.losses.length === 0;
     message.end = Math.max(message.at, ...message.arrivals.map(one => one.at), ...message.losses.map(one => one.at));
     if (message.inFlight) message.end = this.end;
-    // A message in flight has a short arrow, and must not be drawn for the whole rest of the run.
+    // Draw a message that never arrives as a short arrow, instead of extending it to the end of the run.
     message.drawnUntil = message.inFlight ? message.at : message.end;
   }
 
   nameOf(member) { return member === Cluster ? 'the cluster' : `member ${this.members[member]}`; }
 
-  // The state of a member at a time, or null before its first state.
+  // Returns a member's state at the given time, or null if no state had been recorded by then.
   standing(member, at) {
     const states = this.states[member];
     const after = firstIndex(states, state => state.at > at);
     return after ? states[after - 1] : null;
   }
 
-  // The messages that are in flight at any time between two times.
+  // Returns the messages that are in flight at any point in the given interval.
   messagesBetween(from, to) {
     const found = [];
     for (let block = 0; block < this.blocks.length && this.blocks[block].first <= to; block++) {
@@ -149,7 +149,7 @@ class Run {
     return found;
   }
 
-  // The events at a member after a delivery, a timeout or a fault, until the member receives another message.
+  // Returns the events on a member after a delivery, a timeout or a fault, until the member receives another message.
   consequences(member, at, order, max = 12) {
     const found = [];
     const deliveries = this.deliveries[member] ?? [];
@@ -162,7 +162,7 @@ class Run {
     return found;
   }
 
-  // The message that the member has received in the same millisecond before an item, or null.
+  // Returns the message that the member received just before the item, in the same millisecond, or null if there is none.
   causeOf(item) {
     if (item.member === Cluster) return null;
     const deliveries = this.deliveries[item.member];
@@ -182,7 +182,7 @@ class Run {
     }
   }
 
-  // The text in which a search looks, in lower case.
+  // Returns the searchable text of an item, in lower case.
   textOf(item) {
     const losses = item.losses?.map(loss => `lost ${loss.reason}`).join(' ') ?? '';
     const state = item.type === 'state' ? `${Roles[item.role]} term ${item.term} log ${item.last} commit ${item.commit}` : '';
@@ -203,7 +203,7 @@ function changeOf(state) {
   return `applied ${before.applied} → ${state.applied}`;
 }
 
-// Messages are in the order in which they were sent. For each block of them, the time of its last event is known.
+// Messages are grouped into blocks in send order. Each block stores the time of its last event, so range queries can skip it.
 const BlockSize = 256;
 function blocksOf(messages) {
   const blocks = [];
@@ -214,7 +214,7 @@ function blocksOf(messages) {
   return blocks;
 }
 
-// Binary search: the first position of a sorted array for which the test is true, or the length of the array.
+// Binary search: returns the first index in a sorted array for which the test is true, or the length of the array.
 function firstIndex(sorted, test) {
   let low = 0, high = sorted.length;
   while (low < high) {

@@ -1,5 +1,5 @@
-// Converts between times and positions on the page. The distance between two events is proportional to the time between them,
-// but long idle periods are shortened to QuietPixels.
+// Converts between times and positions on the page. The distance between two events is proportional to the time between them, but long idle
+// periods are collapsed to QuietPixels.
 
 const QuietPixels = 56;
 // Browsers support elements of up to about 33 million pixels. With this limit, scroll positions remain exact.
@@ -18,7 +18,7 @@ class Scale {
     this.set(this.startingScale(run));
   }
 
-  // About nine pixels for each event, so that single arrows are visible when the page opens.
+  // Returns the initial scale: about nine pixels per event, so that individual arrows are distinguishable.
   startingScale(run) {
     const gaps = Array.from(this.times.subarray(1), (time, index) => time - this.times[index]).sort((a, b) => a - b);
     const usual = gaps[Math.floor(gaps.length * 0.75)] ?? 1;
@@ -43,7 +43,7 @@ class Scale {
     if (this.length > LengthMax) this.set(this.perMillisecond * LengthMax / this.length * 0.99);
   }
 
-  // Selects the largest scale with which the run has at most the given height.
+  // Selects the largest scale at which the run fits into the given height.
   fit(pixels) {
     let low = 0.0005, high = 40;
     for (let round = 0; round < 24; round++) {
@@ -66,7 +66,7 @@ class Scale {
     return to[after - 1] + (span ? (value - from[after - 1]) / span : 0) * (to[after] - to[after - 1]);
   }
 
-  // The shortened periods between two times: [{from, to}].
+  // Returns the collapsed idle periods in the given interval as [{from, to}].
   foldsBetween(from, to) {
     const found = [];
     for (let index = firstIndex(this.folded, one => this.times[one] > from); index < this.folded.length; index++) {

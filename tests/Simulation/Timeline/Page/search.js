@@ -1,4 +1,4 @@
-// Finds the events whose text contains all words of a query. Hidden events are not found.
+// Finds the events whose text contains all words of a query. Hidden events are excluded.
 
 class Search {
   constructor(run, view) {
@@ -7,7 +7,7 @@ class Search {
     this.place = -1;
   }
 
-  // The texts are created for the first search, so that the page opens faster.
+  // Builds the searchable text lazily, so that the page opens faster.
   texts() { return (this.known ??= this.run.items.map(item => this.run.textOf(item))); }
 
   find(query) {
@@ -21,7 +21,7 @@ class Search {
     return this.matches.length;
   }
 
-  // The next match after a position, or the previous one. After the last match, the search continues with the first.
+  // Returns the next or previous match relative to a position, wrapping around at either end.
   step(order, direction) {
     if (!this.matches.length) return null;
     const after = firstIndex(this.matches, item => item.order > order);

@@ -1,4 +1,4 @@
-// Connects the parts of the page. The fragment of the address contains the time and the selected event.
+// Wires up the page components. The URL fragment stores the current time and the selected event.
 
 const element = id => document.getElementById(id);
 
@@ -66,7 +66,7 @@ class Timeline {
     view.top = Math.min(scroller.scrollTop, Math.max(0, this.scale.length - drawing.height));
     drawing.draw();
     this.minimap.draw();
-    // The heads show the states of the members at the top of the visible part.
+    // The lane headers show each member's state at the top of the viewport.
     const time = this.scale.time(view.top + 24);
     for (const head of element('heads').children) {
       const state = this.run.standing(Number(head.dataset.member), time);
@@ -104,8 +104,7 @@ class Timeline {
     this.draw();
   }
 
-  // The position from which the next event is searched: the selected event if it is visible, otherwise the top of the visible
-  // part.
+  // The starting point for finding the next event: the selected event if it is visible, otherwise the top of the viewport.
   get now() {
     const { chosen } = this.view;
     if (chosen && chosen.at >= this.scale.time(this.view.top - 8) && chosen.at <= this.scale.time(this.view.top + this.drawing.height)) return chosen.order;
@@ -157,7 +156,7 @@ class Timeline {
     if (!Number.isNaN(time)) this.goTo(time);
   }
 
-  // Describes the visible part, for tests and for the console of the browser.
+  // Describes the contents of the viewport, for tests and for the browser console.
   visible() {
     const { shown } = this.drawing;
     return {

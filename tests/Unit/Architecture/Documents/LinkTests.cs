@@ -4,11 +4,11 @@ using System.Text.RegularExpressions;
 
 namespace Raft.Architecture.Tests.Documents;
 
-/// <summary>Links in Markdown documents lead to existing files and headings. Links to other sites are not checked.</summary>
+/// <summary>Verifies that links in Markdown documents point to existing files and headings. Links to other sites are not checked.</summary>
 public sealed partial class LinkTests
 {
     [Fact]
-    public void Links_lead_to_existing_files_and_headings()
+    public void Links_point_to_existing_files_and_headings()
     {
         var documents = Repository.Files(".", "*.md")
             .ToDictionary(file => file.FullName, file => WithoutCode(File.ReadAllLines(file.FullName)));

@@ -6,7 +6,7 @@ using System.Text.RegularExpressions;
 namespace Raft.Architecture.Tests.Documents;
 
 /// <summary>
-/// Text for readers: a comment, a message in a string, or a paragraph or table cell of a document. Its lines are joined, so that a
+/// A unit of prose: a comment, a message in a string literal, or a paragraph or table cell in a document. Its lines are joined, so that a
 /// search also finds phrases that continue on the next line.
 /// </summary>
 internal sealed partial class Paragraph
@@ -16,7 +16,7 @@ internal sealed partial class Paragraph
 
     public string Text => _text.ToString();
 
-    /// <summary>The number of the line that contains a position of the text.</summary>
+    /// <summary>Returns the source line number for an offset in the text.</summary>
     public int LineAt(int position) => _lines.FindLast(line => line.Position <= position).Line;
 
     public static IReadOnlyList<Paragraph> Read(FileInfo file)
@@ -66,7 +66,7 @@ internal sealed partial class Paragraph
                 continue;
             }
 
-            // A comment after code has nothing to do with that on the previous line.
+            // A trailing comment starts a new paragraph: it does not continue the comment on the previous line.
             if (match.Index > 0 || !match.Groups["own"].Success)
                 found.End();
             var parts = BlockTag().Split(Reference().Replace(match.Groups["text"].Value, "${name}"));

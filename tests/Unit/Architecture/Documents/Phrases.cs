@@ -5,8 +5,8 @@ using System.Text.RegularExpressions;
 namespace Raft.Architecture.Tests.Documents;
 
 /// <summary>
-/// Phrases that the documentation of etcd, Kubernetes, PostgreSQL and .NET does not use, each with advice. They are symptoms of a
-/// sentence that does not name its subject or uses no term of the field: rewrite the sentence instead of avoiding the phrase.
+/// Phrases that the documentation of etcd, Kubernetes, PostgreSQL and .NET does not use, each with advice. They are symptoms of a sentence
+/// that does not name its subject or avoids the established term: rewrite the sentence instead of avoiding the phrase.
 /// </summary>
 internal static class Phrases
 {
@@ -43,7 +43,7 @@ internal static class Phrases
         string.Join('|', All.Select((phrase, index) => $"(?<p{index}>{phrase.Pattern})")),
         RegexOptions.IgnoreCase | RegexOptions.Compiled | RegexOptions.CultureInvariant);
 
-    /// <summary>The position and text of each phrase in a paragraph, and the advice for it.</summary>
+    /// <summary>Returns the position, text and advice for each discouraged phrase in a paragraph.</summary>
     public static IEnumerable<(int Position, string Text, string Advice)> Find(string paragraph) =>
         from Match match in Any.Matches(paragraph)
         let index = Enumerable.Range(0, All.Length).First(index => match.Groups[$"p{index}"].Success)

@@ -4,7 +4,7 @@ using System.Text;
 
 namespace Raft.Architecture.Tests.Documents;
 
-/// <summary>Comments, messages and documents use the terms and phrases of this field, so that readers find and understand them.</summary>
+/// <summary>Verifies that comments, messages and documents use standard terminology that readers can search for and understand.</summary>
 public sealed class ProseTests
 {
     private static readonly string[] Patterns =

@@ -7,7 +7,7 @@ using Raft.Protocol.V1;
 
 namespace Raft.KeyValue.Tests.Auth;
 
-/// <summary>A store with functions that send requests as a user.</summary>
+/// <summary>A store with helpers that send requests as a user.</summary>
 internal sealed class AuthFixture
 {
     public TestStore Store { get; } = new();
@@ -16,7 +16,7 @@ internal sealed class AuthFixture
 
     public AuthState Auth => Store.Store.Auth;
 
-    /// <summary>Creates a store with enabled authentication and the user root.</summary>
+    /// <summary>Creates a store with a root user and authentication enabled.</summary>
     public static AuthFixture Enabled()
     {
         var fixture = new AuthFixture();
@@ -25,10 +25,10 @@ internal sealed class AuthFixture
         return fixture;
     }
 
-    /// <summary>Returns the identity of a user at the current or another auth revision.</summary>
+    /// <summary>Returns a user's identity at the given auth revision, which defaults to the current revision.</summary>
     public AuthIdentity As(string user, ulong? revision = null) => new() { User = user, AuthRevision = revision ?? Auth.Revision };
 
-    /// <summary>Executes a request as root. It must succeed.</summary>
+    /// <summary>Executes a request as root and asserts that it succeeds.</summary>
     public void Do(IMessage request) => Assert.Null(GetError("root", request));
 
     /// <summary>Executes a request as a user and returns the error, or null.</summary>

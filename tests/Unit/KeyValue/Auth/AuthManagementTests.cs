@@ -9,7 +9,7 @@ using static Raft.KeyValue.Tests.TestCommands;
 
 namespace Raft.KeyValue.Tests.Auth;
 
-/// <summary>Changes of users and roles, with etcd's rules.</summary>
+/// <summary>Verifies that user and role management follows etcd's rules.</summary>
 public sealed class AuthManagementTests
 {
     private readonly AuthFixture _fixture = new();
@@ -19,7 +19,7 @@ public sealed class AuthManagementTests
         Assert.Equal((false, 1ul), (_fixture.Auth.IsEnabled, _fixture.Auth.Revision));
 
     [Fact]
-    public void Enabling_authentication_requires_the_user_root_with_the_role_root()
+    public void Enabling_authentication_requires_the_root_user_with_the_root_role()
     {
         Assert.Equal(AuthError.RootUserMissing, _fixture.GetError("", new AuthEnableRequest()));
         _fixture.AddUser("root");
@@ -37,9 +37,9 @@ public sealed class AuthManagementTests
         Assert.Equal(revision + 1, _fixture.Auth.Revision);
     }
 
-    /// <summary>Deleting a role rewrites all its users in one step, which blocks other writes.</summary>
+    /// <summary>The limits are needed because deleting a role rewrites all its users in one step, which blocks other writes.</summary>
     [Fact]
-    public void The_records_of_users_and_roles_have_a_limited_size()
+    public void User_and_role_records_are_limited_in_size()
     {
         Assert.Equal(
             AuthError.NameTooLong, _fixture.GetError("", new AuthUserAddRequest { Name = new string('u', AuthError.NameLengthMax + 1) }));
@@ -155,7 +155,7 @@ public sealed class AuthManagementTests
     }
 
     [Fact]
-    public void The_roles_of_a_user_are_sorted_and_deleted_with_the_role()
+    public void User_roles_are_sorted_and_a_deleted_role_is_removed_from_its_users()
     {
         AddRoleAndUser();
         _fixture.Do(new AuthRoleAddRequest { Name = "b" });
@@ -184,7 +184,7 @@ public sealed class AuthManagementTests
     }
 
     [Fact]
-    public void The_role_root_has_no_permissions()
+    public void The_root_role_has_no_permissions()
     {
         Assert.Null(_fixture.Auth.PermissionsOf("root"));
         _fixture.Do(new AuthRoleAddRequest { Name = "root" });

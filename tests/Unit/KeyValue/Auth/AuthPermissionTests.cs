@@ -10,7 +10,7 @@ using Kind = Raft.Protocol.Etcd.Permission.Types.Type;
 
 namespace Raft.KeyValue.Tests.Auth;
 
-/// <summary>Permissions, as checked when a command is applied or a view is read.</summary>
+/// <summary>Tests the permission checks that run when a command is applied or a view is read.</summary>
 public sealed class AuthPermissionTests
 {
     private static readonly string[] Bounds = ["a", "b", "bb", "c", "d"];
@@ -37,7 +37,7 @@ public sealed class AuthPermissionTests
 
     [Theory]
     [MemberData(nameof(Writes))]
-    public void Writes_require_permission_to_write(string name, IMessage request)
+    public void Writes_require_write_permission(string name, IMessage request)
     {
         foreach (var user in new[] { "reader", "other", "unknown" })
             Assert.True(AuthError.PermissionDenied == _fixture.GetError(user, request), $"{name} by {user}");
@@ -48,7 +48,7 @@ public sealed class AuthPermissionTests
     }
 
     [Fact]
-    public void Reads_require_permission_to_read()
+    public void Reads_require_read_permission()
     {
         var request = new RangeRequest { Key = Bytes("r1"), RangeEnd = Bytes("r2") };
         foreach (var user in new[] { "writer", "other", "unknown" })
@@ -102,7 +102,7 @@ public sealed class AuthPermissionTests
 
     [Theory]
     [MemberData(nameof(Readings))]
-    public void Writes_that_reveal_data_also_require_permission_to_read(string name, IMessage allowed, IMessage denied)
+    public void Writes_that_reveal_data_also_require_read_permission(string name, IMessage allowed, IMessage denied)
     {
         Assert.True(_fixture.GetError("both", allowed) is null, name);
         var revision = _fixture.Store.Revision;
@@ -112,7 +112,7 @@ public sealed class AuthPermissionTests
     }
 
     [Fact]
-    public void Read_only_transactions_require_permission_to_read()
+    public void Read_only_transactions_require_read_permission()
     {
         using var view = _fixture.Store.Store.OpenView();
         Assert.Null(view.Txn(Txn(Range("r1")), _fixture.As("reader")).Error);
@@ -123,14 +123,14 @@ public sealed class AuthPermissionTests
     }
 
     [Fact]
-    public void Rejects_callers_that_were_authenticated_before_the_last_change_of_users()
+    public void Rejects_callers_that_were_authenticated_before_the_last_auth_change()
     {
         var before = _fixture.As("root");
         _fixture.AddUser("new");
         Assert.Equal(AuthError.OldRevision, _fixture.Send(before, Put("w1")).Error);
         Assert.Equal(AuthError.OldRevision, _fixture.Read(before, new RangeRequest { Key = Bytes("a") }));
 
-        // As in etcd, changes of users are exempt. A script that adds users would otherwise have to authenticate for each of them.
+        // As in etcd, user management requests are exempt. Otherwise, a script would have to reauthenticate after adding each user.
         Assert.Null(_fixture.Send(before, new AuthUserDeleteRequest { Name = "new" }).Error);
     }
 
@@ -150,7 +150,7 @@ public sealed class AuthPermissionTests
     }
 
     [Fact]
-    public void Changed_permissions_apply_to_later_commands_of_the_same_transaction()
+    public void Changed_permissions_apply_to_later_commands_in_the_same_transaction()
     {
         var transaction = _fixture.Store.Store.Begin();
         var identity = _fixture.As("writer");
@@ -162,7 +162,7 @@ public sealed class AuthPermissionTests
     }
 
     [Fact]
-    public void Changes_of_users_and_compactions_require_the_role_root()
+    public void User_management_and_compaction_require_the_root_role()
     {
         IMessage[] requests =
         [

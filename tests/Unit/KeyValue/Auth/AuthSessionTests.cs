@@ -20,7 +20,7 @@ public sealed class AuthSessionTests
     }
 
     [Fact]
-    public void A_session_rejects_requests_of_other_users()
+    public void A_session_rejects_requests_from_other_users()
     {
         var session = Open("alice");
         var first = Put("alice", session, "a1");
@@ -37,7 +37,7 @@ public sealed class AuthSessionTests
     }
 
     [Fact]
-    public void The_first_user_becomes_the_owner_of_a_session_without_an_owner()
+    public void An_unowned_session_is_claimed_by_its_first_user()
     {
         _fixture.Do(new AuthDisableRequest());
         var session = Open("");

@@ -29,13 +29,13 @@ public sealed class EtcdDifferentialTests(EtcdProcess etcd) : IClassFixture<Etcd
         [Alarm(AlarmAction.Deactivate, AlarmType.Nospace), Alarm(AlarmAction.Deactivate, AlarmType.Corrupt)];
 
     [Fact]
-    public void Responses_to_random_requests_equal_those_of_etcd() =>
+    public void Responses_to_random_requests_match_etcd() =>
         RandomRequests.Any.Array[1, 40].Sample(RunSequence, iter: Sequences, threads: 1);
 
     [Theory]
     [InlineData(AlarmType.Nospace)]
     [InlineData(AlarmType.Corrupt)]
-    public void Responses_with_active_alarms_equal_those_of_etcd(AlarmType type)
+    public void Responses_with_active_alarms_match_etcd(AlarmType type)
     {
         var alarms = Gen.OneOf(AlarmAction.Activate, AlarmAction.Deactivate, AlarmAction.Get)
             .Select(action => new RelativeRequest(_ => Alarm(action, type)));
@@ -49,7 +49,7 @@ public sealed class EtcdDifferentialTests(EtcdProcess etcd) : IClassFixture<Etcd
     [InlineData(100, 29, 0)]
     [InlineData(1, 126, 1)]
     [InlineData(1, 126, 2)]
-    public void The_limit_for_operations_equals_that_of_etcd(int outer, int middle, int inner)
+    public void The_operation_limit_matches_etcd(int outer, int middle, int inner)
     {
         var request = Puts("outer", outer);
         if (middle > 0)
@@ -115,7 +115,10 @@ public sealed class EtcdDifferentialTests(EtcdProcess etcd) : IClassFixture<Etcd
         return error is null ? Text(response!) : $"{error.Kind}: {error.Message}";
     }
 
-    /// <summary>Removes IDs and terms, which always differ. Removes the entire header of alarm responses, which etcd 3.4 omits.</summary>
+    /// <summary>
+    /// Formats a response for comparison. Omits IDs and terms, which always differ, and the header of alarm responses, which etcd 3.4 does
+    /// not send.
+    /// </summary>
     private static string Text(IMessage response)
     {
         var field = response.Descriptor.FindFieldByName("header").Accessor;
@@ -138,8 +141,8 @@ public sealed class EtcdDifferentialTests(EtcdProcess etcd) : IClassFixture<Etcd
     }
 
     /// <summary>
-    /// Whether etcd treats the transaction differently because it only checks the first level of nested transactions. With the alarm
-    /// NOSPACE, it accepts puts at lower levels; with the alarm CORRUPT, it rejects nested transactions that only read.
+    /// Whether etcd treats the transaction differently because it only checks the first level of nested transactions. Under the NOSPACE
+    /// alarm, etcd accepts puts at deeper levels; under the CORRUPT alarm, it rejects nested transactions that only read.
     /// </summary>
     private static bool IsExemptFromAlarm(TxnRequest txn)
     {

@@ -5,7 +5,7 @@ using Raft.Processes;
 
 namespace Raft.KeyValue.Tests.Etcd;
 
-/// <summary>An etcd with one member, which the tests of a class share.</summary>
+/// <summary>A single-member etcd cluster shared by the tests in a class.</summary>
 public sealed class EtcdProcess : IAsyncLifetime
 {
     private LocalCluster? _cluster;
@@ -19,11 +19,11 @@ public sealed class EtcdProcess : IAsyncLifetime
 
     public ValueTask DisposeAsync() => _cluster?.DisposeAsync() ?? ValueTask.CompletedTask;
 
-    /// <summary>Distinguishes an error response from the exit of etcd, which would otherwise look like one.</summary>
+    /// <summary>Throws if etcd has exited, so that a crash is not mistaken for an error response.</summary>
     /// <exception cref="InvalidOperationException">etcd has exited. The message contains its output.</exception>
     public void ThrowIfExited(object request)
     {
-        // The connection is lost shortly before the exit of the process is visible.
+        // Wait briefly, because the connection drops just before the process exit becomes visible.
         if (SpinWait.SpinUntil(() => !Member.IsRunning, TimeSpan.FromMilliseconds(200)))
             throw new InvalidOperationException($"etcd exited after {request}:\n{Member.Process!.RecentOutput}");
     }

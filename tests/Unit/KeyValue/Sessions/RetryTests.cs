@@ -45,7 +45,7 @@ public sealed class RetryTests
 
     [Theory]
     [MemberData(nameof(Requests))]
-    public void A_retry_returns_the_first_response(string name, IMessage request)
+    public void A_retry_returns_the_original_response(string name, IMessage request)
     {
         _fixture.Store.Put("a", "1");
         _fixture.Store.Put("b", "1");
@@ -53,7 +53,7 @@ public sealed class RetryTests
         var first = _fixture.Send(session, 1, request);
         var (revision, hash) = (_fixture.Store.Revision, _fixture.Store.Hash());
 
-        // After these requests, executing the request again would lead to a different response.
+        // Retry before and after further writes, which would change the response if the request were executed again.
         Assert.Equal(first, _fixture.Send(session, 1, request));
         Assert.Equal(hash, _fixture.Store.Hash());
         _fixture.Send(session, 2, new PutRequest { Key = Bytes("a"), Value = Bytes("later") });
@@ -64,7 +64,7 @@ public sealed class RetryTests
     }
 
     [Fact]
-    public void Requests_of_a_session_can_arrive_in_any_order()
+    public void Requests_in_a_session_can_arrive_in_any_order()
     {
         var session = _fixture.Open();
         Assert.Null(_fixture.Send(session, 7, Put("7")).Error);

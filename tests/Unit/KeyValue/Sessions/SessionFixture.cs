@@ -7,7 +7,7 @@ using Raft.Protocol.V1;
 
 namespace Raft.KeyValue.Tests.Sessions;
 
-/// <summary>A store with functions that send requests within a session, at a simulated time.</summary>
+/// <summary>A store with helpers that send requests within a session, at a simulated time.</summary>
 internal sealed class SessionFixture(SessionLimits? limits = null)
 {
     private static readonly byte[] SessionKeyspaces = [KeyLayout.Sessions, KeyLayout.Responses, KeyLayout.Expiries];
@@ -16,7 +16,7 @@ internal sealed class SessionFixture(SessionLimits? limits = null)
 
     public long NowUnixMs { get; set; } = 1_700_000_000_000;
 
-    /// <summary>The number of entries of sessions in the ordered store.</summary>
+    /// <summary>The number of session entries in the ordered store.</summary>
     public int Entries => Store.Disk.Content.Count(static entry => SessionKeyspaces.Contains(entry.Key[0]));
 
     public ulong Open(long ttlMs = 10_000) => Open(ttlMs, out _);

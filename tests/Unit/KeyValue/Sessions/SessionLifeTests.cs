@@ -55,7 +55,7 @@ public sealed class SessionLifeTests
     }
 
     [Fact]
-    public void The_session_clock_is_the_latest_time_of_any_command()
+    public void The_session_clock_is_the_latest_timestamp_of_any_command()
     {
         var session = _fixture.Open(TtlMs);
         _fixture.NowUnixMs += TtlMs;
@@ -135,7 +135,7 @@ public sealed class SessionLifeTests
     }
 
     [Fact]
-    public void Rejects_new_sessions_beyond_the_limit_instead_of_closing_others()
+    public void Rejects_new_sessions_beyond_the_limit_instead_of_evicting_existing_sessions()
     {
         _fixture = new(new SessionLimits { SessionsMax = 2 });
         var (first, second) = (_fixture.Open(), _fixture.Open());
@@ -146,11 +146,11 @@ public sealed class SessionLifeTests
     }
 
     /// <summary>
-    /// Regression test: the clock of a member was a year ahead for a moment. Sessions no longer expired, those of crashed clients
-    /// accumulated, and after the limit was reached, no client could open a session for a year.
+    /// Regression test: a member's clock briefly jumped a year ahead. Sessions stopped expiring, so the sessions of crashed clients
+    /// accumulated. Once the limit was reached, no client could open a session for a year.
     /// </summary>
     [Fact]
-    public void Corrects_a_clock_that_was_far_ahead_when_the_limit_is_reached()
+    public void Corrects_a_clock_that_was_far_ahead_when_the_session_limit_is_reached()
     {
         _fixture = new(new SessionLimits { SessionsMax = 30 });
         var before = _fixture.Open(TtlMs);
@@ -174,7 +174,7 @@ public sealed class SessionLifeTests
     [Fact]
     public void Correcting_the_clock_does_not_revive_expired_sessions()
     {
-        // Expired sessions are not deleted.
+        // Disable the cleanup of expired sessions, so that the session stays in the store.
         _fixture = new(new SessionLimits { SessionsMax = 1, ExpiriesPerCommand = 0 });
         var session = _fixture.Open(TtlMs);
         AdvanceSessionClock(TimeSpan.FromDays(365));

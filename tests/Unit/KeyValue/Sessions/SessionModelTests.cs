@@ -9,8 +9,8 @@ using Raft.Protocol.V1;
 namespace Raft.KeyValue.Tests.Sessions;
 
 /// <summary>
-/// Compares sessions with a simple model. The simulated network delays, repeats and reorders requests, and the model counts the effects of
-/// each one.
+/// Compares sessions with a simple model. The simulated network delays, duplicates and reorders requests, and the model counts how often
+/// each request takes effect.
 /// </summary>
 public sealed class SessionModelTests
 {
@@ -21,7 +21,7 @@ public sealed class SessionModelTests
             .Select((kind, pick, number, write) => new Step(kind, pick, number, write)).Array[1, 80];
 
     [Fact]
-    public void Each_request_takes_effect_at_most_once_regardless_of_delays_and_repetitions() =>
+    public void Each_request_takes_effect_at_most_once_regardless_of_delays_and_duplicates() =>
         Actions.Sample(actions =>
         {
             var (store, model, client) = (new TestStore(Limits), new SessionModel(), new Clients());
@@ -41,7 +41,7 @@ public sealed class SessionModelTests
         }, iter: RandomCases.Scale(2000));
 
     [Fact]
-    public void Equal_commands_lead_to_equal_sessions_on_disk_regardless_of_batching() =>
+    public void The_same_commands_produce_the_same_sessions_on_disk_regardless_of_batching() =>
         Gen.Select(Actions, Gen.Int[2, 9]).Sample((actions, batchSize) =>
         {
             var (left, right, client) = (new TestStore(Limits), new TestStore(Limits), new Clients());
@@ -65,7 +65,7 @@ public sealed class SessionModelTests
 
     private sealed record Step(int Kind, int Pick, int Number, RelativeRequest Write);
 
-    /// <summary>Converts random actions to commands, and remembers them for repetitions.</summary>
+    /// <summary>Converts random actions to commands and keeps the commands so that they can be resent.</summary>
     private sealed class Clients
     {
         private readonly List<Command> _sent = [];

@@ -5,7 +5,7 @@ using Raft.Node.Ports;
 
 namespace Raft.Node.Tests.Fakes;
 
-/// <summary>A log in memory. Writes become durable when <see cref="Sync"/> is called.</summary>
+/// <summary>An in-memory log. Writes become durable when <see cref="Sync"/> is called.</summary>
 internal sealed class MemoryLog : IWriteAheadLog
 {
     private readonly Queue<(LogWrite Write, Action<LogWrite, Exception?> Completed)> _pending = new();
@@ -13,7 +13,7 @@ internal sealed class MemoryLog : IWriteAheadLog
     private HardState _hardState;
     private EntryId _base;
 
-    /// <summary>Whether <see cref="Sync"/> does nothing.</summary>
+    /// <summary>Whether the log is paused. While it is paused, <see cref="Sync"/> does nothing.</summary>
     public bool IsPaused { get; set; }
 
     /// <summary>If not null, all further writes fail with this error.</summary>
@@ -32,7 +32,7 @@ internal sealed class MemoryLog : IWriteAheadLog
     }
 
     /// <summary>Completes the pending writes.</summary>
-    /// <returns>Whether there were any.</returns>
+    /// <returns>Whether any write was completed.</returns>
     public bool Sync()
     {
         var any = false;

@@ -6,7 +6,7 @@ using Raft.Node.Ports;
 
 namespace Raft.Node.Tests.Fakes;
 
-/// <summary>A store in memory. After a crash, it has the content of the last flush.</summary>
+/// <summary>An in-memory store that reverts to its last flush after a crash.</summary>
 internal sealed class MemoryState : IStateStore
 {
     private readonly InMemoryOrderedStore _current = new();
@@ -56,7 +56,7 @@ internal sealed class MemoryState : IStateStore
         return Task.CompletedTask;
     }
 
-    /// <summary>Completes the paused flush. Only the content from its start becomes durable.</summary>
+    /// <summary>Completes the paused flush. Only data written before the flush started becomes durable.</summary>
     public void CompleteFlush()
     {
         _durable.ReplaceWith(_flushing);
@@ -73,7 +73,7 @@ internal sealed class MemoryState : IStateStore
 
     public Task DefragmentAsync() => Task.CompletedTask;
 
-    /// <summary>Returns the content of some keyspaces as text. The first byte of a key is its keyspace.</summary>
+    /// <summary>Returns the content of the given keyspaces as text. The first byte of a key is its keyspace.</summary>
     public string Dump(ReadOnlySpan<byte> keyspaces)
     {
         var selected = keyspaces.ToArray();

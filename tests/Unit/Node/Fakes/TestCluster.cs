@@ -6,8 +6,7 @@ using Raft.Protocol.Etcd;
 namespace Raft.Node.Tests.Fakes;
 
 /// <summary>
-/// A cluster that runs in the thread of the test. Time passes only when the test calls <see cref="Tick"/>, so every run is the
-/// same.
+/// A cluster that runs on the test thread. Time passes only when the test calls <see cref="Tick"/>, so every run is the same.
 /// </summary>
 internal sealed class TestCluster
 {
@@ -24,7 +23,7 @@ internal sealed class TestCluster
     /// <param name="configure">Changes the default settings.</param>
     public TestCluster(int members = 3, Func<NodeOptions, NodeOptions>? configure = null)
     {
-        // With the context of the test runner, continuations would run in other threads.
+        // Clear the test runner's synchronization context, which would run continuations on other threads.
         SynchronizationContext.SetSynchronizationContext(null);
         _configure = configure ?? (static options => options);
         Network = new TestNetwork(id => _members.GetValueOrDefault(id));
@@ -111,7 +110,7 @@ internal sealed class TestCluster
         return request.GetAwaiter().GetResult();
     }
 
-    /// <summary>Returns the reason why a request was rejected. This must happen without a tick.</summary>
+    /// <summary>Returns the rejection of a request, which must fail without a tick.</summary>
     public RequestRejectedException GetRejection(Task request)
     {
         Settle();

@@ -64,7 +64,7 @@ internal sealed class TestNetwork(Func<MemberId, TestMember?> find)
     }
 
     /// <summary>Delivers the messages in flight.</summary>
-    /// <returns>Whether there were any.</returns>
+    /// <returns>Whether any messages were in flight.</returns>
     public bool Deliver()
     {
         var any = false;

@@ -6,7 +6,9 @@ using static Raft.KeyValue.Tests.TestCommands;
 
 namespace Raft.Serving.Tests.Watching;
 
-/// <summary>Changes and requests while the hub reads the history for unsynced watchers, outside its lock.</summary>
+/// <summary>
+/// Tests writes and requests that arrive while the hub is reading history for unsynced watchers without holding its lock.
+/// </summary>
 public sealed class CatchUpRaceTests : IDisposable
 {
     private readonly WatchFixture _fixture = new();
@@ -14,7 +16,7 @@ public sealed class CatchUpRaceTests : IDisposable
     public void Dispose() => _fixture.Dispose();
 
     [Fact]
-    public void An_event_that_is_dispatched_in_the_meantime_is_sent_once()
+    public void An_event_that_is_dispatched_during_catch_up_is_sent_once()
     {
         _fixture.PutMany("a", 1);
         var client = _fixture.Open("a", start: 1);
@@ -30,7 +32,7 @@ public sealed class CatchUpRaceTests : IDisposable
     }
 
     [Fact]
-    public void A_watcher_that_is_created_in_the_meantime_receives_all_events()
+    public void A_watcher_that_is_created_during_catch_up_receives_all_events()
     {
         _fixture.PutMany("a", 3);
         var first = _fixture.Open("a", start: 2);
@@ -42,7 +44,7 @@ public sealed class CatchUpRaceTests : IDisposable
         Assert.Equal([2, 3, 4], second!.Revisions);
     }
 
-    /// <summary>The client may already have received all messages when its watcher is paused because the queue was full.</summary>
+    /// <summary>By the time a watcher is paused because its queue was full, the client may already have drained the queue.</summary>
     [Fact]
     public void A_watcher_continues_if_the_client_has_already_drained_the_queue()
     {
@@ -62,7 +64,7 @@ public sealed class CatchUpRaceTests : IDisposable
     }
 
     [Fact]
-    public void A_watcher_that_is_canceled_in_the_meantime_receives_no_further_events()
+    public void A_watcher_that_is_canceled_during_catch_up_receives_no_further_events()
     {
         _fixture.PutMany("a", 3);
         var (canceled, closed, open) = (_fixture.Open("a", 2), _fixture.Open("a", 2), _fixture.Open("a", 2));

@@ -9,14 +9,14 @@ using static Raft.Protocol.Etcd.WatchCreateRequest.Types;
 
 namespace Raft.Serving.Tests.Watching;
 
-/// <summary>Unsynced watchers, which read the history together.</summary>
+/// <summary>Tests how unsynced watchers share history reads to catch up.</summary>
 public sealed class CatchUpTests
 {
     private const int Changes = 400;
     private const int Channels = 40;
 
     [Fact]
-    public void Reads_the_history_once_for_all_watchers_with_the_same_start()
+    public void Reads_the_history_once_for_all_watchers_with_the_same_start_revision()
     {
         using var fixture = new WatchFixture(new() { CatchUpChangesMax = 30 });
         fixture.PutMany("a", Changes);
@@ -29,7 +29,7 @@ public sealed class CatchUpTests
     }
 
     [Fact]
-    public void Reads_the_history_at_most_three_times_for_watchers_with_different_starts()
+    public void Reads_the_history_at_most_three_times_for_watchers_with_different_start_revisions()
     {
         using var fixture = new WatchFixture(new() { CatchUpChangesMax = 7 });
         fixture.PutMany("a", Changes);
@@ -38,7 +38,7 @@ public sealed class CatchUpTests
         fixture.CatchUp(clients);
         Assert.Equal(0, fixture.Hub.UnsyncedWatcherCount);
 
-        // Every other step belongs to the group that has waited longest, so the sweeps alone do not determine the number of reads.
+        // Every second step serves the longest-waiting group, which adds reads on top of the regular sweeps.
         Assert.InRange(fixture.Disk.ChangesVisited, Changes, 3 * Changes);
     }
 
@@ -75,7 +75,7 @@ public sealed class CatchUpTests
     }
 
     [Fact]
-    public void A_slow_consumer_does_not_delay_others_and_continues_at_its_own_revision()
+    public void A_slow_consumer_does_not_delay_other_watchers_and_resumes_at_its_own_revision()
     {
         using var fixture = new WatchFixture(new() { ChannelBytesMax = 500, CatchUpChangesMax = 10 });
         fixture.PutMany("a", Changes);
@@ -146,7 +146,7 @@ public sealed class CatchUpTests
         Assert.Equal(1, fixture.Hub.WatcherCount);
     }
 
-    /// <summary>Without the cancellation, the watcher would wait for events that it seems to have received already.</summary>
+    /// <summary>Without the cancellation, the watcher would keep waiting at a revision from before the restore and miss events.</summary>
     [Fact]
     public void Cancels_a_watcher_that_resumes_at_a_revision_before_a_restore()
     {
@@ -173,7 +173,7 @@ public sealed class CatchUpTests
     }
 
     [Fact]
-    public void Corrupt_history_ends_only_the_channels_that_need_it()
+    public void Corrupt_history_closes_only_the_channels_that_need_it()
     {
         using var fixture = new WatchFixture();
         fixture.PutMany("a", 3);
@@ -188,8 +188,8 @@ public sealed class CatchUpTests
     }
 
     /// <summary>
-    /// Regression test: each event of a key with a long history needed about twenty lookups, because only the next change contains its
-    /// version.
+    /// Regression test: for a key with a long history, each event took about twenty lookups, because an event's version is stored only in
+    /// the next change to that key.
     /// </summary>
     [Theory]
     [InlineData(1)]

@@ -37,7 +37,7 @@ public sealed class ExampleTests
     }
 
     [Fact]
-    public void The_documentation_contains_the_code_of_the_test() =>
+    public void The_documented_example_matches_the_test_code() =>
         DocumentationExample.AssertTested("datastore/Serving/Watching/WatchHub.cs", "tests/Unit/Serving/Watching/ExampleTests.cs");
 
     private void Send(WatchMessage message) => _sent.Add(message);

@@ -9,7 +9,7 @@ using static Raft.KeyValue.Tests.TestCommands;
 
 namespace Raft.Serving.Tests.Watching;
 
-/// <summary>Commits during the creation of a watcher.</summary>
+/// <summary>Tests commits that happen while a watcher is being created.</summary>
 public sealed class WatchBeginTests : IDisposable
 {
     private readonly InterruptedStore _disk = new();
@@ -29,7 +29,7 @@ public sealed class WatchBeginTests : IDisposable
     }
 
     /// <summary>
-    /// Regression test: the first watcher of a member read the current revision before it was counted. The events of a commit in between
+    /// Regression test: the first watcher on a member read the current revision before it was registered. The events of a commit in between
     /// were not published, because there were no watchers, and the watcher never received them.
     /// </summary>
     [Theory]
@@ -76,7 +76,7 @@ public sealed class WatchBeginTests : IDisposable
         _hub.Publish(transaction.Events, _store.Revision);
     }
 
-    /// <summary>Can execute an action after a view was opened.</summary>
+    /// <summary>A store that can run an action right after a view is opened.</summary>
     private sealed class InterruptedStore : IOrderedStore
     {
         private readonly InMemoryOrderedStore _inner = new();

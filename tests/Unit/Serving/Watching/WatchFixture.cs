@@ -7,7 +7,9 @@ using static Raft.KeyValue.Tests.TestCommands;
 
 namespace Raft.Serving.Tests.Watching;
 
-/// <summary>A store, its hub and clients. Like the sessions of the server, clients take messages when they are woken.</summary>
+/// <summary>
+/// A store with its watch hub and clients. Like the server's watch sessions, the clients dequeue messages when they are woken.
+/// </summary>
 internal sealed class WatchFixture : IDisposable
 {
     private readonly ConcurrentStore _store;
@@ -77,7 +79,7 @@ internal sealed class WatchFixture : IDisposable
             client.TakeIfWoken();
     }
 
-    /// <summary>Writes to the ordered store directly.</summary>
+    /// <summary>Overwrites an entry directly in the ordered store to simulate corruption.</summary>
     public void Corrupt(byte[] key, byte[] value)
     {
         var batch = new OrderedBatch();

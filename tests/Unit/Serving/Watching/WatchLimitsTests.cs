@@ -19,7 +19,7 @@ public sealed class WatchLimitsTests : IDisposable
     public void Dispose() => _store.Dispose();
 
     [Fact]
-    public void Limits_the_watchers_of_each_channel()
+    public void Limits_the_number_of_watchers_per_channel()
     {
         var hub = new WatchHub(_store, new WatchLimits { ChannelWatchersMax = 2 });
         using var greedy = hub.OpenChannel(() => { });
@@ -69,7 +69,8 @@ public sealed class WatchLimitsTests : IDisposable
             }
         }
 
-        // Until the total limit is reached, a channel can queue all events. Beyond the reduced limit, it only completes a revision.
+        // A channel can queue all events until the total limit is reached. After that, a channel that exceeds its reduced limit only
+        // finishes the current revision.
         Assert.InRange(
             hub.QueuedBytes, limits.QueuedBytesMax, limits.QueuedBytesMax + (2 * Puts * ValueBytes) + (Channels * 4 * ValueBytes));
 

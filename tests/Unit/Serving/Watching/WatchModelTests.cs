@@ -5,7 +5,7 @@ using CsCheck;
 namespace Raft.Serving.Tests.Watching;
 
 /// <summary>
-/// Random writes, compactions and discarded events, with slow and fast clients, compared with the list of all events.
+/// Runs random writes, compactions and event drops with slow and fast clients, and checks the received events against the full history.
 /// </summary>
 public sealed class WatchModelTests
 {

@@ -80,7 +80,7 @@ internal sealed class WatchRun : IDisposable
         var key = Bytes(Keys[_random.Next(Keys.Length)]);
         return _random.Next(5) switch
         {
-            // etcd permits a nested transaction to delete a key that another one has put.
+            // etcd permits a nested transaction to delete a key that another nested transaction has put.
             4 => new()
             {
                 Txn = new()

@@ -90,7 +90,7 @@ internal sealed class WatchingClient
         if (response.Events.Count == 0)
             return;
         if (watcher.Events.Count > 0)
-            Assert.True(watcher.Events[^1].Kv.ModRevision < response.Events[0].Kv.ModRevision, "a revision was separated");
+            Assert.True(watcher.Events[^1].Kv.ModRevision < response.Events[0].Kv.ModRevision, "a revision was split across responses");
         Assert.Equal(response.Events[^1].Kv.ModRevision, message.Revision);
         watcher.Events.AddRange(response.Events);
     }
