@@ -5,7 +5,7 @@ using KubeOps.Abstractions.Entities.Attributes;
 
 namespace Raft.Operator.Api;
 
-/// <summary>Scheduling of the pods.</summary>
+/// <summary>Pod scheduling constraints.</summary>
 public sealed class PlacementSpec
 {
     [Description("Affinity of the pods.")]
@@ -18,6 +18,6 @@ public sealed class PlacementSpec
     public IDictionary<string, string>? NodeSelector { get; set; }
 
     [Description(
-        "Distribution of the pods over nodes and zones. If absent, they are spread as evenly as possible; an empty list disables this.")]
+        "How the pods are spread across nodes and zones. If unset, they are spread as evenly as possible; an empty list disables this.")]
     public IList<V1TopologySpreadConstraint>? TopologySpreadConstraints { get; set; }
 }

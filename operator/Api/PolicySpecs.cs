@@ -4,46 +4,46 @@ using KubeOps.Abstractions.Entities.Attributes;
 
 namespace Raft.Operator.Api;
 
-/// <summary>The limit for evictions.</summary>
+/// <summary>Settings for the PodDisruptionBudget, which limits voluntary evictions.</summary>
 public sealed class DisruptionBudgetSpec
 {
     [Description("Whether the operator creates a PodDisruptionBudget.")]
     [DefaultValue(true)]
     public bool Enabled { get; set; } = true;
 
-    [Description("Number of members that can be evicted at the same time. If absent, it depends on the quorum.")]
+    [Description("Number of members that can be evicted at the same time. If unset, it is derived from the quorum size.")]
     [RangeMinimum(0)]
     public int? MaxUnavailable { get; set; }
 }
 
-/// <summary>Rolling updates.</summary>
+/// <summary>Settings for rolling updates.</summary>
 public sealed class UpdateSpec
 {
     [Description(
-        "Postpones rolling updates, whether this resource or a new version of the operator changed the template of the pods. "
-        + "Scaling and the replacement of members continue.")]
+        "Postpones rolling updates, whether this resource or an operator upgrade changed the pod template. Scaling and member "
+        + "replacement continue.")]
     [DefaultValue(false)]
     public bool Hold { get; set; }
 }
 
-/// <summary>Replacement of failed members.</summary>
+/// <summary>Settings for replacing failed members.</summary>
 public sealed class RecoverySpec
 {
     [Description(
-        "Seconds after the grace period of a deleted pod on a lost node, after which its member and volume are replaced. "
-        + "The operator does not replace a member if this could cost the quorum.")]
+        "Seconds to wait, beyond the termination grace period, before replacing the member and volume of a pod on a lost node. The "
+        + "operator does not replace a member if the cluster could lose quorum as a result.")]
     [RangeMinimum(10)]
     [DefaultValue(300)]
     public int LostPodSeconds { get; set; } = 300;
 
     [Description(
-        "Whether to keep the persistent volumes of members with damaged data for analysis. The operator sets their reclaim policy to Retain; "
+        "Whether to keep persistent volumes with damaged data for later analysis. The operator sets their reclaim policy to Retain; "
         + "delete them when they are no longer needed.")]
     [DefaultValue(true)]
     public bool KeepLostVolumes { get; set; } = true;
 }
 
-/// <summary>The Service for clients.</summary>
+/// <summary>Settings for the client Service.</summary>
 public sealed class ClientServiceSpec
 {
     [Description("Type of the Service: ClusterIP, NodePort or LoadBalancer.")]
@@ -51,7 +51,7 @@ public sealed class ClientServiceSpec
     [DefaultValue("ClusterIP")]
     public string Type { get; set; } = "ClusterIP";
 
-    [Description("IP families of the Service: SingleStack, PreferDualStack or RequireDualStack. If absent, Kubernetes selects one family.")]
+    [Description("IP families of the Service: SingleStack, PreferDualStack or RequireDualStack. If unset, Kubernetes selects one family.")]
     [EnumValues("SingleStack", "PreferDualStack", "RequireDualStack")]
     public string? IpFamilyPolicy { get; set; }
 
@@ -60,7 +60,7 @@ public sealed class ClientServiceSpec
 
     [Description(
         "DNS names or IP addresses of the Service outside the Kubernetes cluster. Clients that synchronize their endpoints receive them "
-        + "instead of the internal names of the members. The certificate for clients contains them. "
-        + "A change restarts the members one by one.")]
+        + "instead of the internal names of the members. They are added to the server certificate. A change restarts the members one by "
+        + "one.")]
     public IList<string>? ExternalNames { get; set; }
 }

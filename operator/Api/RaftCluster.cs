@@ -10,8 +10,8 @@ namespace Raft.Operator.Api;
 [KubernetesEntity(Group = Group, ApiVersion = Version, Kind = KindName, PluralName = Plural)]
 [KubernetesEntityShortNames("raft")]
 [Description(
-    "A RaftCluster is a replicated key-value store with the API of etcd v3. The operator creates its members, replaces failed ones and "
-    + "updates them.")]
+    "A RaftCluster is a replicated key-value store with the etcd v3 API. The operator creates its members, updates them and "
+    + "replaces them when they fail.")]
 [ScaleSubresource(".spec.replicas", ".status.replicas", ".status.selector")]
 [GenericAdditionalPrinterColumn(".status.readyReplicas", "Ready", "integer", Description = "Number of healthy voting members.")]
 [GenericAdditionalPrinterColumn(".spec.replicas", "Desired", "integer", Description = "Desired number of members.")]
@@ -35,7 +35,7 @@ public sealed class RaftCluster : CustomKubernetesEntity<RaftClusterSpec, RaftCl
     public const string KindName = "RaftCluster";
     public const string Plural = "raftclusters";
 
-    /// <summary>Creates a resource with the fields <c>apiVersion</c> and <c>kind</c>.</summary>
+    /// <summary>Creates a resource with <c>apiVersion</c> and <c>kind</c> already set.</summary>
     public RaftCluster()
     {
         ApiVersion = $"{Group}/{Version}";

@@ -15,7 +15,7 @@ public sealed class RaftClusterSpec
     [DefaultValue(3)]
     public int Replicas { get; set; } = 3;
 
-    [Description("Image of the datastore without its tag, for example registry.example/raft-datastore.")]
+    [Description("Datastore image without a tag, for example registry.example/raft-datastore.")]
     [Length(minLength: 1)]
     [DefaultValue("raft-datastore")]
     public string Image { get; set; } = "raft-datastore";
@@ -39,24 +39,24 @@ public sealed class RaftClusterSpec
     [Description("CPU and memory of each member.")]
     public ResourceRequirementsSpec? Resources { get; set; }
 
-    [Description("Scheduling of the pods. By default, they are spread over nodes and zones.")]
+    [Description("Scheduling constraints. By default, pods are spread across nodes and zones.")]
     public PlacementSpec? Placement { get; set; }
 
-    [Description("Settings of the server. Absent fields have the default of the server.")]
+    [Description("Server settings. Unset fields use the server defaults.")]
     public ServerOptionsSpec? ServerOptions { get; set; }
 
     [Description("Encryption and authentication with TLS certificates.")]
     public TlsSpec Tls { get; set; } = new();
 
-    [Description("Limit for evictions, for example while nodes are drained.")]
+    [Description("Limit on voluntary evictions, for example during node drains.")]
     public DisruptionBudgetSpec DisruptionBudget { get; set; } = new();
 
     [Description("Rolling updates.")]
     public UpdateSpec Updates { get; set; } = new();
 
     [Description(
-        "Time at which all members restart once, one by one. An earlier time restarts them at once. `kubectl rollout restart` of the "
-        + "StatefulSet has the same effect.")]
+        "Time at which to perform a rolling restart. If the time has already passed, the restart begins immediately. Running `kubectl "
+        + "rollout restart` on the StatefulSet has the same effect.")]
     public DateTime? RestartAt { get; set; }
 
     [Description("Replacement of failed members.")]
@@ -65,15 +65,15 @@ public sealed class RaftClusterSpec
     [Description("Service for clients.")]
     public ClientServiceSpec? ClientService { get; set; }
 
-    [Description("Additional labels of the pods. Labels of the operator take precedence.")]
+    [Description("Additional pod labels. Labels set by the operator take precedence.")]
     public IDictionary<string, string>? PodLabels { get; set; }
 
-    [Description("Additional annotations of the pods.")]
+    [Description("Additional pod annotations.")]
     public IDictionary<string, string>? PodAnnotations { get; set; }
 
     [Description(
-        "User and groups of the pods. If absent, all of them are 65532. Kubernetes or OpenShift selects those that this object does not "
-        + "contain, so OpenShift requires an empty object.")]
+        "User and group IDs for the pods. If unset, all IDs are 65532. IDs omitted from this object are left to the platform. On "
+        + "OpenShift, which assigns its own IDs, use an empty object.")]
     public SecurityContextSpec? SecurityContext { get; set; }
 
     [Description("Priority class of the pods.")]

@@ -6,8 +6,8 @@ namespace Raft.Operator.Api;
 
 /// <summary>The observed state of a cluster.</summary>
 /// <remarks>
-/// <see cref="ClusterId"/>, <see cref="FormerClusterIds"/>, <see cref="FirstMemberId"/> and <see cref="Bootstrapped"/> have a field manager
-/// of their own. The operator records them before it acts on them. It derives all other fields from the latest observation.
+/// <see cref="ClusterId"/>, <see cref="FormerClusterIds"/>, <see cref="FirstMemberId"/> and <see cref="Bootstrapped"/> have a dedicated
+/// field manager. The operator records them before it acts on them. It derives all other fields from the latest observation.
 /// </remarks>
 [Description("Observed state of the cluster. The operator writes it.")]
 public sealed class RaftClusterStatus
@@ -18,16 +18,16 @@ public sealed class RaftClusterStatus
     [Description("Generation of the resource that this status describes.")]
     public long? ObservedGeneration { get; set; }
 
-    [Description("ID of the Raft cluster, hexadecimal. It never changes.")]
+    [Description("ID of the Raft cluster, in hexadecimal. It never changes.")]
     public string? ClusterId { get; set; }
 
-    [Description("ID of the first member, hexadecimal. It never changes.")]
+    [Description("ID of the first member, in hexadecimal. It never changes.")]
     public string? FirstMemberId { get; set; }
 
-    [Description("Whether the cluster exists. Once true, the operator never bootstraps it again.")]
+    [Description("Whether the cluster has been bootstrapped. Once true, the operator never bootstraps it again.")]
     public bool? Bootstrapped { get; set; }
 
-    [Description("Previous IDs of the Raft cluster, hexadecimal. The operator replaces volumes with data of these clusters.")]
+    [Description("Previous IDs of the Raft cluster, in hexadecimal. The operator replaces volumes that hold data from these clusters.")]
     public IList<string>? FormerClusterIds { get; set; }
 
     [Description("Name of the leader.")]
@@ -53,7 +53,7 @@ public sealed class RaftClusterStatus
     [Description("Version of the members. During a rolling update, the previous version.")]
     public string? CurrentVersion { get; set; }
 
-    [Description("Time since which the cluster has no quorum. Absent while it has one.")]
+    [Description("Time at which the cluster lost quorum. Unset while it has a quorum.")]
     public DateTime? QuorumMissingSince { get; set; }
 
     [Description(
@@ -73,7 +73,7 @@ public sealed class MemberStatus
     [Description("Ordinal of the pod.")]
     public int Ordinal { get; set; }
 
-    [Description("ID of the member, hexadecimal. IDs are never reused.")]
+    [Description("ID of the member, in hexadecimal. IDs are never reused.")]
     public string? Id { get; set; }
 
     [Description("Leader, Follower or Learner; None if the pod is not a member yet; Unknown if no quorum responds.")]
@@ -91,7 +91,7 @@ public sealed class MemberStatus
     [Description("UID of the PersistentVolumeClaim.")]
     public string? VolumeUid { get; set; }
 
-    [Description("Node of the pod.")]
+    [Description("Node that the pod is scheduled on.")]
     public string? Node { get; set; }
 }
 
@@ -109,23 +109,23 @@ public sealed class ClusterCondition
     [Description("Reason for the status, as one word in CamelCase.")]
     public string? Reason { get; set; }
 
-    [Description("Reason for the status, for people.")]
+    [Description("Human-readable explanation of the status.")]
     public string? Message { get; set; }
 
-    [Description("Time of the last change of the status.")]
+    [Description("Time at which the status last changed.")]
     public DateTime? LastTransitionTime { get; set; }
 
     [Description("Generation of the resource that this condition describes.")]
     public long? ObservedGeneration { get; set; }
 }
 
-/// <summary>The types of the conditions.</summary>
+/// <summary>The condition types that appear in the status.</summary>
 public static class ConditionTypes
 {
     /// <summary>The cluster accepts reads and writes: it has a leader, a healthy quorum, and space for new data.</summary>
     public const string Available = "Available";
 
-    /// <summary>The operator is changing the cluster, or waits until it can.</summary>
+    /// <summary>The operator is changing the cluster, or is waiting to do so.</summary>
     public const string Progressing = "Progressing";
 
     /// <summary>Fewer members are healthy than desired.</summary>
@@ -140,7 +140,7 @@ public static class ConditionTypes
     /// <summary>The spec is valid for this cluster.</summary>
     public const string SpecValid = "SpecValid";
 
-    /// <summary>No object that the cluster needs belongs to others. Otherwise, the operator changes nothing.</summary>
+    /// <summary>The cluster has no name conflicts with objects that it does not own. While false, the operator makes no changes.</summary>
     public const string ObjectsOwned = "ObjectsOwned";
 
     /// <summary>Every volume has the desired size.</summary>

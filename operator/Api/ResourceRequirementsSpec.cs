@@ -4,7 +4,7 @@ using KubeOps.Abstractions.Entities.Attributes;
 
 namespace Raft.Operator.Api;
 
-/// <summary>CPU and memory of each member.</summary>
+/// <summary>CPU and memory requests and limits for each member.</summary>
 public sealed class ResourceRequirementsSpec
 {
     [Description("Reserved resources, for example cpu: 500m, memory: 512Mi.")]

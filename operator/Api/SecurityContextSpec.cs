@@ -4,16 +4,16 @@ using KubeOps.Abstractions.Entities.Attributes;
 
 namespace Raft.Operator.Api;
 
-/// <summary>The user and the groups of the pods.</summary>
+/// <summary>The user and group IDs that the pods run with.</summary>
 /// <remarks>
-/// The fields have no defaults in the schema. Otherwise, the absence of a field would need an explicit null, which <c>kubectl apply</c>,
-/// merge patches and Helm remove.
+/// The fields have no schema defaults. With defaults, leaving a field unset would require an explicit null, and <c>kubectl apply</c>, merge
+/// patches and Helm all strip null values.
 /// </remarks>
 public sealed class SecurityContextSpec
 {
     private const long NonRootId = 65532;
 
-    /// <summary>The user and groups if the spec contains no <see cref="SecurityContextSpec"/>.</summary>
+    /// <summary>The IDs that apply if the spec has no <see cref="SecurityContextSpec"/>.</summary>
     public static readonly SecurityContextSpec Default = new() { RunAsUser = NonRootId, RunAsGroup = NonRootId, FsGroup = NonRootId };
 
     [Description("ID of the user. It cannot be 0.")]

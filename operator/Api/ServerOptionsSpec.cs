@@ -4,20 +4,20 @@ using KubeOps.Abstractions.Entities.Attributes;
 
 namespace Raft.Operator.Api;
 
-/// <summary>Settings of the server. Absent fields have the default of the server.</summary>
+/// <summary>Server settings. Unset fields use the server defaults.</summary>
 [ValidationRule(
     "(has(self.electionTimeoutMilliseconds) ? self.electionTimeoutMilliseconds : 1000) >= 5 * (has(self.heartbeatIntervalMilliseconds) ? "
     + "self.heartbeatIntervalMilliseconds : 100)",
     message: "electionTimeoutMilliseconds must be at least five times heartbeatIntervalMilliseconds")]
 public sealed class ServerOptionsSpec
 {
-    /// <summary>The server's default of <see cref="HeartbeatIntervalMilliseconds"/>.</summary>
+    /// <summary>The server's default for <see cref="HeartbeatIntervalMilliseconds"/>.</summary>
     public const int DefaultHeartbeatIntervalMilliseconds = 100;
 
-    /// <summary>The server's default of <see cref="ElectionTimeoutMilliseconds"/>.</summary>
+    /// <summary>The server's default for <see cref="ElectionTimeoutMilliseconds"/>.</summary>
     public const int DefaultElectionTimeoutMilliseconds = 1000;
 
-    [Description("Interval of the leader's heartbeats, in milliseconds.")]
+    [Description("Interval between leader heartbeats, in milliseconds.")]
     [RangeMinimum(10)]
     [RangeMaximum(10000)]
     public int? HeartbeatIntervalMilliseconds { get; set; }
@@ -28,7 +28,7 @@ public sealed class ServerOptionsSpec
     [RangeMaximum(50000)]
     public int? ElectionTimeoutMilliseconds { get; set; }
 
-    [Description("Number of applied entries after which the store is flushed and the log compacted. Large entries cause this earlier.")]
+    [Description("Number of applied entries after which the store is flushed and the log compacted. Large entries trigger this sooner.")]
     [RangeMinimum(1)]
     public long? SnapshotCount { get; set; }
 
@@ -40,6 +40,6 @@ public sealed class ServerOptionsSpec
     [EnumValues("debug", "info", "warn", "error")]
     public string? LogLevel { get; set; }
 
-    [Description("Additional flags of the server, by name without dashes. Flags of the operator cannot be overridden.")]
+    [Description("Additional server flags, keyed by name without the leading dashes. Flags set by the operator cannot be overridden.")]
     public IDictionary<string, string>? ExtraFlags { get; set; }
 }

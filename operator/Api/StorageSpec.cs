@@ -4,7 +4,7 @@ using KubeOps.Abstractions.Entities.Attributes;
 
 namespace Raft.Operator.Api;
 
-/// <summary>The volumes of the members.</summary>
+/// <summary>Settings for the members' persistent volumes.</summary>
 [ValidationRule(
     "has(self.storageClassName) == has(oldSelf.storageClassName) && (!has(self.storageClassName) || self.storageClassName == "
     + "oldSelf.storageClassName)",
@@ -22,7 +22,7 @@ public sealed class StorageSpec
     public string Size { get; set; } = "8Gi";
 
     [Description(
-        "Storage class of the volumes. If absent, the default class of the Kubernetes cluster applies. It cannot be changed later.")]
+        "Storage class of the volumes. If unset, the default class of the Kubernetes cluster applies. It cannot be changed later.")]
     [Length(maxLength: 253)]
     public string? StorageClassName { get; set; }
 
@@ -30,7 +30,7 @@ public sealed class StorageSpec
     public VolumeRetentionSpec Retention { get; set; } = new();
 }
 
-/// <summary>Retention of volumes that are no longer used.</summary>
+/// <summary>The retention policy for volumes that are no longer in use.</summary>
 public sealed class VolumeRetentionSpec
 {
     public const string Retain = "Retain";
@@ -52,7 +52,9 @@ public sealed class VolumeRetentionSpec
 /// <summary>The format of storage sizes.</summary>
 public static class Quantities
 {
-    /// <summary>A whole number with a unit. Validation rules cannot compare other Kubernetes quantities before version 1.29.</summary>
+    /// <summary>
+    /// Matches an integer with a unit suffix. Before Kubernetes 1.29, validation rules cannot compare arbitrary quantities.
+    /// </summary>
     public const string StoragePattern = "^[1-9][0-9]{0,5}[MGT]i?$";
 
     /// <summary>Bytes per unit, as a CEL map. CEL has no <c>quantity()</c> before Kubernetes 1.29.</summary>

@@ -18,35 +18,35 @@ public sealed class TlsSpec
     public bool Enabled { get; set; } = true;
 
     [Description(
-        "Secret (tls.crt, tls.key, ca.crt) of the members for connections from clients. If absent, the operator issues and renews the "
-        + "certificate.")]
+        "Secret (tls.crt, tls.key, ca.crt) with the server certificate that members present to clients. If unset, the operator issues "
+        + "and renews the certificate.")]
     [Length(maxLength: 253)]
     public string? ServerSecretName { get; set; }
 
     [Description(
-        "Secret (tls.crt, tls.key, ca.crt) for connections between members. If absent, the operator issues and renews the certificate. "
-        + "Members accept every certificate of the authority in ca.crt as a member, so this authority should sign no other certificates.")]
+        "Secret (tls.crt, tls.key, ca.crt) for connections between members. If unset, the operator issues and renews the certificate. "
+        + "Members accept any certificate signed by the CA in ca.crt as a peer, so this CA should sign no other certificates.")]
     [Length(maxLength: 253)]
     public string? PeerSecretName { get; set; }
 
     [Description(
-        "Secret (tls.crt, tls.key, ca.crt) of the operator for connections to the client port. If absent, the operator issues and renews "
-        + "the certificate.")]
+        "Secret (tls.crt, tls.key, ca.crt) that the operator uses to connect to the client port. If unset, the operator issues and "
+        + "renews the certificate.")]
     [Length(maxLength: 253)]
     public string? OperatorSecretName { get; set; }
 
-    [Description("Lifetime of certificates, in days. The operator renews them after two thirds of it.")]
+    [Description("Lifetime of certificates, in days. The operator renews them after two thirds of their lifetime.")]
     [RangeMinimum(1)]
     [RangeMaximum(3650)]
     [DefaultValue(90)]
     public int CertificateDays { get; set; } = 90;
 
-    [Description("Lifetime of certificate authorities, in days. The operator replaces them after two thirds of it.")]
+    [Description("Lifetime of certificate authorities, in days. The operator replaces them after two thirds of their lifetime.")]
     [RangeMinimum(3)]
     [RangeMaximum(36500)]
     [DefaultValue(3650)]
     public int AuthorityDays { get; set; } = 3650;
 
-    [Description("Additional DNS names and IP addresses in the certificate for clients.")]
+    [Description("Additional DNS names and IP addresses for the server certificate.")]
     public IList<string>? ExtraSubjectNames { get; set; }
 }

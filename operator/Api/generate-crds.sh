@@ -1,5 +1,7 @@
 #!/usr/bin/env bash
-# Generates the CustomResourceDefinition and the files of the charts that depend on it from the types in this folder.
+# SPDX-License-Identifier: Apache-2.0
+
+# Generates the CRD from the types in this directory, along with the chart files that depend on the CRD.
 set -euo pipefail
 
 repository=$(CDPATH='' cd "$(dirname "$0")/../.." && pwd)

@@ -11,7 +11,7 @@ namespace Raft.Operator.Effects;
 
 internal static class EffectsRegistration
 {
-    /// <summary>Adds the services of this project. They require an <c>IKubernetesClient</c>.</summary>
+    /// <summary>Registers this project's services. They require an <c>IKubernetesClient</c>.</summary>
     public static IServiceCollection AddClusterEffects(this IServiceCollection services) => services
         .AddSingleton(TimeProvider.System)
         .AddSingleton<SecretStore>()

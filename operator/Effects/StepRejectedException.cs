@@ -3,6 +3,6 @@
 namespace Raft.Operator.Effects;
 
 /// <summary>
-/// A step was not executed, because the state on which its plan was based has changed. The next reconciliation plans again.
+/// Thrown when a step cannot be executed because the state has changed since it was planned. The next reconciliation creates a new plan.
 /// </summary>
 internal sealed class StepRejectedException(string message) : Exception(message);

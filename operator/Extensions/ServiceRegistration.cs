@@ -14,7 +14,7 @@ namespace Raft.Operator.Extensions;
 
 internal static class ServiceRegistration
 {
-    /// <summary>Adds the election of a leader. Call this before <c>AddKubernetesOperator</c>.</summary>
+    /// <summary>Registers leader election. Call this before <c>AddKubernetesOperator</c>.</summary>
     /// <param name="services">The services.</param>
     /// <param name="identity">The lease, or null if this is the only replica.</param>
     public static IServiceCollection AddLeadership(this IServiceCollection services, LeaseIdentity? identity)
@@ -49,13 +49,13 @@ internal static class ServiceRegistration
     }
 
     /// <summary>
-    /// Caches the objects with a label whose value is the name of an entity in the same namespace. Each change starts the reconciliation of
-    /// this entity.
+    /// Caches objects that carry the given label, whose value names the owning entity in the same namespace. Any change to such an object
+    /// triggers a reconciliation of its owner.
     /// </summary>
-    /// <param name="builder">The builder of the operator.</param>
+    /// <param name="builder">The operator builder.</param>
     /// <param name="label">Name of the label.</param>
     /// <param name="metadataOnly">Whether to cache only the metadata.</param>
-    /// <param name="fallbackVersions">API versions for servers that do not support the version of the type, newest first.</param>
+    /// <param name="fallbackVersions">API versions to try, newest first, if the server does not serve the type's own version.</param>
     public static IOperatorBuilder AddOwnedCache<T>(
         this IOperatorBuilder builder, string label, bool metadataOnly = false, params string[] fallbackVersions)
         where T : IKubernetesObject<V1ObjectMeta> => builder.AddInformer<T>(

@@ -24,21 +24,21 @@ namespace Raft.Operator.Host;
 /// <summary>The composition root of the operator.</summary>
 internal static class OperatorHost
 {
-    /// <summary>Name of the operator in its lease, its events and the fields that it manages.</summary>
+    /// <summary>The name that the operator uses for its lease, as its event source and as its field manager.</summary>
     public const string Name = "raft-operator";
 
     /// <param name="options">The settings.</param>
     /// <param name="createClient">
-    /// Creates the client for the API server with these handlers. Default: a client for the current kubeconfig or service account.
+    /// Creates the Kubernetes client with the given handlers. By default, the client uses the current kubeconfig or service account.
     /// </param>
     public static WebApplication Build(OperatorOptions options, Func<DelegatingHandler[], IKubernetes>? createClient = null)
     {
-        // ASP.NET Core would watch all folders below the working directory for changes of configuration files, which do not exist.
+        // The operator has no configuration files, so stop ASP.NET Core from watching the whole working directory for changes.
         var builder = WebApplication.CreateSlimBuilder(["--hostBuilder:reloadConfigOnChange=false"]);
         AddLogging(builder.Logging, options);
         // Kestrel listens on [::] only if the machine supports IPv6. With "*", it falls back to IPv4.
         builder.WebHost.UseUrls(options.Listen.ToString().Replace("[::]", "*", StringComparison.Ordinal));
-        // Enough time to cancel the reconciliations and release the lease.
+        // Allow enough time to cancel running reconciliations and release the lease.
         builder.Services.Configure<HostOptions>(host => host.ShutdownTimeout = TimeSpan.FromSeconds(20));
         builder.Services.AddSingleton<ApiRequestCounter>();
         builder.Services.AddSingleton(provider => (createClient ?? CreateClient)([provider.GetRequiredService<ApiRequestCounter>()]));
@@ -56,8 +56,8 @@ internal static class OperatorHost
     }
 
     /// <summary>
-    /// Creates a client that detects an unreachable API server within seconds. By default, a connection attempt to a node that restarts
-    /// lasts until the kernel gives up, after two minutes, and an open connection to it is not checked for three.
+    /// Creates a client that detects an unreachable API server within seconds. With the default settings, connecting to a restarting node
+    /// blocks for two minutes until the kernel times out, and a dead connection goes unnoticed for three minutes.
     /// </summary>
     private static Kubernetes CreateClient(DelegatingHandler[] handlers)
     {
@@ -89,7 +89,7 @@ internal static class OperatorHost
                 settings.Namespace = options.Namespace;
                 settings.LeaderElectionType = options.LeaderElection ? LeaderElectionType.Single : LeaderElectionType.None;
                 settings.ParallelReconciliation.MaxParallelReconciliations = options.Parallel;
-                // A user can approve an action by an annotation, which does not change the generation.
+                // Also reconcile on metadata changes: users can approve actions with annotations, which do not increment the generation.
                 settings.ReconcileStrategy = ReconcileStrategy.ByResourceVersion;
                 // VolumeGuard attaches the finalizer only while it is needed, and the finalizer detaches itself.
                 settings.AutoAttachFinalizers = false;
@@ -111,7 +111,7 @@ internal static class OperatorHost
     {
         logging.ClearProviders();
         logging.SetMinimumLevel(options.LogLevel);
-        // KubeOps writes several messages for each watch event.
+        // Show only warnings and errors from libraries; KubeOps logs several messages for each watch event.
         foreach (var category in (string[])["Microsoft", "KubeOps", "ZiggyCreatures"])
             logging.AddFilter(category, LogLevel.Warning);
         if (options.LogJson)

@@ -8,7 +8,7 @@ namespace Raft.Operator.Planning;
 /// <summary>The names, ports and addresses of everything that belongs to a RaftCluster.</summary>
 internal sealed record ClusterNames(string Cluster, string Namespace)
 {
-    /// <summary>Name of the claim template. The StatefulSet controller names the claims <c>data-CLUSTER-ORDINAL</c>.</summary>
+    /// <summary>Name of the claim template. The StatefulSet controller names the PVCs <c>data-CLUSTER-ORDINAL</c>.</summary>
     public const string ClaimTemplate = "data";
 
     /// <summary>Name of the container that runs the server.</summary>
@@ -17,7 +17,7 @@ internal sealed record ClusterNames(string Cluster, string Namespace)
     public const int ClientPort = 2379;
     public const int PeerPort = 2380;
 
-    /// <summary>Port for probes and metrics, without TLS.</summary>
+    /// <summary>The plain HTTP port for probes and metrics.</summary>
     public const int MetricsPort = 2381;
 
     public static ClusterNames Of(RaftCluster cluster) => new(cluster.Metadata.Name, cluster.Metadata.NamespaceProperty);
@@ -35,17 +35,17 @@ internal sealed record ClusterNames(string Cluster, string Namespace)
 
     public string Claim(int ordinal) => $"{ClaimTemplate}-{Pod(ordinal)}";
 
-    /// <summary>Returns the DNS name of a pod. The certificates of the members contain it.</summary>
+    /// <summary>Returns the DNS name of a pod. The member certificates are valid for this name.</summary>
     public string Host(string pod) => $"{pod}.{PeerService}.{Namespace}.svc";
 
-    /// <summary>Returns the URL under which the member list contains a pod.</summary>
+    /// <summary>Returns the peer URL that identifies a pod in the member list.</summary>
     public string PeerUrl(string pod, bool tls) =>
         string.Create(CultureInfo.InvariantCulture, $"{(tls ? "https" : "http")}://{Host(pod)}:{PeerPort}");
 
     /// <summary>Returns the ordinal of a pod, or null if the pod does not belong to this cluster.</summary>
     public int? PodOrdinal(string pod) => Ordinal(pod, $"{Cluster}-");
 
-    /// <summary>Returns the ordinal of a volume claim, or null if the claim does not belong to this cluster.</summary>
+    /// <summary>Returns the ordinal of a PVC, or null if the PVC does not belong to this cluster.</summary>
     public int? ClaimOrdinal(string claim) => Ordinal(claim, $"{ClaimTemplate}-{Cluster}-");
 
     /// <summary>Returns the ordinal of the pod in a peer URL, or null if the URL does not belong to this cluster.</summary>

@@ -8,7 +8,7 @@ using Raft.Operator.Planning.Observation;
 
 namespace Raft.Operator.Planning;
 
-/// <summary>The input of all rules and of the status: the desired state and the observation, combined and analyzed.</summary>
+/// <summary>Combines the desired state with the observation. All rules and the status are computed from this view.</summary>
 internal sealed class ClusterView
 {
     private readonly string? _restartRequest;
@@ -36,13 +36,13 @@ internal sealed class ClusterView
     /// <summary>The status before this reconciliation.</summary>
     public RaftClusterStatus Status { get; }
 
-    /// <summary>The recorded ID of the cluster, or null before the bootstrap.</summary>
+    /// <summary>The recorded cluster ID, or null if none has been recorded yet.</summary>
     public ClusterId? ClusterId { get; }
 
-    /// <summary>Whether the recorded ID of the cluster has been replaced by a new one.</summary>
+    /// <summary>Whether this cluster had the given ID before a recovery assigned it a new ID.</summary>
     public bool IsFormerCluster(ClusterId id) => Status.FormerClusterIds?.Contains(id.ToString()) == true;
 
-    /// <summary>Whether the cluster exists. Once true, it is never bootstrapped again.</summary>
+    /// <summary>Whether the cluster has been bootstrapped. A cluster is never bootstrapped twice.</summary>
     public bool Bootstrapped => Status.Bootstrapped == true;
 
     /// <inheritdoc cref="SlotMatcher.Match"/>
@@ -68,26 +68,26 @@ internal sealed class ClusterView
 
     public bool HasQuorum => MembersKnown && Leader is not null && HealthyVoters >= Quorum.Size(VoterCount);
 
-    /// <summary>The number of pods that the StatefulSet creates.</summary>
+    /// <summary>The StatefulSet's desired replica count.</summary>
     public int StatefulSetReplicas => Observation.StatefulSetReplicas;
 
     /// <summary>The desired pod template, including requested restarts.</summary>
     public V1PodTemplateSpec Template => Desired.TemplateRestartedAt(_restartRequest);
 
     /// <summary>
-    /// The hash of the current pod template. While updates are postponed, this is the template of the existing StatefulSet.
+    /// The hash of the current pod template. While updates are on hold, the existing StatefulSet's template is considered current.
     /// </summary>
     public string? CurrentHash =>
         Desired.Cluster.Spec.Updates.Hold && Observation.StatefulSet is { } existing
             ? TemplateHash.Of(existing.Spec?.Template)
             : TemplateHash.Of(Template);
 
-    /// <summary>Whether a rolling update can start or continue. Each cluster counts towards a limit until its update is complete.</summary>
+    /// <summary>Whether a rolling update may proceed: either it is already in progress, or the rollout limit allows it to start.</summary>
     public bool CanRoll => Observation.CanStartRollout || Rollout.IsActive(Status);
 
     public MemberSlot? FindSlot(int ordinal) => Slots.FirstOrDefault(slot => slot.Ordinal == ordinal);
 
-    /// <summary>Whether the pod was created from an earlier template.</summary>
+    /// <summary>Whether the pod was created from an outdated template.</summary>
     public bool IsOutdated(MemberSlot slot) => slot.Pod is { } pod && pod.TemplateHash != CurrentHash;
 
     /// <summary>
@@ -99,11 +99,11 @@ internal sealed class ClusterView
             ? Members.All(member => member.Id != id)
             : Status.Members is { Count: > 0 } previous && previous.All(member => member.Id != id.ToString()));
 
-    /// <summary>Whether the cluster has a quorum, and keeps it without this voter as a member.</summary>
+    /// <summary>Whether the cluster has a quorum and would keep it if this voter were removed.</summary>
     public bool CanRemove(MemberSlot voter) =>
         HasQuorum && VoterCount > 1 && HealthyVotersWithout(voter) >= Quorum.Size(VoterCount - 1);
 
-    /// <summary>Whether the cluster has a quorum, and keeps it while this voter restarts.</summary>
+    /// <summary>Whether the cluster has a quorum and would keep it while this voter restarts.</summary>
     public bool CanRestart(MemberSlot voter) => HasQuorum && HealthyVotersWithout(voter) >= Quorum.Size(VoterCount);
 
     /// <summary>Returns the number of healthy voters other than the given one.</summary>

@@ -8,7 +8,7 @@ using Raft.Operator.Planning.Observation;
 namespace Raft.Operator.Planning;
 
 /// <summary>The objects that a RaftCluster requires.</summary>
-/// <remarks>The objects are built on first use, because an invalid spec (see <see cref="Problems"/>) can make this impossible.</remarks>
+/// <remarks>The objects are built lazily, because building them can fail if the spec is invalid (see <see cref="Problems"/>).</remarks>
 internal sealed class DesiredState(RaftCluster cluster)
 {
     private readonly Dictionary<string, V1PodTemplateSpec> _templates = [];
@@ -31,7 +31,7 @@ internal sealed class DesiredState(RaftCluster cluster)
     /// <inheritdoc cref="SpecValidator.Validate"/>
     public IReadOnlyList<string> Problems => _problems.Value;
 
-    /// <summary>The pod template without a requested restart.</summary>
+    /// <summary>The pod template, ignoring any restart request.</summary>
     public V1PodTemplateSpec Template => TemplateRestartedAt(null);
 
     public V1ServiceAccount ServiceAccount => _account.Value;

@@ -4,7 +4,7 @@ using Raft.Operator.Api;
 
 namespace Raft.Operator.Planning;
 
-/// <summary>Labels and annotations of the objects of a cluster.</summary>
+/// <summary>The labels and annotations on a cluster's objects.</summary>
 internal static class Labels
 {
     /// <summary>Label: name of the RaftCluster. The operator watches all objects with this label.</summary>
@@ -14,40 +14,42 @@ internal static class Labels
     public const string ClusterUid = "raft.io/cluster-uid";
 
     /// <summary>
-    /// Annotation of an object that the operator has not created: name of the RaftCluster that may adopt it. The operator removes the
-    /// annotation, so that it does not apply to a later cluster with the same name.
+    /// Annotation that allows the named RaftCluster to adopt an object that the operator did not create. It is removed on adoption, so that
+    /// it does not apply to a later cluster with the same name.
     /// </summary>
     public const string AdoptBy = "raft.io/adopt-by";
 
     /// <summary>
-    /// Annotation: sorted names of the annotations that come from the spec. Without this list, an annotation that was removed from the
-    /// spec would look like one of another controller.
+    /// Annotation: sorted names of the annotations that come from the spec. Without this list, an annotation that was removed from the spec
+    /// could not be distinguished from an annotation added by another controller.
     /// </summary>
     public const string GivenAnnotations = "raft.io/given-annotations";
 
-    /// <summary>Annotation of a pod: hash of the template from which it was created.</summary>
+    /// <summary>Pod annotation: hash of the template from which the pod was created.</summary>
     public const string TemplateHash = "raft.io/template-hash";
 
     /// <summary>
-    /// Annotation of a pod template and its pods: time of the last requested restart. kubectl adds it to the StatefulSet.
+    /// Pod template annotation: time of the last restart request. <c>kubectl rollout restart</c> sets it on the StatefulSet's template, and
+    /// the pods inherit it.
     /// </summary>
     public const string RestartedAt = "kubectl.kubernetes.io/restartedAt";
 
-    /// <summary>Annotation of a volume claim: hexadecimal ID of the member whose data the volume contains.</summary>
+    /// <summary>PVC annotation: hexadecimal ID of the member whose data the volume contains.</summary>
     public const string MemberId = "raft.io/member-id";
 
-    /// <summary>Annotation of a volume claim: hexadecimal ID of the Raft cluster whose data the volume contains.</summary>
+    /// <summary>PVC annotation: hexadecimal ID of the Raft cluster whose data the volume contains.</summary>
     public const string ClusterId = "raft.io/cluster-id";
 
-    /// <summary>Annotation of a volume claim: the persistent volume remains after the deletion of the claim.</summary>
+    /// <summary>PVC annotation: indicates that the persistent volume will be retained when the PVC is deleted.</summary>
     public const string Retained = "raft.io/retained";
 
-    /// <summary>Annotation of a pod: a user requests a new member with a new volume in its place.</summary>
+    /// <summary>Pod annotation: set by a user to have the member and its volume replaced.</summary>
     public const string Replace = "raft.io/replace";
 
     /// <summary>
-    /// Annotation of a volume claim: a learner was added for this claim. The operator initializes an unstarted learner only on such a
-    /// claim. On a newer one, the learner could already have acknowledged entries that were lost with its previous volume.
+    /// PVC annotation: indicates that a learner was added for this PVC. The operator initializes a learner only on a PVC with this
+    /// annotation. A PVC without it was created after the learner was added, so the learner may have acknowledged entries that were lost
+    /// with its previous volume.
     /// </summary>
     public const string Joining = "raft.io/joining";
 
@@ -59,11 +61,11 @@ internal static class Labels
         ["app.kubernetes.io/component"] = "datastore",
     };
 
-    /// <summary>Returns the selector in the text form of the Kubernetes API.</summary>
+    /// <summary>Returns the selector as a Kubernetes label selector string.</summary>
     public static string SelectorText(ClusterNames names) =>
         string.Join(',', Selector(names).OrderBy(pair => pair.Key, StringComparer.Ordinal).Select(pair => $"{pair.Key}={pair.Value}"));
 
-    /// <summary>Returns the labels of every object of a cluster.</summary>
+    /// <summary>Returns the labels that are set on all of a cluster's objects.</summary>
     public static Dictionary<string, string> All(RaftCluster cluster)
     {
         var names = ClusterNames.Of(cluster);

@@ -4,10 +4,10 @@ using Raft.Operator.Planning.Observation;
 
 namespace Raft.Operator.Planning;
 
-/// <summary>The place of a member in the StatefulSet: an ordinal with its pod, its volume and its entry in the member list.</summary>
+/// <summary>A StatefulSet ordinal together with its pod, its volume and its entry in the member list.</summary>
 internal sealed record MemberSlot
 {
-    /// <summary>A member has caught up if the leader has applied at most this number of entries more.</summary>
+    /// <summary>Maximum number of applied entries by which a member may trail the leader and still be considered caught up.</summary>
     public const ulong LagMax = 5000;
 
     public required int Ordinal { get; init; }
@@ -19,7 +19,7 @@ internal sealed record MemberSlot
 
     public VolumeView? Volume { get; init; }
 
-    /// <summary>The response of the pod to a request for its identity.</summary>
+    /// <summary>The result of querying the pod for its identity.</summary>
     public required MemberProbe Probe { get; init; }
 
     /// <summary>The entry in the member list, or null if the list has no entry for this slot or is unknown.</summary>
@@ -36,15 +36,15 @@ internal sealed record MemberSlot
 
     public bool Healthy => Serving && Pod is { Ready: true, Terminating: false };
 
-    /// <summary>Whether the pod runs with an empty data directory and waits for its identity.</summary>
+    /// <summary>Whether the pod is running with an empty data directory and waiting for an identity.</summary>
     public bool AwaitsIdentity => Probe is MemberProbe.Uninitialized && Pod is { Terminating: false };
 
     /// <summary>The identity in the data directory, or null if there is none or the pod has not responded.</summary>
     public MemberProbe.Initialized? Identity => Probe as MemberProbe.Initialized;
 
     /// <summary>
-    /// Whether the volume certainly contains no data of a member. If the pod does not respond, this requires a claim that was created for
-    /// this RaftCluster and never assigned to a member.
+    /// Whether the volume is known to hold no member data. If the pod is unreachable, this is true only if the PVC is missing or
+    /// was created for this RaftCluster and never assigned to a member.
     /// </summary>
     public bool IsUninitialized(string clusterUid) => Probe switch
     {

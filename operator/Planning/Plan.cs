@@ -11,14 +11,14 @@ namespace Raft.Operator.Planning;
 /// <param name="Status">The new status of the RaftCluster.</param>
 internal sealed record Plan(string Rule, Step Step, RaftClusterStatus Status)
 {
-    /// <summary>Time until the restart that the spec has scheduled, or null if there is none.</summary>
+    /// <summary>Time until the restart scheduled by <c>spec.restartAt</c>, or null if no restart is pending.</summary>
     public TimeSpan? UntilRestart { get; init; }
 
-    /// <summary>The delay until the next reconciliation, unless an object of the cluster changes before.</summary>
+    /// <summary>The delay until the next reconciliation. A change to one of the cluster's objects triggers it sooner.</summary>
     public TimeSpan RequeueAfter => Step switch
     {
         Step.Wait wait => wait.RequeueAfter,
-        // The operator ends the alarm when the store has become smaller, which no event reports.
+        // Poll while the NOSPACE alarm is active, because no event signals that the store has shrunk enough to disarm it.
         Step.Nothing when HasNoSpace => RequeueIntervals.Medium,
         Step.Nothing when UntilRestart < RequeueIntervals.Settled => UntilRestart.Value,
         Step.Nothing => RequeueIntervals.Settled,

@@ -10,7 +10,7 @@ using Raft.Operator.Planning.Rules;
 
 namespace Raft.Operator.Planning;
 
-/// <summary>Decides the next safe step of a cluster. It is a pure function of the desired state, the observation and the time.</summary>
+/// <summary>Decides the next safe step for a cluster. It is a pure function of the desired state, the observation and the time.</summary>
 /// <example>
 /// <c>tests/Unit/Planning/ExampleTests.cs</c> compiles and runs this example.
 /// <code>
@@ -29,7 +29,7 @@ namespace Raft.Operator.Planning;
 internal static class Planner
 {
     /// <summary>
-    /// The rules in order of priority. The first rule that returns a step decides. The order is the safety policy: repairs precede
+    /// The rules in order of priority. The first rule that returns a step wins. The order encodes the safety policy: repairs precede
     /// voluntary changes, a membership change is completed before the next one begins, and the rules after <c>quorum</c> can rely on a
     /// quorum.
     /// </summary>

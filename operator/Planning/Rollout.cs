@@ -4,10 +4,13 @@ using Raft.Operator.Api;
 
 namespace Raft.Operator.Planning;
 
-/// <summary>Identifies the clusters that the operator currently updates. It limits their number, also after a restart.</summary>
+/// <summary>
+/// Determines from a cluster's status whether a rolling update is in progress. Because the status is persisted, the rollout limit holds
+/// across operator restarts.
+/// </summary>
 internal static class Rollout
 {
-    /// <summary>Reason of <see cref="ConditionTypes.UpToDate"/> while the operator updates the cluster.</summary>
+    /// <summary>The <see cref="ConditionTypes.UpToDate"/> reason while a rolling update is in progress.</summary>
     public const string Rolling = "Rolling";
 
     public static bool IsActive(RaftClusterStatus? status) =>

@@ -2,8 +2,10 @@
 
 namespace Raft.Operator.Planning;
 
-/// <summary>A rule of the planner.</summary>
-/// <param name="Name">In CamelCase, this is the reason of the condition <c>Progressing</c>. Therefore, it is part of the API.</param>
-/// <param name="Decide">Returns the next step, or null if the next rule decides.</param>
-/// <param name="Phase">The phase of the cluster while this rule decides. If it is null, the phase depends only on the conditions.</param>
+/// <summary>A planner rule.</summary>
+/// <param name="Name">
+/// The rule name. It is part of the API, because its CamelCase form is the reason in the <c>Progressing</c> condition.
+/// </param>
+/// <param name="Decide">Returns the next step, or null to defer to the next rule.</param>
+/// <param name="Phase">The phase to report when this rule returns a step, or null to derive the phase from the conditions.</param>
 internal sealed record Rule(string Name, Func<ClusterView, Step?> Decide, string? Phase = null);

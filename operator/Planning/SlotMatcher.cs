@@ -6,7 +6,7 @@ using Raft.Operator.Planning.Observation;
 namespace Raft.Operator.Planning;
 
 /// <summary>
-/// Finds the pod, the volume and the member of each slot, and the leader. It compares names, IDs and peer URLs, never positions in a list.
+/// Matches pods, volumes and members to slots, and identifies the leader. Matching uses names, IDs and peer URLs, never list positions.
 /// </summary>
 internal static class SlotMatcher
 {
@@ -55,7 +55,7 @@ internal static class SlotMatcher
             : [.. slots];
     }
 
-    /// <summary>A member without a name has never started. Only its peer URL identifies its pod.</summary>
+    /// <summary>Returns the ordinal of a member's pod. The peer URL is tried first, because a member has no name until it starts.</summary>
     private static int? OrdinalOf(ListedMember member, ClusterNames names) =>
         member.PeerUrls.Select(names.PeerUrlOrdinal).FirstOrDefault(ordinal => ordinal is not null)
         ?? (member.Started ? names.PodOrdinal(member.Name) : null);
@@ -70,8 +70,8 @@ internal static class SlotMatcher
     }
 
     /// <summary>
-    /// A member is the leader if it says so itself; the others may not know yet. After a partition, a former leader can still make this
-    /// claim, so the highest term decides.
+    /// Finds the member that reports itself as leader; its followers may not know about it yet. After a partition, a deposed leader may do
+    /// the same, so the highest term wins.
     /// </summary>
     private static Leader? FindLeader(List<MemberSlot> slots, ClusterId? clusterId)
     {
@@ -100,11 +100,11 @@ internal static class SlotMatcher
         };
     }
 
-    /// <summary>An alarm without a member could apply to any of them.</summary>
+    /// <summary>Whether a CORRUPT alarm applies to the member. An alarm without a member ID is assumed to apply to all members.</summary>
     private static bool IsCorrupt(MemberReport status, MemberId member) =>
         status.CorruptMembers.Any(corrupt => corrupt is null || corrupt == member);
 
-    /// <summary>Returns the status of the member, or null if the pod does not run the member that is listed for its slot.</summary>
+    /// <summary>Returns the status of the member, or null if the pod is not running the member that is listed for its slot.</summary>
     private static MemberReport? StatusOf(MemberSlot slot, ClusterId? clusterId) =>
         slot is { Member: { } member, Identity: { } identity } && identity.MemberId == member.Id && identity.ClusterId == clusterId
             ? identity.Status

@@ -9,15 +9,15 @@ using Raft.Operator.Planning.Observation;
 namespace Raft.Operator.Planning;
 
 /// <summary>
-/// Validates the spec of a RaftCluster. The API server already rejects most problems, but Kubernetes before version 1.25 ignores the
-/// validation rules of the schema, and the schema cannot compare the spec with existing objects.
+/// Validates the spec of a RaftCluster. The API server already rejects most invalid specs, but Kubernetes before version 1.25 ignores CEL
+/// validation rules, and the schema cannot compare the spec with existing objects.
 /// </summary>
 internal static partial class SpecValidator
 {
-    /// <summary>Maximum length of the name of a RaftCluster, so that the names of its objects have at most 63 characters.</summary>
+    /// <summary>Maximum length of a RaftCluster name. It keeps the derived object names within 63 characters.</summary>
     private const int NameLengthMax = 40;
 
-    /// <summary>Returns the problems of the spec, without regard to existing objects.</summary>
+    /// <summary>Returns the validation errors that do not depend on existing objects.</summary>
     public static IReadOnlyList<string> Validate(RaftCluster cluster)
     {
         var spec = cluster.Spec;
@@ -55,7 +55,7 @@ internal static partial class SpecValidator
         return problems;
     }
 
-    /// <summary>Returns changes of the spec that an existing cluster does not support.</summary>
+    /// <summary>Returns an error for each spec change that cannot be applied to an existing cluster.</summary>
     public static IEnumerable<string> ValidateChange(DesiredState desired, ClusterObservation observation)
     {
         if (observation.StatefulSet is not { } statefulSet || !Ownership.Of(statefulSet).IsOwnedBy(desired.Cluster))
@@ -64,7 +64,7 @@ internal static partial class SpecValidator
         if (StatefulSetBuilder.ClaimSize(statefulSet) is { } size && size.ToDecimal() > desired.StorageSize.ToDecimal())
             yield return $"spec.storage.size cannot shrink from {size} to {spec.Storage.Size}";
 
-        // Kubernetes adds the default storage class to the claims, but not to the claim template.
+        // Compare with the claim template, because Kubernetes fills in the default storage class on the PVCs themselves.
         var storageClass = StatefulSetBuilder.StorageClass(statefulSet);
         if (storageClass != spec.Storage.StorageClassName)
         {
@@ -85,7 +85,7 @@ internal static partial class SpecValidator
             if (ServerFlags.Reserved.Contains(name.TrimStart('-')))
                 yield return $"spec.serverOptions.extraFlags.{name} is reserved for the operator";
             else if (!FlagName().IsMatch(name))
-                yield return $"spec.serverOptions.extraFlags.{name} is not a valid name of a flag";
+                yield return $"spec.serverOptions.extraFlags.{name} is not a valid flag name";
         }
 
         var heartbeat = options.HeartbeatIntervalMilliseconds ?? ServerOptionsSpec.DefaultHeartbeatIntervalMilliseconds;

@@ -7,62 +7,62 @@ using Raft.Operator.Planning.Observation;
 
 namespace Raft.Operator.Planning;
 
-/// <summary>The next step of the operator. Steps are idempotent, because the operator can crash at any point of a step.</summary>
-/// <remarks>The names of the steps are the reasons of their events.</remarks>
-/// <param name="Reason">Why the step is necessary. Users see it in an event and in the condition <c>Progressing</c>.</param>
+/// <summary>A single operator action. Steps are idempotent, because the operator can crash at any point during a step.</summary>
+/// <remarks>The type name of a step is used as its event reason.</remarks>
+/// <param name="Reason">Why the step is necessary. Users see it in an event and in the <c>Progressing</c> condition.</param>
 internal abstract record Step(string Reason)
 {
-    /// <summary>Whether the step changes anything. Otherwise, it causes no event.</summary>
+    /// <summary>Whether the step changes anything. Only steps that do are published as events.</summary>
     public virtual bool Changes => true;
 
     /// <summary>
-    /// Whether the step can cost data or availability. The operator plans it again with the live state, because caches can be outdated.
+    /// Whether the step can cause data loss or downtime. Such a step is replanned against the live state, because the caches can be stale.
     /// </summary>
     public virtual bool IsDestructive => false;
 
-    /// <summary>Creates an object. Fails if an object with this name exists, because it could belong to others.</summary>
+    /// <summary>Creates an object. Fails if the name is already taken, because the existing object may have a different owner.</summary>
     public sealed record CreateObject(string Reason, IKubernetesObject<V1ObjectMeta> Target) : Step(Reason);
 
-    /// <summary>Updates the object with this UID. Fields of other field managers remain unchanged.</summary>
+    /// <summary>Updates the object with this UID. Fields that the target does not set remain unchanged.</summary>
     public sealed record UpdateObject(string Reason, IKubernetesObject<V1ObjectMeta> Target, string Uid) : Step(Reason);
 
-    /// <summary>Makes the cluster the owner of an object, unless the object has changed.</summary>
+    /// <summary>Makes the cluster the owner of an object, unless the object has changed since it was observed.</summary>
     public sealed record AdoptObject(string Reason, Ownership Target) : Step(Reason);
 
     /// <summary>Deletes the PodDisruptionBudget.</summary>
     public sealed record DeleteDisruptionBudget(string Reason, string Name, string Uid, bool PolicyV1) : Step(Reason);
 
-    /// <summary>Deletes the StatefulSet without its pods, because its claim template is immutable.</summary>
+    /// <summary>Deletes the StatefulSet and orphans its pods, so that it can be recreated with a new claim template.</summary>
     public sealed record RecreateStatefulSet(string Reason, string Name, string Uid) : Step(Reason)
     {
         /// <inheritdoc/>
         public override bool IsDestructive => true;
     }
 
-    /// <summary>Changes the number of pods. Verifies first that no pod of a member is deleted.</summary>
+    /// <summary>Changes the number of pods, after verifying that no current member would lose its pod.</summary>
     public sealed record ScaleStatefulSet(string Reason, string Name, string Uid, int Replicas) : Step(Reason)
     {
         /// <inheritdoc/>
         public override bool IsDestructive => true;
     }
 
-    /// <summary>Records the IDs of the new cluster in the status, unless it contains any.</summary>
+    /// <summary>Records the new cluster ID and first member ID in the status, unless they are already set.</summary>
     public sealed record RecordClusterIdentity(string Reason, ClusterId ClusterId, MemberId FirstMemberId) : Step(Reason);
 
-    /// <summary>Records in the status that the cluster exists. From then on, it cannot be bootstrapped again.</summary>
+    /// <summary>Marks the cluster as bootstrapped in the status, which prevents a second bootstrap.</summary>
     public sealed record RecordBootstrapped(string Reason, ClusterId ClusterId, MemberId FirstMemberId) : Step(Reason);
 
-    /// <summary>Records the member ID in an annotation of the volume claim, then initializes the member.</summary>
+    /// <summary>Records the member ID in a PVC annotation, then initializes the member.</summary>
     public sealed record InitializeMember(
         string Reason, string Pod, string PodUid, string Claim, string ClaimUid, ClusterId ClusterId, MemberId MemberId,
         bool FormNewCluster)
         : Step(Reason)
     {
-        /// <summary>A new cluster must not replace an existing one whose volumes the caches do not contain yet.</summary>
+        /// <summary>True when bootstrapping, because stale caches could hide the volumes of an existing cluster.</summary>
         public override bool IsDestructive => FormNewCluster;
     }
 
-    /// <summary>Marks the volume claim, then adds a learner, unless a member with this peer URL exists.</summary>
+    /// <summary>Marks the PVC as joining, then adds a learner, unless a member with this peer URL exists.</summary>
     public sealed record AddLearner(string Reason, string Pod, string PeerUrl, string Claim, string ClaimUid) : Step(Reason);
 
     /// <summary>Promotes a learner.</summary>
@@ -82,17 +82,17 @@ internal abstract record Step(string Reason)
         public override bool IsDestructive => true;
     }
 
-    /// <summary>Ends the CORRUPT alarms of members that have been removed, so that the cluster accepts writes again.</summary>
+    /// <summary>Disarms the CORRUPT alarms of members that have been removed, so that the cluster accepts writes again.</summary>
     public sealed record DisarmCorruptAlarm(string Reason) : Step(Reason);
 
-    /// <summary>Ends the NOSPACE alarms of all members, so that the cluster accepts writes again.</summary>
+    /// <summary>Disarms the NOSPACE alarms of all members, so that the cluster accepts writes again.</summary>
     public sealed record DisarmNoSpaceAlarm(string Reason) : Step(Reason);
 
     /// <summary>Deletes the pod with this UID. The StatefulSet replaces it.</summary>
     /// <param name="Reason">See <see cref="Step"/>.</param>
     /// <param name="Name">Name of the pod.</param>
-    /// <param name="Uid">Precondition of the deletion.</param>
-    /// <param name="Force">Whether to delete the pod without confirmation by its node, which is lost.</param>
+    /// <param name="Uid">The pod UID, used as a precondition for the deletion.</param>
+    /// <param name="Force">Whether to force-delete the pod without waiting for its node. Used when the node is lost.</param>
     public sealed record DeletePod(string Reason, string Name, string Uid, bool Force = false) : Step(Reason)
     {
         /// <inheritdoc/>
@@ -102,22 +102,20 @@ internal abstract record Step(string Reason)
     /// <summary>Increases the size of a volume.</summary>
     public sealed record ResizeVolume(string Reason, string Name, string Uid, ResourceQuantity Size) : Step(Reason);
 
-    /// <summary>Sets the reclaim policy of the persistent volume to Retain, so that it remains after the deletion of its claim.</summary>
+    /// <summary>Sets the persistent volume's reclaim policy to Retain, so that the volume outlives its PVC.</summary>
     public sealed record RetainVolume(string Reason, string Claim, string ClaimUid) : Step(Reason);
 
-    /// <summary>Deletes the volume claim with this UID, and with it the data of a former member.</summary>
+    /// <summary>Deletes the PVC with this UID, and with it the data of a former member.</summary>
     public sealed record DeleteVolumeClaim(string Reason, string Name, string Uid) : Step(Reason)
     {
         /// <inheritdoc/>
         public override bool IsDestructive => true;
     }
 
-    /// <summary>
-    /// Adds the labels of the cluster to a volume claim, and an owner reference if the claim is deleted with the cluster.
-    /// </summary>
+    /// <summary>Adds the cluster labels to a PVC, and an owner reference if the PVC should be deleted with the cluster.</summary>
     public sealed record AdoptVolumeClaim(string Reason, string Name, string Uid, bool Owned) : Step(Reason);
 
-    /// <summary>Creates or changes a Secret with certificates.</summary>
+    /// <summary>Creates or updates a certificate Secret.</summary>
     public sealed record IssueCertificates(string Reason, CertificateTask Task) : Step(Reason);
 
     /// <summary>Waits for a change that the operator cannot make.</summary>

@@ -9,10 +9,10 @@ namespace Raft.Operator.Effects.Certificates;
 /// <summary>Creates certificates with new P-256 keys.</summary>
 internal static class CertificateFactory
 {
-    /// <summary>New certificates are backdated, because the clocks of other nodes can be behind.</summary>
+    /// <summary>How far new certificates are backdated to allow for clock skew between nodes.</summary>
     private static readonly TimeSpan ClockTolerance = TimeSpan.FromMinutes(5);
 
-    /// <summary>A certificate and its key, in PEM.</summary>
+    /// <summary>A PEM-encoded certificate and its private key.</summary>
     public sealed record Pair(string CertificatePem, string KeyPem);
 
     /// <summary>Creates a self-signed certificate authority.</summary>
@@ -30,7 +30,7 @@ internal static class CertificateFactory
     }
 
     /// <summary>
-    /// Creates a certificate for both servers and clients. It does not outlive the certificate of <paramref name="authority"/>.
+    /// Creates a certificate for both server and client authentication. It expires no later than <paramref name="authority"/>.
     /// </summary>
     public static Pair CreateLeaf(
         Pair authority, string commonName, IEnumerable<string> subjectNames, DateTimeOffset now, TimeSpan lifetime)
@@ -40,7 +40,7 @@ internal static class CertificateFactory
         var request = new CertificateRequest(Name(commonName), key, HashAlgorithmName.SHA256);
         request.CertificateExtensions.Add(new X509BasicConstraintsExtension(false, false, 0, critical: true));
         request.CertificateExtensions.Add(new X509KeyUsageExtension(X509KeyUsageFlags.DigitalSignature, critical: true));
-        // Members use the same certificate as servers and as clients of their peers.
+        // A member uses the same certificate for inbound and outbound peer connections.
         request.CertificateExtensions.Add(new X509EnhancedKeyUsageExtension(
             [new Oid("1.3.6.1.5.5.7.3.1", "serverAuth"), new Oid("1.3.6.1.5.5.7.3.2", "clientAuth")], critical: false));
         request.CertificateExtensions.Add(new X509SubjectKeyIdentifierExtension(request.PublicKey, critical: false));

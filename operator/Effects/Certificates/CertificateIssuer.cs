@@ -14,12 +14,13 @@ using Raft.Operator.Planning.Observation;
 namespace Raft.Operator.Effects.Certificates;
 
 /// <summary>
-/// Changes Secrets with certificates. Each task reads the live Secret and replaces it with its resource version as a precondition, so it
-/// cannot overwrite a concurrent change. It uses only Secrets of the cluster: a foreign authority must not sign its certificates.
+/// Creates and updates certificate Secrets. Each task reads the live Secret and uses its resource version as a precondition, so concurrent
+/// changes are never overwritten. Only Secrets that the cluster owns are used, which prevents a foreign CA from signing the cluster's
+/// certificates.
 /// </summary>
 internal sealed class CertificateIssuer(IKubernetesClient kubernetes, Expectations expectations, TimeProvider time)
 {
-    /// <exception cref="StepRejectedException">A Secret has changed since the task was planned, or belongs to others.</exception>
+    /// <exception cref="StepRejectedException">A Secret has changed since the task was planned, or the cluster does not own it.</exception>
     public async Task ExecuteAsync(RaftCluster cluster, CertificateTask task, CancellationToken cancellationToken)
     {
         var existing = await ReadAsync(cluster, task.Secret, cancellationToken).ConfigureAwait(false);
@@ -83,7 +84,7 @@ internal sealed class CertificateIssuer(IKubernetesClient kubernetes, Expectatio
         switch (task)
         {
             case CertificateTask.CreateAuthority create:
-                // Certificates in use may depend on an existing authority.
+                // Never overwrite an existing CA: it may have signed certificates that are still in use.
                 if (SecretReader.Certificates(secret, "tls.crt").Count > 0)
                     return false;
                 var first = CertificateFactory.CreateAuthority(create.CommonName, time.GetUtcNow(), create.Lifetime);

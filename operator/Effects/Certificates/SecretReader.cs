@@ -11,22 +11,24 @@ using Raft.Operator.Planning.Observation;
 
 namespace Raft.Operator.Effects.Certificates;
 
-/// <summary>Converts Secrets with certificates for the planner, which must not see their keys.</summary>
+/// <summary>Converts certificate Secrets to views for the planner, omitting the private keys.</summary>
 internal static class SecretReader
 {
-    /// <summary>Annotation: time of the last change of the trusted authorities.</summary>
+    /// <summary>Annotation that records when the set of trusted CAs last changed.</summary>
     public const string TrustChangedAt = "raft.io/trust-changed-at";
 
-    /// <summary>Annotation: time of the last change of the certificate.</summary>
+    /// <summary>Annotation that records when the certificate last changed.</summary>
     public const string CertificateChangedAt = "raft.io/certificate-changed-at";
 
-    /// <summary>Annotation: digest of the authority that signed the certificate.</summary>
+    /// <summary>Annotation that holds the digest of the issuing CA.</summary>
     public const string Issuer = "raft.io/issuer";
 
-    /// <summary>Annotation: the requested subject names. The certificate may contain them in another notation.</summary>
+    /// <summary>
+    /// Annotation that lists the subject names as requested. The certificate itself may store them in a different notation.
+    /// </summary>
     public const string SubjectNames = "raft.io/subject-names";
 
-    /// <summary>Converts a Secret. Invalid certificates count as missing.</summary>
+    /// <summary>Creates the view of a Secret. Invalid certificates are treated as missing.</summary>
     public static SecretView Read(V1Secret secret) => new()
     {
         Name = secret.Metadata.Name,
@@ -38,10 +40,10 @@ internal static class SecretReader
         Ownership = Ownership.Of(secret),
     };
 
-    /// <summary>Returns the SHA-256 of a certificate, hexadecimal.</summary>
+    /// <summary>Returns the SHA-256 digest of a certificate, in hexadecimal.</summary>
     public static string Digest(X509Certificate2 certificate) => Convert.ToHexStringLower(SHA256.HashData(certificate.RawData));
 
-    /// <summary>Returns the certificates under a key of a Secret, or an empty list if the key is missing or invalid.</summary>
+    /// <summary>Returns the certificates in the given Secret entry, or an empty list if the entry is missing or invalid.</summary>
     public static IReadOnlyList<X509Certificate2> Certificates(V1Secret secret, string key)
     {
         if (secret.Data is null || !secret.Data.TryGetValue(key, out var pem))

@@ -10,15 +10,15 @@ using Raft.Operator.Planning.Observation;
 
 namespace Raft.Operator.Effects.Certificates;
 
-/// <summary>A Secret without the keys that the operator does not need.</summary>
-/// <param name="Version">Its resource version.</param>
-/// <param name="View">Its properties for the planner.</param>
-/// <param name="Credentials">The content, if the operator itself uses it for requests to the members.</param>
+/// <summary>A cached Secret. Its private key is kept only if the operator needs it.</summary>
+/// <param name="Version">The resource version of the Secret.</param>
+/// <param name="View">The planner's view of the Secret.</param>
+/// <param name="Credentials">The Secret data if the operator uses it to connect to members; otherwise null.</param>
 internal sealed record StoredSecret(string Version, SecretView View, IDictionary<string, byte[]>? Credentials);
 
 /// <summary>
-/// Reads Secrets from the API server, and keeps them until their resource version changes. The caches contain only the metadata of Secrets,
-/// so that the keys of certificate authorities do not remain in memory.
+/// Reads Secrets from the API server and caches them until their resource version changes. The informer caches only Secret metadata, so
+/// that CA private keys do not stay in memory.
 /// </summary>
 internal sealed class SecretStore(IKubernetesClient kubernetes, IEnumerable<IInformer> informers)
 {
@@ -30,7 +30,7 @@ internal sealed class SecretStore(IKubernetesClient kubernetes, IEnumerable<IInf
     {
         var owner = ObjectKey.Of(cluster);
         var key = new ObjectKey(owner.Namespace, name);
-        // A Secret of the user does not have the label of the cluster, so its version is unknown.
+        // User-provided Secrets lack the cluster label, so the informer has no version for them and they are always read live.
         var version = _metadata?.GetVersion(owner, name);
         if (version is not null && _secrets.TryGetValue(key, out var stored) && stored.Version == version)
             return stored;
@@ -44,7 +44,7 @@ internal sealed class SecretStore(IKubernetesClient kubernetes, IEnumerable<IInf
         return stored;
     }
 
-    /// <summary>Removes the Secrets of a deleted cluster.</summary>
+    /// <summary>Evicts a deleted cluster's Secrets from the cache.</summary>
     public void Forget(RaftCluster cluster)
     {
         foreach (var name in CertificateNames.Of(cluster).All)

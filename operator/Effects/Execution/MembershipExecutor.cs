@@ -13,8 +13,8 @@ using Raft.Protocol.V1;
 namespace Raft.Operator.Effects.Execution;
 
 /// <summary>
-/// Changes the membership, transfers leadership and ends alarms. Each request reads the member list first, so that it is idempotent: if the
-/// response of an earlier attempt was lost, the identity or peer URL in the list shows that the change has already been made.
+/// Changes the membership, transfers leadership and disarms alarms. Membership changes are idempotent because they read the member list
+/// first: if the response to an earlier attempt was lost, the list shows that the change has already been made.
 /// </summary>
 internal sealed class MembershipExecutor(MemberClients clients, MemberObserver observer, PodReader podReader)
 {
@@ -50,7 +50,7 @@ internal sealed class MembershipExecutor(MemberClients clients, MemberObserver o
             request, deadline: DateTime.UtcNow + RequestTimeout, cancellationToken: cancellationToken).ConfigureAwait(false);
     }
 
-    /// <summary>Adds a learner, unless a member with its peer URL exists.</summary>
+    /// <summary>Adds a learner, unless a member with the same peer URL already exists.</summary>
     public async Task AddLearnerAsync(RaftCluster cluster, Step.AddLearner step, CancellationToken cancellationToken)
     {
         var (client, members) = await ConnectAsync(cluster, cancellationToken).ConfigureAwait(false);
@@ -61,7 +61,7 @@ internal sealed class MembershipExecutor(MemberClients clients, MemberObserver o
             deadline: DateTime.UtcNow + RequestTimeout, cancellationToken: cancellationToken).ConfigureAwait(false);
     }
 
-    /// <summary>Promotes a learner, unless it is a voter already.</summary>
+    /// <summary>Promotes a learner, unless it is already a voter.</summary>
     public async Task PromoteAsync(RaftCluster cluster, Step.PromoteLearner step, CancellationToken cancellationToken)
     {
         var (client, members) = await ConnectAsync(cluster, cancellationToken).ConfigureAwait(false);
@@ -72,7 +72,7 @@ internal sealed class MembershipExecutor(MemberClients clients, MemberObserver o
             deadline: DateTime.UtcNow + RequestTimeout, cancellationToken: cancellationToken).ConfigureAwait(false);
     }
 
-    /// <summary>Removes a member, unless it has been removed already.</summary>
+    /// <summary>Removes a member, unless it has already been removed.</summary>
     public async Task RemoveAsync(RaftCluster cluster, Step.RemoveMember step, CancellationToken cancellationToken)
     {
         var (client, members) = await ConnectAsync(cluster, cancellationToken).ConfigureAwait(false);
@@ -101,11 +101,11 @@ internal sealed class MembershipExecutor(MemberClients clients, MemberObserver o
             deadline: DateTime.UtcNow + RequestTimeout, cancellationToken: cancellationToken).ConfigureAwait(false);
     }
 
-    /// <summary>Ends the NOSPACE alarms of all members.</summary>
+    /// <summary>Disarms the NOSPACE alarms of all members.</summary>
     public Task DisarmNoSpaceAlarmAsync(RaftCluster cluster, CancellationToken cancellationToken) =>
         DisarmAsync(cluster, AlarmType.Nospace, (_, _) => true, cancellationToken);
 
-    /// <summary>Ends the CORRUPT alarms of members that have been removed.</summary>
+    /// <summary>Disarms the CORRUPT alarms of members that have been removed.</summary>
     public Task DisarmCorruptAlarmAsync(RaftCluster cluster, CancellationToken cancellationToken) => DisarmAsync(
         cluster, AlarmType.Corrupt, (alarm, members) => alarm.MemberID != 0 && members.All(member => member.Id.Value != alarm.MemberID),
         cancellationToken);

@@ -14,17 +14,19 @@ using Raft.Operator.Planning.Observation;
 
 namespace Raft.Operator.Effects.Execution;
 
-/// <summary>Writes objects by server-side apply or merge patch, so that fields of other field managers remain unchanged.</summary>
+/// <summary>Writes objects with server-side apply or merge patches, which preserve the fields owned by other field managers.</summary>
 internal sealed class ObjectWriter(IKubernetesClient kubernetes, Expectations expectations)
 {
     private const string FieldManager = "raft-operator";
 
     /// <summary>Creates an object. The operator becomes the owner of all fields that the object contains.</summary>
     /// <remarks>
-    /// Server-side apply has no precondition for a missing object. If another user creates one after the check, the API server rejects
-    /// values that differ from those of the other object.
+    /// Server-side apply cannot require that the object does not exist yet. If another client creates the object after the existence check,
+    /// the API server still rejects conflicting values because the apply is not forced.
     /// </remarks>
-    /// <exception cref="StepRejectedException">An object with this name exists. It could belong to others, so it remains unchanged.</exception>
+    /// <exception cref="StepRejectedException">
+    /// An object with this name already exists. It is left unchanged because it may have a different owner.
+    /// </exception>
     public async Task CreateAsync(IKubernetesObject<V1ObjectMeta> target, CancellationToken cancellationToken)
     {
         try
@@ -42,13 +44,13 @@ internal sealed class ObjectWriter(IKubernetesClient kubernetes, Expectations ex
         throw new StepRejectedException($"{target.Kind} {target.Metadata.Name} already exists");
     }
 
-    /// <summary>Updates an object, including the fields of other field managers that differ. Fails if the object has another UID.</summary>
+    /// <summary>Updates an object, overriding conflicting values from other field managers. Fails if the UID does not match.</summary>
     public Task UpdateAsync(IKubernetesObject<V1ObjectMeta> target, string uid, CancellationToken cancellationToken) =>
         ApplyAsync(target, uid, cancellationToken);
 
     /// <summary>
-    /// Makes a cluster the owner of an object, and removes the consent to it. Fails if the object has changed, because its owner could have
-    /// withdrawn the consent.
+    /// Makes the cluster the owner of an object and removes the adopt-by annotation. Fails if the object has changed since it was read,
+    /// because a user may have revoked permission to adopt it.
     /// </summary>
     public Task AdoptAsync(RaftCluster cluster, Ownership target, CancellationToken cancellationToken)
     {
@@ -78,11 +80,11 @@ internal sealed class ObjectWriter(IKubernetesClient kubernetes, Expectations ex
         };
     }
 
-    /// <summary>Changes some fields of an object. Fails if the object has another UID.</summary>
+    /// <summary>Applies a merge patch to an object. Fails if the UID does not match.</summary>
     public Task MergeAsync<T>(string name, string @namespace, string uid, JsonObject change, CancellationToken cancellationToken)
         where T : IKubernetesObject<V1ObjectMeta>
     {
-        // The UID is immutable, so the API server rejects a patch with another one.
+        // The UID acts as a precondition: it is immutable, so the API server rejects a patch with a different UID.
         var metadata = change["metadata"] as JsonObject ?? [];
         metadata["uid"] = uid;
         change["metadata"] = metadata;
@@ -113,7 +115,7 @@ internal sealed class ObjectWriter(IKubernetesClient kubernetes, Expectations ex
 
     /// <param name="target">The fields to apply.</param>
     /// <param name="uid">
-    /// UID of the existing object, whose fields change even if they belong to other field managers. Null for a new object.
+    /// The UID of the existing object, or null for a new object. If it is set, the apply overrides conflicts with other field managers.
     /// </param>
     /// <param name="cancellationToken">Cancels the request.</param>
     private Task ApplyAsync(IKubernetesObject<V1ObjectMeta> target, string? uid, CancellationToken cancellationToken)
@@ -139,14 +141,19 @@ internal sealed class ObjectWriter(IKubernetesClient kubernetes, Expectations ex
         where T : IKubernetesObject<V1ObjectMeta> => ExpectAsync(kubernetes.PatchAsync<T>(
             patch, target.Metadata.Name, target.Metadata.NamespaceProperty, FieldManager, force, cancellationToken: cancellationToken));
 
-    /// <summary>The typed client knows only <c>policy/v1</c>, which Kubernetes before 1.21 does not serve.</summary>
+    /// <summary>
+    /// Patches a PodDisruptionBudget through the untyped API. The typed client supports only <c>policy/v1</c>, which requires Kubernetes
+    /// 1.21.
+    /// </summary>
     private Task PatchBudgetAsync(
         string name, string @namespace, string? apiVersion, V1Patch patch, bool? force, CancellationToken cancellationToken) =>
         ExpectAsync(kubernetes.ApiClient.CustomObjects.PatchNamespacedCustomObjectAsync<V1PodDisruptionBudget>(
             patch, "policy", apiVersion == "policy/v1beta1" ? "v1beta1" : "v1", @namespace, "poddisruptionbudgets", name,
             fieldManager: FieldManager, force: force, cancellationToken: cancellationToken));
 
-    /// <summary>The next reconciliation must not begin before the cache contains the result.</summary>
+    /// <summary>
+    /// Awaits a write and records an expectation, so that the next reconciliation waits for the cache to reflect the write.
+    /// </summary>
     private async Task ExpectAsync<T>(Task<T> write)
         where T : IKubernetesObject<V1ObjectMeta>
     {

@@ -18,8 +18,8 @@ using Raft.Operator.Planning.Objects;
 namespace Raft.Operator.Effects.Execution;
 
 /// <summary>
-/// Executes one step. Steps are idempotent. Before it deletes data, this class reads the live state again. Every deletion has the UID of
-/// the object as a precondition.
+/// Executes one step. Steps are idempotent. The live state is re-read before any data is deleted, and every deletion uses the object's UID
+/// as a precondition.
 /// </summary>
 internal sealed class StepExecutor(
     IKubernetesClient kubernetes,
@@ -90,7 +90,7 @@ internal sealed class StepExecutor(
         };
     }
 
-    /// <summary>Verifies before scaling in that the pods to be deleted do not belong to members.</summary>
+    /// <summary>Scales the StatefulSet. Rejects a scale-in that would delete the pod of a current member.</summary>
     private async Task ScaleAsync(RaftCluster cluster, Step.ScaleStatefulSet scale, CancellationToken cancellationToken)
     {
         var names = ClusterNames.Of(cluster);
@@ -122,7 +122,7 @@ internal sealed class StepExecutor(
     {
         var live = await recorder.ReadAsync(cluster, cancellationToken).ConfigureAwait(false);
         if (live.Status?.ClusterId != step.ClusterId.ToString())
-            throw new StepRejectedException("the status contains another cluster ID");
+            throw new StepRejectedException("the status contains a different cluster ID");
         if (step.FormNewCluster && (live.Status.Bootstrapped == true || live.Status.FirstMemberId != step.MemberId.ToString()))
             throw new StepRejectedException("the cluster already exists, so no member may bootstrap it again");
         var pod = await kubernetes.ApiClient.CoreV1.ReadNamespacedPodAsync(
@@ -132,7 +132,7 @@ internal sealed class StepExecutor(
         if (pod.Status?.PodIP is not { } address)
             throw new StepRejectedException($"pod {step.Pod} has no IP address");
 
-        // This must precede the initialization, because a volume without this annotation counts as uninitialized.
+        // Annotate the PVC before initializing the member, because a PVC without these annotations is treated as uninitialized.
         var identity = new JsonObject
         {
             [Labels.ClusterId] = step.ClusterId.ToString(),
@@ -168,7 +168,7 @@ internal sealed class StepExecutor(
             cluster, step.Claim, step.ClaimUid, new JsonObject { [Labels.Retained] = "true" }, cancellationToken).ConfigureAwait(false);
     }
 
-    /// <summary>Verifies that the claim does not contain the data of a current member.</summary>
+    /// <summary>Deletes a PVC after verifying that it does not hold a current member's data.</summary>
     private async Task DeleteClaimAsync(RaftCluster cluster, Step.DeleteVolumeClaim step, CancellationToken cancellationToken)
     {
         var claim = await kubernetes.ApiClient.CoreV1.ReadNamespacedPersistentVolumeClaimAsync(
@@ -223,7 +223,9 @@ internal sealed class StepExecutor(
         GracePeriodSeconds = graceSeconds,
     };
 
-    /// <summary>Succeeds if the object has already been deleted, or replaced by another one with the same name.</summary>
+    /// <summary>
+    /// Awaits a deletion and records an expectation for it. Also succeeds if the object has already been deleted or recreated.
+    /// </summary>
     private async Task CompleteDeletionAsync<T>(RaftCluster cluster, string name, string uid, Task deletion)
         where T : IKubernetesObject<V1ObjectMeta>
     {

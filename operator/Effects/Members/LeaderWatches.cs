@@ -8,19 +8,19 @@ using Raft.Protocol.V1;
 namespace Raft.Operator.Effects.Members;
 
 /// <summary>
-/// Keeps a status stream to the leader of each cluster, and reports when the state of a cluster may have changed. Then the operator reads the
-/// state of all its members.
+/// Keeps a status stream open to each cluster's leader, and raises an event when the cluster state may have changed. The operator then
+/// queries all members of that cluster.
 /// </summary>
 /// <remarks>
-/// One stream per member would need more memory than the operator may use for 1,000 clusters. The pods report failures of the other
-/// members, and the leader reports the alarms of all members.
+/// With 1,000 clusters, one stream per member would exceed the operator's memory limit. Watching the leader is sufficient: follower
+/// failures appear in the pod status, and the leader reports the alarms of all members.
 /// </remarks>
 internal sealed class LeaderWatches(TimeProvider time) : IDisposable
 {
-    /// <summary>A member sends a message at least every 10 seconds.</summary>
+    /// <summary>How long a stream may be silent before it is considered broken. Members send a message at least every 10 seconds.</summary>
     private static readonly TimeSpan SilenceTimeout = TimeSpan.FromSeconds(20);
 
-    /// <summary>Prevents a loop if every stream fails at once.</summary>
+    /// <summary>Delay before a stream failure is reported. It prevents a busy loop if streams keep failing immediately.</summary>
     private static readonly TimeSpan FailureDelay = TimeSpan.FromSeconds(1);
 
     private readonly ConcurrentDictionary<ObjectKey, Watch> _watches = new();
@@ -40,13 +40,13 @@ internal sealed class LeaderWatches(TimeProvider time) : IDisposable
         }
     }
 
-    /// <summary>Reports a cluster whose state may have changed.</summary>
+    /// <summary>Raised when the state of a cluster may have changed.</summary>
     public event Action<ObjectKey>? Changed;
 
-    /// <summary>Whether changes of a cluster are reported.</summary>
+    /// <summary>Whether the cluster has an active status stream.</summary>
     public bool IsActive(ObjectKey cluster) => _watches.TryGetValue(cluster, out var watch) && !watch.IsUnsupported;
 
-    /// <summary>Starts a stream, unless there is already one to this leader.</summary>
+    /// <summary>Opens a status stream to the given leader, unless one is already open.</summary>
     public void Start(ObjectKey cluster, MemberClient leader)
     {
         if (_watches.TryGetValue(cluster, out var existing) && existing.Leader == leader)
@@ -91,7 +91,7 @@ internal sealed class LeaderWatches(TimeProvider time) : IDisposable
         }
         catch (Exception error) when (error is RpcException or TimeoutException or ObjectDisposedException or HttpRequestException or IOException)
         {
-            // The next observation shows whether the member is reachable.
+            // Ignore the error; the next observation determines whether the member is reachable.
         }
         finally
         {

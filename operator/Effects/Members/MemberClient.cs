@@ -7,9 +7,7 @@ using Raft.Operator.Planning;
 
 namespace Raft.Operator.Effects.Members;
 
-/// <summary>
-/// The connections to one member: one to its client port and one to its peer port, which alone serves <see cref="Bootstrap"/>.
-/// </summary>
+/// <summary>The connections to a member's client port and peer port. <see cref="Bootstrap"/> is served only on the peer port.</summary>
 internal sealed class MemberClient : IDisposable
 {
     private readonly GrpcChannel _clientPort;
@@ -19,7 +17,7 @@ internal sealed class MemberClient : IDisposable
     /// <summary>Creates the channels. They connect on their first call.</summary>
     /// <param name="host">DNS name in the member's certificates.</param>
     /// <param name="address">
-    /// IP address of the pod. The channels do not resolve <paramref name="host"/>, because the DNS record of a new pod appears late.
+    /// IP address of the pod. The channels do not resolve <paramref name="host"/>, because a new pod's DNS record may not exist yet.
     /// </param>
     /// <param name="credentials">Credentials for both ports, or null if the cluster does not use TLS.</param>
     public MemberClient(string host, string address, MemberCredentials? credentials)
@@ -41,10 +39,10 @@ internal sealed class MemberClient : IDisposable
     /// <summary>Reports the identity and the state of the member.</summary>
     public Protocol.V1.MemberStatus.MemberStatusClient Status { get; }
 
-    /// <summary>Transfers leadership and ends alarms.</summary>
+    /// <summary>Transfers leadership and disarms alarms.</summary>
     public Protocol.Etcd.Maintenance.MaintenanceClient Maintenance { get; }
 
-    /// <summary>Whether a stream of <see cref="LeaderWatches"/> uses the connection.</summary>
+    /// <summary>Whether <see cref="LeaderWatches"/> has a stream open on this connection.</summary>
     public bool HasStream
     {
         get => _hasStream;
@@ -62,7 +60,7 @@ internal sealed class MemberClient : IDisposable
         var handler = new SocketsHttpHandler
         {
             ConnectTimeout = TimeSpan.FromSeconds(2),
-            // With 1,000 clusters, the next request to a settled one follows after minutes.
+            // Close idle connections early: there can be 1,000 clusters, and a settled cluster is queried only every few minutes.
             PooledConnectionIdleTimeout = TimeSpan.FromSeconds(15),
             ConnectCallback = (_, token) => ConnectAsync(address, port, token),
         };

@@ -18,7 +18,7 @@ internal sealed class MemberClients(SecretStore secrets, TimeProvider time) : ID
     private readonly ConcurrentDictionary<string, WeakReference<MemberCredentials>> _credentials = new(StringComparer.Ordinal);
     private DateTimeOffset _nextCleanup;
 
-    // A new address or renewed certificates require new connections.
+    // The key includes the address and the credentials, because a change to either requires a new connection.
     private sealed record ClientKey(string Namespace, string Pod, string Address, string? CredentialsDigest);
 
     private sealed class PooledClient(MemberClient client)
@@ -27,7 +27,7 @@ internal sealed class MemberClients(SecretStore secrets, TimeProvider time) : ID
         public DateTimeOffset LastUsed { get; set; }
     }
 
-    /// <summary>Reads the Secrets with the certificates for requests to the members of a cluster.</summary>
+    /// <summary>Reads the Secrets that the operator uses to authenticate to a cluster's members.</summary>
     /// <exception cref="StepRejectedException">A Secret is missing or incomplete.</exception>
     public async Task<CredentialSecrets> ReadCredentialsAsync(RaftCluster cluster, CancellationToken cancellationToken)
     {
@@ -68,7 +68,7 @@ internal sealed class MemberClients(SecretStore secrets, TimeProvider time) : ID
             pooled.Client.Dispose();
     }
 
-    /// <summary>Returns the same credentials for all members of a cluster, because parsing them is slow.</summary>
+    /// <summary>Parses the credentials. Parsing is slow, so the result is cached and shared by all connections to a cluster.</summary>
     private MemberCredentials? Parse(CredentialSecrets secrets)
     {
         if (secrets.Digest is not { } digest)
@@ -88,7 +88,7 @@ internal sealed class MemberClients(SecretStore secrets, TimeProvider time) : ID
         _nextCleanup = now + CleanupInterval;
         foreach (var (key, pooled) in _clients)
         {
-            // Another thread may have added the client, but not yet set the time of its use.
+            // Another thread may have just added the client and not set LastUsed yet.
             var isNew = pooled.LastUsed == default;
             if (!isNew && !pooled.Client.HasStream && now - pooled.LastUsed > IdleTimeout && _clients.TryRemove(key, out var removed))
                 removed.Client.Dispose();

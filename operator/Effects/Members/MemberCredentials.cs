@@ -7,9 +7,7 @@ using System.Text;
 
 namespace Raft.Operator.Effects.Members;
 
-/// <summary>
-/// The contents of the Secrets with the credentials for one cluster. They are parsed only when a new connection needs them.
-/// </summary>
+/// <summary>The raw Secret data for connecting to one cluster. It is parsed only when a new connection needs it.</summary>
 internal sealed class CredentialSecrets
 {
     /// <summary>Keys that each Secret must contain.</summary>
@@ -21,7 +19,7 @@ internal sealed class CredentialSecrets
     private readonly IDictionary<string, byte[]>? _client;
     private readonly IDictionary<string, byte[]>? _peer;
 
-    /// <summary>Stores the data of the Secrets for the client port and for the peer port.</summary>
+    /// <summary>Stores the Secret data for the client port and the peer port.</summary>
     public CredentialSecrets(IDictionary<string, byte[]> client, IDictionary<string, byte[]> peer)
     {
         (_client, _peer) = (client, peer);
@@ -32,30 +30,28 @@ internal sealed class CredentialSecrets
     {
     }
 
-    /// <summary>SHA-256 of all certificates and keys, or null without TLS.</summary>
+    /// <summary>The SHA-256 digest of all certificates and keys, or null if TLS is disabled.</summary>
     public string? Digest { get; }
 
-    /// <summary>Parses the certificates. Returns null without TLS.</summary>
+    /// <summary>Parses the certificates. Returns null if TLS is disabled.</summary>
     /// <exception cref="CryptographicException">A certificate or key is invalid.</exception>
     public MemberCredentials? Parse() =>
         _client is null || _peer is null ? null : new MemberCredentials(TlsCredentials.Parse(_client), TlsCredentials.Parse(_peer));
 }
 
-/// <summary>Credentials of the operator for the two ports of a member.</summary>
+/// <summary>The operator's credentials for the client port and the peer port.</summary>
 /// <param name="Client">The operator's own certificate, for the client port.</param>
 /// <param name="Peer">The certificate that the members themselves use, for the peer port.</param>
 internal sealed record MemberCredentials(TlsCredentials Client, TlsCredentials Peer);
 
-/// <summary>
-/// A client certificate with its key and intermediate certificates, and the authorities that may sign the server's certificate.
-/// </summary>
+/// <summary>A client certificate with its key and intermediate certificates, and the CAs that may sign the server's certificate.</summary>
 internal sealed record TlsCredentials(SslStreamCertificateContext Certificate, X509Certificate2Collection Authorities)
 {
     public static TlsCredentials Parse(IDictionary<string, byte[]> data)
     {
         var chain = Encoding.UTF8.GetString(data["tls.crt"]);
         var certificate = X509Certificate2.CreateFromPem(chain, Encoding.UTF8.GetString(data["tls.key"]));
-        // Windows and macOS cannot use the ephemeral key of a certificate from PEM for TLS. A round trip through PKCS#12, which is slow, helps.
+        // Windows and macOS cannot use an ephemeral key loaded from PEM for TLS. Work around this with a (slow) PKCS#12 round trip.
         if (!OperatingSystem.IsLinux())
         {
             using var pem = certificate;
@@ -70,7 +66,7 @@ internal sealed record TlsCredentials(SslStreamCertificateContext Certificate, X
         return new TlsCredentials(SslStreamCertificateContext.Create(certificate, intermediates, offline: true), authorities);
     }
 
-    /// <summary>Creates a policy that trusts only <see cref="Authorities"/>, not those of the operating system.</summary>
+    /// <summary>Creates a policy that trusts only <see cref="Authorities"/> and ignores the system trust store.</summary>
     public X509ChainPolicy CreateChainPolicy()
     {
         var policy = new X509ChainPolicy { TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck };

@@ -8,8 +8,8 @@ using Raft.Operator.Planning;
 namespace Raft.Operator.Effects.Observation;
 
 /// <summary>
-/// Reads objects from the caches. They contain only objects with the label of the cluster, so an object that is missing there is read from
-/// the API server: it may belong to others.
+/// Reads objects from the caches, which hold only objects with the cluster label. A cache miss falls back to the API server, because the
+/// object may exist without that label.
 /// </summary>
 internal sealed class CachedObjects(IEnumerable<IInformer> informers, LiveObjects live) : IObjectReader
 {

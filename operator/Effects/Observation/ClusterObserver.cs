@@ -58,8 +58,7 @@ internal sealed class ClusterObserver(
         var names = ClusterNames.Of(cluster);
         var features = await featureReader.ReadAsync(cancellationToken).ConfigureAwait(false);
 
-        // The pods must be read before the claims. In the reverse order, the claim of a new pod could be missing, which looks like a
-        // deleted claim.
+        // Read the pods before the PVCs. Otherwise, a new pod's PVC could be missing from the result and appear to have been deleted.
         var pods = await podReader.ConvertAsync(
             await objects.ListAsync<V1Pod>(names, cancellationToken).ConfigureAwait(false), names, cancellationToken).ConfigureAwait(false);
         var observingMembers = memberObserver.ObserveAsync(cluster, pods, cancellationToken);
@@ -142,7 +141,7 @@ internal sealed class ClusterObserver(
         return [.. stored.OfType<StoredSecret>().Select(secret => secret.View)];
     }
 
-    /// <summary>Creates a random ID other than 0, which is invalid.</summary>
+    /// <summary>Creates a random non-zero ID.</summary>
     private static ulong CreateId()
     {
         Span<byte> bytes = stackalloc byte[sizeof(ulong)];

@@ -8,22 +8,25 @@ namespace Raft.Operator.Effects.Observation;
 internal interface IClusterObserver
 {
     /// <summary>
-    /// Reads the Kubernetes objects of a cluster from the caches, and the state of its members from the members. Returns null if the caches do
-    /// not contain all writes of the operator yet: the missing change starts the next reconciliation.
+    /// Reads a cluster's Kubernetes objects from the caches and queries its members. Returns null if the caches do not yet reflect all of
+    /// the operator's writes; the pending watch event then triggers another reconciliation.
     /// </summary>
     Task<ClusterObservation?> ObserveAsync(RaftCluster cluster, CancellationToken cancellationToken);
 
     /// <summary>
-    /// Reads all objects from the API server. Throws if it does not respond; members that do not respond are part of the result.
+    /// Observes the cluster by reading its objects directly from the API server. Throws if the API server is unreachable, whereas
+    /// unreachable members are reported in the result.
     /// </summary>
     Task<ClusterObservation> ObserveLiveAsync(RaftCluster cluster, CancellationToken cancellationToken);
 
-    /// <summary>Whether the caches do not contain all writes of the operator yet. The missing change starts the next reconciliation.</summary>
+    /// <summary>
+    /// Whether the caches lag behind the operator's own writes. If so, the pending watch event will trigger a reconciliation.
+    /// </summary>
     bool IsOutdated(RaftCluster cluster);
 
-    /// <summary>Whether changes of the members start a reconciliation. Otherwise, the operator has to poll them.</summary>
+    /// <summary>Whether member state changes trigger a reconciliation. If not, the operator has to poll the members.</summary>
     bool IsWatched(RaftCluster cluster);
 
-    /// <summary>Removes everything that is stored for a deleted cluster.</summary>
+    /// <summary>Discards all in-memory state for a deleted cluster.</summary>
     void Forget(RaftCluster cluster);
 }

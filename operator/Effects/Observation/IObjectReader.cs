@@ -9,11 +9,11 @@ namespace Raft.Operator.Effects.Observation;
 /// <summary>Reads the Kubernetes objects of a cluster.</summary>
 internal interface IObjectReader
 {
-    /// <summary>Returns the objects of a type that have the labels of the cluster.</summary>
+    /// <summary>Returns the objects of a type that have the cluster labels.</summary>
     Task<IEnumerable<T>> ListAsync<T>(ClusterNames names, CancellationToken cancellationToken)
         where T : IKubernetesObject<V1ObjectMeta>;
 
-    /// <summary>Returns the object with a name, or null if it does not exist. It can belong to others.</summary>
+    /// <summary>Returns the named object, or null if it does not exist. The cluster does not necessarily own it.</summary>
     Task<T?> GetAsync<T>(ClusterNames names, string name, CancellationToken cancellationToken)
         where T : IKubernetesObject<V1ObjectMeta>;
 }

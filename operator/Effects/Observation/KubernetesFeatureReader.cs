@@ -9,14 +9,14 @@ using Raft.Operator.Planning.Observation;
 namespace Raft.Operator.Effects.Observation;
 
 /// <summary>
-/// Determines the features of the API server once. This remains correct after an upgrade of Kubernetes, because newer versions continue to
-/// serve the older API versions for several releases.
+/// Detects the API server's features once and caches the result. The result stays valid across a Kubernetes upgrade, because deprecated API
+/// versions are still served for several releases.
 /// </summary>
 internal sealed class KubernetesFeatureReader(IKubernetesClient kubernetes)
 {
     private volatile KubernetesFeatures? _features;
 
-    /// <summary>Some providers append a character to the minor version, for example 31+.</summary>
+    /// <summary>Whether the server has at least the given minor version. Ignores the suffix that some providers add, as in 31+.</summary>
     private static bool IsAtLeast(VersionInfo server, int minor) =>
         int.TryParse(server.Minor.TrimEnd('+'), NumberStyles.None, CultureInfo.InvariantCulture, out var actual) && actual >= minor;
 

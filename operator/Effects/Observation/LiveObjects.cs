@@ -21,7 +21,7 @@ internal sealed class LiveObjects(IKubernetesClient kubernetes, KubernetesFeatur
     {
         if (typeof(T) != typeof(V1PodDisruptionBudget))
             return await kubernetes.GetAsync<T>(name, names.Namespace, cancellationToken).ConfigureAwait(false);
-        // The typed client knows only policy/v1, which Kubernetes before 1.21 does not serve.
+        // Use the untyped API, because the typed client supports only policy/v1, which requires Kubernetes 1.21.
         var features = await featureReader.ReadAsync(cancellationToken).ConfigureAwait(false);
         try
         {

@@ -15,12 +15,12 @@ namespace Raft.Operator.Effects.Observation;
 
 /// <summary>Reads the member list, then the identity and status of each member.</summary>
 /// <remarks>
-/// The order matters. If the list contains a started member whose data directory is empty afterwards, the member has lost its volume. In
-/// the reverse order, it could have been initialized between the two requests.
+/// The order matters. If a member is listed as started and then reports an empty data directory, it has lost its volume. In the reverse
+/// order, a member that was initialized between the two requests would look the same.
 /// </remarks>
 internal sealed class MemberObserver(MemberClients clients, LeaderWatches leaderWatches)
 {
-    /// <summary>Timeout of each request. A member that does not respond in time counts as unreachable in this observation.</summary>
+    /// <summary>Timeout for each request. A member that does not respond in time counts as unreachable in this observation.</summary>
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(2);
 
     /// <summary>Observes the members on all pods that have an IP address.</summary>
@@ -114,7 +114,7 @@ internal sealed class MemberObserver(MemberClients clients, LeaderWatches leader
             {
                 return await stream.ResponseStream.MoveNext(cancellationToken).ConfigureAwait(false)
                     ? Convert(stream.ResponseStream.Current)
-                    : new MemberProbe.Unreachable("the member has ended the stream");
+                    : new MemberProbe.Unreachable("the member closed the stream");
             }
             catch (RpcException error) when (error.StatusCode == StatusCode.Unimplemented)
             {
@@ -132,7 +132,7 @@ internal sealed class MemberObserver(MemberClients clients, LeaderWatches leader
 
     private static MemberProbe Convert(WatchStatusResponse status) => Convert(
         status.Identity,
-        // The member has an identity, but does not run yet or has been removed.
+        // Term 0 means that the member has an identity, but is not running yet or has been removed.
         status.Term == 0 ? null : new MemberReport(
             status.Leader == 0 ? null : new MemberId(status.Leader), status.Term, status.CommitIndex, status.AppliedIndex, status.IsLearner,
             [.. status.Alarms.Select(Format)], status.StoreBytes, status.QuotaBytes,
@@ -146,7 +146,7 @@ internal sealed class MemberObserver(MemberClients clients, LeaderWatches leader
         _ => new MemberProbe.Unreachable($"the member reports the unknown state {identity.State}"),
     };
 
-    /// <summary>Formats an alarm as etcd does in the errors of its status.</summary>
+    /// <summary>Formats an alarm as it appears in the errors field of etcd's status response.</summary>
     private static string Format(AlarmMember alarm) =>
         (alarm.MemberID == 0 ? "" : $"memberID:{alarm.MemberID} ") + $"alarm:{alarm.Alarm.ToString().ToUpperInvariant()} ";
 
@@ -178,7 +178,7 @@ internal sealed class MemberObserver(MemberClients clients, LeaderWatches leader
         }
     }
 
-    // Invalid credentials and a foreign server make this member unreachable; the observation of the others continues.
+    // Invalid credentials or an untrusted server mark only this member as unreachable; they do not fail the whole observation.
     private static bool IsUnreachable(Exception error) =>
         error is RpcException or HttpRequestException or IOException or CryptographicException or ObjectDisposedException;
 

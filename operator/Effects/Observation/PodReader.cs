@@ -21,7 +21,7 @@ internal sealed class PodReader(IKubernetesClient kubernetes)
         return await ConvertAsync(pods, names, cancellationToken).ConfigureAwait(false);
     }
 
-    /// <summary>Converts pods, and reads the nodes of those that are being deleted.</summary>
+    /// <summary>Converts pods to views. For each terminating pod, also checks whether its node is lost.</summary>
     public async Task<ImmutableArray<PodView>> ConvertAsync(
         IEnumerable<V1Pod> pods, ClusterNames names, CancellationToken cancellationToken)
     {
@@ -30,7 +30,10 @@ internal sealed class PodReader(IKubernetesClient kubernetes)
         return [.. views.OfType<PodView>()];
     }
 
-    /// <summary>Reads the node only for a pod that is being deleted, because no other decision depends on it.</summary>
+    /// <summary>
+    /// Whether the pod's node is missing or not ready, or null if unknown. The node is read only for terminating pods, because the planner
+    /// does not need it otherwise.
+    /// </summary>
     private async Task<bool?> IsNodeLostAsync(V1Pod pod, CancellationToken cancellationToken)
     {
         if (pod.Metadata.DeletionTimestamp is null || pod.Spec?.NodeName is not { } name)

@@ -10,7 +10,8 @@ internal interface IStatusWriter
     /// <param name="cluster">The cluster with its previous status.</param>
     /// <param name="status">The new status.</param>
     /// <param name="isTransient">
-    /// Whether a newer status follows at once. Then a different description of the current step is not worth a request.
+    /// Whether another status update will follow immediately. If so, the write is skipped when only the description of the current step has
+    /// changed.
     /// </param>
     /// <param name="cancellationToken">Cancels the request.</param>
     Task<bool> WriteAsync(RaftCluster cluster, RaftClusterStatus status, bool isTransient, CancellationToken cancellationToken);

@@ -15,11 +15,11 @@ namespace Raft.Operator.Effects.Status;
 /// </summary>
 internal sealed class IdentityRecorder(IKubernetesClient kubernetes)
 {
-    /// <summary>The write-once fields have a field manager of their own, so that <see cref="StatusWriter"/> cannot remove them.</summary>
+    /// <summary>A dedicated field manager for the write-once fields, so that <see cref="StatusWriter"/> cannot remove them.</summary>
     private const string FieldManager = "raft-operator-identity";
 
     /// <summary>Reads the resource from the API server.</summary>
-    /// <exception cref="StepRejectedException">Another resource has the same name.</exception>
+    /// <exception cref="StepRejectedException">The resource was deleted and recreated with the same name.</exception>
     public async Task<RaftCluster> ReadAsync(RaftCluster cluster, CancellationToken cancellationToken)
     {
         var live = await kubernetes.ApiClient.CustomObjects.GetNamespacedCustomObjectAsync<RaftCluster>(
@@ -39,7 +39,7 @@ internal sealed class IdentityRecorder(IKubernetesClient kubernetes)
         await WriteAsync(live, step.ClusterId, step.FirstMemberId, bootstrapped: null, cancellationToken).ConfigureAwait(false);
     }
 
-    /// <summary>Records that the cluster exists.</summary>
+    /// <summary>Records that the cluster has been bootstrapped.</summary>
     public async Task RecordBootstrappedAsync(RaftCluster cluster, Step.RecordBootstrapped step, CancellationToken cancellationToken)
     {
         var live = await ReadAsync(cluster, cancellationToken).ConfigureAwait(false);

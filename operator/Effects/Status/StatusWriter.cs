@@ -9,8 +9,8 @@ using Raft.Operator.Api;
 namespace Raft.Operator.Effects.Status;
 
 /// <summary>
-/// Writes the derived status by server-side apply. The patch omits the write-once fields, which belong to the field manager of
-/// <see cref="IdentityRecorder"/>. Therefore, a status that was derived from an old copy of the resource cannot remove them.
+/// Writes the derived status with server-side apply. The patch omits the write-once fields, which belong to the field manager of
+/// <see cref="IdentityRecorder"/>. Therefore, a status that was derived from a stale copy of the resource cannot remove them.
 /// </summary>
 internal sealed class StatusWriter(IKubernetesClient kubernetes) : IStatusWriter
 {
@@ -42,7 +42,8 @@ internal sealed class StatusWriter(IKubernetesClient kubernetes) : IStatusWriter
     }
 
     /// <summary>
-    /// Ignores the condition <c>Progressing=True</c> while the operator executes a step, so that it alone causes no status update.
+    /// Prepares a status for comparison. For a transient status, removes the <c>Progressing=True</c> condition, so that a change to this
+    /// condition alone does not cause a write.
     /// </summary>
     private static JsonObject Comparable(JsonObject status, bool isTransient)
     {

@@ -4,7 +4,7 @@ using System.Diagnostics.Metrics;
 
 namespace Raft.Operator.Extensions.Caching;
 
-/// <summary>The metrics of the caches.</summary>
+/// <summary>Counts watch restarts and expired expectations.</summary>
 internal sealed class CacheMetrics
 {
     private readonly Counter<long> _watchRestarts;

@@ -4,7 +4,7 @@ using Microsoft.Extensions.Hosting;
 
 namespace Raft.Operator.Extensions.Caching;
 
-/// <summary>Runs all informers, with or without the lease, so that a new leader has complete caches.</summary>
+/// <summary>Runs all informers, even on standby replicas, so that a newly elected leader starts with warm caches.</summary>
 internal sealed class CacheService(IEnumerable<IInformer> informers) : BackgroundService
 {
     private readonly IReadOnlyList<IInformer> _informers = [.. informers];

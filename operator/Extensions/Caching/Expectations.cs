@@ -8,12 +8,12 @@ using k8s.Models;
 namespace Raft.Operator.Extensions.Caching;
 
 /// <summary>
-/// Remembers the operator's own writes until the caches have received them. Otherwise, the operator could plan with an earlier state and
-/// repeat a step.
+/// Tracks the operator's own writes until the caches reflect them. Without this, the operator could plan from stale state and repeat a
+/// step.
 /// </summary>
 internal sealed class Expectations(IEnumerable<IInformer> informers, CacheMetrics metrics, TimeProvider time)
 {
-    /// <summary>Time after which the objects are listed again, because the watch is delayed or does not report the write.</summary>
+    /// <summary>How long to wait for the watch to report a write before relisting the objects.</summary>
     public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
 
     private readonly Dictionary<Type, IInformer> _informers = informers.ToDictionary(informer => informer.ObjectType);
@@ -21,22 +21,25 @@ internal sealed class Expectations(IEnumerable<IInformer> informers, CacheMetric
 
     private sealed record Expectation(IInformer Informer, DateTimeOffset Since, Func<IInformer, bool> IsFulfilled);
 
-    /// <summary>Adds an object as the API server has returned it after a write.</summary>
+    /// <summary>Records an expectation for a write, given the object that the API server returned.</summary>
     public void AddWritten(ObjectKey owner, IKubernetesObject<V1ObjectMeta> written)
     {
         var (name, version) = (written.Metadata.Name, written.Metadata.ResourceVersion);
         Add(owner, written.GetType(), informer => informer.HasSeen(owner, name, version));
     }
 
-    /// <summary>Adds the deletion of an object.</summary>
+    /// <summary>Records an expectation for a deletion.</summary>
     public void AddDeleted<T>(ObjectKey owner, string name, string uid)
         where T : IKubernetesObject<V1ObjectMeta> => Add(owner, typeof(T), informer => informer.HasSeenDeletion(owner, name, uid));
 
-    /// <summary>Whether a write to an object of an owner is still missing in the caches. Its event will start a reconciliation.</summary>
+    /// <summary>
+    /// Whether the caches have yet to observe a write to one of the owner's objects. The watch event for that write will trigger a
+    /// reconciliation.
+    /// </summary>
     public bool ArePending(ObjectKey owner) =>
         _pending.TryGetValue(owner, out var pending) && !pending.TrueForAll(expectation => expectation.IsFulfilled(expectation.Informer));
 
-    /// <summary>Returns whether the caches contain all writes to the objects of an owner. Lists objects again after a timeout.</summary>
+    /// <summary>Returns whether the caches reflect all writes to the owner's objects. Relists if an expectation has timed out.</summary>
     public async Task<bool> AreFulfilledAsync(ObjectKey owner, CancellationToken cancellationToken)
     {
         if (!_pending.TryGetValue(owner, out var pending))
@@ -50,7 +53,7 @@ internal sealed class Expectations(IEnumerable<IInformer> informers, CacheMetric
             remaining = remaining.Remove(expired);
         }
 
-        // Only one reconciliation of an owner runs at a time, so no write was added meanwhile.
+        // Reconciliations of the same owner never overlap, so no expectation can have been added in the meantime.
         if (remaining.IsEmpty)
             _pending.TryRemove(owner, out _);
         else

@@ -8,7 +8,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Raft.Operator.Extensions.Caching;
 
-/// <summary>The operations of an informer that do not depend on the type of its objects.</summary>
+/// <summary>The non-generic operations of an informer.</summary>
 internal interface IInformer
 {
     Type ObjectType { get; }
@@ -16,12 +16,12 @@ internal interface IInformer
     /// <summary>Completes when the cache contains all existing objects.</summary>
     Task Synchronized { get; }
 
-    /// <summary>Reports the owners whose objects have changed. Handlers must return quickly, because they delay the watch.</summary>
+    /// <summary>Raised for each owner whose objects have changed. Handlers block the watch, so they must return quickly.</summary>
     event Action<ObjectKey>? Changed;
 
     Task RunAsync(CancellationToken cancellationToken);
 
-    /// <summary>Lists all objects again, for example because the watch is delayed. Concurrent calls share a list.</summary>
+    /// <summary>Relists all objects, for example when the watch is lagging. Concurrent calls share one list request.</summary>
     Task RefreshAsync(CancellationToken cancellationToken);
 
     /// <inheritdoc cref="ObjectCache{T}.HasSeen"/>
@@ -42,7 +42,9 @@ internal sealed class Informer<T>(
     private static readonly TimeSpan InitialRetryDelay = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan MaximumRetryDelay = TimeSpan.FromSeconds(30);
 
-    /// <summary>The server ends each watch after 290 seconds. A longer one uses a connection that is lost.</summary>
+    /// <summary>
+    /// Client-side watch timeout. The server closes each watch after 290 seconds, so a watch that lasts longer indicates a dead connection.
+    /// </summary>
     private static readonly TimeSpan WatchTimeout = TimeSpan.FromSeconds(350);
 
     private readonly Lock _lock = new();
@@ -84,7 +86,7 @@ internal sealed class Informer<T>(
             }
             catch (OperationCanceledException) when (watch.IsCancellationRequested && !cancellationToken.IsCancellationRequested)
             {
-                // Either the watch has timed out, or the next iteration lists the objects again.
+                // The watch timed out or was canceled by RefreshAsync. The next iteration restarts it.
             }
             catch (HttpOperationException error) when (error.Response?.StatusCode == HttpStatusCode.Gone)
             {
@@ -93,12 +95,12 @@ internal sealed class Informer<T>(
             }
             catch (Exception error) when (!cancellationToken.IsCancellationRequested)
             {
-                // Without a running watch, the operator would appear healthy but miss all changes. Therefore, every error leads to a retry.
+                // Retry after any error. Without a running watch, the operator would appear healthy but miss all changes.
                 var delay = GetDelay(failures++);
                 metrics.WatchRestarted(typeof(T).Name, "failure");
                 logger.LogWarning("Failed to watch {Type}; retrying in {Delay}: {Error}", typeof(T).Name, delay, error.Message);
                 await Task.Delay(delay, time, cancellationToken).ConfigureAwait(false);
-                // The version itself may cause repeated failures.
+                // Relist after repeated failures, in case the resource version is the cause.
                 if (failures > 1)
                     version = null;
             }
@@ -124,7 +126,7 @@ internal sealed class Informer<T>(
         }
     }
 
-    /// <summary>Returns whether the objects must be listed again.</summary>
+    /// <summary>Registers the watch so that a refresh can cancel it. Returns whether a relist has been requested.</summary>
     private bool BeginWatch(CancellationTokenSource watch)
     {
         lock (_lock)
@@ -144,7 +146,7 @@ internal sealed class Informer<T>(
         _synchronized.TrySetResult();
         lock (_lock)
         {
-            // A request that arrived during the list needs another one.
+            // A refresh that was requested while this list was in flight stays pending, because it needs a newer list.
             if (refreshed is not null)
                 _refreshed = null;
         }

@@ -8,14 +8,14 @@ using k8s.Models;
 
 namespace Raft.Operator.Extensions.Caching;
 
-/// <summary>The cached objects of one type, grouped by their owner. Only the informer changes it; any thread can read it.</summary>
-/// <remarks>It stores JSON, which needs a fifth of the memory of .NET objects. Each read returns a new object.</remarks>
-/// <param name="getOwner">Returns the name of an object's owner, or null. Both have the same namespace.</param>
+/// <summary>The cached objects of one type, grouped by their owner. Only the informer modifies the cache; any thread can read it.</summary>
+/// <remarks>Objects are stored as JSON, which takes a fifth of the memory of deserialized objects. Each read returns a new copy.</remarks>
+/// <param name="getOwner">Returns the name of an object's owner in the same namespace, or null if it has no owner.</param>
 /// <param name="time">The clock.</param>
 internal sealed class ObjectCache<T>(Func<T, string?> getOwner, TimeProvider time)
     where T : IKubernetesObject<V1ObjectMeta>
 {
-    /// <summary>Time for which <see cref="HasSeen"/> recognizes a version after a later one has replaced it.</summary>
+    /// <summary>How long <see cref="HasSeen"/> remembers a superseded resource version.</summary>
     private static readonly TimeSpan SupersededLifetime = TimeSpan.FromSeconds(60);
 
     private readonly ConcurrentDictionary<ObjectKey, ImmutableDictionary<string, Entry>> _owners = new();
@@ -32,29 +32,31 @@ internal sealed class ObjectCache<T>(Func<T, string?> getOwner, TimeProvider tim
         }
     }
 
-    /// <summary>Returns an object of an owner, or null if the cache does not contain it.</summary>
+    /// <summary>Returns the owner's object with the given name, or null if it is not cached.</summary>
     public T? Get(ObjectKey owner, string name) => OfOwner(owner).TryGetValue(name, out var entry) ? entry.Read() : default;
 
-    /// <summary>Returns the version of an object, or null if the cache does not contain it.</summary>
+    /// <summary>Returns the resource version of an object, or null if the object is not cached.</summary>
     public string? GetVersion(ObjectKey owner, string name) => OfOwner(owner).GetValueOrDefault(name)?.Version;
 
-    /// <summary>Returns all objects of an owner at one point in time.</summary>
+    /// <summary>Returns a consistent snapshot of the owner's objects.</summary>
     public IEnumerable<T> List(ObjectKey owner) => OfOwner(owner).Values.Select(entry => entry.Read());
 
     /// <summary>Returns the objects of all owners.</summary>
     public IEnumerable<T> ListAll() => _owners.Keys.SelectMany(List);
 
-    /// <summary>Whether the cache contains this version of an object, or contained it before a later one.</summary>
-    /// <remarks>Kubernetes defines versions as opaque strings, so they can only be compared for equality.</remarks>
+    /// <summary>Whether the cache has observed the given resource version of an object, even if it has since been superseded.</summary>
+    /// <remarks>Kubernetes defines resource versions as opaque strings, so they can only be compared for equality.</remarks>
     public bool HasSeen(ObjectKey owner, string name, string version) =>
         GetVersion(owner, name) == version
         || _superseded.ContainsKey((new ObjectKey(owner.Namespace, name), version));
 
-    /// <summary>Whether the cache does not contain an object with this UID, or shows that the object is being deleted.</summary>
+    /// <summary>Whether the cache shows the object with this UID as deleted or terminating.</summary>
     public bool HasSeenDeletion(ObjectKey owner, string name, string uid) =>
         OfOwner(owner).GetValueOrDefault(name) is not { } entry || entry.Uid != uid || entry.IsBeingDeleted;
 
-    /// <summary>Applies a watch event. Returns the owners whose objects have changed: more than one if the object has a new owner.</summary>
+    /// <summary>
+    /// Applies a watch event and returns the affected owners. If the owner changed, returns both the old and the new owner.
+    /// </summary>
     public IReadOnlyCollection<ObjectKey> Apply(WatchEventType type, T target)
     {
         var key = ObjectKey.Of(target);
@@ -64,8 +66,8 @@ internal sealed class ObjectCache<T>(Func<T, string?> getOwner, TimeProvider tim
     }
 
     /// <summary>
-    /// Replaces the content by a new list, and returns the owners whose objects have changed. This includes deletions that an interrupted
-    /// watch has missed.
+    /// Replaces the cache contents with a list result and returns the affected owners. This also picks up deletions that an interrupted
+    /// watch missed.
     /// </summary>
     public IReadOnlyCollection<ObjectKey> Replace(IReadOnlyCollection<T> objects)
     {

@@ -10,15 +10,16 @@ using k8s.Models;
 
 namespace Raft.Operator.Extensions.Caching;
 
-/// <summary>The objects that an informer caches.</summary>
-/// <param name="Namespace">Their namespace, or null for all namespaces.</param>
-/// <param name="Label">A label that they must have, or null.</param>
+/// <summary>Selects the objects that an informer caches.</summary>
+/// <param name="Namespace">The namespace to watch, or null for all namespaces.</param>
+/// <param name="Label">A label that the objects must have, or null for no filter.</param>
 /// <param name="MetadataOnly">Whether the API server omits everything except the metadata.</param>
-/// <param name="FallbackVersions">API versions for servers that do not support the version of the type, newest first.</param>
+/// <param name="FallbackVersions">API versions to try, newest first, if the server does not serve the type's own version.</param>
 internal sealed record ObjectScope(string? Namespace, string? Label = null, bool MetadataOnly = false, params string[] FallbackVersions);
 
 /// <summary>
-/// Lists and watches objects. The client of KubeOps does not return the version of a list, from which a watch has to continue.
+/// Lists and watches objects. The KubeOps client is unsuitable for this because it does not return the list's resource version, which is
+/// needed to start the watch.
 /// </summary>
 internal sealed class ObjectSource<T>
     where T : IKubernetesObject<V1ObjectMeta>
@@ -45,7 +46,7 @@ internal sealed class ObjectSource<T>
         _fallbackVersions = new(scope.FallbackVersions);
     }
 
-    /// <summary>Returns all objects, and the version from which a watch can continue.</summary>
+    /// <summary>Returns all objects and the resource version at which to start watching.</summary>
     public async Task<(IReadOnlyCollection<T> Objects, string Version)> ListAsync(CancellationToken cancellationToken)
     {
         List<T> objects = [];
@@ -61,7 +62,7 @@ internal sealed class ObjectSource<T>
         while (true);
     }
 
-    /// <summary>Returns the changes after a version until the server ends the watch.</summary>
+    /// <summary>Streams the changes after the given resource version until the server closes the watch.</summary>
     /// <exception cref="HttpOperationException">410 Gone: the server no longer has the changes after this version.</exception>
     public async IAsyncEnumerable<(WatchEventType Type, T Object)> WatchAsync(
         string version, [EnumeratorCancellation] CancellationToken cancellationToken)
@@ -124,7 +125,7 @@ internal sealed class ObjectSource<T>
             throw Error(response.StatusCode, await response.Content.ReadAsStringAsync(cancellationToken).ConfigureAwait(false));
     }
 
-    /// <summary>Sets the fields that objects from a list do not contain, and removes the largest one that the operator does not use.</summary>
+    /// <summary>Sets <c>apiVersion</c> and <c>kind</c>, which list items lack, and drops <c>managedFields</c> to save memory.</summary>
     private T Prepare(T target)
     {
         target.ApiVersion = string.IsNullOrEmpty(_type.Group) ? _apiVersion : $"{_type.Group}/{_apiVersion}";

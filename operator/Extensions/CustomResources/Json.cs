@@ -5,12 +5,12 @@ using System.Text.Json.Nodes;
 
 namespace Raft.Operator.Extensions.CustomResources;
 
-/// <summary>Converts the arguments of attributes to JSON.</summary>
+/// <summary>Converts attribute arguments to JSON.</summary>
 internal static class Json
 {
     public static JsonArray Strings(IEnumerable<string> values) => new([.. values.Select(value => (JsonNode?)JsonValue.Create(value))]);
 
-    /// <summary>Converts one argument. A <see cref="double"/> without a fraction becomes an integer.</summary>
+    /// <summary>Converts one argument. A <see cref="double"/> without a fractional part becomes an integer.</summary>
     /// <param name="value">The argument.</param>
     /// <param name="isJson">Whether a string contains a JSON document.</param>
     public static JsonNode? Value(object value, bool isJson = false) => value switch

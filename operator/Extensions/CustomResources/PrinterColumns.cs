@@ -7,7 +7,7 @@ using KubeOps.Abstractions.Entities.Attributes;
 
 namespace Raft.Operator.Extensions.CustomResources;
 
-/// <summary>Generates the columns of <c>kubectl get</c>: those of the class, followed by those of its properties.</summary>
+/// <summary>Generates the <c>kubectl get</c> columns. Columns declared on the class precede columns declared on properties.</summary>
 internal static class PrinterColumns
 {
     public static JsonArray Of(Type entity)

@@ -6,8 +6,8 @@ using System.Text.RegularExpressions;
 namespace Raft.Operator.Extensions.CustomResources;
 
 /// <summary>
-/// Rejects CEL rules that read a field which can be absent. The API server would reject the definition if the rule fails on a default, and
-/// otherwise each resource without the field, with the message "no such key".
+/// Rejects CEL rules that read an optional field without checking that it is set. Such a rule fails with "no such key": the API server
+/// rejects either the CRD (if the rule fails on a default value) or every resource that omits the field.
 /// </summary>
 internal static partial class RuleCheck
 {

@@ -6,7 +6,7 @@ using KubeOps.Abstractions.Entities.Attributes;
 
 namespace Raft.Operator.Extensions.CustomResources;
 
-/// <summary>Adds the constraints of attributes to the schema of a class or property.</summary>
+/// <summary>Translates the attributes on a class or property into schema constraints.</summary>
 internal static class SchemaConstraints
 {
     public static void AddTo(JsonObject schema, MemberInfo member)
@@ -67,7 +67,7 @@ internal static class SchemaConstraints
             schema[exclusiveName] = true;
     }
 
-    /// <summary>Appends a rule. The rules of a property follow those of its type.</summary>
+    /// <summary>Appends a validation rule. Rules declared on a property come after the rules declared on its type.</summary>
     private static void AddRule(JsonObject schema, ValidationRuleAttribute attribute)
     {
         var rule = new JsonObject { ["rule"] = attribute.Rule };

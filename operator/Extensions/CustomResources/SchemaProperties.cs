@@ -8,7 +8,7 @@ using KubeOps.Abstractions.Entities.Attributes;
 
 namespace Raft.Operator.Extensions.CustomResources;
 
-/// <summary>Returns the serialized properties of a type in the order of their declaration.</summary>
+/// <summary>Returns the serialized properties of a type in declaration order.</summary>
 internal static class SchemaProperties
 {
     public static IEnumerable<(string Name, PropertyInfo Property)> Of(Type type) =>
@@ -22,11 +22,11 @@ internal static class SchemaProperties
     public static string NameOf(PropertyInfo property) =>
         property.GetCustomAttribute<JsonPropertyNameAttribute>()?.Name ?? JsonNamingPolicy.CamelCase.ConvertName(property.Name);
 
-    /// <summary>Whether the type is an object that the entity's assembly defines, not one of Kubernetes or .NET.</summary>
+    /// <summary>Whether the type is a custom class, as opposed to a Kubernetes model or a .NET type.</summary>
     public static bool IsOwnObject(Type type) =>
         type is { IsClass: true, IsArray: false, IsGenericType: false } && type != typeof(string) && type != typeof(object)
         && type.Namespace != typeof(V1ObjectMeta).Namespace && !type.Namespace!.StartsWith("System", StringComparison.Ordinal);
 
-    /// <summary>Properties of a base class precede those of derived classes.</summary>
+    /// <summary>Returns the inheritance depth, which is used to sort base class properties first.</summary>
     private static int Depth(Type type) => type.BaseType is { } parent ? 1 + Depth(parent) : 0;
 }

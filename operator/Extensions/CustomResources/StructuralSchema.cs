@@ -95,8 +95,8 @@ internal static class StructuralSchema
     }
 
     /// <summary>
-    /// Whether the API server has to add this object if it is absent. Otherwise, the defaults of its fields would not reach the stored
-    /// resource, and rules could not compare them with their old values.
+    /// Whether the property needs a default, so that the API server creates the object when it is unset. Without the object, nested
+    /// defaults would not be stored, and transition rules would have no old values to compare with.
     /// </summary>
     private static bool HasObjectDefault(PropertyInfo property, JsonObject schema) =>
         (string?)schema["type"] == "object" && schema["properties"] is not null && schema["required"] is null && property.Name != "Status"
@@ -104,8 +104,8 @@ internal static class StructuralSchema
         && new NullabilityInfoContext().Create(property).ReadState == NullabilityState.NotNull;
 
     /// <summary>
-    /// The object with the defaults of all its fields. The API server evaluates the rules of the schema on this value before it adds
-    /// nested defaults, so it rejects <c>default: {}</c> if a rule reads a field.
+    /// Builds a default object that includes the default of each field. The API server validates a default before it applies nested
+    /// defaults, so it would reject <c>default: {}</c> if a rule reads a field.
     /// </summary>
     private static JsonObject CompleteDefault(JsonObject schema) => new(
         from property in schema["properties"]!.AsObject()

@@ -7,7 +7,8 @@ using KubeOps.Abstractions.Reconciliation;
 namespace Raft.Operator.Extensions.LeaderElection;
 
 /// <summary>
-/// Runs reconciliations only while this replica holds the lease. KubeOps continues to process its queue after it has lost the lease.
+/// Runs reconciliations only while this replica holds the lease. This guard is needed because KubeOps continues to process its queue after
+/// it has lost the lease.
 /// </summary>
 internal sealed class Leadership
 {
@@ -37,13 +38,13 @@ internal sealed class Leadership
         CancellationTokenSource? leading;
         lock (_lock)
             (leading, _leading) = (_leading, null);
-        // Running reconciliations still use the source, so the garbage collector has to remove it.
+        // Do not dispose the token source, because running reconciliations still use it.
         leading?.Cancel();
     }
 
     /// <summary>
-    /// Runs a reconciliation with a token that is also canceled when the lease is lost. Without the lease, returns a success at once: the
-    /// next leader reconciles all entities.
+    /// Runs a reconciliation with a token that is also canceled when the lease is lost. If this replica does not hold the lease, returns
+    /// success immediately, because the next leader reconciles all entities anyway.
     /// </summary>
     public async Task<ReconciliationResult<T>> RunAsync<T>(
         T entity, Func<T, CancellationToken, Task<ReconciliationResult<T>>> reconcile, CancellationToken cancellationToken)

@@ -9,13 +9,13 @@ using Microsoft.Extensions.Logging;
 
 namespace Raft.Operator.Extensions.LeaderElection;
 
-/// <summary>The lease of the operator.</summary>
+/// <summary>Identifies the leader election lease and this replica.</summary>
 /// <param name="Namespace">Namespace of the lease.</param>
 /// <param name="Name">Name of the lease.</param>
-/// <param name="Holder">Unique name of this replica. KubeOps uses the name of the machine.</param>
+/// <param name="Holder">Unique name of this replica. By default, KubeOps would use the machine name.</param>
 internal sealed record LeaseIdentity(string Namespace, string Name, string Holder);
 
-/// <summary>Creates the elector that KubeOps runs, and connects it with <see cref="Leadership"/>.</summary>
+/// <summary>Creates the elector that KubeOps runs, and connects it to <see cref="Leadership"/>.</summary>
 internal sealed class LeaseElectorFactory(
     IKubernetes kubernetes, OperatorSettings settings, LeaseIdentity identity, Leadership leadership, ILogger<LeaseElectorFactory> logger)
     : ILeaderElectorFactory
@@ -50,7 +50,8 @@ internal sealed class LeaseElectorFactory(
     }
 
     /// <summary>
-    /// A lost lease expires after this timeout. Then another replica can reconcile, so the process must not shut down gracefully.
+    /// Exits the process if a reconciliation is still running when the lost lease expires. Another replica can take over at that point, so
+    /// there is no time for a graceful shutdown.
     /// </summary>
     private async Task ExitIfStillReconcilingAsync()
     {
@@ -61,7 +62,7 @@ internal sealed class LeaseElectorFactory(
         }
         catch (TimeoutException)
         {
-            logger.LogCritical("Stopping the process, because a reconciliation is still running after the loss of the lease");
+            logger.LogCritical("Exiting because a reconciliation is still running after the lease was lost");
             Environment.Exit(1);
         }
     }

@@ -9,8 +9,8 @@ using Microsoft.Extensions.Logging;
 namespace Raft.Operator.Extensions.LeaderElection;
 
 /// <summary>
-/// Releases the lease when the process stops, so that another replica can acquire it at once. KubeOps keeps it until it expires. Register
-/// this service before the operator: the host stops its services in reverse order.
+/// Releases the lease when the process stops, so that another replica can acquire it immediately. KubeOps would leave the lease to expire.
+/// Register this service before the operator: the host stops its services in reverse order.
 /// </summary>
 internal sealed class LeaseRelease(IKubernetes kubernetes, LeaseIdentity identity, Leadership leadership, ILogger<LeaseRelease> logger)
     : IHostedService
@@ -40,7 +40,7 @@ internal sealed class LeaseRelease(IKubernetes kubernetes, LeaseIdentity identit
         }
         catch (Exception error) when (error is HttpOperationException or HttpRequestException or OperationCanceledException)
         {
-            logger.LogInformation("Failed to release the lease, which will expire: {Error}", error.Message);
+            logger.LogInformation("Failed to release the lease; leaving it to expire: {Error}", error.Message);
         }
     }
 }

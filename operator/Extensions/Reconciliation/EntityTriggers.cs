@@ -13,16 +13,18 @@ namespace Raft.Operator.Extensions.Reconciliation;
 /// <summary>Interval at which each entity is reconciled even without changes.</summary>
 internal sealed record ResyncPeriod(TimeSpan Period);
 
-/// <summary>Starts the reconciliations that KubeOps does not start: after a change of an owned object, and periodically.</summary>
+/// <summary>Triggers reconciliations periodically and when an owned object changes. KubeOps does neither.</summary>
 internal sealed class EntityTriggers<T>(
     Informer<T> entities, IEnumerable<IInformer> informers, EntityQueue<T> queue, Leadership leadership, ResyncPeriod resync, TimeProvider time)
     : BackgroundService
     where T : IKubernetesObject<V1ObjectMeta>
 {
-    /// <summary>Combines the changes that a controller makes at almost the same time, for example to the pods of a StatefulSet.</summary>
+    /// <summary>Debounce delay that coalesces bursts of changes, for example to the pods of a StatefulSet.</summary>
     private static readonly TimeSpan ChangeDelay = TimeSpan.FromMilliseconds(50);
 
-    /// <summary>Starts the reconciliation of an entity. Does nothing without the lease, because KubeOps would process the request.</summary>
+    /// <summary>
+    /// Enqueues an entity for reconciliation if this replica holds the lease. KubeOps does not perform this check itself.
+    /// </summary>
     public void Enqueue(ObjectKey key, TimeSpan delay = default)
     {
         if (leadership.IsHeld && entities.Cache.Get(key, key.Name) is { } entity)
@@ -34,7 +36,7 @@ internal sealed class EntityTriggers<T>(
 
     public override Task StartAsync(CancellationToken cancellationToken)
     {
-        // KubeOps itself watches the entities.
+        // Skip the entity informer, because KubeOps already watches the entities.
         foreach (var informer in informers.Where(informer => informer != entities))
             informer.Changed += key => Enqueue(key, ChangeDelay);
         return base.StartAsync(cancellationToken);

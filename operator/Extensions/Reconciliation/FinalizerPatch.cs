@@ -7,10 +7,10 @@ using KubeOps.KubernetesClient;
 
 namespace Raft.Operator.Extensions.Reconciliation;
 
-/// <summary>Adds and removes a finalizer by a patch, so that all other fields of the entity remain unchanged.</summary>
+/// <summary>Adds and removes a finalizer with a patch, so that all other fields of the entity remain unchanged.</summary>
 internal static class FinalizerPatch
 {
-    /// <summary>Adds a finalizer, unless the entity has it. Returns the updated entity.</summary>
+    /// <summary>Adds a finalizer, unless the entity already has it. Returns the updated entity.</summary>
     public static Task<TEntity> AttachAsync<TEntity>(
         IKubernetesClient client, TEntity entity, string identifier, CancellationToken cancellationToken)
         where TEntity : IKubernetesObject<V1ObjectMeta>
@@ -36,7 +36,7 @@ internal static class FinalizerPatch
         IKubernetesClient client, TEntity entity, string[] finalizers, CancellationToken cancellationToken)
         where TEntity : IKubernetesObject<V1ObjectMeta>
     {
-        // A merge patch replaces the whole list. The resource version prevents the loss of a concurrent change.
+        // A merge patch replaces the whole list, so include the resource version to avoid overwriting a concurrent change.
         var patch = JsonSerializer.Serialize(new { metadata = new { resourceVersion = entity.Metadata.ResourceVersion, finalizers } });
         return client.PatchAsync<TEntity>(
             new V1Patch(patch, V1Patch.PatchType.MergePatch), entity.Metadata.Name, entity.Metadata.NamespaceProperty,

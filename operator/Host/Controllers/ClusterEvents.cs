@@ -7,7 +7,7 @@ using Raft.Operator.Planning.Reporting;
 
 namespace Raft.Operator.Host.Controllers;
 
-/// <summary>Publishes the steps of the operator and changes of conditions as events of the RaftCluster.</summary>
+/// <summary>Publishes executed steps and condition changes as Kubernetes events on the RaftCluster.</summary>
 internal sealed class ClusterEvents(EventPublisher publish)
 {
     /// <param name="cluster">The cluster.</param>

@@ -53,9 +53,7 @@ internal sealed class RaftClusterController(
     /// <summary>Interval at which a settled cluster is reconciled if its leader does not support status streams.</summary>
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(10);
 
-    /// <summary>
-    /// Interval at which the operator checks whether its caches contain its own writes, unless an event reports them earlier.
-    /// </summary>
+    /// <summary>Requeue interval while the caches lag behind the operator's own writes. A watch event usually arrives sooner.</summary>
     private static readonly TimeSpan CacheInterval = TimeSpan.FromSeconds(5);
 
     public Task<ReconciliationResult<RaftCluster>> ReconcileAsync(RaftCluster entity, CancellationToken cancellationToken) =>
@@ -85,7 +83,10 @@ internal sealed class RaftClusterController(
         }
     }
 
-    /// <summary>Logs the failure with a text that does not depend on the version of KubeOps. The runbooks search for it.</summary>
+    /// <summary>
+    /// Records a failure and schedules a retry. The failure is logged here because the runbooks need a message that does not depend on the
+    /// KubeOps version.
+    /// </summary>
     private ReconciliationResult<RaftCluster> Fail(RaftCluster entity, string message, Exception? error = null)
     {
         metrics.Reconciled("failure");
@@ -94,7 +95,7 @@ internal sealed class RaftClusterController(
         return ReconciliationResult<RaftCluster>.Failure(entity, message, error, backoff.NextDelay(entity));
     }
 
-    /// <summary>Kubernetes deletes the objects of the cluster by their owner references.</summary>
+    /// <summary>Discards the in-memory state of a deleted cluster. Kubernetes garbage-collects the objects that it owned.</summary>
     public Task<ReconciliationResult<RaftCluster>> DeletedAsync(RaftCluster entity, CancellationToken cancellationToken)
     {
         backoff.Reset(entity);
@@ -105,7 +106,7 @@ internal sealed class RaftClusterController(
         return Task.FromResult(ReconciliationResult<RaftCluster>.Success(entity));
     }
 
-    /// <summary>Returns the error of the executed step, or the delay until the next reconciliation.</summary>
+    /// <summary>Runs one reconciliation. Returns the error if the step failed, and otherwise the requeue interval.</summary>
     private async Task<(string? Error, TimeSpan RequeueAfter)> RunAsync(RaftCluster entity, CancellationToken cancellationToken)
     {
         if (await observer.ObserveAsync(entity, cancellationToken) is not { } observation)
@@ -121,7 +122,7 @@ internal sealed class RaftClusterController(
         if (!await rollouts.PermitAsync(entity, plan.Status, cancellationToken))
         {
             plan = Planner.Plan(desired, observation with { CanStartRollout = false }, now);
-            // The step that replaces the rollout can be destructive, and the observation can be from the caches.
+            // The new plan may be based on stale caches, so confirm a destructive step against the live state.
             if (plan.Step.IsDestructive)
             {
                 observation = await observer.ObserveLiveAsync(entity, cancellationToken);
@@ -151,7 +152,7 @@ internal sealed class RaftClusterController(
         return (null, observer.IsOutdated(entity) ? CacheInterval : plan.RequeueAfter);
     }
 
-    /// <summary>Returns the delay until the next reconciliation. The jitter distributes the reconciliations of settled clusters.</summary>
+    /// <summary>Returns the delay until the next reconciliation. Jitter spreads the load from settled clusters over time.</summary>
     private TimeSpan GetInterval(RaftCluster cluster, Plan plan)
     {
         if (plan.Step is not Step.Nothing)

@@ -14,9 +14,8 @@ using Raft.Operator.Planning;
 namespace Raft.Operator.Host.Controllers;
 
 /// <summary>
-/// Makes a deleted cluster the owner of its volume claims if <c>spec.storage.retention.whenDeleted</c> is <c>Delete</c>, so that Kubernetes
-/// deletes them too. After a timeout, it releases the cluster anyway: a claim that remains is better than a resource that cannot be
-/// deleted.
+/// Makes a deleted cluster the owner of its PVCs if <c>spec.storage.retention.whenDeleted</c> is <c>Delete</c>, so that Kubernetes deletes
+/// them too. After a timeout, the finalizer is removed even if this fails: a leftover PVC is better than a resource that cannot be deleted.
 /// </summary>
 internal sealed class RaftClusterFinalizer(
     IKubernetesClient client, IStepExecutor executor, Leadership leadership, TimeProvider time, ILogger<RaftClusterFinalizer> logger)
@@ -39,13 +38,13 @@ internal sealed class RaftClusterFinalizer(
             if (time.GetUtcNow() - entity.Metadata.DeletionTimestamp < Timeout)
                 return ReconciliationResult<RaftCluster>.Failure(entity, error, requeueAfter: RetryInterval);
             logger.LogError(
-                "Failed to mark the volume claims of {Namespace}/{Cluster} for deletion; delete the remaining ones yourself: {Error}",
+                "Failed to mark the PVCs of {Namespace}/{Cluster} for deletion; delete the remaining PVCs manually: {Error}",
                 entity.Metadata.NamespaceProperty, entity.Metadata.Name, error);
         }
 
         try
         {
-            // KubeOps would replace the whole resource, which the operator is not permitted to do.
+            // Remove the finalizer with a patch. KubeOps would update the whole resource, which the operator's RBAC rules do not allow.
             return ReconciliationResult<RaftCluster>.Success(
                 await FinalizerPatch.DetachAsync(client, entity, Identifier, cancellationToken));
         }
@@ -55,7 +54,7 @@ internal sealed class RaftClusterFinalizer(
         }
     }
 
-    /// <summary>Returns the first error, or null if the cluster owns all its claims.</summary>
+    /// <summary>Makes the cluster the owner of all its PVCs. Returns the first error, or null on success.</summary>
     private async Task<string?> AdoptClaimsAsync(RaftCluster cluster, CancellationToken cancellationToken)
     {
         try

@@ -5,10 +5,10 @@ using Raft.Operator.Api;
 
 namespace Raft.Operator.Host.Controllers;
 
-/// <summary>Delays between the retries of a failed reconciliation: exponential backoff with jitter for each cluster.</summary>
+/// <summary>Per-cluster exponential backoff with jitter for retrying failed reconciliations.</summary>
 /// <remarks>
-/// The published KubeOps packages retry a failure only if it has a delay, and give up after five exceptions. Therefore, the controller
-/// converts every error to a failure with a delay.
+/// The published KubeOps packages retry a failure only if the result specifies a delay, and give up after five exceptions. Therefore, the
+/// controller converts every error to a failure with a delay.
 /// </remarks>
 internal sealed class RetryBackoff
 {

@@ -10,15 +10,18 @@ namespace Raft.Operator.Host.Controllers;
 
 /// <summary>
 /// Limits the number of clusters that are updated at the same time. A new version of the operator can change the pod template of all
-/// clusters; if the new template does not work, only a few of them are affected.
+/// clusters; if the new template does not work, only a few clusters are affected.
 /// </summary>
 /// <remarks>
-/// The status of each cluster records whether it is being updated, so the limit also holds after a restart of the operator. A cluster whose
-/// update cannot be completed continues to count, until its template is corrected or its updates are postponed.
+/// Each cluster's status records whether it is being updated, so the limit holds even after the operator restarts. A cluster whose update
+/// is stuck counts towards the limit until its template is fixed or its updates are put on hold.
 /// </remarks>
 internal sealed class RolloutLimiter(IKubernetesClient client, OperatorOptions options, TimeProvider time) : IDisposable
 {
-    /// <summary>Time for which a full list remains valid. It limits the number of requests if many clusters wait.</summary>
+    /// <summary>
+    /// How long to wait before counting again once the limit is reached. This bounds the number of list requests when many clusters are
+    /// waiting.
+    /// </summary>
     private static readonly TimeSpan RecountInterval = TimeSpan.FromSeconds(10);
 
     private readonly SemaphoreSlim _counting = new(1, 1);
@@ -28,7 +31,7 @@ internal sealed class RolloutLimiter(IKubernetesClient client, OperatorOptions o
 
     private DateTimeOffset _fullUntil;
 
-    /// <summary>Returns whether a cluster can be updated. If its update begins now, it counts towards the limit from now on.</summary>
+    /// <summary>Returns whether the cluster may be updated. A newly permitted update immediately counts towards the limit.</summary>
     /// <param name="cluster">The cluster with its previous status.</param>
     /// <param name="planned">The new status.</param>
     /// <param name="cancellationToken">Cancels the request to the API server.</param>
@@ -36,7 +39,7 @@ internal sealed class RolloutLimiter(IKubernetesClient client, OperatorOptions o
     {
         if (!Rollout.IsActive(planned) || Rollout.IsActive(cluster.Status))
         {
-            // From now on, the status is sufficient.
+            // Either no update is planned or the status already records it, so the in-memory permit is not needed.
             Forget(cluster);
             return true;
         }
@@ -70,6 +73,6 @@ internal sealed class RolloutLimiter(IKubernetesClient client, OperatorOptions o
 
     public void Dispose() => _counting.Dispose();
 
-    /// <summary>Removes a cluster that has been deleted.</summary>
+    /// <summary>Releases the cluster's in-memory permit.</summary>
     public void Forget(RaftCluster cluster) => _permitted.TryRemove(cluster.Metadata.Uid, out _);
 }

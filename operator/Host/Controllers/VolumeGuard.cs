@@ -8,8 +8,8 @@ using Raft.Operator.Planning;
 namespace Raft.Operator.Host.Controllers;
 
 /// <summary>
-/// Attaches <see cref="RaftClusterFinalizer"/> only while volume claims without an owner reference can exist. A settled cluster has no
-/// finalizer, so it can be deleted even if the operator has been uninstalled.
+/// Attaches <see cref="RaftClusterFinalizer"/> only while PVCs without an owner reference can exist. A settled cluster has no finalizer, so
+/// it can be deleted even if the operator has been uninstalled.
 /// </summary>
 internal sealed class VolumeGuard(IKubernetesClient client)
 {
@@ -18,7 +18,7 @@ internal sealed class VolumeGuard(IKubernetesClient client)
         var deletesVolumes = cluster.Spec.Storage.Retention.WhenDeleted == VolumeRetentionSpec.Delete;
         if (deletesVolumes && nextStep.Changes)
             return FinalizerPatch.AttachAsync(client, cluster, RaftClusterFinalizer.Identifier, cancellationToken);
-        // While the operator waits, a claim can appear at any time, so the finalizer remains.
+        // Leave the finalizer unchanged during a wait step, because a new PVC can appear at any time.
         return deletesVolumes && nextStep is Step.Wait
             ? Task.CompletedTask
             : FinalizerPatch.DetachAsync(client, cluster, RaftClusterFinalizer.Identifier, cancellationToken);

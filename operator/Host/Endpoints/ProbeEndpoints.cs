@@ -4,7 +4,7 @@ using Raft.Operator.Extensions.Caching;
 
 namespace Raft.Operator.Host.Endpoints;
 
-/// <summary>The endpoints for the probes of the operator's pod.</summary>
+/// <summary>The operator's liveness and readiness endpoints.</summary>
 internal static class ProbeEndpoints
 {
     public static WebApplication MapHealth(this WebApplication application, CacheService caches)
@@ -12,7 +12,7 @@ internal static class ProbeEndpoints
         application.MapGet("/livez", () => caches.ExecuteTask is { IsCompleted: true }
             ? Results.Text("the operator has stopped", statusCode: StatusCodes.Status503ServiceUnavailable)
             : Results.Text("ok"));
-        // Replicas without the lease are also ready, because they have complete caches and can take over.
+        // Standby replicas also report ready, because their caches are synchronized and they can take over.
         application.MapGet("/readyz", () => caches.Synchronized.IsCompletedSuccessfully
             ? Results.Text("ok")
             : Results.Text("the caches are not synchronized yet", statusCode: StatusCodes.Status503ServiceUnavailable));

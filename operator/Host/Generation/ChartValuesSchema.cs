@@ -7,8 +7,8 @@ using System.Text.Json.Nodes;
 namespace Raft.Operator.Host.Generation;
 
 /// <summary>
-/// Creates the schema for the values of the chart raft-cluster from the schema of the spec. It permits no other values, so Helm rejects
-/// misspelt names, which the API server would ignore.
+/// Derives the raft-cluster chart's values schema from the spec schema. Unknown values are not allowed, so Helm rejects misspelt fields
+/// that the API server would silently ignore.
 /// </summary>
 internal static class ChartValuesSchema
 {
@@ -18,7 +18,7 @@ internal static class ChartValuesSchema
         Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
     };
 
-    /// <summary>The values for metrics and alerts, which the chart turns into resources of its own.</summary>
+    /// <summary>Schema for the monitoring values, which the chart renders as separate resources.</summary>
     private const string Monitoring =
         """
         {
@@ -40,7 +40,7 @@ internal static class ChartValuesSchema
     {
         var spec = definition["spec"]!["versions"]![0]!["schema"]!["openAPIV3Schema"]!["properties"]!["spec"]!;
         var schema = Close(spec).AsObject();
-        // The chart sets a default for each required field. nameOverride, monitoring and global are no fields of the spec.
+        // The chart provides a default for every required field. It also adds nameOverride, monitoring and global to the spec fields.
         schema.Remove("required");
         schema["properties"]!["nameOverride"] = new JsonObject { ["type"] = "string", ["maxLength"] = 40 };
         schema["properties"]!["monitoring"] = JsonNode.Parse(Monitoring);
@@ -50,7 +50,7 @@ internal static class ChartValuesSchema
         return schema.ToJsonString(Indented) + "\n";
     }
 
-    /// <summary>Copies a schema, but permits no additional properties.</summary>
+    /// <summary>Returns a copy of a schema that disallows additional properties.</summary>
     private static JsonNode Close(JsonNode node)
     {
         if (node is JsonArray array)
@@ -62,7 +62,7 @@ internal static class ChartValuesSchema
         var closed = new JsonObject();
         foreach (var (name, value) in fields)
         {
-            // JSON Schema does not have the extensions of Kubernetes and some of its formats.
+            // Drop Kubernetes extensions and formats, because JSON Schema supports none of the former and only some of the latter.
             if (!name.StartsWith("x-kubernetes-", StringComparison.Ordinal) && name != "format" && value is not null)
                 closed[name] = Close(value);
         }

@@ -6,23 +6,23 @@ using Raft.Operator.Extensions.CustomResources;
 
 namespace Raft.Operator.Host.Generation;
 
-/// <summary>Generates the CustomResourceDefinition, and the files of the charts that depend on it, from <c>operator/Api</c>.</summary>
+/// <summary>Generates the CustomResourceDefinition, and the chart files that depend on it, from <c>operator/Api</c>.</summary>
 internal static class GeneratedFiles
 {
     private const string Heading = "# Generated from operator/Api by `make crds`; do not edit.\n";
 
-    /// <summary>Returns the path of each file in the repository and its content.</summary>
+    /// <summary>Returns the repository-relative path and the content of each generated file.</summary>
     public static IEnumerable<(string Path, string Content)> All()
     {
         var definition = CustomResourceDefinition.Of(typeof(RaftCluster));
-        // An upgrade of the chart deletes objects that are no longer part of it, and with this one all RaftClusters. Helm reads the
-        // annotation from the live object, so it must be present even if kubectl has replaced the object.
+        // A Helm upgrade deletes objects that are no longer in the chart, and deleting the CRD would delete all RaftClusters. This
+        // annotation prevents that. Helm reads it from the live object, so the CRD that users apply with kubectl needs it too.
         definition["metadata"]!["annotations"] = new JsonObject { ["helm.sh/resource-policy"] = "keep" };
         var name = $"{definition["metadata"]!["name"]}.yaml";
         var yaml = Heading + YamlText.Of(definition);
         yield return ($"crds/{name}", yaml);
-        // A chart can read only files in its own folder. Helm rejects fields that the server does not know, so versions before 1.25 need a
-        // definition without validation rules.
+        // The chart needs its own copies, because it cannot read files outside its directory. Helm rejects fields that the API server does
+        // not know, so Kubernetes versions before 1.25 get a CRD without validation rules.
         yield return ($"charts/raft-operator/files/{name}", yaml);
         yield return ($"charts/raft-operator/files/before-1.25/{name}", Heading + YamlText.Of(WithoutValidationRules(definition)));
         yield return ("charts/raft-cluster/values.schema.json", ChartValuesSchema.Create(definition));

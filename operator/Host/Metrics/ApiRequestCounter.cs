@@ -20,7 +20,7 @@ internal sealed class ApiRequestCounter(IMeterFactory factory) : DelegatingHandl
     /// <summary>Returns the verb and the resource of a request, such as <c>patch</c> and <c>raftclusters/status</c>.</summary>
     public static (string Verb, string Resource) Describe(HttpMethod method, Uri uri)
     {
-        // /api/VERSION/... or /apis/GROUP/VERSION/..., then RESOURCE[/NAME[/SUBRESOURCE]], with namespaces/NAMESPACE/ before it.
+        // The path is /api/VERSION or /apis/GROUP/VERSION, followed by [/namespaces/NAMESPACE]/RESOURCE[/NAME[/SUBRESOURCE]].
         var path = uri.AbsolutePath.Split('/', StringSplitOptions.RemoveEmptyEntries).AsSpan();
         var prefix = path is ["api", ..] ? 2 : 3;
         if (path is not ["api" or "apis", ..] || path.Length <= prefix)

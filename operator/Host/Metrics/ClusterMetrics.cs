@@ -9,7 +9,8 @@ using Raft.Operator.Planning.Observation;
 namespace Raft.Operator.Host.Metrics;
 
 /// <summary>
-/// The metrics of the operator about RaftClusters. The alerts of the charts query them, so their names do not depend on the runtime.
+/// The operator's RaftCluster metrics. The alerting rules in the charts rely on their names, so they are defined here, independently of
+/// KubeOps.
 /// </summary>
 internal sealed class ClusterMetrics
 {
@@ -21,7 +22,7 @@ internal sealed class ClusterMetrics
 
     /// <param name="factory">Creates the meter.</param>
     /// <param name="isLeader">
-    /// Whether this replica reconciles. The others report no clusters, because their reports would be outdated.
+    /// Whether this replica is the leader. Standby replicas export no per-cluster metrics, because their values would be stale.
     /// </param>
     public ClusterMetrics(IMeterFactory factory, Func<bool> isLeader)
     {
@@ -41,7 +42,7 @@ internal sealed class ClusterMetrics
 
     private sealed record Report(Measurement<long>[] Conditions, Measurement<long>[] Phase, Measurement<long>[] Certificates);
 
-    /// <summary>Replaces the report about a cluster.</summary>
+    /// <summary>Updates the metrics for a cluster.</summary>
     public void Update(RaftCluster cluster, RaftClusterStatus status, IEnumerable<SecretView> secrets)
     {
         var (@namespace, name) = KeyOf(cluster);
@@ -65,7 +66,7 @@ internal sealed class ClusterMetrics
         }
     }
 
-    /// <summary>Ends the report about a deleted cluster.</summary>
+    /// <summary>Stops exporting metrics for a deleted cluster.</summary>
     public void Remove(RaftCluster cluster) => _reports.TryRemove(KeyOf(cluster), out _);
 
     /// <summary>Counts a reconciliation.</summary>
@@ -76,7 +77,7 @@ internal sealed class ClusterMetrics
     {
         if (_isLeader())
             return _reports.Values.SelectMany(select);
-        // The next leader may delete clusters that this replica would otherwise still report after it has become the leader again.
+        // Clusters can be deleted while this replica is on standby. Drop their metrics so that they do not reappear if it is re-elected.
         _reports.Clear();
         return [];
     }

@@ -7,8 +7,8 @@ using System.Globalization;
 namespace Raft.Operator.Host.Options;
 
 /// <summary>
-/// The command line. Each flag also has an environment variable, for example RAFT_OPERATOR_LEADER_ELECTION for --leader-election. Flags
-/// take precedence. The error for an invalid value names its source.
+/// Parses the command line. Each flag also has an environment variable, for example RAFT_OPERATOR_LEADER_ELECTION for --leader-election.
+/// Flags take precedence. The error for an invalid value names the flag or variable that supplied it.
 /// </summary>
 internal static class CommandLine
 {
@@ -50,7 +50,7 @@ internal static class CommandLine
 
     private static readonly Option<DirectoryInfo> Repository = new("--repository")
     {
-        Description = "root folder of the repository",
+        Description = "repository root directory",
         Required = true,
     };
 
@@ -58,7 +58,7 @@ internal static class CommandLine
     public static Task<int> RunAsync(
         string[] arguments, Func<OperatorOptions, CancellationToken, Task<int>> run, Func<DirectoryInfo, int> generate)
     {
-        var crds = new Command("crds", "Writes the CustomResourceDefinition and the files of the charts that depend on it.") { Repository };
+        var crds = new Command("crds", "Writes the CustomResourceDefinition and the chart files that depend on it.") { Repository };
         crds.SetAction(result => generate(result.GetRequiredValue(Repository)));
         var root = new RootCommand("Runs the operator for RaftClusters.")
         {

@@ -2,7 +2,7 @@
 
 namespace Raft.Operator.Host.Options;
 
-/// <summary>The settings of the operator. <see cref="CommandLine"/> describes them.</summary>
+/// <summary>The operator's settings. See <see cref="CommandLine"/> for their descriptions.</summary>
 internal sealed record OperatorOptions
 {
     /// <summary>The namespace to watch, or null for all namespaces.</summary>

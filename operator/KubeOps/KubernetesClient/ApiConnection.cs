@@ -7,14 +7,14 @@ using k8s.Autorest;
 
 namespace KubeOps.KubernetesClient;
 
-/// <summary>Sends requests with the address, the certificates and the tokens of an existing client.</summary>
+/// <summary>Sends raw HTTP requests using the address and credentials of an existing Kubernetes client.</summary>
 internal sealed class ApiConnection(IKubernetes kubernetes)
 {
     private readonly Kubernetes _kubernetes = kubernetes as Kubernetes
         ?? throw new ArgumentException($"expected a {typeof(Kubernetes)}, got a {kubernetes.GetType()}", nameof(kubernetes));
 
     /// <summary>Sends a request and deserializes the response.</summary>
-    /// <exception cref="HttpOperationException">The response has an error code.</exception>
+    /// <exception cref="HttpOperationException">The response has an error status code.</exception>
     public async Task<T> SendAsync<T>(
         HttpMethod method, string path, string? body, string contentType, CancellationToken cancellationToken)
     {
@@ -24,8 +24,8 @@ internal sealed class ApiConnection(IKubernetes kubernetes)
         return KubernetesJson.Deserialize<T>(stream);
     }
 
-    /// <summary>Sends a request and returns the response before its content has been received.</summary>
-    /// <exception cref="HttpOperationException">The response has an error code.</exception>
+    /// <summary>Sends a request and returns as soon as the response headers have arrived.</summary>
+    /// <exception cref="HttpOperationException">The response has an error status code.</exception>
     public async Task<HttpResponseMessage> OpenAsync(
         HttpMethod method, string path, string? body, string contentType, CancellationToken cancellationToken)
     {
@@ -55,7 +55,7 @@ internal sealed class ApiConnection(IKubernetes kubernetes)
         }
     }
 
-    /// <summary>The API server returns errors as a Status object. A proxy may return other content.</summary>
+    /// <summary>Extracts the message from a Status object. Any other body, such as a proxy's error page, is returned unchanged.</summary>
     private static string MessageOf(string content)
     {
         try

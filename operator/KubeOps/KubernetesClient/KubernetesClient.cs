@@ -17,7 +17,7 @@ public sealed class KubernetesClient : IKubernetesClient
 
     private readonly ApiConnection _connection;
 
-    /// <summary>Creates a client that uses <paramref name="client"/> and disposes it.</summary>
+    /// <summary>Creates a client that wraps <paramref name="client"/> and takes ownership of it.</summary>
     public KubernetesClient(KubernetesClientConfiguration clientConfig, IKubernetes client)
     {
         _ = clientConfig;
@@ -73,7 +73,7 @@ public sealed class KubernetesClient : IKubernetesClient
         _connection.SendAsync<TEntity>(
             HttpMethod.Put, PathOf(entity) + Query(("fieldManager", FieldManager)), Body(entity), Json, cancellationToken);
 
-    /// <summary>Writes the status by server-side apply, so that fields that the .NET type does not contain remain unchanged.</summary>
+    /// <summary>Writes the status with server-side apply, which preserves fields that are unknown to the .NET type.</summary>
     public Task<TEntity> UpdateStatusAsync<TEntity>(TEntity entity, CancellationToken cancellationToken = default)
         where TEntity : IKubernetesObject<V1ObjectMeta>
     {
@@ -158,7 +158,7 @@ public sealed class KubernetesClient : IKubernetesClient
             yield return change;
     }
 
-    /// <summary>Sets <c>apiVersion</c> and <c>kind</c>, which objects from a list do not contain.</summary>
+    /// <summary>Sets <c>apiVersion</c> and <c>kind</c>, which list items lack.</summary>
     private static TEntity WithType<TEntity>(TEntity entity)
         where TEntity : IKubernetesObject<V1ObjectMeta>
     {
@@ -181,7 +181,7 @@ public sealed class KubernetesClient : IKubernetesClient
         V1Patch.PatchType.MergePatch => "application/merge-patch+json",
         V1Patch.PatchType.StrategicMergePatch => "application/strategic-merge-patch+json",
         V1Patch.PatchType.ApplyPatch => "application/apply-patch+yaml",
-        _ => throw new ArgumentOutOfRangeException(nameof(type), type, "unsupported type of patch"),
+        _ => throw new ArgumentOutOfRangeException(nameof(type), type, "unsupported patch type"),
     };
 
     private static string Query(params ReadOnlySpan<(string Name, string? Value)> parameters)

@@ -9,14 +9,14 @@ namespace KubeOps.KubernetesClient;
 /// <summary>Builds the URL paths of a resource type.</summary>
 internal sealed record ResourcePath(string Group, string Version, string Kind, string Plural)
 {
-    /// <summary>The value of the field <c>apiVersion</c>.</summary>
+    /// <summary>The value of the <c>apiVersion</c> field.</summary>
     public string ApiVersion => Group.Length == 0 ? Version : $"{Group}/{Version}";
 
     /// <summary>Reads the <see cref="KubernetesEntityAttribute"/> of a type.</summary>
     public static ResourcePath Of<TEntity>()
         where TEntity : IKubernetesObject<V1ObjectMeta> => Cached<TEntity>.Path;
 
-    /// <summary>Returns the path of all objects, in one namespace or in all.</summary>
+    /// <summary>Returns the collection path for one namespace, or for all namespaces if the namespace is null.</summary>
     public string Collection(string? @namespace) =>
         (Group.Length == 0 ? $"api/{Version}" : $"apis/{Group}/{Version}")
         + (string.IsNullOrEmpty(@namespace) ? string.Empty : $"/namespaces/{Uri.EscapeDataString(@namespace)}")

@@ -12,7 +12,7 @@ namespace KubeOps.KubernetesClient;
 /// <summary>Reads the response to a watch, which contains one JSON document per line.</summary>
 internal static class WatchStream
 {
-    /// <summary>Returns the changes until the server ends the stream.</summary>
+    /// <summary>Yields watch events until the server closes the stream.</summary>
     /// <exception cref="HttpOperationException">
     /// The server ended the stream with an error. 410 Gone means that it no longer has the requested version.
     /// </exception>

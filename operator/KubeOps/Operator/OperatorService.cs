@@ -7,7 +7,7 @@ using Microsoft.Extensions.Logging;
 
 namespace KubeOps.Operator;
 
-/// <summary>The hosted service of the operator. It reconciles all entities while it holds the lease.</summary>
+/// <summary>The operator's hosted service, which reconciles entities while this replica holds the lease.</summary>
 internal sealed class OperatorService(
     IEnumerable<IEntityPipeline> pipelines,
     LeaderElectionLoop leaderElection,

@@ -5,20 +5,20 @@ using Raft.Operator.Api;
 
 namespace Raft.Operator.Planning.Certificates;
 
-/// <summary>The Secrets with the certificates of a cluster, and the subject names of these certificates.</summary>
-/// <param name="Authority">Certificate authority of the client port.</param>
-/// <param name="PeerAuthority">Certificate authority of the peer port.</param>
-/// <param name="Server">Certificate of the members for the client port.</param>
-/// <param name="Peer">Certificate of the members for the peer port.</param>
-/// <param name="Client">Certificate of the operator for requests to the client port.</param>
-/// <param name="IssuedByOperator">Whether the operator issues the certificates. Otherwise, the spec names Secrets of the user.</param>
+/// <summary>The Secret names and subject names for a cluster's certificates.</summary>
+/// <param name="Authority">The Secret that holds the CA for the client port.</param>
+/// <param name="PeerAuthority">The Secret that holds the CA for the peer port.</param>
+/// <param name="Server">The Secret that holds the members' server certificate.</param>
+/// <param name="Peer">The Secret that holds the members' peer certificate.</param>
+/// <param name="Client">The Secret that holds the operator's client certificate.</param>
+/// <param name="IssuedByOperator">Whether the operator issues the certificates. If not, the spec refers to user-provided Secrets.</param>
 internal sealed record CertificateNames(
     string Authority, string PeerAuthority, string Server, string Peer, string Client, bool IssuedByOperator)
 {
     public static CertificateNames Of(RaftCluster cluster)
     {
         var name = cluster.Metadata.Name;
-        // NAME-peer-ca would also be the client authority of a cluster with the name NAME-peer.
+        // The peer CA is not called NAME-peer-ca, because that would collide with the client CA of a cluster named NAME-peer.
         var (authority, peerAuthority) = ($"{name}-ca", $"{name}-ca-peers");
         return cluster.Spec.Tls is { ServerSecretName: { } server, PeerSecretName: { } peer, OperatorSecretName: { } client }
             ? new CertificateNames(authority, peerAuthority, server, peer, client, IssuedByOperator: false)
@@ -31,7 +31,7 @@ internal sealed record CertificateNames(
 
     public ImmutableArray<string> All => IssuedByOperator ? [.. Leaves, Authority, PeerAuthority] : Leaves;
 
-    /// <summary>Returns the names under which clients reach the members, sorted.</summary>
+    /// <summary>Returns the sorted DNS names and IP addresses that clients use to reach the members.</summary>
     public static ImmutableArray<string> ServerSubjects(RaftCluster cluster)
     {
         var names = ClusterNames.Of(cluster);
@@ -46,7 +46,7 @@ internal sealed record CertificateNames(
         ]);
     }
 
-    /// <summary>Returns the names under which members reach each other, sorted.</summary>
+    /// <summary>Returns the sorted DNS names that members use to reach each other.</summary>
     public static ImmutableArray<string> PeerSubjects(RaftCluster cluster)
     {
         var names = ClusterNames.Of(cluster);

@@ -30,7 +30,7 @@ internal static class ObjectBuilder
         Controller = controller ? true : null,
     };
 
-    /// <summary>The service account of the pods has no permissions, because members send no requests to Kubernetes.</summary>
+    /// <summary>Builds the pods' ServiceAccount. It has no permissions, because members never call the Kubernetes API.</summary>
     public static V1ServiceAccount ServiceAccount(RaftCluster cluster) => new()
     {
         ApiVersion = "v1",
@@ -50,7 +50,7 @@ internal static class ObjectBuilder
             Spec = new V1ServiceSpec
             {
                 ClusterIP = "None",
-                // Members become ready only after they have reached each other.
+                // Members must be able to resolve each other before they can become ready.
                 PublishNotReadyAddresses = true,
                 Selector = Labels.Selector(names),
                 Ports =
@@ -89,7 +89,7 @@ internal static class ObjectBuilder
         Spec = new V1PodDisruptionBudgetSpec
         {
             MaxUnavailable = maxUnavailable,
-            // A pod that is not ready does not count towards the quorum, so it must not prevent the drain of its node.
+            // A pod that is not ready does not count towards the quorum, so it must not block a node drain.
             UnhealthyPodEvictionPolicy = features.UnhealthyPodEvictionPolicy ? "AlwaysAllow" : null,
             Selector = new V1LabelSelector { MatchLabels = Labels.Selector(ClusterNames.Of(cluster)) },
         },

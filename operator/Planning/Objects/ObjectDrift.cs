@@ -7,12 +7,12 @@ using k8s.Models;
 namespace Raft.Operator.Planning.Objects;
 
 /// <summary>
-/// Compares an object with its desired state. Fields that the desired state does not contain are ignored, because they are defaults of the
-/// API server or belong to others.
+/// Compares an object with its desired state. Fields that the desired state does not contain are ignored, because they are API server
+/// defaults or are managed by other controllers.
 /// </summary>
 internal static class ObjectDrift
 {
-    /// <summary>Whether a field of the desired state is missing in the existing object or has another value.</summary>
+    /// <summary>Whether any desired field is missing from the existing object or has a different value.</summary>
     public static bool Differs(IKubernetesObject<V1ObjectMeta> desired, IKubernetesObject<V1ObjectMeta> existing)
     {
         if (ReferenceEquals(desired, existing))
@@ -70,7 +70,7 @@ internal static class ObjectDrift
         return true;
     }
 
-    /// <summary>An object can have additional owners.</summary>
+    /// <summary>Whether all expected owner references are present. Additional owners are allowed.</summary>
     private static bool ContainsOwners(JsonElement actual, JsonElement expected) =>
         actual.ValueKind == JsonValueKind.Array
         && expected.EnumerateArray().All(owner => actual.EnumerateArray().Any(other => Contains(other, owner, isQuantity: false)));

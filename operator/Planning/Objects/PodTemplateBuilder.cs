@@ -9,7 +9,7 @@ using Raft.Operator.Planning.Certificates;
 
 namespace Raft.Operator.Planning.Objects;
 
-/// <summary>Builds the pod template of the members. It satisfies the pod security standard <c>restricted</c>.</summary>
+/// <summary>Builds the members' pod template, which complies with the <c>restricted</c> Pod Security Standard.</summary>
 internal static class PodTemplateBuilder
 {
     /// <summary>File mode 0440.</summary>
@@ -91,14 +91,14 @@ internal static class PodTemplateBuilder
             new V1ContainerPort { Name = "metrics", ContainerPort = ClusterNames.MetricsPort, Protocol = "TCP" },
         ],
         Resources = Resources(cluster.Spec.Resources),
-        // A member with a long log can need several minutes to start. The kubelet restarts the container if it has not
-        // started within ten minutes.
+        // A member with a long log can take several minutes to start. The kubelet restarts the container if it has not started within ten
+        // minutes.
         StartupProbe = Probe("/livez", periodSeconds: 2, failures: 300),
         LivenessProbe = Probe("/livez", periodSeconds: 10, failures: 6),
-        // etcd's /readyz also fails during an alarm or if a linearizable read is slow. These conditions affect the whole cluster, so
-        // all members would disappear from the Service at the same time.
+        // Check only that the member follows a leader. The full /readyz check also fails on alarms and slow linearizable reads, which
+        // affect the whole cluster and would remove all members from the Service at the same time.
         ReadinessProbe = Probe("/readyz/follows_leader", periodSeconds: 2, failures: 3),
-        // No preStop hook is necessary, because the server transfers its leadership on SIGTERM.
+        // No preStop hook is necessary, because the server transfers leadership on SIGTERM.
         SecurityContext = new V1SecurityContext
         {
             AllowPrivilegeEscalation = false,
@@ -166,7 +166,7 @@ internal static class PodTemplateBuilder
         {
             MaxSkew = 1,
             TopologyKey = key,
-            // With too few nodes, several members share one.
+            // Allow members to share a node if there are too few nodes.
             WhenUnsatisfiable = "ScheduleAnyway",
             LabelSelector = new V1LabelSelector { MatchLabels = Labels.Selector(names) },
         }),

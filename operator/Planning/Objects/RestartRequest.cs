@@ -9,7 +9,7 @@ namespace Raft.Operator.Planning.Objects;
 /// <summary>Finds the latest request to restart all members: <c>spec.restartAt</c> or <c>kubectl rollout restart</c>.</summary>
 internal static class RestartRequest
 {
-    /// <summary>Returns the latest request whose time has come, as the value of the annotation, or null if there is none.</summary>
+    /// <summary>Returns the annotation value for the latest restart request that is due, or null if there is none.</summary>
     public static string? FindLatest(RaftCluster cluster, ClusterObservation observation, DateTimeOffset now)
     {
         var scheduled = cluster.Spec.RestartAt is { } time && now >= Utc(time)
@@ -17,7 +17,7 @@ internal static class RestartRequest
             : null;
         var specified = AnnotationIn(cluster.Spec.PodAnnotations);
         var requested = AnnotationIn(observation.StatefulSet?.Spec?.Template?.Metadata?.Annotations);
-        // The StatefulSet loses the annotation when it is replaced, but its pods keep it.
+        // Check the pods too: a recreated StatefulSet loses the annotation, but its pods keep it.
         return observation.Pods.Select(pod => pod.RestartedAt).Append(scheduled).Append(specified).Append(requested)
             .Where(request => request is not null).MaxBy(TimeOf);
     }

@@ -7,7 +7,7 @@ using Raft.Operator.Api;
 namespace Raft.Operator.Planning.Objects;
 
 /// <summary>
-/// The command line of the server. Kubelets replace variables such as <c>$(POD_NAME)</c>, so all pods have the same template.
+/// Builds the server command line. The kubelet expands variables such as <c>$(POD_NAME)</c>, so all pods can share one template.
 /// </summary>
 internal static class ServerFlags
 {
@@ -21,7 +21,7 @@ internal static class ServerFlags
         "heartbeat-interval", "election-timeout", "snapshot-count", "quota-backend-bytes", "log-level",
     ], StringComparer.Ordinal);
 
-    /// <summary>All IPv6 and IPv4 addresses. On nodes without IPv6, the server listens on all IPv4 addresses.</summary>
+    /// <summary>The dual-stack wildcard address. On nodes without IPv6, the server falls back to IPv4.</summary>
     public const string AnyAddress = "[::]";
 
     /// <summary>Mount path of the volume.</summary>

@@ -24,7 +24,7 @@ internal static class StatefulSetBuilder
                 Replicas = replicas,
                 ServiceName = names.PeerService,
                 PodManagementPolicy = "Parallel",
-                // The planner selects the next pod of a rolling update, because Kubernetes does not know the leader and the quorum.
+                // Use OnDelete so that the planner controls the restart order; Kubernetes is not aware of leadership or quorum.
                 UpdateStrategy = new V1StatefulSetUpdateStrategy { Type = "OnDelete" },
                 Selector = new V1LabelSelector { MatchLabels = Labels.Selector(names) },
                 Template = template,

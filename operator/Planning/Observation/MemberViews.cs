@@ -5,28 +5,31 @@ using System.Globalization;
 
 namespace Raft.Operator.Planning.Observation;
 
-/// <summary>The response of a pod to a request for its identity.</summary>
+/// <summary>The result of querying a pod for its identity.</summary>
 internal abstract record MemberProbe
 {
     private MemberProbe() { }
 
-    /// <summary>The pod did not respond. This says nothing about its data.</summary>
+    /// <summary>The pod did not respond, so the state of its data is unknown.</summary>
     public sealed record Unreachable(string Reason) : MemberProbe;
 
-    /// <summary>The data directory is empty, and the member waits for its identity.</summary>
+    /// <summary>The data directory is empty, and the member is waiting for an identity.</summary>
     public sealed record Uninitialized(string SoftwareVersion = "") : MemberProbe;
 
-    /// <summary>The data directory contains an identity. The status is null if the member did not respond to a request for it.</summary>
+    /// <summary>The data directory contains an identity. The status is null if the member did not report it.</summary>
     public sealed record Initialized(ClusterId ClusterId, MemberId MemberId, string SoftwareVersion = "", MemberReport? Status = null)
         : MemberProbe;
 }
 
 /// <summary>The status that a member reports (etcd's <c>Maintenance.Status</c>).</summary>
-/// <param name="Leader">The leader that the member follows, or null if it knows none.</param>
+/// <param name="Leader">The leader that the member follows, or null if no leader is known.</param>
 /// <param name="Errors">Problems that the member reports, for example the alarms of all members.</param>
-/// <param name="StoreBytes">Size of the store.</param>
-/// <param name="QuotaBytes">Size of the store that raises the NOSPACE alarm, or 0 if it is unknown.</param>
-/// <param name="LastLogTerm">Term of the last log entry. With <paramref name="LastLogIndex"/>, it ranks the logs (Raft paper, §5.4.1).</param>
+/// <param name="StoreBytes">Store size, in bytes.</param>
+/// <param name="QuotaBytes">Store size in bytes at which the NOSPACE alarm is raised, or 0 if unknown.</param>
+/// <param name="LastLogTerm">
+/// Term of the last log entry. Together with <paramref name="LastLogIndex"/>, it determines which log is the most up to date (Raft paper,
+/// §5.4.1).
+/// </param>
 /// <param name="LastLogIndex">Index of the last log entry.</param>
 internal sealed record MemberReport(
     MemberId? Leader, ulong Term, ulong CommitIndex, ulong AppliedIndex, bool IsLearner = false, ImmutableArray<string> Errors = default,
@@ -34,12 +37,12 @@ internal sealed record MemberReport(
 {
     private const string AlarmedMember = "memberID:";
 
-    /// <summary>Whether the NOSPACE alarm of any member is active. All members then reject writes that add data.</summary>
+    /// <summary>Whether any member has an active NOSPACE alarm. All members then reject writes that add data.</summary>
     public bool HasNoSpaceAlarm => FindAlarms("NOSPACE").Any();
 
     /// <summary>
-    /// The members to which CORRUPT alarms apply. Each member reports the alarms of all members. Null means that the corruption check could
-    /// not identify the corrupt member. While such an alarm is active, all members reject writes.
+    /// The members that have a CORRUPT alarm. Each member reports the alarms of all members. A null element means that the corruption check
+    /// could not identify the corrupt member. While such an alarm is active, all members reject writes.
     /// </summary>
     public IEnumerable<MemberId?> CorruptMembers => FindAlarms("CORRUPT");
 
@@ -61,12 +64,12 @@ internal abstract record MemberList
     /// <summary>No member responded to a linearizable read.</summary>
     public sealed record Unknown(string Reason) : MemberList;
 
-    /// <summary>The response to a linearizable read.</summary>
+    /// <summary>The member list as returned by a linearizable read.</summary>
     public sealed record Known(ImmutableArray<ListedMember> Members) : MemberList;
 }
 
 /// <summary>An entry in the member list (etcd's <c>Member</c>).</summary>
-/// <param name="Name">The name of the member, which is also that of its pod. It is empty until the member has started once.</param>
+/// <param name="Name">The member name, which is also the pod name. It is empty until the member starts for the first time.</param>
 internal sealed record ListedMember(MemberId Id, string Name, ImmutableArray<string> PeerUrls, bool IsLearner)
 {
     public bool Started => Name.Length > 0;

@@ -9,17 +9,17 @@ using Raft.Operator.Api;
 namespace Raft.Operator.Planning.Observation;
 
 /// <summary>
-/// The owner of an existing object. The operator compares owners by UID, because an earlier cluster can have had the same name. It changes
-/// and uses only objects of its cluster: otherwise, the right to create a RaftCluster would include access to any object whose name
-/// matches.
+/// Describes who owns an existing object. Owners are compared by UID, because an earlier cluster may have had the same name. The operator
+/// uses and modifies only objects that the cluster owns; otherwise, permission to create a RaftCluster would grant access to any object
+/// with a matching name.
 /// </summary>
 /// <param name="ApiVersion">API version with which the object was read, if it is known.</param>
 /// <param name="Kind">Kind of the object.</param>
 /// <param name="Name">Name of the object.</param>
 /// <param name="Uid">UID of the object.</param>
-/// <param name="ResourceVersion">Precondition of the adoption.</param>
+/// <param name="ResourceVersion">The resource version, used as a precondition when the object is adopted.</param>
 /// <param name="Owners">All owner references of the object. At most one of them is its controller.</param>
-/// <param name="AdoptBy">Value of the annotation <see cref="Labels.AdoptBy"/>.</param>
+/// <param name="AdoptBy">Value of the <see cref="Labels.AdoptBy"/> annotation.</param>
 /// <param name="Terminating">Whether the object is being deleted.</param>
 internal sealed record Ownership(
     string? ApiVersion, string Kind, string Name, string? Uid, string? ResourceVersion, ImmutableArray<V1OwnerReference> Owners,
@@ -35,10 +35,10 @@ internal sealed record Ownership(
 
     public bool IsOwnedBy(RaftCluster cluster) => Controller?.Uid == cluster.Metadata.Uid;
 
-    /// <summary>Whether Kubernetes is about to delete the object, because its cluster has been deleted.</summary>
+    /// <summary>Whether the object belongs to a deleted cluster with the same name and is awaiting garbage collection.</summary>
     public bool IsLeftoverOf(RaftCluster cluster) =>
         Controller is { Kind: RaftCluster.KindName } owner && owner.Name == cluster.Metadata.Name && owner.Uid != cluster.Metadata.Uid;
 
-    /// <summary>Whether the owner of the object permits the cluster to adopt it. An object can have only one controller.</summary>
+    /// <summary>Whether the object has no controller and is annotated for adoption by this cluster.</summary>
     public bool CanBeAdoptedBy(RaftCluster cluster) => Controller is null && AdoptBy == cluster.Metadata.Name;
 }

@@ -4,7 +4,7 @@ using k8s.Models;
 
 namespace Raft.Operator.Planning.Observation;
 
-/// <summary>The properties of a pod that decisions depend on.</summary>
+/// <summary>The pod properties that the planner uses.</summary>
 internal sealed record PodView
 {
     public required int Ordinal { get; init; }
@@ -23,7 +23,7 @@ internal sealed record PodView
 
     public string? Ip { get; init; }
 
-    /// <summary>Node of the pod, or null if the pod has not been scheduled.</summary>
+    /// <summary>The node that the pod is scheduled on, or null if the pod is unscheduled.</summary>
     public string? Node { get; init; }
 
     /// <summary>Whether the node does not exist or is not ready; null if this is unknown.</summary>
@@ -35,18 +35,16 @@ internal sealed record PodView
 
     public DateTimeOffset CreatedAt { get; init; }
 
-    /// <summary>
-    /// Time at which the deletion of the pod should be complete, including its grace period; null if the pod is not being deleted.
-    /// </summary>
+    /// <summary>The time at which the pod's termination grace period ends, or null if the pod is not being deleted.</summary>
     public DateTimeOffset? DeletionTimestamp { get; init; }
 
-    /// <summary>The reason why the pod does not run, for example <c>ImagePullBackOff</c>, or null if Kubernetes reports none.</summary>
+    /// <summary>Why the pod is not running, for example <c>ImagePullBackOff</c>, or null if Kubernetes reports no problem.</summary>
     public string? Problem { get; init; }
 
-    /// <summary>Exit code of the last process that has ended, or null if there is none.</summary>
+    /// <summary>The container's most recent exit code, or null if it has never terminated.</summary>
     public int? ExitCode { get; init; }
 
-    /// <summary>The number of times the container was started again.</summary>
+    /// <summary>The container's restart count.</summary>
     public int Restarts { get; init; }
 
     /// <inheritdoc cref="Labels.Replace"/>
@@ -57,7 +55,7 @@ internal sealed record PodView
 
     public bool Terminating => DeletionTimestamp is not null;
 
-    /// <summary>Converts a pod. Returns null if the pod does not belong to this cluster.</summary>
+    /// <summary>Creates the view of a pod. Returns null if the pod does not belong to this cluster.</summary>
     public static PodView? From(V1Pod pod, ClusterNames names, bool? nodeLost)
     {
         if (names.PodOrdinal(pod.Metadata.Name) is not { } ordinal)
@@ -96,7 +94,7 @@ internal sealed record PodView
             return pod.Status.Reason ?? pod.Status.Phase;
         foreach (var status in pod.Status?.ContainerStatuses ?? [])
         {
-            // Every pod waits for these two reasons while it starts.
+            // ContainerCreating and PodInitializing are part of a normal startup.
             if (status.State?.Waiting?.Reason is { } waiting and not ("ContainerCreating" or "PodInitializing"))
                 return waiting;
             if (status.State?.Terminated is { } terminated)

@@ -5,7 +5,7 @@ using Raft.Operator.Api;
 
 namespace Raft.Operator.Planning.Observation;
 
-/// <summary>The properties of a volume claim that decisions depend on.</summary>
+/// <summary>The PVC properties that the planner uses.</summary>
 internal sealed record VolumeView
 {
     public required int Ordinal { get; init; }
@@ -14,12 +14,12 @@ internal sealed record VolumeView
 
     public required string Uid { get; init; }
 
-    /// <summary>UID of the RaftCluster that created or adopted the claim.</summary>
+    /// <summary>UID of the RaftCluster that created or adopted the PVC.</summary>
     public string? ClusterUid { get; init; }
 
     /// <summary>
-    /// The member whose data the volume contains. The operator records it before it initializes the member, so null means that the volume
-    /// was never assigned to one.
+    /// The member whose data the volume contains. The operator records this ID before it initializes the member, so null means that the
+    /// volume was never assigned to a member.
     /// </summary>
     public MemberId? MemberId { get; init; }
 
@@ -34,7 +34,7 @@ internal sealed record VolumeView
 
     public ResourceQuantity? Requested { get; init; }
 
-    /// <summary>Actual size of the volume, or null if the claim is not bound.</summary>
+    /// <summary>Actual size of the volume, or null if the PVC is not bound.</summary>
     public ResourceQuantity? Capacity { get; init; }
 
     public string? StorageClass { get; init; }
@@ -44,10 +44,10 @@ internal sealed record VolumeView
 
     public bool Terminating { get; init; }
 
-    /// <summary>UID of the RaftCluster that owns the claim. Kubernetes deletes the claim together with its owner.</summary>
+    /// <summary>UID of the RaftCluster that owns the PVC. Kubernetes deletes the PVC together with its owner.</summary>
     public string? OwnerUid { get; init; }
 
-    /// <summary>Converts a volume claim. Returns null if the claim does not belong to this cluster.</summary>
+    /// <summary>Creates the view of a PVC. Returns null if the PVC does not belong to this cluster.</summary>
     public static VolumeView? From(V1PersistentVolumeClaim claim, ClusterNames names) =>
         names.ClaimOrdinal(claim.Metadata.Name) is not { } ordinal ? null : new VolumeView
         {

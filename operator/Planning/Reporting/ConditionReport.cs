@@ -10,24 +10,24 @@ namespace Raft.Operator.Planning.Reporting;
 internal static class ConditionReport
 {
     /// <summary>
-    /// Reason of conditions that a new cluster does not meet yet. It remains until the cluster is available or complete for the first time,
-    /// or until a problem persists. During this time, missing members are not a problem.
+    /// The reason for conditions that a new cluster does not meet yet. It applies until the cluster first becomes available or reaches its
+    /// full size, or until a problem persists. During this time, missing members are expected.
     /// </summary>
     public const string Creating = "Creating";
 
-    /// <summary>Reason of <see cref="ConditionTypes.Degraded"/> if a member is missing, unhealthy or a learner.</summary>
+    /// <summary>The <see cref="ConditionTypes.Degraded"/> reason when a member is missing, unhealthy or still a learner.</summary>
     public const string MemberUnhealthy = "MemberUnhealthy";
 
-    /// <summary>Reason of <see cref="ConditionTypes.StorageResized"/> while volumes grow.</summary>
+    /// <summary>The <see cref="ConditionTypes.StorageResized"/> reason while volumes are being expanded.</summary>
     public const string Resizing = "Resizing";
 
-    /// <summary>Time without a quorum after which it counts as lost. It is longer than a restart with an election.</summary>
+    /// <summary>How long quorum must be missing before it is reported as lost. This allows for a restart followed by an election.</summary>
     private static readonly TimeSpan QuorumGrace = TimeSpan.FromSeconds(60);
 
     /// <summary>Time after which a new cluster that is still incomplete counts as degraded.</summary>
     private static readonly TimeSpan CreationTimeout = TimeSpan.FromMinutes(10);
 
-    /// <summary>Returns all conditions. Conditions with an unchanged status keep the time of their last transition.</summary>
+    /// <summary>Returns all conditions. Conditions with an unchanged status keep their last transition time.</summary>
     public static List<ClusterCondition> Create(ClusterView view, Rule rule, Step step)
     {
         var specProblems = PreconditionRule.FindProblems(view);
@@ -49,7 +49,7 @@ internal static class ConditionReport
         ];
     }
 
-    /// <summary>Returns the time since which an existing cluster has no quorum, or null if it has one.</summary>
+    /// <summary>Returns when the cluster lost quorum, or null if it has a quorum or has not been bootstrapped.</summary>
     public static DateTimeOffset? QuorumMissingSince(ClusterView view)
     {
         if (!view.Bootstrapped || QuorumRule.FindProblem(view) is null)
@@ -102,13 +102,19 @@ internal static class ConditionReport
             : new Finding(true, MemberUnhealthy, $"{incomplete[0].Name} is not a healthy voting member; {CountHealthy(view)}");
     }
 
-    /// <summary>New pods wait for their volume and node first, which Kubernetes reports as Unschedulable.</summary>
+    /// <summary>
+    /// Whether the pod still has a problem after the start timeout. Earlier problems are ignored, because new pods are reported as
+    /// Unschedulable while they wait for a volume and a node.
+    /// </summary>
     private static bool HasPersistentProblem(ClusterView view, MemberSlot slot) =>
         slot.Pod is { Problem: not null, Terminating: false } pod && view.Now - pod.CreatedAt >= StuckPodRule.StartTimeout;
 
     private static bool IsCreating(ClusterView view, string type) => Previous(view, type) is null or { Reason: Creating };
 
-    /// <summary>A restart also costs the quorum for a moment. Only a lasting loss may require manual recovery.</summary>
+    /// <summary>
+    /// Computes the QuorumLost condition. It becomes true only after a grace period, because a restart can briefly interrupt quorum without
+    /// requiring manual recovery.
+    /// </summary>
     private static Finding QuorumLost(ClusterView view, string? quorumProblem)
     {
         if (!view.Bootstrapped)
@@ -127,7 +133,7 @@ internal static class ConditionReport
         return view.HasNoSpaceAlarm
             ? new Finding(
                 true, "QuotaExceeded",
-                "delete keys and compact the history, or increase spec.serverOptions.quotaBackendBytes; the operator then ends the alarm")
+                "delete keys and compact the history, or increase spec.serverOptions.quotaBackendBytes; the operator then clears the alarm")
             : new Finding(false, "WithinQuota", "the store is within its quota");
     }
 
@@ -135,7 +141,7 @@ internal static class ConditionReport
     {
         var conflicts = OwnershipRule.FindForeignObjects(view).Select(foreign => OwnershipRule.Describe(view, foreign)).ToList();
         return conflicts.Count == 0
-            ? new Finding(true, "Owned", "no object of the cluster belongs to others")
+            ? new Finding(true, "Owned", "there are no name conflicts with existing objects")
             : new Finding(false, "NameConflict", string.Join("; ", conflicts));
     }
 
@@ -145,12 +151,13 @@ internal static class ConditionReport
             from slot in view.Slots
             where slot.Identity?.Status is not null
             let status = slot.Identity!.Status
-            // The current term says nothing about the log: a partitioned member increases it with each election (Raft paper, §5.4.1).
+            // Rank by the last log entry (Raft paper, §5.4.1). The current term is unsuitable, because elections increase it even if the
+            // log does not grow.
             orderby status.LastLogTerm descending, status.LastLogIndex descending
             select string.Create(
                 CultureInfo.InvariantCulture, $"{slot.Name} (last entry: term {status.LastLogTerm}, index {status.LastLogIndex})");
         var list = string.Join(", ", survivors);
-        return list.Length == 0 ? "no member responds" : $"most advanced first: {list}";
+        return list.Length == 0 ? "no member is responding" : $"most advanced first: {list}";
     }
 
     private static Finding StorageResized(ClusterView view)
@@ -166,7 +173,7 @@ internal static class ConditionReport
         return view.Observation.Volumes.FirstOrDefault(
             volume => volume.Capacity is { } capacity && capacity.ToDecimal() < size.ToDecimal()) is { } growing
             ? new Finding(false, Resizing, $"{growing.Name} is growing from {growing.Capacity} to {size}")
-            : new Finding(true, "Resized", $"every volume has {size}");
+            : new Finding(true, "Resized", $"every volume has a size of {size}");
     }
 
     private static string CountHealthy(ClusterView view) =>

@@ -7,20 +7,22 @@ namespace Raft.Operator.Planning.Reporting;
 /// <summary>An event about a RaftCluster.</summary>
 /// <param name="IsWarning">Whether the event reports a problem.</param>
 /// <param name="Reason">The reason, as one word in CamelCase.</param>
-/// <param name="Message">The message, for people.</param>
+/// <param name="Message">A human-readable message.</param>
 internal sealed record ClusterEvent(bool IsWarning, string Reason, string Message);
 
-/// <summary>Selects the changes of conditions that are worth an event.</summary>
-/// <remarks>The events of a new cluster without problems are the steps of its creation, its availability and its completion.</remarks>
+/// <summary>Selects the condition changes that are published as events.</summary>
+/// <remarks>
+/// A healthy new cluster produces events only for its creation steps, for becoming available and for reaching its full size.
+/// </remarks>
 internal static class EventReport
 {
-    // For these conditions, True is the undesired status.
+    // For these conditions, True indicates a problem.
     private static readonly HashSet<string> Problems = [ConditionTypes.Degraded, ConditionTypes.QuorumLost, ConditionTypes.NoSpace];
 
-    // Each step of the operator has an event of its own, which makes events for these conditions redundant.
+    // Every step already publishes its own event, so events for these conditions would be redundant.
     private static readonly HashSet<string> CoveredBySteps = [ConditionTypes.Progressing, ConditionTypes.UpToDate];
 
-    /// <summary>Compares the conditions of two successive statuses.</summary>
+    /// <summary>Returns the events for the condition changes between two successive statuses.</summary>
     public static IEnumerable<ClusterEvent> Compare(RaftClusterStatus? before, RaftClusterStatus after)
     {
         foreach (var condition in after.Conditions ?? [])
@@ -30,7 +32,7 @@ internal static class EventReport
             var previous = before?.Conditions?.FirstOrDefault(other => other.Type == condition.Type);
             if (!IsWorthAnEvent(previous, condition) || IsExpected(condition, after.Phase))
                 continue;
-            // The end of a problem that caused no event.
+            // Do not report recovery from a problem that was never reported.
             if (IsDesired(condition) && IsExpected(previous, before?.Phase))
                 continue;
             var isWarning = !IsDesired(condition) && condition.Reason != ConditionReport.Resizing;
@@ -48,7 +50,7 @@ internal static class EventReport
             : previous?.Status != condition.Status || previous.Reason != condition.Reason;
     }
 
-    /// <summary>A member that is being added or updated is not healthy for a moment.</summary>
+    /// <summary>Whether the condition merely reflects a member that is briefly unhealthy during scaling or a rolling update.</summary>
     private static bool IsExpected(ClusterCondition? condition, string? phase) =>
         phase is Phases.Scaling or Phases.Updating
         && condition is { Type: ConditionTypes.Degraded, Reason: ConditionReport.MemberUnhealthy };

@@ -2,8 +2,8 @@
 
 namespace Raft.Operator.Planning.Reporting;
 
-/// <summary>The content of a condition.</summary>
-/// <param name="Status">Null means unknown.</param>
+/// <summary>The status, reason and message of a condition.</summary>
+/// <param name="Status">The condition status, or null for Unknown.</param>
 /// <param name="Reason">One word in CamelCase.</param>
-/// <param name="Message">Explanation for people.</param>
+/// <param name="Message">A human-readable explanation.</param>
 internal sealed record Finding(bool? Status, string Reason, string Message);

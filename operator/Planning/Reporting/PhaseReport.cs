@@ -18,7 +18,7 @@ internal static class PhaseReport
             return Phases.Paused;
         if (!view.Bootstrapped || conditions.Any(IsCreating))
             return Phases.Creating;
-        // The replacement of a member takes the same steps as scaling out. Only the previous phase differs.
+        // Replacing a member takes the same steps as scaling out, so use the previous phase to distinguish the two cases.
         var isReplacing = view.VoterCount < view.Desired.Replicas && view.Status.Phase is Phases.Healing or Phases.Degraded;
         if (rule.Phase == Phases.Scaling && isReplacing)
             return Phases.Healing;

@@ -5,14 +5,14 @@ using Raft.Operator.Planning.Objects;
 
 namespace Raft.Operator.Planning.Reporting;
 
-/// <summary>Reports rolling updates in the condition <see cref="ConditionTypes.UpToDate"/>.</summary>
+/// <summary>Reports rolling updates in the <see cref="ConditionTypes.UpToDate"/> condition.</summary>
 internal static class RolloutReport
 {
     public static Finding Create(ClusterView view)
     {
         if (view.Desired.Problems.Count > 0)
             return new Finding(null, "Invalid", "the spec is invalid");
-        // Unlike ClusterView.IsOutdated, this compares with the desired template even while updates are postponed.
+        // Unlike ClusterView.IsOutdated, this compares with the desired template even while updates are on hold.
         var hash = TemplateHash.Of(view.Template);
         var outdated = view.Slots
             .Where(slot => slot.Pod is { } pod && pod.TemplateHash != hash)
@@ -25,7 +25,7 @@ internal static class RolloutReport
         if (spec.Updates.Hold || spec.Paused)
             return new Finding(false, "Held", $"updates are postponed: {pods}");
         return view.CanRoll
-            ? new Finding(false, Rollout.Rolling, $"pods with an earlier template: {pods}")
-            : new Finding(false, "Queued", $"the update starts after those of other clusters; pods with an earlier template: {pods}");
+            ? new Finding(false, Rollout.Rolling, $"pods with an outdated template: {pods}")
+            : new Finding(false, "Queued", $"the update is queued behind other clusters; pods with an outdated template: {pods}");
     }
 }

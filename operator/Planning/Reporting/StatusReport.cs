@@ -23,7 +23,7 @@ internal static class StatusReport
             Members = Members(view),
             Replicas = view.Slots.Count(slot => slot.Pod is not null),
             ReadyReplicas = view.HealthyVoters,
-            // The pod template of an invalid spec cannot be built.
+            // Check for problems first, because the pod template cannot be built from an invalid spec.
             UpdatedReplicas = view.Slots.Count(
                 slot => slot.Pod is not null && view.Desired.Problems.Count == 0 && !view.IsOutdated(slot)),
             Selector = Labels.SelectorText(view.Desired.Names),
@@ -35,7 +35,7 @@ internal static class StatusReport
 
     private static List<MemberStatus> Members(ClusterView view)
     {
-        // Without a quorum, the previous status identifies the members, whose pods must not be deleted.
+        // If the member list is unavailable, carry over the members from the previous status so that their pods are not deleted.
         var previous = view.MembersKnown ? [] : (view.Status.Members ?? []).ToDictionary(member => member.Name);
         return
         [

@@ -5,8 +5,8 @@ using Raft.Operator.Planning.Observation;
 namespace Raft.Operator.Planning.Rules;
 
 /// <summary>
-/// Bootstraps the cluster exactly once. The status records the IDs before the first member gets them, and afterwards that the cluster
-/// exists. From then on, this rule does nothing, even if ordinal 0 loses its volume.
+/// Bootstraps the cluster exactly once. The operator records the IDs in the status, initializes the first member, and then marks the
+/// cluster as bootstrapped. From then on, this rule does nothing, even if ordinal 0 loses its volume.
 /// </summary>
 internal static class BootstrapRule
 {
@@ -24,15 +24,15 @@ internal static class BootstrapRule
         var lost = view.Slots.FirstOrDefault(slot => LostPodRule.IsLost(view, slot) && slot.IsUninitialized(uid));
         if (lost is { Pod: { } pod })
             return new Step.DeletePod($"{pod.Name} is on the lost node {pod.Node} and contains no data", pod.Name, pod.Uid, Force: true);
-        // A volume that may contain data could belong to an existing cluster, so a new one must not be created.
+        // Do not bootstrap while any volume might hold data from an existing cluster.
         if (view.Slots.FirstOrDefault(slot => !slot.IsUninitialized(uid)) is { } unknown)
             return WaitForVolume(unknown);
         return InitializeFirstMember(view);
     }
 
     /// <summary>
-    /// The members have just bootstrapped this cluster, or their volumes were retained when an earlier RaftCluster with this name was
-    /// deleted.
+    /// Marks the cluster as bootstrapped if its initialized members agree on the cluster ID. Either the bootstrap has just completed, or
+    /// the volumes were retained from an earlier RaftCluster with the same name.
     /// </summary>
     private static Step RecordExistingCluster(ClusterView view, List<MemberSlot> initialized)
     {
@@ -57,7 +57,7 @@ internal static class BootstrapRule
             $"cluster {identity.ClusterId} exists", identity.ClusterId, MemberId.Parse(view.Status.FirstMemberId) ?? identity.MemberId);
     }
 
-    /// <summary>Before the bootstrap, scaling only changes the number of pods. It must not delete a pod that may contain data.</summary>
+    /// <summary>Adjusts the number of pods before the cluster is bootstrapped. Never removes a pod that may hold data.</summary>
     private static Step.ScaleStatefulSet? Scale(ClusterView view)
     {
         var replicas = view.Desired.Replicas;

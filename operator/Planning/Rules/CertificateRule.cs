@@ -7,26 +7,26 @@ using Raft.Operator.Planning.Observation;
 namespace Raft.Operator.Planning.Rules;
 
 /// <summary>
-/// Issues certificates before the pods need them, renews them after two thirds of their lifetime, and replaces certificate authorities. The
-/// servers reload changed files, so no pod restarts.
+/// Issues certificates before the pods need them, renews them after two thirds of their lifetime, and rotates certificate authorities
+/// (CAs). The servers reload changed files, so no pod needs to restart.
 /// </summary>
 /// <remarks>
 /// <para>
-/// A new authority replaces the old one in stages, so that the members trust each other at any time: all Secrets trust the new authority;
-/// it signs; all certificates are issued again; the Secrets no longer trust the old authority. Kubelets update mounted Secrets with a
-/// delay, so each stage waits until the previous one has reached all members.
+/// A CA is rotated in four stages, so that the members trust each other at all times: add the new CA to all trust bundles, make it the
+/// signing CA, reissue all certificates, and remove the old CA. The kubelet updates mounted Secrets with a delay, so each stage waits until
+/// the previous stage has reached all members.
 /// </para>
 /// <para>
-/// The client port and the peer port have separate authorities. Therefore, a certificate for clients is never accepted on the peer
-/// port, where every request is trusted.
+/// The client port and the peer port have separate CAs. A client certificate is therefore never accepted on the peer port, where every
+/// request is trusted.
 /// </para>
 /// </remarks>
 internal static class CertificateRule
 {
-    /// <summary>Time until a changed Secret has reached all pods. Kubelets need up to two minutes.</summary>
+    /// <summary>Time allowed for a Secret update to reach all pods. The kubelet can take up to two minutes.</summary>
     private static readonly TimeSpan PropagationTime = TimeSpan.FromMinutes(5);
 
-    /// <summary>A certificate authority and the certificates that it signs. Their users trust only this authority.</summary>
+    /// <summary>A CA and the certificates that it signs. Holders of these certificates trust only this CA.</summary>
     private sealed record TrustDomain(string Authority, string CommonName, ImmutableArray<CertificateTask.IssueLeaf> Leaves);
 
     public static Step? Decide(ClusterView view)
@@ -60,7 +60,7 @@ internal static class CertificateRule
             ?? (IsSignedBy(view, domain, signing) ? ReplaceAuthority(view, domain, authority, signing) : null);
     }
 
-    /// <summary>Issues missing certificates, and copies changes of the trusted authorities.</summary>
+    /// <summary>Issues missing certificates and propagates trust bundle changes to the leaf Secrets.</summary>
     private static Step.IssueCertificates? CompleteLeaves(ClusterView view, TrustDomain domain, SecretView authority)
     {
         foreach (var task in domain.Leaves)
@@ -70,7 +70,7 @@ internal static class CertificateRule
             if (!leaf.Trusted.ToHashSet(StringComparer.Ordinal).SetEquals(authority.Trusted))
             {
                 return new(
-                    $"the trusted authorities of {task.Secret} have changed",
+                    $"the CAs trusted by {task.Secret} have changed",
                     new CertificateTask.UpdateTrust(task.Secret, domain.Authority));
             }
         }
@@ -78,7 +78,7 @@ internal static class CertificateRule
         return null;
     }
 
-    /// <summary>Renews a certificate. A new authority may sign it only after all members trust this authority.</summary>
+    /// <summary>Renews a certificate if necessary. A new CA is used for signing only after all members trust it.</summary>
     private static Step.IssueCertificates? RenewLeaf(ClusterView view, TrustDomain domain, CertificateView signing)
     {
         var isTrusted = HasPropagated(view, domain, secret => secret.TrustChangedAt);
@@ -93,7 +93,7 @@ internal static class CertificateRule
             if (!certificate.SubjectNames.SequenceEqual(task.SubjectNames))
                 return new($"the subject names of certificate {task.Secret} have changed", task);
             if (!hasSameIssuer)
-                return new($"renewing certificate {task.Secret}, because its authority is being replaced", task);
+                return new($"renewing certificate {task.Secret}, because its CA is being replaced", task);
         }
 
         return null;
@@ -102,7 +102,7 @@ internal static class CertificateRule
     private static bool IsSignedBy(ClusterView view, TrustDomain domain, CertificateView signing) =>
         domain.Leaves.All(leaf => FindSecret(view, leaf.Secret)!.Certificate!.IssuerDigest == signing.Digest);
 
-    /// <summary>Performs the next stage of the replacement of an authority, after the previous one has reached all members.</summary>
+    /// <summary>Advances a CA rotation to its next stage once the previous stage has reached all members.</summary>
     private static Step.IssueCertificates? ReplaceAuthority(
         ClusterView view, TrustDomain domain, SecretView authority, CertificateView signing)
     {
@@ -110,7 +110,7 @@ internal static class CertificateRule
         {
             return HasPropagated(view, domain, secret => secret.TrustChangedAt)
                 ? new(
-                    $"all members trust the next authority of {domain.Authority}",
+                    $"all members trust the next CA in {domain.Authority}",
                     new CertificateTask.SwitchAuthority(domain.Authority, next.Digest))
                 : null;
         }
@@ -119,7 +119,7 @@ internal static class CertificateRule
         {
             return HasPropagated(view, domain, secret => secret.CertificateChangedAt)
                 ? new(
-                    $"no member uses a certificate of the previous authority of {domain.Authority}",
+                    $"no member uses a certificate signed by the previous CA in {domain.Authority}",
                     new CertificateTask.DropOldAuthorities(domain.Authority, signing.Digest))
                 : null;
         }

@@ -3,27 +3,27 @@
 namespace Raft.Operator.Planning.Rules;
 
 /// <summary>
-/// Replaces a member with damaged data, or one whose replacement a user has requested. The operator retains the volume, then removes the
-/// member; the rules for lost volumes delete the claim and the pod, and a new member copies the data from the leader.
+/// Replaces a member if its data is damaged or a user requests it. The operator retains the volume and removes the member. LostVolumeRule
+/// then deletes the PVC and the pod, and a new member replicates the data from the leader.
 /// </summary>
 /// <remarks>
-/// The data of several members is rarely damaged independently. A common cause, such as a defect of the software, could also affect the
-/// others. Therefore, a user decides in this case.
+/// If several members are damaged, the operator leaves the decision to a user. Such failures usually have a common cause, such as a
+/// software bug, that could also affect the remaining members.
 /// </remarks>
 internal static class DamagedMemberRule
 {
-    /// <summary>Exit code of the server if its data is damaged.</summary>
+    /// <summary>The server's exit code for damaged data.</summary>
     public const int DataDamaged = 74;
 
-    /// <summary>Exit code of the server after a failed disk or a violated invariant. Its data is possibly intact.</summary>
+    /// <summary>The server's exit code for a disk failure or an invariant violation. The data may still be intact.</summary>
     private const int Failed = 70;
 
-    /// <summary>Number of restarts after which the data counts as damaged. Faulty reads can be temporary.</summary>
+    /// <summary>Minimum number of restarts before the data is considered damaged, because read errors can be transient.</summary>
     private const int RestartsMin = 2;
 
     /// <summary>
-    /// The restarts of a pod include those of earlier failures. After this time, the kubelet has started the server at least three times:
-    /// its delays are 0, 10 and 20 seconds.
+    /// How long a pod must be unready before its data is considered damaged. The restart count alone is not enough, because it includes
+    /// earlier failures. This duration covers three kubelet restarts, with backoffs of 0, 10 and 20 seconds.
     /// </summary>
     private static readonly TimeSpan FailureTime = TimeSpan.FromSeconds(30);
 
@@ -52,13 +52,13 @@ internal static class DamagedMemberRule
         return string.Join("; ", damaged) is { Length: > 0 } description ? description : null;
     }
 
-    /// <summary>Ends the alarm after the corrupt member has been removed. Until then, the cluster rejects all writes.</summary>
+    /// <summary>Disarms the CORRUPT alarm after the corrupt member has been removed. Until then, the cluster rejects all writes.</summary>
     public static Step? DisarmAlarm(ClusterView view) =>
         view.CorruptMembers.FirstOrDefault(corrupt => corrupt is { } id && view.Members.All(member => member.Id != id)) is { } removed
             ? new Step.DisarmCorruptAlarm($"corrupt member {removed} has been removed")
             : null;
 
-    /// <summary>Returns the evidence that the data of a member is damaged, or null if there is none.</summary>
+    /// <summary>Returns why a member's data is considered damaged, or null if the data appears intact.</summary>
     public static string? FindDamage(ClusterView view, MemberSlot slot)
     {
         if (slot.Member is not { } member)
@@ -73,7 +73,7 @@ internal static class DamagedMemberRule
         {
             DataDamaged => "its data is damaged",
             Failed when view.HealthyVotersWithout(slot) == otherVoters => "it cannot start because of a failed disk or invalid data",
-            // All other exit codes can have causes outside the volume, such as an expired certificate.
+            // Other exit codes may be unrelated to the volume, for example if a certificate has expired.
             _ => null,
         };
     }
@@ -93,7 +93,7 @@ internal static class DamagedMemberRule
                     $"transferring leadership from {member.Name}, which will be replaced, to {target.Name}",
                     member.Name, target.Member!.Id, target.Name)
                 : new Step.Wait(
-                    $"{member.Name} must be replaced ({reason}), but no other member can take over its leadership", RequeueIntervals.Short);
+                    $"{member.Name} must be replaced ({reason}), but no other member can take over as leader", RequeueIntervals.Short);
         }
 
         return member.Volume is { Retained: false, Terminating: false } volume && view.Desired.Cluster.Spec.Recovery.KeepLostVolumes

@@ -2,7 +2,9 @@
 
 namespace Raft.Operator.Planning.Rules;
 
-/// <summary>Waits until all members are healthy voters that have caught up. No other rule can help the remaining ones.</summary>
+/// <summary>
+/// Waits until all members are healthy voters that have caught up. This rule applies when no earlier rule has a repair to make.
+/// </summary>
 internal static class HealthRule
 {
     public static Step? Decide(ClusterView view)

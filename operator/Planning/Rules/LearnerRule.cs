@@ -5,8 +5,8 @@ using Raft.Operator.Planning.Observation;
 namespace Raft.Operator.Planning.Rules;
 
 /// <summary>
-/// Completes the addition of a learner, or removes the learner, before another change begins. The member list shows an unfinished addition,
-/// even if the operator stopped before it received the response to its request.
+/// Initializes and promotes a pending learner, or removes it, before another membership change begins. The learner is found in the member
+/// list, so this works even if the operator crashed while adding it.
 /// </summary>
 internal static class LearnerRule
 {
@@ -21,7 +21,7 @@ internal static class LearnerRule
             return Remove(learner, slot, $"cannot be used: {damage}");
         if (slot.AwaitsIdentity)
         {
-            // A learner with a name has started before, and an unmarked claim is newer than the learner.
+            // The learner has lost its volume if it has started before, or if its PVC is not marked as joining.
             return learner.Started || slot.Volume is { Joining: false }
                 ? Remove(learner, slot, "has lost its volume")
                 : Initialize(view, slot, learner);
@@ -32,7 +32,7 @@ internal static class LearnerRule
             var problem = (slot.Probe as MemberProbe.Unreachable)?.Reason ?? "its pod is being deleted";
             return LostPodRule.IsLost(view, slot)
                 ? Remove(learner, slot, "was on a lost node")
-                : new Step.Wait($"learner {slot.Name} does not respond: {problem}", RequeueIntervals.Short);
+                : new Step.Wait($"learner {slot.Name} is not responding: {problem}", RequeueIntervals.Short);
         }
 
         if (identity.MemberId != learner.Id || identity.ClusterId != view.ClusterId)

@@ -3,8 +3,8 @@
 namespace Raft.Operator.Planning.Rules;
 
 /// <summary>
-/// Replaces a pod whose deletion has not completed in time, because its node is lost. The process may still run there, so a new pod must
-/// use neither its volume nor its identity. The operator removes the member, then the volume claim, then the pod.
+/// Replaces a pod that is stuck terminating on a lost node. The process may still be running there, so the new pod must not reuse the
+/// volume or the member ID. The operator removes the member, then the PVC, then the pod.
 /// </summary>
 internal static class LostPodRule
 {
@@ -15,7 +15,7 @@ internal static class LostPodRule
         if (lost.Member is { } member)
         {
             return view.CanRemove(lost)
-                ? new Step.RemoveMember($"{lost.Name} was on the lost node {pod.Node}; a new member replaces it", lost.Name, member.Id)
+                ? new Step.RemoveMember($"{lost.Name} was on the lost node {pod.Node}; replacing the member", lost.Name, member.Id)
                 : new Step.Wait(
                     $"{lost.Name} was on the lost node {pod.Node}, but too few other members are healthy to replace it",
                     RequeueIntervals.Short);
@@ -26,7 +26,7 @@ internal static class LostPodRule
             : new Step.DeletePod($"{lost.Name} is on the lost node {pod.Node}", pod.Name, pod.Uid, Force: true);
     }
 
-    /// <summary>Whether the deletion of the pod is overdue by more than <c>spec.recovery.lostPodSeconds</c> and its node is lost.</summary>
+    /// <summary>Whether the pod's node is lost and its deletion is overdue by at least <c>spec.recovery.lostPodSeconds</c>.</summary>
     public static bool IsLost(ClusterView view, MemberSlot slot) =>
         slot.Pod is { DeletionTimestamp: { } deletion, NodeLost: true }
         && view.Now >= deletion + TimeSpan.FromSeconds(view.Desired.Cluster.Spec.Recovery.LostPodSeconds);

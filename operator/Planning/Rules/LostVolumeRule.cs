@@ -3,25 +3,25 @@
 namespace Raft.Operator.Planning.Rules;
 
 /// <summary>
-/// Replaces members that have lost their volume, and deletes volumes of removed members before their ordinals are used again.
+/// Replaces members that have lost their volume, and deletes volumes of removed members before their ordinals are reused.
 /// </summary>
 internal static class LostVolumeRule
 {
     /// <summary>
-    /// A voter without its data must not return, because it no longer knows its votes and the entries that it has acknowledged (Raft paper,
-    /// §5). A new member with a new ID takes its place.
+    /// Removes a voter that has lost its data, so that a member with a new ID can replace it. The voter must not rejoin, because it has
+    /// forgotten its votes and the entries that it acknowledged (Raft paper, §5).
     /// </summary>
     public static Step? RemoveUninitializedVoter(ClusterView view)
     {
         if (view.Slots.FirstOrDefault(slot => slot is { IsVoter: true, AwaitsIdentity: true }) is not { } voter)
             return null;
         return view.CanRemove(voter)
-            ? new Step.RemoveMember($"{voter.Name} has lost its volume; a new member replaces it", voter.Name, voter.Member!.Id)
+            ? new Step.RemoveMember($"{voter.Name} has lost its volume; replacing the member", voter.Name, voter.Member!.Id)
             : new Step.Wait(
                 $"{voter.Name} has lost its volume, but too few other members are healthy to replace it", RequeueIntervals.Short);
     }
 
-    /// <summary>Deletes the claim of a removed member, and the pod that prevents the deletion of the claim.</summary>
+    /// <summary>Deletes a removed member's PVC, and then the pod that blocks the PVC deletion.</summary>
     public static Step? DeleteStaleVolume(ClusterView view)
     {
         // VolumeRetentionRule handles the volumes of members that were removed by scaling in.
@@ -30,7 +30,7 @@ internal static class LostVolumeRule
         {
             if (slot.Volume is { Terminating: false } volume)
             {
-                // After the recovery from a lost quorum, this volume may be the only copy of some writes.
+                // After recovery from quorum loss, this volume may hold the only copy of some writes, so retain it before deleting the PVC.
                 return !volume.Retained && IsFormer(view, slot) && view.Desired.Cluster.Spec.Recovery.KeepLostVolumes
                     ? new Step.RetainVolume($"{volume.Name} contains data of the cluster before its recovery", volume.Name, volume.Uid)
                     : new Step.DeleteVolumeClaim($"{volume.Name} contains data of a removed member", volume.Name, volume.Uid);
@@ -44,15 +44,13 @@ internal static class LostVolumeRule
     }
 
     private static bool IsStale(ClusterView view, MemberSlot slot) => !slot.AwaitsIdentity && DataOf(view, slot) is { } data
-        // The volume of an unknown cluster may be needed, so only a user can delete it.
+        // A volume from an unknown cluster may still be needed, so it is never deleted automatically.
         && (data.Cluster == view.ClusterId ? view.Members.All(member => member.Id != data.Member) : view.IsFormerCluster(data.Cluster));
 
     private static bool IsFormer(ClusterView view, MemberSlot slot) =>
         DataOf(view, slot) is { } data && view.IsFormerCluster(data.Cluster);
 
-    /// <summary>
-    /// Returns the member whose data the volume contains. If the pod does not respond, the annotations of the claim decide.
-    /// </summary>
+    /// <summary>Returns the member whose data the volume contains. Falls back to the PVC annotations if the pod is unreachable.</summary>
     private static (ClusterId Cluster, MemberId Member)? DataOf(ClusterView view, MemberSlot slot) => slot switch
     {
         { Identity: { } identity } => (identity.ClusterId, identity.MemberId),

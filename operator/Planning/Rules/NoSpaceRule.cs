@@ -3,19 +3,21 @@
 namespace Raft.Operator.Planning.Rules;
 
 /// <summary>
-/// Ends the NOSPACE alarm after keys were deleted or the quota was increased. The members only raise this alarm; like those of etcd, they
-/// never end it themselves.
+/// Disarms the NOSPACE alarm once space has been freed or the quota has been increased. As in etcd, members raise this alarm but never
+/// disarm it themselves.
 /// </summary>
 internal static class NoSpaceRule
 {
-    /// <summary>Maximum usage of the quota. The distance to 1 prevents the alarm from being raised again at once.</summary>
+    /// <summary>
+    /// The fraction of the quota below which the alarm is disarmed. The headroom prevents it from being raised again immediately.
+    /// </summary>
     private const double UsageMax = 0.9;
 
     public static Step? Decide(ClusterView view)
     {
         if (!view.HasNoSpaceAlarm)
             return null;
-        // An unreachable member could still exceed its quota.
+        // Require a status from every member, because an unreachable member could still be over its quota.
         var hasSpace = view.Slots.Where(slot => slot.Member is not null).All(slot =>
             slot.Identity?.Status is { QuotaBytes: > 0 } status && status.StoreBytes < UsageMax * status.QuotaBytes);
         return hasSpace ? new Step.DisarmNoSpaceAlarm("every member uses less than 90 % of its quota") : null;

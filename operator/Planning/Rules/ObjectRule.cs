@@ -7,7 +7,7 @@ using Raft.Operator.Planning.Observation;
 
 namespace Raft.Operator.Planning.Rules;
 
-/// <summary>Creates the ServiceAccount, the Services and the PodDisruptionBudget, and reverts changes by others.</summary>
+/// <summary>Creates the ServiceAccount, the Services and the PodDisruptionBudget, and reverts external changes to them.</summary>
 internal static class ObjectRule
 {
     public static Step? Decide(ClusterView view)

@@ -6,8 +6,8 @@ using Raft.Operator.Planning.Observation;
 namespace Raft.Operator.Planning.Rules;
 
 /// <summary>
-/// Changes nothing while an object with a name of the cluster belongs to others. The rules after this one can rely on the ownership of all
-/// existing objects.
+/// Blocks all changes while an object that the cluster needs exists but is not owned by the cluster. Later rules can therefore assume that
+/// the cluster owns its existing objects.
 /// </summary>
 internal static class OwnershipRule
 {
@@ -21,12 +21,12 @@ internal static class OwnershipRule
         {
             null => null,
             { Terminating: false } adoptable when adoptable.CanBeAdoptedBy(cluster) => new Step.AdoptObject(
-                $"the annotation {Labels.AdoptBy} permits the use of {adoptable.Kind} {adoptable.Name}", adoptable),
+                $"the {Labels.AdoptBy} annotation permits the use of {adoptable.Kind} {adoptable.Name}", adoptable),
             var leftover => new Step.Wait($"the previous {leftover.Kind} {leftover.Name} is still being deleted", RequeueIntervals.Short),
         };
     }
 
-    /// <summary>Returns the existing objects that the cluster needs, but that belong to others.</summary>
+    /// <summary>Returns the existing objects that the cluster needs but neither owns nor may adopt.</summary>
     public static IEnumerable<Ownership> FindForeignObjects(ClusterView view)
     {
         var cluster = view.Desired.Cluster;
@@ -34,7 +34,7 @@ internal static class OwnershipRule
             && !existing.IsLeftoverOf(cluster) && !existing.CanBeAdoptedBy(cluster));
     }
 
-    /// <summary>Explains how a user can solve the conflict.</summary>
+    /// <summary>Explains how a user can resolve the conflict.</summary>
     public static string Describe(ClusterView view, Ownership foreign)
     {
         var names = view.Desired.Names;
@@ -56,7 +56,7 @@ internal static class OwnershipRule
 
         if (view.Observation.StatefulSet is { } statefulSet)
             yield return Ownership.Of(statefulSet);
-        // Secrets that the spec names belong to the user. The operator only reads them.
+        // Secrets named in the spec belong to the user and are only read, so they need no ownership check.
         if (!desired.Cluster.Spec.Tls.Enabled || !CertificateNames.Of(desired.Cluster).IssuedByOperator)
             yield break;
         foreach (var secret in view.Observation.Secrets)

@@ -2,10 +2,10 @@
 
 namespace Raft.Operator.Planning.Rules;
 
-/// <summary>The operator changes nothing while the cluster is being deleted or paused, or while its spec is invalid.</summary>
+/// <summary>Blocks all changes while the cluster is being deleted, is paused or has an invalid spec.</summary>
 internal static class PreconditionRule
 {
-    /// <summary>Kubernetes deletes the objects of the cluster by their owner references.</summary>
+    /// <summary>Takes no action on a cluster that is being deleted, because Kubernetes garbage-collects its objects.</summary>
     public static Step? Deleting(ClusterView view) =>
         view.Desired.Cluster.Metadata.DeletionTimestamp is null ? null : new Step.Nothing("the cluster is being deleted");
 
@@ -17,7 +17,7 @@ internal static class PreconditionRule
         ? new Step.Wait($"the spec is invalid: {first}", RequeueIntervals.Long)
         : null;
 
-    /// <summary>Returns the problems of the spec, and its differences from the existing cluster that are not supported.</summary>
+    /// <summary>Returns the spec's validation errors, including unsupported changes to an existing cluster.</summary>
     public static IReadOnlyList<string> FindProblems(ClusterView view) => view.Desired.Problems is { Count: > 0 } problems
         ? problems
         : [.. SpecValidator.ValidateChange(view.Desired, view.Observation)];

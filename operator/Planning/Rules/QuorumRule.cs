@@ -4,7 +4,7 @@ using Raft.Operator.Planning.Observation;
 
 namespace Raft.Operator.Planning.Rules;
 
-/// <summary>Waits until the cluster has a quorum. The rules after this one can rely on it.</summary>
+/// <summary>Waits until the cluster has a quorum, so that later rules can assume that it does.</summary>
 internal static class QuorumRule
 {
     public static Step? Decide(ClusterView view) =>
@@ -20,7 +20,7 @@ internal static class QuorumRule
         if (view.CorruptMembers.Contains(null))
         {
             return "the members have different data, but the corruption check could not identify the corrupt one: find it with "
-                + "etcdctl endpoint hashkv --cluster, remove it, then end the alarm with etcdctl alarm disarm";
+                + "etcdctl endpoint hashkv --cluster, remove it, then clear the alarm with etcdctl alarm disarm";
         }
 
         return view.HasQuorum

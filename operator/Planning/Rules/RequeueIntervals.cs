@@ -2,20 +2,18 @@
 
 namespace Raft.Operator.Planning.Rules;
 
-/// <summary>
-/// Delays until the next reconciliation. A change of an object in Kubernetes or of the leader starts it earlier.
-/// </summary>
+/// <summary>Delays until the next reconciliation. A Kubernetes object change or a leader change triggers a reconciliation sooner.</summary>
 internal static class RequeueIntervals
 {
-    /// <summary>For changes that take seconds: a catch-up, an election, the start or the deletion of a pod.</summary>
+    /// <summary>For operations that take seconds, such as catching up, electing a leader, or starting or deleting a pod.</summary>
     public static readonly TimeSpan Short = TimeSpan.FromSeconds(2);
 
-    /// <summary>For objects that others have to create.</summary>
+    /// <summary>For external changes, such as a user or another controller creating a Secret.</summary>
     public static readonly TimeSpan Medium = TimeSpan.FromSeconds(10);
 
-    /// <summary>For problems that a user has to solve.</summary>
+    /// <summary>For problems that require manual intervention.</summary>
     public static readonly TimeSpan Long = TimeSpan.FromMinutes(1);
 
-    /// <summary>For a settled cluster. Changes of its objects and members start a reconciliation earlier.</summary>
+    /// <summary>For a settled cluster. Changes to its objects or members trigger a reconciliation sooner.</summary>
     public static readonly TimeSpan Settled = TimeSpan.FromMinutes(5);
 }

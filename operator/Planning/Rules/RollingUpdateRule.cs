@@ -2,11 +2,13 @@
 
 namespace Raft.Operator.Planning.Rules;
 
-/// <summary>Selects the next pod of a rolling update, which replaces all pods that were created from an earlier template.</summary>
+/// <summary>
+/// Selects the next pod to restart in a rolling update, which replaces all pods that were created from an outdated template.
+/// </summary>
 /// <remarks>
 /// Followers restart first, beginning with the highest ordinal. Each member must be healthy and have caught up before the next one
-/// restarts, so a template that cannot start stops the update at the first pod. Then leadership moves to an updated member, and the former
-/// leader restarts last. Earlier rules ensure that no membership change is in progress.
+/// restarts, so a broken template stops the update at the first pod. Then leadership moves to an updated member, and the former leader
+/// restarts last. Earlier rules ensure that no membership change is in progress.
 /// </remarks>
 internal static class RollingUpdateRule
 {
@@ -20,10 +22,10 @@ internal static class RollingUpdateRule
 
         if (outdated.LastOrDefault(slot => !slot.IsLeader) is { } follower)
         {
-            // Clusters with one or two voters have no quorum during any restart.
+            // With one or two voters, any restart interrupts quorum, so waiting would not help.
             return view.CanRestart(follower) || view.VoterCount <= 2
                 ? Restart(follower)
-                : new Step.Wait($"{follower.Name} cannot restart without a loss of the quorum", RequeueIntervals.Short);
+                : new Step.Wait($"{follower.Name} cannot restart without the cluster losing quorum", RequeueIntervals.Short);
         }
 
         var leader = outdated[0];
@@ -33,15 +35,15 @@ internal static class RollingUpdateRule
             ? new Step.MoveLeader(
                 $"transferring leadership from {leader.Name} to {target.Name}, which is up to date",
                 leader.Name, target.Member!.Id, target.Name)
-            : new Step.Wait($"{leader.Name} leads, and no other member can take over", RequeueIntervals.Short);
+            : new Step.Wait($"{leader.Name} is the leader, and no other member can take over", RequeueIntervals.Short);
     }
 
     /// <summary>
-    /// Waits for the updates of other clusters. A new version of the operator can change the template of all clusters; this limits the
-    /// damage if the new template does not work.
+    /// Waits while too many other clusters are being updated. An operator upgrade can change every cluster's pod template, and the rollout
+    /// limit contains the damage if the new template is broken.
     /// </summary>
     public static Step? WaitForOtherClusters(ClusterView view) => !view.CanRoll && view.Slots.Any(view.IsOutdated)
-        ? new Step.Wait("the rolling update starts after those of other clusters", RequeueIntervals.Medium)
+        ? new Step.Wait("the rolling update is queued behind other clusters", RequeueIntervals.Medium)
         : null;
 
     private static MemberSlot? FindUnhealthyMember(ClusterView view) => view.Slots.FirstOrDefault(

@@ -25,14 +25,14 @@ internal static class ScaleInRule
             return deletion;
         if (view.Slots.LastOrDefault(slot => slot.Member is not null && slot.Ordinal >= replicas) is not { } surplus)
             return null;
-        // If all remaining ordinals have lost their members, ScaleOutRule must replace one of them first.
+        // If none of the ordinals that will remain has a voter, ScaleOutRule must add a member there first.
         if (!view.Slots.Any(slot => slot.IsVoter && slot.Ordinal < replicas))
             return null;
         if (surplus.IsLeader)
             return TransferLeadership(view, surplus);
         return view.CanRemove(surplus)
             ? new Step.RemoveMember(
-                $"removing {surplus.Name}, because the cluster scales in to {replicas} members", surplus.Name, surplus.Member!.Id)
+                $"removing {surplus.Name}, because the cluster is scaling in to {replicas} members", surplus.Name, surplus.Member!.Id)
             : new Step.Wait($"{surplus.Name} cannot be removed, because too few other members are healthy", RequeueIntervals.Short);
     }
 
@@ -45,6 +45,6 @@ internal static class ScaleInRule
                 $"transferring leadership from {leader.Name}, which will be removed, to {target.Name}",
                 leader.Name, target.Member!.Id, target.Name)
             : new Step.Wait(
-                $"{leader.Name} cannot be removed, because no other member can take over its leadership", RequeueIntervals.Short);
+                $"{leader.Name} cannot be removed, because no other member can take over as leader", RequeueIntervals.Short);
     }
 }

@@ -5,8 +5,8 @@ using Raft.Operator.Planning.Observation;
 namespace Raft.Operator.Planning.Rules;
 
 /// <summary>
-/// Adds members, also for ordinals whose member was removed. The new pods start first and wait for their identity. Then their members are
-/// added as learners, one at a time.
+/// Adds members, both to scale out and to replace removed members. The new pods start first and wait for their identity. Then their members
+/// are added as learners, one at a time.
 /// </summary>
 internal static class ScaleOutRule
 {
@@ -33,7 +33,10 @@ internal static class ScaleOutRule
         return new Step.AddLearner($"adding {ready.Name} as a learner", ready.Name, peerUrl, volume.Name, volume.Uid);
     }
 
-    /// <summary>The StatefulSet would start the new pod with the data of the member that had its ordinal before.</summary>
+    /// <summary>
+    /// Deletes a leftover PVC before scaling out. Otherwise, the new pod would start with the data of the member that previously had its
+    /// ordinal.
+    /// </summary>
     private static Step? RemoveEarlierClaim(ClusterView view)
     {
         var claim = view.Slots.FirstOrDefault(slot =>

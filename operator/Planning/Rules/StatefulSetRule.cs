@@ -6,7 +6,7 @@ using Raft.Operator.Planning.Objects;
 
 namespace Raft.Operator.Planning.Rules;
 
-/// <summary>Creates the StatefulSet, reverts changes by others, and ensures that each member has a pod.</summary>
+/// <summary>Creates the StatefulSet, reverts external changes to it, and ensures that each member has a pod.</summary>
 internal static class StatefulSetRule
 {
     public static Step? Decide(ClusterView view)
@@ -29,7 +29,7 @@ internal static class StatefulSetRule
         }
 
         var template = desired.Cluster.Spec.Updates.Hold ? existing.Spec.Template : view.Template;
-        // VolumeExpansionRule changes the size in the claim template, which is immutable.
+        // Keep the existing size, because the claim template is immutable. VolumeExpansionRule recreates the StatefulSet to change it.
         var target = desired.StatefulSet(view.StatefulSetReplicas, template, StatefulSetBuilder.ClaimSize(existing) ?? desired.StorageSize);
         return Differs(target, existing)
             ? new Step.UpdateObject($"updating StatefulSet {name}, which differs from its desired state", target, existing.Metadata.Uid)
@@ -37,14 +37,14 @@ internal static class StatefulSetRule
     }
 
     /// <summary>
-    /// Returns the number of pods that the existing members need. If the member list is unknown, the members in the previous status count.
+    /// Returns the number of pods that the existing members need. If the member list is unknown, uses the members from the previous status.
     /// </summary>
     public static int RequiredReplicas(ClusterView view)
     {
         if (!view.Bootstrapped)
             return 0;
         var ordinals = view.MembersKnown
-            // LearnerRule removes a learner beyond the desired number, so it needs no pod.
+            // A learner beyond the desired replica count needs no pod, because LearnerRule will remove it.
             ? view.Slots
                 .Where(slot => slot.IsVoter || (slot.Member is not null && slot.Ordinal < view.Desired.Replicas))
                 .Select(slot => slot.Ordinal)
@@ -56,7 +56,7 @@ internal static class StatefulSetRule
     {
         if (ReferenceEquals(target.Spec.Template, existing.Spec?.Template) && target.Spec.Replicas == existing.Spec!.Replicas)
             return false;
-        // The claim template is immutable. Its labels contain the UID of the RaftCluster for which it was created.
+        // Keep the existing claim template: it is immutable, and its labels may still hold the UID of an earlier RaftCluster.
         target.Spec.VolumeClaimTemplates = existing.Spec?.VolumeClaimTemplates;
         return ObjectDrift.Differs(target, existing);
     }

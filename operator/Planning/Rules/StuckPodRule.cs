@@ -5,8 +5,8 @@ using Raft.Operator.Planning.Observation;
 namespace Raft.Operator.Planning.Rules;
 
 /// <summary>
-/// Replaces pods that cannot recover by themselves and that the quorum does not need. This rule precedes the quorum rule, so that a
-/// corrected template can repair a cluster that lost its quorum because of the previous template.
+/// Replaces pods that cannot recover on their own and are not needed for quorum. This rule precedes the quorum rule, so that a corrected
+/// template can repair a cluster that lost its quorum because of the previous template.
 /// </summary>
 internal static class StuckPodRule
 {
@@ -16,8 +16,8 @@ internal static class StuckPodRule
     private static readonly TimeSpan ClaimCreationTimeout = TimeSpan.FromSeconds(5);
 
     /// <summary>
-    /// If the claim of an unscheduled pod was deleted, the pod remains pending forever: the StatefulSet controller creates a new claim only
-    /// together with a new pod.
+    /// Deletes an unscheduled pod whose PVC no longer exists. The pod would otherwise stay pending forever, because the StatefulSet
+    /// controller creates a PVC only when it creates a pod.
     /// </summary>
     public static Step? DeletePodWithoutClaim(ClusterView view)
     {
@@ -27,7 +27,7 @@ internal static class StuckPodRule
         return stuck is null ? null : new Step.DeletePod($"the volume claim of {stuck.Name} was deleted", stuck.Name, stuck.Pod!.Uid);
     }
 
-    /// <summary>Replaces a pod that remains from an earlier cluster with the same name. The new pod uses the same volume.</summary>
+    /// <summary>Replaces a pod left over from an earlier cluster with the same name. The new pod uses the same volume.</summary>
     public static Step? DeletePodOfEarlierCluster(ClusterView view)
     {
         var earlier = view.Slots.LastOrDefault(slot =>
@@ -37,10 +37,10 @@ internal static class StuckPodRule
             : new Step.DeletePod($"{earlier.Name} belongs to an earlier cluster with this name", earlier.Name, earlier.Pod!.Uid);
     }
 
-    /// <summary>Replaces one pod that is stuck with an earlier template, if no other pod is starting or terminating.</summary>
+    /// <summary>Replaces one pod that is stuck with an outdated template, if no other pod is starting or terminating.</summary>
     public static Step? ReplaceOutdatedPod(ClusterView view)
     {
-        // No template can start a member that has been removed.
+        // Skip removed members, because they cannot start with any template.
         var stuck = view.Slots.LastOrDefault(
             slot => view.IsOutdated(slot) && !view.HasStaleVolume(slot) && IsStuck(view, slot));
         if (stuck is null)
@@ -69,8 +69,8 @@ internal static class StuckPodRule
         slot => slot is { IsVoter: true, Serving: true, Pod.Terminating: false } && slot.Ordinal != excluded.Ordinal);
 
     /// <summary>
-    /// Returns a slot whose pod is missing, terminating, or starting with the current template. The start of this pod shows whether the
-    /// template works. A pod without a suitable node or with damaged data says nothing about the template.
+    /// Returns a slot whose pod is missing, terminating, or starting with the current template. Waiting for this pod shows whether the
+    /// template works. Pods that have no usable node or have damaged data are ignored, because their failure is unrelated to the template.
     /// </summary>
     private static MemberSlot? FindPodInTransition(ClusterView view) =>
         view.Slots.FirstOrDefault(slot => CanStart(view, slot) && slot.Pod switch
@@ -82,7 +82,10 @@ internal static class StuckPodRule
             _ => !view.IsOutdated(slot) && slot.Probe is MemberProbe.Unreachable,
         });
 
-    /// <summary>A removed member stops as soon as it learns of its removal, so its pod never becomes ready.</summary>
+    /// <summary>
+    /// Whether the slot's pod can become ready. A removed member's pod cannot, because the member exits as soon as it learns of its
+    /// removal.
+    /// </summary>
     private static bool CanStart(ClusterView view, MemberSlot slot) =>
         !view.HasStaleVolume(slot) && (slot.Member is not null || slot.Ordinal < view.Desired.Replicas);
 }

@@ -11,7 +11,7 @@ internal static class TransferTarget
     /// </summary>
     /// <param name="view">The cluster.</param>
     /// <param name="mustBeUpdated">Whether the target must have the current pod template.</param>
-    /// <param name="below">The target must have a lower ordinal. Default: the desired number of members.</param>
+    /// <param name="below">Exclusive upper bound for the target's ordinal. Defaults to the desired number of members.</param>
     public static MemberSlot? Select(ClusterView view, bool mustBeUpdated, int? below = null) =>
         view.Slots
             .Where(slot => slot is { IsVoter: true, IsLeader: false, Healthy: true, CaughtUp: true })

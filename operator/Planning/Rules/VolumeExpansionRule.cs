@@ -6,8 +6,8 @@ using Raft.Operator.Planning.Observation;
 namespace Raft.Operator.Planning.Rules;
 
 /// <summary>
-/// Expands the volumes, even without a quorum, because a full disk may be the reason for its loss. The claims grow first, one by one. Then
-/// the StatefulSet is replaced, so that new claims also get the new size. An interruption at any point is harmless.
+/// Expands the volumes. This rule does not require a quorum, because a full disk may have caused the outage. The PVCs are expanded one by
+/// one, and then the StatefulSet is recreated so that future PVCs get the new size. The process can safely be interrupted at any point.
 /// </summary>
 internal static class VolumeExpansionRule
 {
@@ -19,9 +19,7 @@ internal static class VolumeExpansionRule
             : null;
     }
 
-    /// <summary>
-    /// The claim template of a StatefulSet is immutable, so the StatefulSet is deleted without its pods and created again.
-    /// </summary>
+    /// <summary>Recreates the StatefulSet to change its immutable claim template. The pods are orphaned and keep running.</summary>
     public static Step? ReplaceClaimTemplate(ClusterView view) =>
         view.Observation.StatefulSet is { } existing
         && StatefulSetBuilder.ClaimSize(existing) is { } size
@@ -31,7 +29,7 @@ internal static class VolumeExpansionRule
                 $"new volumes get {view.Desired.StorageSize}; the pods continue to run", existing.Metadata.Name, existing.Metadata.Uid)
             : null;
 
-    /// <summary>Returns the claims that request less than the spec.</summary>
+    /// <summary>Returns the PVCs that request less storage than the spec requires.</summary>
     public static IEnumerable<VolumeView> FindSmallClaims(ClusterView view) => view.Observation.Volumes.Where(volume =>
         !volume.Terminating && volume.Requested is { } requested && requested.ToDecimal() < view.Desired.StorageSize.ToDecimal());
 }

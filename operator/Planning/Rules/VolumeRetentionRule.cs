@@ -4,10 +4,10 @@ using Raft.Operator.Api;
 
 namespace Raft.Operator.Planning.Rules;
 
-/// <summary>Applies <c>spec.storage.retention</c> to the volume claims.</summary>
+/// <summary>Applies <c>spec.storage.retention</c> to the PVCs.</summary>
 internal static class VolumeRetentionRule
 {
-    /// <summary>Deletes a claim whose member was removed by scaling in.</summary>
+    /// <summary>Deletes a PVC whose member was removed by scaling in.</summary>
     public static Step? DeleteUnusedClaim(ClusterView view)
     {
         if (view.Desired.Cluster.Spec.Storage.Retention.WhenScaled != VolumeRetentionSpec.Delete)
@@ -20,7 +20,7 @@ internal static class VolumeRetentionRule
             : null;
     }
 
-    /// <summary>Adopts claims of an earlier RaftCluster, and makes the cluster the owner of claims that are deleted with it.</summary>
+    /// <summary>Adopts PVCs from an earlier RaftCluster, and adds or removes owner references to match the retention policy.</summary>
     public static Step? AdoptClaim(ClusterView view)
     {
         var deleteWithCluster = view.Desired.Cluster.Spec.Storage.Retention.WhenDeleted == VolumeRetentionSpec.Delete;
@@ -31,6 +31,6 @@ internal static class VolumeRetentionRule
             return null;
         var effect = deleteWithCluster ? "deletes" : "retains";
         return new Step.AdoptVolumeClaim(
-            $"the deletion of the cluster {effect} {claim.Name}", claim.Name, claim.Uid, Owned: deleteWithCluster);
+            $"deleting the cluster {effect} {claim.Name}", claim.Name, claim.Uid, Owned: deleteWithCluster);
     }
 }

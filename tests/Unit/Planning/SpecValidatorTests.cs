@@ -22,7 +22,7 @@ public sealed class SpecValidatorTests
         // This flag would reject the certificate of the operator.
         ["spec.serverOptions.extraFlags.client-cert-allowed-hostname is reserved for the operator"] = spec =>
             spec.ServerOptions = ExtraFlag("client-cert-allowed-hostname"),
-        ["spec.serverOptions.extraFlags.a b is not a valid name of a flag"] = spec => spec.ServerOptions = ExtraFlag("a b"),
+        ["spec.serverOptions.extraFlags.a b is not a valid flag name"] = spec => spec.ServerOptions = ExtraFlag("a b"),
         ["the election timeout must be at least five times the heartbeat interval (100 ms), got 499 ms"] = spec =>
             spec.ServerOptions = new ServerOptionsSpec { ElectionTimeoutMilliseconds = 499 },
         ["the election timeout must be at least five times the heartbeat interval (201 ms), got 1000 ms"] = spec =>

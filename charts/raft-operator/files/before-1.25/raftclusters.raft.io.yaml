@@ -43,7 +43,7 @@ spec:
                   default: 3
                 image:
                   type: string
-                  description: Image of the datastore without its tag, for example registry.example/raft-datastore.
+                  description: Datastore image without a tag, for example registry.example/raft-datastore.
                   minLength: 1
                   default: raft-datastore
                 version:
@@ -77,7 +77,7 @@ spec:
                       default: 8Gi
                     storageClassName:
                       type: string
-                      description: Storage class of the volumes. If absent, the default class of the Kubernetes cluster applies. It cannot be changed later.
+                      description: Storage class of the volumes. If unset, the default class of the Kubernetes cluster applies. It cannot be changed later.
                       maxLength: 253
                     retention:
                       type: object
@@ -520,15 +520,15 @@ spec:
                             type: string
                           whenUnsatisfiable:
                             type: string
-                      description: Distribution of the pods over nodes and zones. If absent, they are spread as evenly as possible; an empty list disables this.
-                  description: Scheduling of the pods. By default, they are spread over nodes and zones.
+                      description: How the pods are spread across nodes and zones. If unset, they are spread as evenly as possible; an empty list disables this.
+                  description: Scheduling constraints. By default, pods are spread across nodes and zones.
                 serverOptions:
                   type: object
                   properties:
                     heartbeatIntervalMilliseconds:
                       type: integer
                       format: int32
-                      description: Interval of the leader's heartbeats, in milliseconds.
+                      description: Interval between leader heartbeats, in milliseconds.
                       minimum: 10
                       maximum: 10000
                     electionTimeoutMilliseconds:
@@ -540,7 +540,7 @@ spec:
                     snapshotCount:
                       type: integer
                       format: int64
-                      description: Number of applied entries after which the store is flushed and the log compacted. Large entries cause this earlier.
+                      description: Number of applied entries after which the store is flushed and the log compacted. Large entries trigger this sooner.
                       minimum: 1
                     quotaBackendBytes:
                       type: integer
@@ -559,8 +559,8 @@ spec:
                       type: object
                       additionalProperties:
                         type: string
-                      description: Additional flags of the server, by name without dashes. Flags of the operator cannot be overridden.
-                  description: Settings of the server. Absent fields have the default of the server.
+                      description: Additional server flags, keyed by name without the leading dashes. Flags set by the operator cannot be overridden.
+                  description: Server settings. Unset fields use the server defaults.
                 tls:
                   type: object
                   properties:
@@ -570,27 +570,27 @@ spec:
                       default: true
                     serverSecretName:
                       type: string
-                      description: Secret (tls.crt, tls.key, ca.crt) of the members for connections from clients. If absent, the operator issues and renews the certificate.
+                      description: Secret (tls.crt, tls.key, ca.crt) with the server certificate that members present to clients. If unset, the operator issues and renews the certificate.
                       maxLength: 253
                     peerSecretName:
                       type: string
-                      description: Secret (tls.crt, tls.key, ca.crt) for connections between members. If absent, the operator issues and renews the certificate. Members accept every certificate of the authority in ca.crt as a member, so this authority should sign no other certificates.
+                      description: Secret (tls.crt, tls.key, ca.crt) for connections between members. If unset, the operator issues and renews the certificate. Members accept any certificate signed by the CA in ca.crt as a peer, so this CA should sign no other certificates.
                       maxLength: 253
                     operatorSecretName:
                       type: string
-                      description: Secret (tls.crt, tls.key, ca.crt) of the operator for connections to the client port. If absent, the operator issues and renews the certificate.
+                      description: Secret (tls.crt, tls.key, ca.crt) that the operator uses to connect to the client port. If unset, the operator issues and renews the certificate.
                       maxLength: 253
                     certificateDays:
                       type: integer
                       format: int32
-                      description: Lifetime of certificates, in days. The operator renews them after two thirds of it.
+                      description: Lifetime of certificates, in days. The operator renews them after two thirds of their lifetime.
                       minimum: 1
                       maximum: 3650
                       default: 90
                     authorityDays:
                       type: integer
                       format: int32
-                      description: Lifetime of certificate authorities, in days. The operator replaces them after two thirds of it.
+                      description: Lifetime of certificate authorities, in days. The operator replaces them after two thirds of their lifetime.
                       minimum: 3
                       maximum: 36500
                       default: 3650
@@ -598,7 +598,7 @@ spec:
                       type: array
                       items:
                         type: string
-                      description: Additional DNS names and IP addresses in the certificate for clients.
+                      description: Additional DNS names and IP addresses for the server certificate.
                   default:
                     enabled: true
                     certificateDays: 90
@@ -614,17 +614,17 @@ spec:
                     maxUnavailable:
                       type: integer
                       format: int32
-                      description: Number of members that can be evicted at the same time. If absent, it depends on the quorum.
+                      description: Number of members that can be evicted at the same time. If unset, it is derived from the quorum size.
                       minimum: 0
                   default:
                     enabled: true
-                  description: Limit for evictions, for example while nodes are drained.
+                  description: Limit on voluntary evictions, for example during node drains.
                 updates:
                   type: object
                   properties:
                     hold:
                       type: boolean
-                      description: Postpones rolling updates, whether this resource or a new version of the operator changed the template of the pods. Scaling and the replacement of members continue.
+                      description: Postpones rolling updates, whether this resource or an operator upgrade changed the pod template. Scaling and member replacement continue.
                       default: false
                   default:
                     hold: false
@@ -632,19 +632,19 @@ spec:
                 restartAt:
                   type: string
                   format: date-time
-                  description: Time at which all members restart once, one by one. An earlier time restarts them at once. `kubectl rollout restart` of the StatefulSet has the same effect.
+                  description: Time at which to perform a rolling restart. If the time has already passed, the restart begins immediately. Running `kubectl rollout restart` on the StatefulSet has the same effect.
                 recovery:
                   type: object
                   properties:
                     lostPodSeconds:
                       type: integer
                       format: int32
-                      description: Seconds after the grace period of a deleted pod on a lost node, after which its member and volume are replaced. The operator does not replace a member if this could cost the quorum.
+                      description: Seconds to wait, beyond the termination grace period, before replacing the member and volume of a pod on a lost node. The operator does not replace a member if the cluster could lose quorum as a result.
                       minimum: 10
                       default: 300
                     keepLostVolumes:
                       type: boolean
-                      description: Whether to keep the persistent volumes of members with damaged data for analysis. The operator sets their reclaim policy to Retain; delete them when they are no longer needed.
+                      description: Whether to keep persistent volumes with damaged data for later analysis. The operator sets their reclaim policy to Retain; delete them when they are no longer needed.
                       default: true
                   default:
                     lostPodSeconds: 300
@@ -663,7 +663,7 @@ spec:
                       default: ClusterIP
                     ipFamilyPolicy:
                       type: string
-                      description: 'IP families of the Service: SingleStack, PreferDualStack or RequireDualStack. If absent, Kubernetes selects one family.'
+                      description: 'IP families of the Service: SingleStack, PreferDualStack or RequireDualStack. If unset, Kubernetes selects one family.'
                       enum:
                         - SingleStack
                         - PreferDualStack
@@ -677,18 +677,18 @@ spec:
                       type: array
                       items:
                         type: string
-                      description: DNS names or IP addresses of the Service outside the Kubernetes cluster. Clients that synchronize their endpoints receive them instead of the internal names of the members. The certificate for clients contains them. A change restarts the members one by one.
+                      description: DNS names or IP addresses of the Service outside the Kubernetes cluster. Clients that synchronize their endpoints receive them instead of the internal names of the members. They are added to the server certificate. A change restarts the members one by one.
                   description: Service for clients.
                 podLabels:
                   type: object
                   additionalProperties:
                     type: string
-                  description: Additional labels of the pods. Labels of the operator take precedence.
+                  description: Additional pod labels. Labels set by the operator take precedence.
                 podAnnotations:
                   type: object
                   additionalProperties:
                     type: string
-                  description: Additional annotations of the pods.
+                  description: Additional pod annotations.
                 securityContext:
                   type: object
                   properties:
@@ -707,7 +707,7 @@ spec:
                       format: int64
                       description: ID of the group that owns the files on the volumes.
                       minimum: 0
-                  description: User and groups of the pods. If absent, all of them are 65532. Kubernetes or OpenShift selects those that this object does not contain, so OpenShift requires an empty object.
+                  description: User and group IDs for the pods. If unset, all IDs are 65532. IDs omitted from this object are left to the platform. On OpenShift, which assigns its own IDs, use an empty object.
                 priorityClassName:
                   type: string
                   description: Priority class of the pods.
@@ -730,18 +730,18 @@ spec:
                   description: Generation of the resource that this status describes.
                 clusterId:
                   type: string
-                  description: ID of the Raft cluster, hexadecimal. It never changes.
+                  description: ID of the Raft cluster, in hexadecimal. It never changes.
                 firstMemberId:
                   type: string
-                  description: ID of the first member, hexadecimal. It never changes.
+                  description: ID of the first member, in hexadecimal. It never changes.
                 bootstrapped:
                   type: boolean
-                  description: Whether the cluster exists. Once true, the operator never bootstraps it again.
+                  description: Whether the cluster has been bootstrapped. Once true, the operator never bootstraps it again.
                 formerClusterIds:
                   type: array
                   items:
                     type: string
-                  description: Previous IDs of the Raft cluster, hexadecimal. The operator replaces volumes with data of these clusters.
+                  description: Previous IDs of the Raft cluster, in hexadecimal. The operator replaces volumes that hold data from these clusters.
                 leader:
                   type: string
                   description: Name of the leader.
@@ -759,7 +759,7 @@ spec:
                         description: Ordinal of the pod.
                       id:
                         type: string
-                        description: ID of the member, hexadecimal. IDs are never reused.
+                        description: ID of the member, in hexadecimal. IDs are never reused.
                       role:
                         type: string
                         description: Leader, Follower or Learner; None if the pod is not a member yet; Unknown if no quorum responds.
@@ -777,7 +777,7 @@ spec:
                         description: UID of the PersistentVolumeClaim.
                       node:
                         type: string
-                        description: Node of the pod.
+                        description: Node that the pod is scheduled on.
                     required:
                       - name
                   description: Members and pods of the cluster.
@@ -805,7 +805,7 @@ spec:
                 quorumMissingSince:
                   type: string
                   format: date-time
-                  description: Time since which the cluster has no quorum. Absent while it has one.
+                  description: Time at which the cluster lost quorum. Unset while it has a quorum.
                 conditions:
                   type: array
                   items:
@@ -822,11 +822,11 @@ spec:
                         description: Reason for the status, as one word in CamelCase.
                       message:
                         type: string
-                        description: Reason for the status, for people.
+                        description: Human-readable explanation of the status.
                       lastTransitionTime:
                         type: string
                         format: date-time
-                        description: Time of the last change of the status.
+                        description: Time at which the status last changed.
                       observedGeneration:
                         type: integer
                         format: int64
@@ -841,7 +841,7 @@ spec:
               description: Observed state of the cluster. The operator writes it.
           required:
             - spec
-          description: A RaftCluster is a replicated key-value store with the API of etcd v3. The operator creates its members, replaces failed ones and updates them.
+          description: A RaftCluster is a replicated key-value store with the etcd v3 API. The operator creates its members, updates them and replaces them when they fail.
       subresources:
         status: {}
         scale:

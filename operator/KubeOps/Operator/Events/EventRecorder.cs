@@ -18,8 +18,8 @@ using Microsoft.Extensions.Logging;
 namespace KubeOps.Operator.Events;
 
 /// <summary>
-/// Publishes events. Repeated events about an entity with the same reason and message are combined into one event with a count, also
-/// after a restart, because the name of the event is derived from them. A failure to write an event is only logged.
+/// Publishes Kubernetes events. Events with the same entity, reason and message are aggregated into one event with a count. This works even
+/// across restarts, because the event name is derived from those values. Write failures are logged and otherwise ignored.
 /// </summary>
 internal sealed class EventRecorder(IKubernetesClient client, OperatorSettings settings, TimeProvider time, ILogger<EventRecorder> logger)
 {
@@ -57,7 +57,7 @@ internal sealed class EventRecorder(IKubernetesClient client, OperatorSettings s
         }
         catch (Exception error) when (error is HttpOperationException or HttpRequestException)
         {
-            logger.LogInformation("Failed to write the event {Reason} of {Entity}: {Error}", reason, EntityKey.Of(entity), error.Message);
+            logger.LogInformation("Failed to write the {Reason} event for {Entity}: {Error}", reason, EntityKey.Of(entity), error.Message);
         }
     }
 

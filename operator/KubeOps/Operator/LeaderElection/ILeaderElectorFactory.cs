@@ -12,7 +12,7 @@ public interface ILeaderElectorFactory
     LeaderElector CreateElector();
 }
 
-/// <summary>Creates the default elector. The holder of the lease is the name of the machine.</summary>
+/// <summary>Creates the default elector, which uses the machine name as the lease holder identity.</summary>
 internal sealed class KubernetesLeaderElectorFactory(
     IKubernetes kubernetes, KubernetesClientConfiguration configuration, OperatorSettings settings) : ILeaderElectorFactory
 {

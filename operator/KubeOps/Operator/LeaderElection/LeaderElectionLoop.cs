@@ -10,7 +10,7 @@ namespace KubeOps.Operator.LeaderElection;
 internal sealed class LeaderElectionLoop(OperatorSettings settings, IServiceProvider services, ILogger<LeaderElectionLoop> logger)
 {
     /// <summary>
-    /// Runs <paramref name="work"/> whenever this replica holds the lease. The token of the work is cancelled as soon as the lease cannot
+    /// Runs <paramref name="work"/> whenever this replica holds the lease. The token passed to it is cancelled as soon as the lease cannot
     /// be renewed, which is before another replica can acquire it.
     /// </summary>
     public async Task RunAsync(Func<CancellationToken, Task> work, CancellationToken cancellationToken)
@@ -33,7 +33,7 @@ internal sealed class LeaderElectionLoop(OperatorSettings settings, IServiceProv
         var working = Task.CompletedTask;
         elector.OnStartedLeading += () => working = Task.Run(() => work(leading.Token), CancellationToken.None);
 
-        // On shutdown, the lease is renewed until the work has stopped, so that no other replica starts before.
+        // On shutdown, keep renewing the lease until the work has stopped, so that no other replica takes over too early.
         var election = elector.RunUntilLeadershipLostAsync(electing.Token);
         try
         {
@@ -45,7 +45,7 @@ internal sealed class LeaderElectionLoop(OperatorSettings settings, IServiceProv
         }
         catch (Exception error) when (working.IsCompleted)
         {
-            // The library retries the renewal of the lease, but its acquisition ends with the first connection that fails.
+            // The client library retries lease renewal, but gives up on acquiring the lease after one connection failure, so retry here.
             logger.LogWarning(
                 "Failed to acquire the lease; retrying in {Delay}: {Error}", settings.LeaderElectionRetryPeriod, error.Message);
             await Task.Delay(settings.LeaderElectionRetryPeriod, cancellationToken).ConfigureAwait(false);

@@ -8,7 +8,7 @@ namespace KubeOps.Operator.Queue;
 /// <param name="random">Returns random numbers in the range [0, 1).</param>
 internal sealed class Backoff(TimeSpan initial, TimeSpan maximum, Func<double> random)
 {
-    /// <summary>Returns a delay between half of the exponential delay and all of it.</summary>
+    /// <summary>Returns a random delay between 50% and 100% of the exponential backoff.</summary>
     /// <param name="previousFailures">Number of consecutive failures before the latest one.</param>
     public TimeSpan GetDelay(int previousFailures)
     {

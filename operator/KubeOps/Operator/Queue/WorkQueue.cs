@@ -3,8 +3,8 @@
 namespace KubeOps.Operator.Queue;
 
 /// <summary>
-/// A queue of entities to reconcile, each at a certain time. It contains each key at most once, with the earliest requested time, and does
-/// not return a key again while its previous reconciliation is running.
+/// A delaying queue of entities to reconcile. It contains each key at most once, with the earliest requested time, and does not return a
+/// key again while its previous reconciliation is running.
 /// </summary>
 internal sealed class WorkQueue<TKey>(TimeProvider time)
     where TKey : notnull
@@ -13,7 +13,7 @@ internal sealed class WorkQueue<TKey>(TimeProvider time)
     private readonly Dictionary<TKey, DateTimeOffset> _dueTimes = [];
     private readonly HashSet<TKey> _running = [];
 
-    /// <summary>Keys in the order of their due times. Entries that differ from <see cref="_dueTimes"/> are outdated.</summary>
+    /// <summary>Keys ordered by due time. Entries that do not match <see cref="_dueTimes"/> are stale and are skipped.</summary>
     private readonly PriorityQueue<TKey, DateTimeOffset> _order = new();
     private TaskCompletionSource _changed = NewSignal();
     private TaskCompletionSource? _idle;
@@ -28,7 +28,7 @@ internal sealed class WorkQueue<TKey>(TimeProvider time)
         }
     }
 
-    /// <summary>Adds a key, or moves it to an earlier time.</summary>
+    /// <summary>Adds a key. If the key is already queued, the earlier due time applies.</summary>
     public void Enqueue(TKey key, TimeSpan delay = default)
     {
         lock (_lock)
@@ -64,9 +64,9 @@ internal sealed class WorkQueue<TKey>(TimeProvider time)
         }
     }
 
-    /// <summary>Reports the end of a reconciliation.</summary>
+    /// <summary>Marks a reconciliation as finished, so that its key can be dequeued again.</summary>
     /// <param name="key">The key that <see cref="DequeueAsync"/> returned.</param>
-    /// <param name="requeueAfter">Delay until the next reconciliation, or null if only another request starts it.</param>
+    /// <param name="requeueAfter">Delay until the next reconciliation, or null if the key should not be requeued.</param>
     public void Complete(TKey key, TimeSpan? requeueAfter)
     {
         lock (_lock)
@@ -76,7 +76,7 @@ internal sealed class WorkQueue<TKey>(TimeProvider time)
                 _idle?.TrySetResult();
             if (requeueAfter is { } delay)
                 Enqueue(key, delay);
-            // Requests during the reconciliation have set the due time, but not scheduled the key.
+            // A key that was enqueued during its reconciliation has a due time, but still needs to be scheduled.
             if (_dueTimes.TryGetValue(key, out var dueTime))
                 Schedule(key, dueTime);
         }

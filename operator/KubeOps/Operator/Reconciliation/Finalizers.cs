@@ -33,7 +33,7 @@ internal sealed class Finalizers<TEntity>(
     }
 
     /// <summary>
-    /// Runs all registered finalizers of a deleted entity, regardless of their position among those of other controllers.
+    /// Runs all registered finalizers for an entity that is being deleted, without waiting for other controllers' finalizers.
     /// </summary>
     public async Task<ReconciliationResult<TEntity>> RunAsync(TEntity entity, IServiceProvider services, CancellationToken cancellationToken)
     {

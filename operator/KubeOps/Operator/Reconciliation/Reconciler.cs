@@ -23,18 +23,18 @@ internal sealed class Reconciler<TEntity>(
     ILogger<Reconciler<TEntity>> logger)
     where TEntity : IKubernetesObject<V1ObjectMeta>
 {
-    /// <summary>Occasional conflicts are expected. Log a warning only after this many in a row.</summary>
+    /// <summary>Number of consecutive conflicts that are tolerated before a warning is logged. Occasional conflicts are normal.</summary>
     private const int ExpectedConflicts = 3;
 
     private readonly ConcurrentDictionary<EntityKey, int> _failures = new();
     private readonly ConcurrentDictionary<EntityKey, TEntity> _deleted = new();
 
-    /// <summary>Stores a deleted entity for the call of <see cref="IEntityController{TEntity}.DeletedAsync"/>.</summary>
+    /// <summary>Stores a deleted entity until it is passed to <see cref="IEntityController{TEntity}.DeletedAsync"/>.</summary>
     public void MarkDeleted(TEntity entity) => _deleted[EntityKey.Of(entity)] = entity;
 
     /// <summary>
-    /// Reconciles an entity, and returns the delay until the next reconciliation, or null if only a change starts it. Only a cancellation
-    /// throws; every failure is retried indefinitely.
+    /// Reconciles an entity and returns the requeue interval, or null if no requeue is needed. Throws only on cancellation; all failures
+    /// are retried indefinitely.
     /// </summary>
     public async Task<TimeSpan?> ReconcileAsync(EntityKey key, CancellationToken cancellationToken)
     {
@@ -70,7 +70,7 @@ internal sealed class Reconciler<TEntity>(
         return result?.RequeueAfter;
     }
 
-    /// <summary>Returns null if the entity does not exist.</summary>
+    /// <summary>Invokes the controller or the finalizers. Returns null if the entity does not exist.</summary>
     private async Task<ReconciliationResult<TEntity>?> CallControllerAsync(
         EntityKey key, IServiceProvider services, CancellationToken cancellationToken)
     {
@@ -80,11 +80,11 @@ internal sealed class Reconciler<TEntity>(
             var result = await controller.DeletedAsync(deleted, cancellationToken).ConfigureAwait(false);
             if (!result.IsSuccess)
                 return result;
-            // Keeps the entry if another entity with this name has been deleted during the call.
+            // Keep the entry if another entity with this name has been deleted during the call.
             _deleted.TryRemove(KeyValuePair.Create(key, deleted));
         }
 
-        // The queue contains only names. The reconciliation depends on the current state, above all on write-once fields of the status.
+        // Read the live entity: the queue holds only keys, and the controller must not see stale write-once status fields.
         if (await client.GetAsync<TEntity>(key.Name, key.Namespace, cancellationToken).ConfigureAwait(false) is not { } entity)
             return null;
         if (entity.Metadata.DeletionTimestamp is not null)
@@ -103,6 +103,6 @@ internal sealed class Reconciler<TEntity>(
         return delay;
     }
 
-    /// <summary>Returns the number of consecutive failures before this one.</summary>
+    /// <summary>Records a failure and returns the number of consecutive failures that preceded it.</summary>
     private int CountFailure(EntityKey key) => _failures.AddOrUpdate(key, 1, (_, count) => count + 1) - 1;
 }

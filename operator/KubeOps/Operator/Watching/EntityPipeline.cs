@@ -10,11 +10,11 @@ namespace KubeOps.Operator.Watching;
 
 internal interface IEntityPipeline
 {
-    /// <summary>Reconciles entities until it is cancelled. Returns after the last running reconciliation has ended.</summary>
+    /// <summary>Reconciles entities until it is cancelled. Returns after the last running reconciliation has finished.</summary>
     Task RunAsync(CancellationToken cancellationToken);
 }
 
-/// <summary>Connects the parts for one entity type: a watcher reports changes, a queue orders the entities, a reconciler processes them.</summary>
+/// <summary>Connects the watcher, the work queue and the reconciler for one entity type.</summary>
 internal sealed class EntityPipeline<TEntity>(
     EntityWatcher<TEntity> watcher, WorkQueue<EntityKey> queue, Reconciler<TEntity> reconciler, OperatorSettings settings) : IEntityPipeline
     where TEntity : IKubernetesObject<V1ObjectMeta>
@@ -49,7 +49,7 @@ internal sealed class EntityPipeline<TEntity>(
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
         {
-            // The next watch begins with all entities.
+            // No requeue is needed, because the next watch starts by reporting all existing entities.
         }
         finally
         {

@@ -25,7 +25,9 @@ internal sealed class EntityWatcher<TEntity>(
     ILogger<EntityWatcher<TEntity>> logger)
     where TEntity : IKubernetesObject<V1ObjectMeta>
 {
-    /// <summary>The server ends each watch after 290 seconds. A longer one uses a connection that is lost.</summary>
+    /// <summary>
+    /// Client-side watch timeout. The server closes each watch after 290 seconds, so a watch that lasts longer indicates a dead connection.
+    /// </summary>
     private static readonly TimeSpan WatchTimeout = TimeSpan.FromSeconds(350);
 
     private readonly Backoff _backoff = new(TimeSpan.FromMilliseconds(200), TimeSpan.FromSeconds(30), Random.Shared.NextDouble);
@@ -35,7 +37,7 @@ internal sealed class EntityWatcher<TEntity>(
     {
         _enqueuedVersions.Clear();
         var failures = 0;
-        // Without a version, a watch begins with all existing entities.
+        // A watch without a resource version starts by reporting all existing entities.
         string? version = null;
         while (!cancellationToken.IsCancellationRequested)
         {
