@@ -2,7 +2,7 @@
 
 CONFIGURATION ?= Release
 TAG ?= dev
-# Builds leave no server processes behind, on a development machine and in CI.
+# Do not leave build servers running, either on development machines or in CI.
 export MSBUILDDISABLENODEREUSE := 1
 export DOTNET_CLI_TELEMETRY_OPTOUT := 1
 export DOTNET_NOLOGO := 1
@@ -19,7 +19,7 @@ build: ## compile all projects; warnings are errors
 up: ## start Kubernetes with the operator and a sample cluster (STORE=raft: Kubernetes stores its objects in this datastore)
 	@STORE=$(STORE) tests/EndToEnd/up.sh
 
-down: ## stop the cluster of `make up` (WIPE=1 also deletes its data)
+down: ## stop the cluster started by `make up` (WIPE=1 also deletes its data)
 	@tests/EndToEnd/down.sh
 
 run: ## run three members as local processes until Ctrl-C (TLS=1: with certificates)
@@ -31,16 +31,16 @@ test: ## run the unit, integration and simulation tests (PROJECT=Consensus: only
 quick: ## run all tests that start no processes, in less than a minute
 	@tests/run.sh --quick
 
-scenarios-update: ## rewrite the output in tests/Scenarios after a change of the consensus core
+scenarios-update: ## rewrite the expected output in tests/Scenarios after changing the consensus core
 	@UPDATE_SCENARIOS=1 tests/run.sh Consensus -- -class Raft.Consensus.Tests.ScenarioTests
 
-docs-update: ## update the tables in docs/reference after a change of flags, fields, metrics or errors
+docs-update: ## update the tables in docs/reference after changing flags, fields, metrics or errors
 	@UPDATE_DOCS=1 tests/run.sh Documentation -- -class Raft.Documentation.Tests.ReferencePageTests
 
 e2e: ## run the end-to-end tests on Kubernetes (FILTER=Scaling selects tests, STORE=raft as for `make up`)
 	@STORE=$(STORE) tests/EndToEnd/run.sh $(FILTER)
 
-scale: ## run one operator with 1,000 simulated clusters on a real API server, and print its requests and memory (CLUSTERS=200)
+scale: ## run one operator with 1,000 simulated clusters on a real API server, and print its API and memory usage (CLUSTERS=200)
 	@SCALE_CLUSTERS=$(or $(CLUSTERS),1000) tests/run.sh Operator -- -class Raft.Operator.Host.Tests.Scale.ScaleTests; \
 		code=$$?; cat artifacts/scale.txt; exit $$code
 
@@ -48,16 +48,16 @@ sim: ## run the simulator (SEED=42 replays a run, SEEDS=1000 FROM=5000 runs many
 	@tests/Simulation/run.sh $(if $(SEED),--seed $(SEED)) $(if $(SEEDS),--seeds $(SEEDS)) $(if $(FROM),--from $(FROM)) \
 		$(if $(MUTATIONS),--mutations) $(if $(MUTATION),--mutation '$(MUTATION)')
 
-lab: ## build the lab, a web page that runs the consensus core, and open it (SEEDS="3 42" adds timelines of the simulator)
+lab: ## build the lab, a web page that runs the consensus core, and open it (SEEDS="3 42" adds simulator timelines)
 	@SEEDS="$(SEEDS)" tests/Lab/build.sh --open
 
 robustness: ## inject faults into a cluster of real processes (MINUTES=60, SEED=7 repeats the faults)
 	@tests/Integration/Robustness/run.sh --minutes $(or $(MINUTES),5) $(if $(SEED),--seed $(SEED))
 
-differential: ## compare the responses to random requests with those of etcd (SEQUENCES=5000 SEED=1, SEED=17 repeats one sequence)
+differential: ## compare responses to random requests against etcd (SEQUENCES=5000 SEED=1, SEED=17 replays one sequence)
 	@tests/Integration/Differential/run.sh --sequences $(or $(SEQUENCES),$(if $(SEED),1,500)) --seed $(or $(SEED),1)
 
-bench: ## compare the performance with etcd (QUICK=1 takes three minutes, KEYS=10000000, MICRO=1 runs the microbenchmarks)
+bench: ## compare performance with etcd (QUICK=1 takes three minutes, KEYS=10000000, MICRO=1 runs the microbenchmarks)
 	@tests/Benchmarks/run.sh $(if $(MICRO),micro) $(if $(QUICK),--quick) $(if $(KEYS),--keys $(KEYS))
 
 images: ## build both images with the tag TAG, and push them if RAFT_REGISTRY is set

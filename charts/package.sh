@@ -1,4 +1,6 @@
 #!/usr/bin/env bash
+# SPDX-License-Identifier: Apache-2.0
+
 # Packages both charts into artifacts/charts: package.sh VERSION
 #   CHART_REGISTRY   the registry to which the charts are pushed as OCI artifacts, for example ghcr.io/example/charts
 set -euo pipefail
@@ -7,7 +9,7 @@ CDPATH='' cd "$(dirname "$0")/.."
 # shellcheck source=tests/prerequisites.sh
 source tests/prerequisites.sh
 
-[ $# -eq 1 ] || { sed -n '2,/^set /{/^set /d;s/^# \{0,1\}//;p;}' "$0" >&2; exit 2; }
+[ $# -eq 1 ] || { sed -n '4,/^set /{/^set /d;s/^# \{0,1\}//;p;}' "$0" >&2; exit 2; }
 packages=artifacts/charts
 need_kubernetes_tools
 rm -rf "$packages"

@@ -1,9 +1,11 @@
 #!/usr/bin/env bash
+# SPDX-License-Identifier: Apache-2.0
+
 # Runs a cluster of three members as local processes. Ctrl-C stops them.
-#   TLS=1     serves clients and peers over TLS, with a certificate authority of its own
+#   TLS=1     serves clients and peers over TLS, with a dedicated CA
 #   DATA=DIR  the data directory (default: .run/local in the repository, .run/local-tls with TLS); its data is kept between runs
 #   FRESH=1   deletes the data first
-# The ports are those of etcd's examples: clients 2379, 22379 and 32379; peers one above; metrics and health two above.
+# The client ports are 2379, 22379 and 32379, as in etcd's examples. Add 1 for the peer port, and 2 for the metrics and health port.
 set -euo pipefail
 
 repository=$(CDPATH='' cd "$(dirname "$0")/.." && pwd)

@@ -1,6 +1,8 @@
 #!/usr/bin/env bash
-# Unpacks etcd 3.5 of Debian 13 into the cache, without installing it, and prints its path. Needs no root, and no network the second time.
-# Debian 12 has etcd 3.4, which responds to several requests differently from later versions and is slower.
+# SPDX-License-Identifier: Apache-2.0
+
+# Unpacks etcd 3.5 from Debian 13 into the cache, without installing it, and prints its path. Does not need root, and works offline after
+# the first run. Debian 12 has etcd 3.4, which responds to several requests differently from later versions and is slower.
 set -euo pipefail
 
 here=$(CDPATH='' cd "$(dirname "$0")" && pwd)

@@ -1,13 +1,15 @@
-# Messages about the progress of a script. Source this file.
+# SPDX-License-Identifier: Apache-2.0
+
+# Helpers that print progress messages. Source this file.
 # shellcheck shell=bash
 
-# Scripts that this one starts continue its count of seconds.
+# Exported, so that child scripts report elapsed time from the same starting point.
 export PROGRESS_START=${PROGRESS_START:-$(date +%s)}
 
 progress() { printf '[%4ds] %s\n' $(($(date +%s) - PROGRESS_START)) "$*" >&2; }
 
-# with_progress WHAT COMMAND...: runs a command quietly. While it runs, prints the last line of its output from time to time; prints the rest if it
-# fails. The command runs without `set -e` if it is a function.
+# with_progress WHAT COMMAND...: runs a command quietly. While it runs, prints the last line of its output from time to time; prints more of
+# the output if it fails. The command runs without `set -e` if it is a function.
 with_progress() {
   local what=$1 log reporter code=0
   shift
@@ -23,12 +25,12 @@ with_progress() {
   return "$code"
 }
 
-# Ends with the script if that is interrupted. Its sleep must not keep the script's output open.
+# Prints progress periodically, and exits if the parent script is interrupted. The sleep must not keep the script's output open.
 report_progress() {
   local last
   sleep 4 > /dev/null 2>&1
   while kill -0 $$ 2> /dev/null && [ -f "$2" ]; do
-    # Without colours, and without the marks of kind.
+    # Strip colour codes and kind's status symbols.
     last=$(tr '\r' '\n' < "$2" | sed -e 's/[[:cntrl:]]\[[0-9;?]*[a-zA-Z]//g' -e 's/^[^[:alnum:]#]*//' -e 's/[[:space:].]*$//' -e '/^$/d' | tail -n 1 | cut -c 1-100)
     progress "$1${last:+ ($last)} ..."
     sleep 10 > /dev/null 2>&1

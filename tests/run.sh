@@ -1,7 +1,9 @@
 #!/usr/bin/env bash
+# SPDX-License-Identifier: Apache-2.0
+
 # Builds the solution and runs the tests of all projects except EndToEnd and Benchmarks. Prints a line for each project, and at the end
 # `N passed, N failed`. The complete output is in artifacts/tests/.
-#   tests/run.sh [PROJECT ...] [-- OPTION ...]   runs only these projects, such as Consensus, with options of the test runner, such as -method '*Vote*'
+#   tests/run.sh [PROJECT ...] [-- OPTION ...]   runs only these projects, such as Consensus, with runner options such as -method '*Vote*'
 #   tests/run.sh --quick                         runs all tests that start no processes, with a tenth of the random cases
 set -euo pipefail
 
@@ -15,10 +17,10 @@ logs=$repository/artifacts/tests
 quick_projects=(tests/Simulation tests/Unit/* tests/Integration/Fuzzing)
 all_projects=(tests/Unit/* tests/Simulation tests/Integration/*)
 
-# Some projects with unit tests also contain tests with this trait, which start processes.
+# Some unit test projects include tests that start processes. This trait identifies them.
 without_processes=(-trait- Starts=processes)
 
-# Prints the folder of a project, given its name.
+# Prints the directory of a project, given its name.
 folder_of() {
   local folder
   for folder in tests/Unit/"$1" tests/Integration/"$1" tests/"$1"; do
@@ -36,7 +38,8 @@ build() {
   fi
 }
 
-# Runs a project that is already built, and prints its result. A project that ends without a summary, for example after a crash, has failed.
+# Runs a project that is already built, and prints its result. A project that exits without a summary, for example after a crash, counts as
+# failed.
 run_project() {
   local folder=$1 name=${1##*/} assembly log code=0 summary
   shift
@@ -60,8 +63,8 @@ summary_of() {
 
 failures_in() { grep -E -A 12 '\[FAIL\]|\[ERROR\]' "$1" | sed -n 1,80p || true; }
 
-# The tests of the operator use a complete kube-apiserver, and one for custom resources of a current Kubernetes version. Both are built from
-# Debian packages. On other systems, they must exist already.
+# The operator tests need a full kube-apiserver, and a CRD-only API server from a current Kubernetes release. Both are built from Debian
+# packages. On other systems, they must already exist.
 need_api_servers() {
   command -v apt-get > /dev/null || return 0
   if [ "$(id -u)" = 0 ]; then

@@ -29,7 +29,7 @@ jobs:
         if: failure()
         with: {name: test-logs, path: artifacts/tests}
   kubeops:
-    # The operator with the published packages instead of operator/KubeOps. The other jobs build it with the latter.
+    # Builds the operator against the published KubeOps packages. All other jobs use operator/KubeOps.
     runs-on: ubuntu-24.04
     timeout-minutes: 30
     steps:

@@ -1,9 +1,9 @@
-# Compiles the operator for the platform of the Docker server and puts it, with the .NET runtime, into an image without a shell. The context is
-# the root of the repository: docker build --file operator/Host/Dockerfile .
+# Compiles the operator for the Docker server's platform and packages it with the .NET runtime in an image without a shell. Build from the
+# repository root: `docker build --file operator/Host/Dockerfile .`
 ARG SDK=mcr.microsoft.com/dotnet/sdk:10.0-noble-aot
 ARG BASE=mcr.microsoft.com/dotnet/runtime-deps:10.0-noble-chiseled
 
-# Only the files that a restore reads, so that its layer is reused until a dependency changes.
+# This stage keeps only the files that `dotnet restore` reads, so that the restore layer stays cached until a dependency changes.
 FROM ${SDK} AS projects
 COPY . /source/
 RUN find /source -type f ! -name '*.csproj' ! -name '*.props' ! -name '*.json' -delete
@@ -15,7 +15,7 @@ RUN dotnet restore operator/Host -p:ForImage=true
 COPY datastore/Consensus/ datastore/Consensus/
 COPY datastore/Protocol/ datastore/Protocol/
 COPY operator/ operator/
-# Fixed times make the layer depend on the content alone.
+# Reset the timestamps, so that the layer digest depends only on the file contents.
 RUN dotnet publish operator/Host -c Release -p:ForImage=true --no-restore --output /image/app \
     && chmod -R a+rX /image && find /image -exec touch --no-dereference --date=@0 {} +
 

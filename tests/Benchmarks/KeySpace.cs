@@ -19,7 +19,7 @@ internal static class KeySpace
 
     public static string Name(long number) => $"{Prefix}{number:0000000000}";
 
-    /// <summary>Random bytes, which cannot be compressed. Equal seeds produce equal values.</summary>
+    /// <summary>Returns random, incompressible bytes. The same seed produces the same value.</summary>
     public static byte[] NewValue(int seed)
     {
         var value = new byte[ValueBytes];

@@ -73,7 +73,9 @@ internal static class LoadCommand
         return root.Parse(args).InvokeAsync();
     }
 
-    /// <summary>Members run in another folder, so relative paths must be resolved. Names without a folder are found in PATH.</summary>
+    /// <summary>
+    /// Makes a relative path absolute, because members run in a different directory. Bare names are left for the PATH lookup.
+    /// </summary>
     private static string ToFullPath(string program) =>
         program.Contains('/', StringComparison.Ordinal) ? Path.GetFullPath(program) : program;
 }

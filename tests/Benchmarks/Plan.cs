@@ -28,12 +28,12 @@ internal sealed record Plan
 
     public required int Rounds { get; init; }
 
-    /// <summary>The time without measurement at the start of each load.</summary>
+    /// <summary>The unmeasured period at the start of each load.</summary>
     public required TimeSpan WarmUp { get; init; }
 
     public required TimeSpan Measured { get; init; }
 
-    /// <summary>The number of times that the leader is killed in each round. 0 also skips the restart.</summary>
+    /// <summary>How many times the leader is killed in each round. A value of 0 also skips the restart measurement.</summary>
     public required int LeaderKills { get; init; }
 
     public required Target Target { get; init; }

@@ -5,7 +5,7 @@ using BenchmarkDotNet.Running;
 using Raft.Benchmarks;
 using Raft.Benchmarks.Servers;
 
-// run.sh describes the arguments. The load generator also starts this program as a member of the ceiling.
+// See run.sh for the arguments. The load generator also starts this executable as a ceiling server.
 return args switch
 {
     ["micro", .. var rest] => Micro(rest),

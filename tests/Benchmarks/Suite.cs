@@ -8,8 +8,8 @@ using Raft.Benchmarks.Servers;
 namespace Raft.Benchmarks;
 
 /// <summary>
-/// Runs the servers in alternating order, each with empty data. Temporary load on the machine then affects all of them, and the
-/// medians exclude it.
+/// Runs the servers in alternating rounds, each time with empty data directories. Background load on the machine then affects all servers
+/// alike, and the medians filter out spikes.
 /// </summary>
 internal sealed class Suite(Plan plan)
 {

@@ -1,12 +1,14 @@
 #!/usr/bin/env bash
-# Measures this server, etcd and a server that does nothing with the same loads. Each runs as three local processes that sync their writes.
+# SPDX-License-Identifier: Apache-2.0
+
+# Runs the same loads against this server, etcd and a no-op server. Each runs as three local processes that sync their writes.
 # Prints a table, and writes it to docs/benchmarks.md after a complete run.
 #   run.sh                     runs three rounds, which takes about half an hour
 #   run.sh --quick             runs one short round, which takes about three minutes
 #   run.sh --only put-,get-64  selects loads; --servers raft,etcd selects servers; --help lists all options
-#   run.sh micro [OPTIONS]     runs the microbenchmarks with options of BenchmarkDotNet, such as --filter '*Read*'
-#   DATA         the folder for the data of the members (default .run/bench in the repository)
-#   RAFT_SERVER  the path of the server to measure, instead of the program of the image
+#   run.sh micro [OPTIONS]     runs the microbenchmarks with BenchmarkDotNet options, such as --filter '*Read*'
+#   DATA         the directory for the members' data (default .run/bench in the repository)
+#   RAFT_SERVER  the server binary to measure (default: built with the same settings as the image)
 set -euo pipefail
 
 repository=$(CDPATH='' cd "$(dirname "$0")/../.." && pwd)
@@ -21,7 +23,7 @@ build() {
   dotnet build "$project/Raft.Benchmarks.csproj" -c Release --nologo -v quiet >&2
 }
 
-# Publishes the program with the settings of the image (tests/EndToEnd/images/build.sh).
+# Publishes the server with the same settings as the image (tests/EndToEnd/images/build.sh).
 publish_server() {
   need_linker
   echo "publishing the server ..." >&2

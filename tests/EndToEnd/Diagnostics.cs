@@ -9,7 +9,7 @@ internal sealed class Diagnostics(EndToEndEnvironment environment)
 {
     private const string Clusters = EndToEndEnvironment.Namespace;
 
-    /// <summary>Writes a folder with one file for each command. If a command fails, its file contains the error.</summary>
+    /// <summary>Writes a directory with one file for each command. If a command fails, its file contains the error.</summary>
     public async Task WriteReportAsync(string scenario, Exception failure)
     {
         var folder = Path.Combine(

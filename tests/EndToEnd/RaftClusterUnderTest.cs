@@ -13,7 +13,7 @@ namespace Raft.EndToEnd.Tests;
 /// <summary>A RaftCluster that tests create, change and delete with kubectl while a client uses it.</summary>
 internal sealed class RaftClusterUnderTest(EndToEndEnvironment environment, string name)
 {
-    /// <summary>The default of the server. Tests express limits as multiples of it.</summary>
+    /// <summary>The server's default election timeout. Tests express time limits as multiples of this value.</summary>
     public static readonly TimeSpan ElectionTimeout = TimeSpan.FromSeconds(1);
 
     private const string Namespace = EndToEndEnvironment.Namespace;
@@ -70,8 +70,8 @@ internal sealed class RaftClusterUnderTest(EndToEndEnvironment environment, stri
         resource["status"]?["conditions"]?.AsArray().FirstOrDefault(condition => (string?)condition!["type"] == type);
 
     /// <summary>
-    /// Waits until the cluster matches its specification according to the operator and to each member: the number of voters, no
-    /// learners, a single leader, and ready pods of the latest revision.
+    /// Waits until both the operator and every member report that the cluster matches its spec: the expected number of voters, no learners,
+    /// a single leader, and ready pods at the latest revision.
     /// </summary>
     public Task WaitUntilStableAsync(int replicas, string? version = null) =>
         Until.NoProblemAsync($"{name} with {replicas} members", Timeout, async stop =>

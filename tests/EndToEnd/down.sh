@@ -1,5 +1,7 @@
 #!/usr/bin/env bash
-# Stops the cluster that `make up` has started. Its data stays for the next `make up`; WIPE=1 deletes it.
+# SPDX-License-Identifier: Apache-2.0
+
+# Stops the cluster that `make up` started. Its data is kept for the next `make up`; WIPE=1 deletes it.
 set -euo pipefail
 
 here=$(CDPATH='' cd "$(dirname "$0")" && pwd)

@@ -1,9 +1,11 @@
 #!/usr/bin/env bash
-# Starts the cluster, builds and loads the images, and runs the scenarios. Ends with the table of results, which stays in artifacts/e2e/ together
-# with a folder of logs for each scenario that failed.
+# SPDX-License-Identifier: Apache-2.0
+
+# Starts the cluster, builds and loads the images, and runs the scenarios. Prints the results table and saves it in artifacts/e2e/,
+# together with the logs of each failed scenario.
 #   run.sh [FILTER]     only the test classes or methods whose name contains FILTER
-# STORE=raft keeps the objects of Kubernetes in three members of this datastore, and kills their leader every 150 seconds.
-# KEEP=1 leaves the cluster running. A cluster that ran before is always left running.
+# STORE=raft stores Kubernetes objects in three members of this datastore, and kills their leader every 150 seconds.
+# KEEP=1 leaves the cluster running. A cluster that was already running is always left running.
 set -euo pipefail
 
 here=$(CDPATH='' cd "$(dirname "$0")" && pwd)

@@ -1,6 +1,8 @@
 #!/usr/bin/env bash
-# Starts a Kubernetes cluster, installs the operator with Helm, creates the RaftCluster of docs/examples, and writes a value to it. Steps that an
-# earlier run has completed are skipped. cluster/cluster describes RAFT_CLUSTER, and images/build.sh the settings of the images.
+# SPDX-License-Identifier: Apache-2.0
+
+# Starts a Kubernetes cluster, installs the operator with Helm, creates the RaftCluster from docs/examples, and writes a value to it.
+# Steps completed by an earlier run are skipped. See cluster/cluster for RAFT_CLUSTER, and images/build.sh for the image settings.
 #   LOCAL_PORT   the local port to which the datastore is forwarded
 set -euo pipefail
 
@@ -20,7 +22,7 @@ install_operator() {
     --set "image.repository=${1%:*},image.tag=${1##*:}" --wait --timeout 5m
 }
 
-# A sample that exists keeps the settings that the user has changed, and gets the new image.
+# If the sample cluster already exists, only its image is updated, so that the user's changes are preserved.
 apply_sample() {
   local name=${1%:*} tag=${1##*:}
   if kubectl get raftcluster "$sample" > /dev/null 2>&1; then
@@ -60,7 +62,7 @@ export KUBECONFIG='$KUBECONFIG'
 export ETCDCTL_API=3 ETCDCTL_ENDPOINTS=https://localhost:$local_port
 export ETCDCTL_CACERT='$access/ca.crt' ETCDCTL_CERT='$access/tls.crt' ETCDCTL_KEY='$access/tls.key'
 ENV
-  # Only where the user has no kubectl that works.
+  # Add the cached kubectl to PATH only if the user has no working kubectl.
   [[ $(command -v kubectl) != "$raft_cache"/* ]] || echo "export PATH='$raft_cache/path/kubectl':\$PATH" >> "$access/env"
 }
 
@@ -72,7 +74,8 @@ request() {
 
 stop_forwarding() { kill "$forward" 2> /dev/null || true; }
 
-# Writes and reads a value through a forwarded port, as the printed commands do. Each attempt has its own port-forward, which ends with its pod.
+# Writes and reads a value through a forwarded port, as the printed commands do. Each attempt starts a new port-forward, because a
+# port-forward breaks when its pod stops.
 write_value() {
   local deadline=$((SECONDS + 120)) key value written=
   key=$(printf greeting | base64) value=$(printf hello | base64)
@@ -110,7 +113,7 @@ save_access
 if command -v curl > /dev/null; then
   with_progress 'writing and reading a value' write_value
 fi
-# After a start of the nodes, the first status was that of the time before.
+# Check again: if the nodes were just restarted, the first check may have seen a stale status.
 await_available "${datastore##*:}"
 kubectl get raftclusters
 cat <<READY

@@ -15,16 +15,16 @@ internal static partial class Program
 
     private static void Main()
     {
-        // The runtime requires an entry point. It stays loaded afterwards.
+        // The runtime requires an entry point. The runtime stays loaded after Main returns.
     }
 
-    /// <summary>The rules that can be broken: a line with the ID, the name, the code and an example for each.</summary>
+    /// <summary>Returns the rules that can be broken, one per line, each with its ID, name, code location and example.</summary>
     [JSExport]
     internal static string GetRules() =>
         string.Join('\n', BrokenRules.All.Select(static rule => $"{rule.Id}\t{rule.Name}\t{rule.Code}\t{rule.Example}"));
 
     /// <summary>Starts a run, which replaces the previous one with the same name.</summary>
-    /// <returns>The frames from a time to another one; see <see cref="Recorder"/>.</returns>
+    /// <returns>The frames in the given time range; see <see cref="Recorder"/>.</returns>
     [JSExport]
     internal static string Start(string name, string link, double from, double until)
     {
@@ -38,7 +38,7 @@ internal static partial class Program
     [JSExport]
     internal static string Continue(string name, double until) => Runs[name].Record(0, (long)until);
 
-    /// <summary>Tries random scripts with consecutive seeds. Returns the link of a counterexample, or an empty string.</summary>
+    /// <summary>Tries random scripts with consecutive seeds. Returns a link to a counterexample, or an empty string.</summary>
     [JSExport]
     internal static string Search(string rule, double seed, int attempts)
     {

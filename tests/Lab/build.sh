@@ -1,9 +1,11 @@
 #!/usr/bin/env bash
+# SPDX-License-Identifier: Apache-2.0
+
 # Builds the lab: one HTML file with the consensus core as WebAssembly, its source code and the page. Prints the path of the file.
 #   build.sh          compiles the consensus core and builds the page
 #   build.sh --page   builds only the page, after a change in Page/
 #   build.sh --open   also opens the page if there is a desktop
-# SEEDS="3 42" adds the timelines of these seeds of the simulator.
+# SEEDS="3 42" adds the simulator timelines for these seeds.
 set -euo pipefail
 CDPATH='' cd "$(dirname "$0")/../.."
 page=tests/Lab/Page
@@ -12,7 +14,7 @@ runtime=$published/wwwroot/_framework
 output=artifacts/lab/raft-lab.html
 
 if [ "${1:-}" != --page ] || [ ! -d "$runtime" ]; then
-  rm -rf "$published" # Files of earlier builds have other names, and would stay.
+  rm -rf "$published" # Files from earlier builds have different names and would not be overwritten.
   dotnet publish tests/Lab -c Release -o "$published" --nologo -v quiet >&2
 fi
 
@@ -20,8 +22,8 @@ for seed in ${SEEDS:-}; do tests/Simulation/run.sh --seed "$seed" > /dev/null; d
 
 encode() { base64 | tr -d '\n'; }
 
-# Prints the runtime and the source code as JSON: each name with the compressed content. In a worker that is created from a Blob, scripts
-# have no usable import.meta.url.
+# Prints the runtime and the source code as a JSON object that maps file names to compressed contents. import.meta.url is replaced, because
+# it is unusable in a worker created from a Blob.
 files() {
   local file name separator=
   printf '{'
@@ -52,7 +54,7 @@ import_map() {
   printf '}}'
 }
 
-# Replaces each line {{NAME}} of the template.
+# Replaces each {{NAME}} line in the template.
 mkdir -p "$(dirname "$output")"
 while IFS= read -r line; do
   case $line in

@@ -1,8 +1,10 @@
 #!/usr/bin/env bash
-# Runs the simulator, in which members with the production code use a simulated clock, network and disk.
+# SPDX-License-Identifier: Apache-2.0
+
+# Runs the simulator, in which the production code runs on a simulated clock, network and disk.
 #   run.sh --seed 42              replays a run, prints its trace, and writes its timeline to artifacts/sim
-#   run.sh --seeds 1000           runs this number of seeds on all cores (default 200); --from N selects the first one
-#   run.sh --mutations            breaks each rule in turn, and prints how many seeds are necessary to detect it
+#   run.sh --seeds 1000           runs the given number of seeds on all cores (default 200); --from N selects the first seed
+#   run.sh --mutations            breaks each rule in turn, and prints how many seeds are needed to detect the violation
 #   run.sh --mutation quorum      breaks the first rule whose name contains this text, and writes the timeline of the run that detects it
 set -euo pipefail
 CDPATH='' cd "$(dirname "$0")"

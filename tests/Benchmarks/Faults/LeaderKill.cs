@@ -46,7 +46,9 @@ internal sealed class LeaderKill(MeasuredCluster cluster)
         }
     }
 
-    /// <summary>Continues until writes succeed regularly, but at least for a few seconds, because the next leader may fail too.</summary>
+    /// <summary>
+    /// Whether to keep measuring: until writes succeed steadily, and for at least a few seconds, because the next leader may fail too.
+    /// </summary>
     private bool HasNotRecovered(long killed)
     {
         var passed = Stopwatch.GetElapsedTime(killed);
@@ -64,7 +66,7 @@ internal sealed class LeaderKill(MeasuredCluster cluster)
         }
         catch (RpcException)
         {
-            // The measured gap contains failed writes.
+            // Failed writes are expected; they show up in the measured gap.
         }
     }
 }

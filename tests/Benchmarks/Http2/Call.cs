@@ -9,8 +9,8 @@ using Google.Protobuf;
 namespace Raft.Benchmarks.Http2;
 
 /// <summary>
-/// A gRPC call of one client. The client uses the same object for all its calls, one at a time. Responses are not decoded,
-/// because this would increase the cost of the load generator.
+/// A gRPC call. Each client reuses the same object for all its calls, one at a time. Responses are not decoded, which keeps the load
+/// generator's CPU usage low.
 /// </summary>
 internal abstract class Call
 {
@@ -25,13 +25,13 @@ internal abstract class Call
     private uint _resetBy;
     private long _begun;
 
-    /// <summary>The index in the list of its connection.</summary>
+    /// <summary>The index of this call in its connection's call list.</summary>
     public int Slot { get; set; }
 
-    /// <summary>A pinned array, see <see cref="PathOf"/>.</summary>
+    /// <summary>The method path as a pinned array; see <see cref="PathOf"/>.</summary>
     public abstract byte[] Path { get; }
 
-    /// <summary>The request with its gRPC prefix, see <see cref="Frame"/>. It must not change during the call.</summary>
+    /// <summary>The request with its gRPC prefix; see <see cref="Frame"/>. It must not change during the call.</summary>
     public abstract byte[] Request { get; }
 
     /// <summary>Whether the client keeps its side of the stream open after the request.</summary>
@@ -39,15 +39,15 @@ internal abstract class Call
 
     public bool IsInFlight { get; private set; }
 
-    /// <summary>The time since the start of the call, in ticks of the stopwatch.</summary>
+    /// <summary>The time since the start of the call, in stopwatch ticks.</summary>
     public long Elapsed => Stopwatch.GetTimestamp() - _begun;
 
-    /// <summary>The number of sent bytes of the request.</summary>
+    /// <summary>The number of request bytes sent so far.</summary>
     public int SentBytes { get; set; }
 
     public int HttpStatus { get; set; }
 
-    /// <summary>Negative if the call has ended without a status.</summary>
+    /// <summary>The gRPC status code, or a negative value if the call ended without a status.</summary>
     public int GrpcStatus { get; set; }
 
     /// <summary>The reason for the last failure.</summary>
@@ -91,8 +91,8 @@ internal abstract class Call
         {
             for (; _prefixBytes < PrefixBytes && !data.IsEmpty; data = data[1..])
             {
-                // The first byte is the compression flag, which is 0 because the client does not support compression. The others are the
-                // length.
+                // The first byte is the compression flag, which is 0 because the client does not support compression. The other four bytes
+                // hold the message length.
                 _messageBytes = _prefixBytes++ == 0 ? 0 : (_messageBytes << 8) | data[0];
                 _missingBytes = _messageBytes;
             }
@@ -120,7 +120,7 @@ internal abstract class Call
     protected abstract void OnMessage(int bytes);
 
     /// <summary>
-    /// Called at the end of the call. After a success, the next call may start at once. After a failure, it must be delayed.
+    /// Called when the call completes. The next call may start immediately after a success, but must be delayed after a failure.
     /// </summary>
     protected abstract void OnEnd(bool succeeded);
 }

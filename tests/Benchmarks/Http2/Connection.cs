@@ -9,8 +9,8 @@ using System.Runtime.InteropServices;
 namespace Raft.Benchmarks.Http2;
 
 /// <summary>
-/// An HTTP/2 connection to a member, which several clients share. A single thread serves it, and requests allocate no memory. If
-/// the connection is lost, all its calls fail, and the next call opens it again.
+/// An HTTP/2 connection to a member, shared by several clients. A single thread serves it, and requests allocate no memory. If the
+/// connection is lost, all its calls fail, and the next call reconnects.
 /// </summary>
 internal sealed unsafe class Connection : IDisposable
 {
@@ -69,7 +69,7 @@ internal sealed unsafe class Connection : IDisposable
         _mayHaveFrames = true;
     }
 
-    /// <summary>Processes received data. Calls that end may start again.</summary>
+    /// <summary>Processes received data. Completed calls may be restarted from their callbacks.</summary>
     public void Receive(byte[] buffer)
     {
         _mayHaveFrames = true;
@@ -243,7 +243,7 @@ internal sealed unsafe class Connection : IDisposable
             connection.CallOf(stream)?.Receive(new ReadOnlySpan<byte>(data, (int)length));
             return 0;
         }
-#pragma warning disable CA1031 // Exceptions must not pass through C code. Receive throws this one again.
+#pragma warning disable CA1031 // Exceptions must not pass through C code. Receive rethrows the exception.
         catch (Exception thrown)
 #pragma warning restore CA1031
         {

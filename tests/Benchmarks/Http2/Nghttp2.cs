@@ -4,9 +4,7 @@ using System.Runtime.InteropServices;
 
 namespace Raft.Benchmarks.Http2;
 
-/// <summary>
-/// The functions of nghttp2, a C library for HTTP/2, that the load generator uses. All versions of the library contain them.
-/// </summary>
+/// <summary>Bindings for nghttp2, a C library for HTTP/2. Only the functions that the load generator needs are declared.</summary>
 internal static unsafe partial class Nghttp2
 {
     public const byte PointersStayValid = 0x02 | 0x04;

@@ -4,7 +4,7 @@ using System.Runtime.InteropServices;
 
 namespace Raft.Benchmarks.Http2;
 
-/// <summary>System calls for sockets, without the overhead of the class <see cref="System.Net.Sockets.Socket"/>.</summary>
+/// <summary>System calls for sockets, without the overhead of the <see cref="System.Net.Sockets.Socket"/> class.</summary>
 internal static unsafe partial class Posix
 {
     public const short Readable = 1;

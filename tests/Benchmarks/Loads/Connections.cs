@@ -8,9 +8,9 @@ using Raft.Processes;
 namespace Raft.Benchmarks.Loads;
 
 /// <summary>
-/// The HTTP/2 connections that all clients of a load share, and the thread that serves them. After it has received the responses
-/// of a connection, it sends the next requests of these clients together. This minimizes the CPU time of the load generator,
-/// which runs on the same machine as the servers.
+/// The HTTP/2 connections that all clients of a load share, and the thread that serves them. The thread reads all available responses from
+/// a connection, then sends those clients' next requests in one batch. This minimizes the CPU time of the load generator, which runs on the
+/// same machine as the servers.
 /// </summary>
 internal sealed class Connections : IDisposable
 {
@@ -18,7 +18,7 @@ internal sealed class Connections : IDisposable
 
     private const int BufferBytes = 256 * 1024;
 
-    // Interval for checking whether the load has ended, if no responses arrive.
+    // How often to check whether the load has finished while no responses arrive.
     private const int CheckIntervalMs = 50;
 
     private static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(60);
@@ -36,7 +36,7 @@ internal sealed class Connections : IDisposable
 
     public int Members { get; }
 
-    /// <summary>Creates the connections: one to the leader, one to each other member, and so on.</summary>
+    /// <summary>Opens connections to the target members in round-robin order, starting with the leader.</summary>
     public static async Task<Connections> OpenAsync(MeasuredCluster cluster, Target target, CancellationToken stop)
     {
         var leader = await cluster.GetLeaderAsync();
@@ -54,7 +54,7 @@ internal sealed class Connections : IDisposable
     /// <summary>Starts a call. Must run on the thread of <see cref="RunAsync"/>.</summary>
     public void Start(Call call) => _connectionOf[call].Start(call);
 
-    /// <summary>Starts a call after a delay, which is required after a failure.</summary>
+    /// <summary>Starts a call after a delay. Failed calls must be restarted this way.</summary>
     public void StartAfter(TimeSpan pause, Call call) =>
         _paused.Enqueue(call, Stopwatch.GetTimestamp() + (long)(pause.TotalSeconds * Stopwatch.Frequency));
 

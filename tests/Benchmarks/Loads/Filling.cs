@@ -98,7 +98,7 @@ internal sealed class Filling
             }
             else if (GrpcStatus is Unavailable or < 0 && ++_attempts < AttemptsMax)
             {
-                // On a slow machine, the leader may change. The same write can be repeated, because it is idempotent.
+                // On a slow machine, the leader may change. Retrying is safe, because the write is idempotent.
                 filling._connections.StartAfter(Pause, this);
             }
             else

@@ -33,7 +33,7 @@ internal sealed class LatencyHistogram
         Count += other.Count;
     }
 
-    /// <summary>The latency that this share of the requests has not exceeded.</summary>
+    /// <summary>Returns the latency within which the given fraction of the requests completed.</summary>
     public TimeSpan Percentile(double share)
     {
         var wanted = (long)Math.Ceiling(Count * share);

@@ -2,16 +2,16 @@
 
 namespace Raft.Benchmarks.Loads;
 
-/// <summary>A load, in which each client sends its requests sequentially.</summary>
+/// <summary>A load in which each client sends its requests sequentially.</summary>
 /// <param name="Name">The name for <c>--only</c>.</param>
 /// <param name="Title">The title in the report.</param>
 /// <param name="Clients">The number of concurrent clients.</param>
 /// <param name="NewRequests">
-/// Creates the requests of a client. It sends them in random order and with random keys, unless <see cref="IsCycle"/> is set.
+/// Creates a client's requests. The client sends them in random order and with random keys, unless <see cref="IsCycle"/> is set.
 /// </param>
 internal sealed record Load(string Name, string Title, int Clients, Func<int, RequestTemplate[]> NewRequests)
 {
-    /// <summary>The number of keys after the selected key that a request accesses.</summary>
+    /// <summary>How many keys a request accesses beyond the selected key.</summary>
     public int KeysBehind { get; init; }
 
     /// <summary>Whether a client repeats its requests in order. All requests of a cycle use the same key.</summary>

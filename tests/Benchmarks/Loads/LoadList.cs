@@ -26,9 +26,7 @@ internal static class LoadList
         Of("watch", "watch, delivered events", Watchers, _ => []) with { Watchers = Watchers },
     ];
 
-    /// <summary>
-    /// A mixed load before the others, after which a server with a just-in-time compiler has compiled most of its code.
-    /// </summary>
+    /// <summary>A mixed load that runs first, so that a JIT-compiled server has compiled most of its code before it is measured.</summary>
     public static Load WarmUp { get; } =
         Of("warm-up", "", 64, number => [Put(number), Get(isSerializable: false), Get(isSerializable: true), Transaction(number)]);
 
@@ -66,7 +64,10 @@ internal static class LoadList
         },
         responseBytesMin: 8);
 
-    /// <summary>The keys are deleted with the lease. They are outside of the ranges that other loads read.</summary>
+    /// <summary>
+    /// Creates the requests for one lease lifecycle. Revoking the lease deletes its keys, so they are outside the ranges that other loads
+    /// read.
+    /// </summary>
     private static RequestTemplate[] LeaseCycle(int client)
     {
         var (id, put) = (client + 1, PutOf(client, BeyondAllKeys));

@@ -4,7 +4,7 @@ using Raft.Benchmarks.Http2;
 
 namespace Raft.Benchmarks.Loads;
 
-/// <summary>Runs a load on a cluster, first without and then with measurement.</summary>
+/// <summary>Runs a load against a cluster: first a warm-up, then the measurement.</summary>
 internal sealed class LoadRun
 {
     private static readonly TimeSpan PauseAfterFailure = TimeSpan.FromMilliseconds(10);

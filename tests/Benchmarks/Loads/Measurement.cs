@@ -27,18 +27,18 @@ internal sealed record Measurement(LatencyHistogram Latencies, ResourceSample Re
 
     public double P999Ms => Latencies.Percentile(0.999).TotalMilliseconds;
 
-    /// <summary>The sum of all members.</summary>
+    /// <summary>The CPU time per request in microseconds, summed over all members.</summary>
     public double ServerCpuUs => PerRequest(CpuUs(Resources.After) - CpuUs(Resources.Before));
 
     public double GeneratorCpuUs => PerRequest(Resources.GeneratorCpu.TotalMicroseconds);
 
-    /// <summary>The resident memory of the member that uses the most.</summary>
+    /// <summary>The highest resident memory usage of any member.</summary>
     public double ResidentMiB => Resources.After.Max(static usage => usage.ResidentBytes) / 1048576.0;
 
-    /// <summary>The anonymous memory of the member that uses the most.</summary>
+    /// <summary>The highest anonymous memory usage of any member.</summary>
     public double AnonymousMiB => Resources.After.Max(static usage => usage.AnonymousBytes) / 1048576.0;
 
-    /// <summary>The sum of all members.</summary>
+    /// <summary>The bytes written to disk per request, summed over all members.</summary>
     public double WrittenBytes => PerRequest(Resources.WrittenBytes ?? double.NaN);
 
     public override string ToString() => string.Create(

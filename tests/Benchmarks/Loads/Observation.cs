@@ -6,7 +6,7 @@ using Raft.Benchmarks.Servers;
 namespace Raft.Benchmarks.Loads;
 
 /// <summary>
-/// Notifies the clients of the start and the end of the measurement, and measures the resources that the members use in between.
+/// Notifies the clients when the measurement starts and stops, and measures the resources that the members use in between.
 /// </summary>
 internal sealed class Observation(MeasuredCluster cluster, DataDisk disk)
 {
@@ -17,7 +17,7 @@ internal sealed class Observation(MeasuredCluster cluster, DataDisk disk)
 
     public bool HasEnded => _hasEnded;
 
-    /// <summary>Runs on a separate thread, because the clients use the thread pool.</summary>
+    /// <summary>Runs the measurement on a dedicated thread, so that a busy thread pool cannot delay it.</summary>
     public Task<ResourceSample> RunAsync(TimeSpan warmUp, TimeSpan measured, CancellationToken stop) => Task.Factory.StartNew(
         () => Measure(warmUp, measured, stop), stop, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 

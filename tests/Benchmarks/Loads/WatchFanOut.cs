@@ -28,7 +28,7 @@ internal sealed class WatchFanOut(Load load, Connections connections, Observatio
             connections.Add(number, watchers[number]);
         }
 
-        // The members of the ceiling do not communicate, so each needs its own writer.
+        // Ceiling servers do not replicate, so each one needs its own writer.
         for (var member = 0; member < (kind.IsDurable ? 1 : connections.Members); member++)
         {
             _writers.Add(new(this));

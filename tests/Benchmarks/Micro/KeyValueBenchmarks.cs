@@ -70,7 +70,7 @@ public class KeyValueBenchmarks
         _store.Commit(transaction);
     }
 
-    /// <summary>A sequence without repetitions that looks random and is the same in every run.</summary>
+    /// <summary>Returns the next number in a deterministic pseudorandom sequence that has no duplicates.</summary>
     private ulong Scattered() => ++_next * 0x9E3779B97F4A7C15;
 
     private static ByteString Key(ulong number)

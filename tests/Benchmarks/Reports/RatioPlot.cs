@@ -7,7 +7,7 @@ using Raft.Benchmarks.Servers;
 
 namespace Raft.Benchmarks.Reports;
 
-/// <summary>Creates <c>docs/benchmarks.svg</c>: a bar for each load with the number of requests relative to etcd.</summary>
+/// <summary>Creates <c>docs/benchmarks.svg</c>: a bar chart of each load's throughput relative to etcd.</summary>
 internal static class RatioPlot
 {
     private const int LabelWidth = 250;

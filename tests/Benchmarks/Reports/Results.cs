@@ -5,7 +5,7 @@ using Raft.Benchmarks.Servers;
 
 namespace Raft.Benchmarks.Reports;
 
-/// <summary>Measured events in the life of a cluster.</summary>
+/// <summary>The cluster lifecycle events that are timed.</summary>
 internal enum Moment
 {
     /// <summary>The time to write all keys.</summary>
@@ -14,10 +14,10 @@ internal enum Moment
     /// <summary>The longest time without an acknowledged write during <see cref="Fill"/>.</summary>
     FillStall,
 
-    /// <summary>From the start of the processes without data to the first acknowledged write.</summary>
+    /// <summary>The time from starting empty members to the first acknowledged write.</summary>
     StartEmpty,
 
-    /// <summary>From the restart after kill -9 of all members to the first acknowledged write.</summary>
+    /// <summary>The time from restarting all members after kill -9 to the first acknowledged write.</summary>
     RestartWithData,
 
     /// <summary>The longest time without an acknowledged write after the leader was killed.</summary>
@@ -36,14 +36,14 @@ internal sealed class Results
 
     public void Add(ServerKind kind, Moment moment, TimeSpan time) => Add(_moments, (kind, moment), time);
 
-    /// <returns>Null if it was not measured.</returns>
+    /// <returns>The median over all rounds, or null if the load was not measured.</returns>
     public double? Median(ServerKind kind, Load load, Func<Measurement, double> value) =>
         _loads.TryGetValue((kind, load), out var list) ? Median(list.Select(value)) : null;
 
     public int Failures(ServerKind kind, Load load) =>
         _loads.TryGetValue((kind, load), out var list) ? list.Sum(static one => one.Failures) : 0;
 
-    /// <returns>Null if it was not measured.</returns>
+    /// <returns>The median over all rounds, or null if the event was not measured.</returns>
     public double? MedianMs(ServerKind kind, Moment moment) =>
         _moments.TryGetValue((kind, moment), out var times) ? Median(times.Select(static time => time.TotalMilliseconds)) : null;
 

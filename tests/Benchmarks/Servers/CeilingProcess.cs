@@ -9,9 +9,9 @@ using Microsoft.Extensions.Logging;
 namespace Raft.Benchmarks.Servers;
 
 /// <summary>
-/// The ceiling: a server with the same libraries and settings as the datastore that responds at once and stores nothing. It shows the
-/// maximum performance of gRPC services on this machine. Only a server that bypasses these services, for example to write to many streams
-/// together, can be faster.
+/// The ceiling: a server that uses the same libraries and settings as the datastore, but responds immediately and stores nothing. It shows
+/// the maximum performance of gRPC services on this machine. Only a server that bypasses these services, for example to write to many
+/// streams together, can be faster.
 /// </summary>
 internal static class CeilingProcess
 {

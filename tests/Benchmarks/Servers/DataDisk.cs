@@ -5,9 +5,8 @@ using System.Globalization;
 namespace Raft.Benchmarks.Servers;
 
 /// <summary>
-/// The disk with the data of the members. It counts the bytes that all processes have written. The counters of a process
-/// (write_bytes in /proc/PID/io) are too high, because Linux counts whole folios of up to a megabyte, but writes only their
-/// modified blocks.
+/// The disk that holds the members' data. Reports the bytes written by all processes. The per-process counters (write_bytes in
+/// /proc/PID/io) overcount, because Linux accounts for whole folios of up to a megabyte but writes only their dirty blocks.
 /// </summary>
 internal sealed class DataDisk
 {
@@ -18,7 +17,7 @@ internal sealed class DataDisk
 
     public DataDisk(DirectoryInfo folder)
     {
-        // The fields of mountinfo are: ID, parent, major:minor, root, mount point. The longest matching mount point contains the folder.
+        // The fields of mountinfo are: ID, parent, major:minor, root, mount point. The longest matching mount point contains the directory.
         var device = File.ReadLines("/proc/self/mountinfo")
             .Select(static line => line.Split(' '))
             .Where(mount => $"{folder.FullName}/".StartsWith(mount[4].TrimEnd('/') + "/", StringComparison.Ordinal))
@@ -27,7 +26,7 @@ internal sealed class DataDisk
         _statistics = File.Exists(statistics) ? statistics : null;
     }
 
-    /// <summary>Null if the data is not on a block device, for example in the file system of a container.</summary>
+    /// <summary>The total bytes written, or null if the data is not on a block device (for example, in a container file system).</summary>
     public long? WrittenBytes => _statistics is null
         ? null
         : SectorBytes * long.Parse(

@@ -7,7 +7,7 @@ using Raft.Protocol.Etcd;
 
 namespace Raft.Benchmarks.Servers;
 
-/// <summary>Three members of one of the compared servers. The requests of this class are not part of the measured load.</summary>
+/// <summary>A three-member cluster of one of the compared servers. Requests sent by this class are not part of the measured load.</summary>
 internal sealed class MeasuredCluster(ServerKind kind, DirectoryInfo data) : IAsyncDisposable
 {
     private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(1);
@@ -36,7 +36,7 @@ internal sealed class MeasuredCluster(ServerKind kind, DirectoryInfo data) : IAs
         return true;
     });
 
-    /// <summary>The leader, or the first member of the ceiling, which has no leader.</summary>
+    /// <summary>Returns the leader. The ceiling has no leader, so its first member is returned instead.</summary>
     public async Task<LocalMember> GetLeaderAsync() => kind.IsDurable ? await _cluster.WaitForLeaderAsync() : Members[0];
 
     public async Task PutAsync(LocalMember member, TimeSpan timeout) => await new KV.KVClient(_cluster.GetChannel(member)).PutAsync(

@@ -5,21 +5,21 @@ using Raft.Processes;
 namespace Raft.Benchmarks.Servers;
 
 /// <summary>A server that takes part in the comparison.</summary>
-/// <param name="Program">The program and its options.</param>
-/// <param name="IsDurable">Whether it stores data, so that restarts and failures can be measured.</param>
+/// <param name="Program">The executable and its options.</param>
+/// <param name="IsDurable">Whether the server stores data, so that restarts and failures can be measured.</param>
 internal sealed record ServerKind(ServerProgram Program, bool IsDurable)
 {
-    /// <summary>The server of this repository, with which the others are compared.</summary>
+    /// <summary>The name of this repository's server, against which the other servers are compared.</summary>
     public const string Raft = "raft";
 
     public const string Etcd = "etcd";
 
     public const string Ceiling = "ceiling";
 
-    // Above the default of etcd, which a long run would exceed.
+    // A long run would exceed etcd's default quota.
     private const string Quota = "--quota-backend-bytes=8589934592";
 
-    // The ceiling uses the configuration file of the load generator, which selects another garbage collector than that of the server.
+    // Selects the datastore's garbage collector. The ceiling would otherwise inherit the load generator's runtime configuration.
     private static readonly Dictionary<string, string> Variables = new() { ["DOTNET_gcServer"] = "0", ["DOTNET_gcConcurrent"] = "1" };
 
     public string Name => Program.Name;

@@ -10,8 +10,8 @@ namespace Raft.Benchmarks.Servers;
 /// <param name="Cpu">User and system time since the start.</param>
 /// <param name="ResidentBytes">The resident memory.</param>
 /// <param name="AnonymousBytes">
-/// The resident memory without mapped files. etcd maps its database, and the kernel can release these pages. The datastore uses
-/// the page cache of the kernel, which belongs to no process.
+/// The resident memory excluding mapped files. etcd maps its database, and the kernel can reclaim these pages. The datastore uses the
+/// kernel page cache, which is not attributed to any process.
 /// </param>
 internal readonly record struct Usage(TimeSpan Cpu, long ResidentBytes, long AnonymousBytes)
 {

@@ -4,19 +4,19 @@ using System.Diagnostics;
 
 namespace Raft.EndToEnd.Tests.Environment;
 
-/// <summary>A program has returned an exit code other than 0. The message contains its output.</summary>
+/// <summary>Thrown when a command exits with a nonzero code. The message contains its output.</summary>
 internal sealed class CommandFailedException(string command, int code, string output)
     : Exception($"`{command}` failed with exit code {code}:\n{output}")
 {
     public int Code { get; } = code;
 }
 
-/// <summary>Runs kubectl, helm and scripts, as a user does, in the environment of `make e2e`.</summary>
+/// <summary>Runs kubectl, helm and scripts, as a user would, in the environment of `make e2e`.</summary>
 internal static class Command
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(6);
 
-    /// <summary>Runs a program and returns its standard output.</summary>
+    /// <summary>Runs a command and returns its standard output.</summary>
     /// <exception cref="CommandFailedException">The exit code is not 0.</exception>
     public static async Task<string> RunAsync(string program, IEnumerable<string> arguments, string? input = null)
     {

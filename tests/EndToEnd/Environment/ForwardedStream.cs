@@ -28,7 +28,7 @@ internal sealed class ForwardedStream(Stream blocking, IDisposable connection) :
 
     public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
     {
-        // An empty read waits for data, which the underlying stream does not support. The next read waits instead.
+        // A zero-byte read is meant to wait for data, but the underlying stream does not support that. The next read waits instead.
         if (buffer.IsEmpty)
             return 0;
         var bytes = new byte[buffer.Length];

@@ -6,8 +6,7 @@ using k8s;
 namespace Raft.EndToEnd.Tests.Environment;
 
 /// <summary>
-/// Access to the Kubernetes cluster. Tests use kubectl and helm for the actions of a user, and the faster client library for
-/// observations.
+/// Access to the Kubernetes cluster. Tests use kubectl and helm for user actions, and the faster client library to read state.
 /// </summary>
 internal sealed class KubernetesAccess : IDisposable
 {

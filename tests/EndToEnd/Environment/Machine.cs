@@ -3,8 +3,8 @@
 namespace Raft.EndToEnd.Tests.Environment;
 
 /// <summary>
-/// Stops nodes and kills processes with the script <c>cluster/cluster</c>. A test that needs this is skipped if the cluster was
-/// not created by the script.
+/// Stops nodes and kills processes with the <c>cluster/cluster</c> script. A test that needs this is skipped if the cluster was not created
+/// by the script.
 /// </summary>
 internal sealed class Machine(string repository)
 {
@@ -19,10 +19,10 @@ internal sealed class Machine(string repository)
 
     public Task StartNodeAsync(string node) => RunAsync("start-node", node);
 
-    /// <summary>Sends SIGKILL to the processes in the containers of a pod.</summary>
+    /// <summary>Sends SIGKILL to the processes in a pod's containers.</summary>
     public Task KillAsync(string ns, string pod) => RunAsync("kill", ns, pod);
 
-    /// <summary>Overwrites a part of the log of a datastore pod, then kills its process.</summary>
+    /// <summary>Overwrites part of a datastore pod's write-ahead log, then kills its process.</summary>
     public Task DamageAsync(string ns, string pod) => RunAsync("damage", ns, pod);
 
     private async Task RunAsync(params string[] arguments)

@@ -8,9 +8,7 @@ using Raft.Protocol.Etcd;
 
 namespace Raft.EndToEnd.Tests.Environment;
 
-/// <summary>
-/// The certificate with which clients authenticate, and the authorities that they trust. The operator stores both in a Secret.
-/// </summary>
+/// <summary>The client certificate and the trusted CAs. The operator stores both in a Secret.</summary>
 internal sealed record ClientIdentity(X509Certificate2 Certificate, X509Certificate2Collection Authorities)
 {
     public static ClientIdentity From(V1Secret secret)
@@ -21,7 +19,7 @@ internal sealed record ClientIdentity(X509Certificate2 Certificate, X509Certific
         return new ClientIdentity(X509Certificate2.CreateFromPem(Text("tls.crt"), Text("tls.key")), authorities);
     }
 
-    /// <summary>Verifies the name and the chain, which must end with the authority of the cluster.</summary>
+    /// <summary>Verifies that the server certificate matches the host name and chains to the cluster CA.</summary>
     public bool Trusts(X509Certificate? certificate, SslPolicyErrors errors)
     {
         if (certificate is not X509Certificate2 presented || errors.HasFlag(SslPolicyErrors.RemoteCertificateNameMismatch))
@@ -66,8 +64,7 @@ internal sealed class MemberConnection : IDisposable
                 HttpHandler = handler,
                 DisposeHttpClient = true,
                 MaxReceiveMessageSize = 64 << 20,
-                // Reconnects quickly after a failure, so that the tests measure the downtime of the cluster and not the delay of the
-                // client.
+                // Reconnects quickly after a failure, so that the tests measure cluster downtime rather than client backoff.
                 InitialReconnectBackoff = TimeSpan.FromMilliseconds(50),
                 MaxReconnectBackoff = TimeSpan.FromMilliseconds(200),
             });

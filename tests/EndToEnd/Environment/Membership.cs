@@ -18,8 +18,8 @@ internal sealed class Membership(KubernetesAccess kubernetes, string ns, string 
     private long _refreshedAt;
 
     /// <summary>
-    /// The members with ready pods, ordered by name, like the endpoints of the client Service. Returns at once. The list is
-    /// refreshed in the background and at most about half a second old.
+    /// The members with ready pods, ordered by name, like the endpoints of the client Service. Returns immediately. The list is refreshed
+    /// in the background and is at most about half a second old.
     /// </summary>
     public IReadOnlyList<MemberConnection> Reachable()
     {
@@ -35,7 +35,7 @@ internal sealed class Membership(KubernetesAccess kubernetes, string ns, string 
         return _reachable;
     }
 
-    /// <summary>Returns why the cluster does not have this number of healthy members, or null.</summary>
+    /// <summary>Returns null if the cluster has the given number of healthy members, or else a description of the problem.</summary>
     public async Task<string?> GetProblemAsync(int replicas, CancellationToken stop)
     {
         await RefreshAsync();
@@ -80,7 +80,7 @@ internal sealed class Membership(KubernetesAccess kubernetes, string ns, string 
     public async Task<string> NodeOfAsync(string pod) => (await kubernetes.Client.CoreV1.ReadNamespacedPodAsync(pod, ns)).Spec.NodeName;
 
     /// <summary>
-    /// Discards all connections after the cluster was deleted. A new cluster with the same name has other certificates.
+    /// Discards all connections after the cluster has been deleted. A new cluster with the same name has different certificates.
     /// </summary>
     public void Reset()
     {
@@ -104,7 +104,7 @@ internal sealed class Membership(KubernetesAccess kubernetes, string ns, string 
         _reachable = [.. ready.Select(pod => _connections.GetOrAdd(GetIncarnation(pod), _ => Connect(pod)))];
     }
 
-    // Identifies the address of a pod. It changes with a new pod or a new sandbox, but not with a new container.
+    // Identifies a pod's network endpoint. The value changes when the pod or its sandbox is recreated, but not when a container restarts.
     private static string GetIncarnation(V1Pod pod) => $"{pod.Uid()} {pod.Status.PodIP}";
 
     private MemberConnection Connect(V1Pod pod) =>

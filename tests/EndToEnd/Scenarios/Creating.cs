@@ -2,7 +2,7 @@
 
 namespace Raft.EndToEnd.Tests.Scenarios;
 
-/// <summary>Creates RaftClusters of all usual sizes.</summary>
+/// <summary>Creates RaftClusters of all common sizes.</summary>
 public sealed class Creating(EndToEndEnvironment environment)
 {
     [Theory]

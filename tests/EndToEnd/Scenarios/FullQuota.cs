@@ -48,13 +48,13 @@ public sealed class FullQuota(EndToEndEnvironment environment)
         }
     }
 
-    /// <summary>Writes until the cluster rejects a value. Returns the number of values.</summary>
+    /// <summary>Writes until the cluster rejects a value. Returns the number of values written.</summary>
     private static async Task<int> FillAsync(MemberConnection leader)
     {
         var value = new byte[ValueBytes];
         for (var number = 0; number < 10 * QuotaBytes / ValueBytes; number++)
         {
-            Random.Shared.NextBytes(value); // the store compresses its files
+            Random.Shared.NextBytes(value); // random, so that the store cannot compress it
             try
             {
                 await leader.KeyValue.PutAsync(new PutRequest { Key = Text($"fill/{number}"), Value = ByteString.CopyFrom(value) });

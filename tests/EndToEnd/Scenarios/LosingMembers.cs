@@ -23,7 +23,7 @@ public sealed class LosingMembers(RunningCluster running) : IClassFixture<Runnin
     }
 
     [Fact]
-    public async Task Deleting_the_pod_of_the_leader_transfers_the_leadership()
+    public async Task Deleting_the_leader_pod_transfers_leadership()
     {
         var outcome = await _cluster.UnderLoadAsync(
             "delete the leader's pod",
@@ -36,7 +36,7 @@ public sealed class LosingMembers(RunningCluster running) : IClassFixture<Runnin
         outcome.LostNothing().FailedNoWrite().ChangedLeaderAtMost(1).StoppedWritingLessThan(3 * RaftClusterUnderTest.ElectionTimeout);
     }
 
-    /// <summary>The volume remains for analysis, because its reclaim policy has changed.</summary>
+    /// <summary>The damaged volume's reclaim policy is changed, so that the volume is retained for analysis.</summary>
     [Fact]
     public async Task A_member_with_damaged_data_is_replaced()
     {
@@ -66,7 +66,7 @@ public sealed class LosingMembers(RunningCluster running) : IClassFixture<Runnin
     [Theory]
     [InlineData(0)]
     [InlineData(2)]
-    public async Task A_member_without_its_volume_rejoins_the_same_cluster(int ordinal)
+    public async Task A_member_that_lost_its_volume_rejoins_the_same_cluster(int ordinal)
     {
         var clusterId = (string?)(await _cluster.ResourceAsync())["status"]!["clusterId"];
         var pod = $"{_cluster.Name}-{ordinal}";

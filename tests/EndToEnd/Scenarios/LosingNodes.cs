@@ -11,7 +11,7 @@ public sealed class LosingNodes(RunningCluster running) : IClassFixture<RunningC
     private readonly KubernetesAccess _kubernetes = running.Environment.Kubernetes;
 
     [Fact]
-    public async Task Draining_the_node_of_the_leader_succeeds_without_failed_writes()
+    public async Task Draining_the_leader_node_causes_no_failed_writes()
     {
         var node = await LeadersNodeAsync();
         try
@@ -35,7 +35,7 @@ public sealed class LosingNodes(RunningCluster running) : IClassFixture<RunningC
     }
 
     [Fact]
-    public async Task A_member_returns_after_its_node_was_stopped()
+    public async Task A_member_rejoins_after_its_node_restarts()
     {
         await DistributeMembersAsync();
         var node = await LeadersNodeAsync();
@@ -61,9 +61,7 @@ public sealed class LosingNodes(RunningCluster running) : IClassFixture<RunningC
         }
     }
 
-    /// <summary>
-    /// After a node was drained, members do not return to it on their own. Deletes pods one by one until each node runs a member.
-    /// </summary>
+    /// <summary>Deletes pods one by one until each node runs a member. Pods do not move back to a drained node automatically.</summary>
     private async Task DistributeMembersAsync()
     {
         for (var attempt = 0; attempt < 5; attempt++)

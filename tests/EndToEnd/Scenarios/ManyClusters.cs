@@ -2,13 +2,13 @@
 
 namespace Raft.EndToEnd.Tests.Scenarios;
 
-/// <summary>Many clusters with one operator.</summary>
+/// <summary>One operator manages many clusters.</summary>
 public sealed class ManyClusters(EndToEndEnvironment environment)
 {
     private const int Count = 8;
     private const int Limit = 2;
 
-    /// <summary>A new version of the operator can change the pod template of all clusters at once. Here, their specs have the same effect.</summary>
+    /// <summary>An operator upgrade can change the pod template of every cluster. The test simulates this by changing all specs.</summary>
     [Fact]
     public async Task An_operator_upgrade_updates_only_a_few_clusters_at_the_same_time()
     {

@@ -6,7 +6,7 @@ namespace Raft.EndToEnd.Tests.Scenarios;
 public sealed class Recreating(EndToEndEnvironment environment)
 {
     [Fact]
-    public async Task A_cluster_with_the_name_of_a_deleted_one_starts_empty()
+    public async Task A_cluster_recreated_with_the_same_name_starts_empty()
     {
         var cluster = new RaftClusterUnderTest(environment, "again");
         try

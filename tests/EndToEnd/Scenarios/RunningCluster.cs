@@ -2,7 +2,7 @@
 
 namespace Raft.EndToEnd.Tests.Scenarios;
 
-/// <summary>A cluster with three members that the tests of a class share. Each test restores this state.</summary>
+/// <summary>A three-member cluster shared by all tests in a class. Each test must leave it with three healthy members.</summary>
 public class RunningCluster(EndToEndEnvironment environment) : IAsyncLifetime
 {
     private static int _created;

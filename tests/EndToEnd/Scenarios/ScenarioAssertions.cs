@@ -7,7 +7,7 @@ namespace Raft.EndToEnd.Tests.Scenarios;
 /// <summary>Assertions for the results of a scenario.</summary>
 internal static class ScenarioAssertions
 {
-    /// <summary>Every acknowledged write is on every member, and all reads and revisions were consistent.</summary>
+    /// <summary>Asserts that every acknowledged write is on every member, and that all reads and revisions were consistent.</summary>
     public static ScenarioOutcome LostNothing(this ScenarioOutcome outcome)
     {
         Assert.Equal(0, outcome.Lost);
@@ -16,7 +16,7 @@ internal static class ScenarioAssertions
         return outcome;
     }
 
-    /// <summary>Every write has succeeded, if necessary after retries.</summary>
+    /// <summary>Asserts that every write succeeded, possibly after retries.</summary>
     public static ScenarioOutcome FailedNoWrite(this ScenarioOutcome outcome)
     {
         Assert.Equal(0, outcome.FailedWrites);

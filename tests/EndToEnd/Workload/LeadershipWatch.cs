@@ -6,7 +6,7 @@ using Raft.Protocol.Etcd;
 
 namespace Raft.EndToEnd.Tests.Workload;
 
-/// <summary>Counts leadership changes. Several times per second, it requests the leader and the term from every member.</summary>
+/// <summary>Counts leadership changes by polling every member for its leader and term several times per second.</summary>
 internal sealed class LeadershipWatch : IAsyncDisposable
 {
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(150);
@@ -17,7 +17,7 @@ internal sealed class LeadershipWatch : IAsyncDisposable
 
     public LeadershipWatch(Func<IReadOnlyList<MemberConnection>> members) => _watching = Task.Run(() => WatchAsync(members));
 
-    /// <summary>Returns the number of terms with a leader after the first one. Very short terms may be missing.</summary>
+    /// <summary>Stops polling and returns the number of leadership changes. Very short terms may be missed.</summary>
     public async Task<int> StopAsync()
     {
         await _stopping.CancelAsync();

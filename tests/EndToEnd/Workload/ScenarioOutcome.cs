@@ -2,7 +2,7 @@
 
 namespace Raft.EndToEnd.Tests.Workload;
 
-/// <summary>The result of a scenario, as observed by a client. It is a row of the table.</summary>
+/// <summary>The result of a scenario, as observed by a client. Each outcome is one row in the results table.</summary>
 internal sealed record ScenarioOutcome
 {
     public required string Scenario { get; init; }
@@ -24,7 +24,7 @@ internal sealed record ScenarioOutcome
 
     public required TimeSpan Duration { get; init; }
 
-    /// <summary>Descriptions of lost writes, stale reads and different hashes.</summary>
+    /// <summary>Descriptions of lost writes, stale reads and hash mismatches.</summary>
     public required IReadOnlyList<string> Inconsistencies { get; init; }
 
     /// <summary>The number of failed requests for each reason.</summary>

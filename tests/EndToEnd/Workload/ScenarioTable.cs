@@ -5,7 +5,7 @@ using System.Text;
 
 namespace Raft.EndToEnd.Tests.Workload;
 
-/// <summary>The table with all results. It is written after each scenario, so that it also exists if the run ends early.</summary>
+/// <summary>The results table. It is written after each scenario, so that partial results survive an aborted run.</summary>
 internal sealed class ScenarioTable(string folder)
 {
     private static readonly string[] Titles =

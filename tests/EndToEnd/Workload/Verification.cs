@@ -6,7 +6,7 @@ using Raft.Protocol.Etcd;
 
 namespace Raft.EndToEnd.Tests.Workload;
 
-/// <summary>Checks that every member has all acknowledged writes, and that the data of all members is identical.</summary>
+/// <summary>Checks that every member has all acknowledged writes, and that all members have identical data.</summary>
 internal static class Verification
 {
     private const int PageSize = 4000;
@@ -15,7 +15,7 @@ internal static class Verification
     private static readonly ByteString PastLast = ByteString.CopyFromUtf8("load0");
 
     /// <summary>Compares the local data of each member with the acknowledged writes. No client may write at the same time.</summary>
-    /// <returns>The number of writes that are missing on a member, and descriptions of the first ones.</returns>
+    /// <returns>The number of writes that are missing on a member, and descriptions of the first few.</returns>
     public static async Task<(int Lost, IReadOnlyList<string> Examples)> CompareAsync(
         IReadOnlyList<MemberConnection> members, IReadOnlyDictionary<string, string> acknowledged, long revision)
     {

@@ -6,7 +6,7 @@ using System.Diagnostics;
 namespace Raft.EndToEnd.Tests.Workload;
 
 /// <summary>
-/// The statistics of a writing client. Several writers update it concurrently, and it is read after they have stopped.
+/// The statistics of a writing client. Several writers update them concurrently; read them only after all writers have stopped.
 /// </summary>
 internal sealed class WriteRecord
 {
@@ -19,10 +19,10 @@ internal sealed class WriteRecord
     private long _failedWrites;
     private long _lastRevision;
 
-    /// <summary>The number of requests that have failed and were repeated.</summary>
+    /// <summary>The number of requests that failed and were retried.</summary>
     public long FailedRequests => _failedRequests;
 
-    /// <summary>The number of writes that have not succeeded within the timeout.</summary>
+    /// <summary>The number of writes that did not succeed within the timeout.</summary>
     public long FailedWrites => _failedWrites;
 
     public int Acknowledged => _acknowledgedAt.Count;
@@ -30,7 +30,7 @@ internal sealed class WriteRecord
     /// <summary>The highest acknowledged revision.</summary>
     public long LastRevision => Volatile.Read(ref _lastRevision);
 
-    /// <summary>Descriptions of reads without an acknowledged write, and of decreasing revisions.</summary>
+    /// <summary>Descriptions of reads that missed an acknowledged write, and of revisions that went backwards.</summary>
     public IReadOnlyCollection<string> Inconsistencies => _inconsistencies;
 
     /// <summary>The number of failed requests for each reason.</summary>

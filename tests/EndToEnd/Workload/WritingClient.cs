@@ -10,8 +10,7 @@ using Raft.Protocol.Etcd;
 namespace Raft.EndToEnd.Tests.Workload;
 
 /// <summary>
-/// A client that writes without pause. Each write has its own key, so that it can be repeated on any member until it is
-/// acknowledged.
+/// A client that writes continuously. Each write has its own key, so that it can be retried on any member until it is acknowledged.
 /// </summary>
 internal sealed class WritingClient : IAsyncDisposable
 {
@@ -28,7 +27,7 @@ internal sealed class WritingClient : IAsyncDisposable
     private readonly Task _writing;
 
     /// <summary>Starts the client.</summary>
-    /// <param name="name">A prefix that distinguishes the keys of this client from those of others.</param>
+    /// <param name="name">A key prefix that is unique to this client.</param>
     /// <param name="members">Returns the members that are ready now.</param>
     /// <param name="acknowledged">Receives all acknowledged keys and values.</param>
     public WritingClient(string name, Func<IReadOnlyList<MemberConnection>> members, ConcurrentDictionary<string, string> acknowledged)
@@ -41,7 +40,7 @@ internal sealed class WritingClient : IAsyncDisposable
 
     public WriteRecord Record { get; } = new();
 
-    /// <summary>Completes the current writes and returns the statistics.</summary>
+    /// <summary>Waits for in-flight writes and returns the statistics.</summary>
     public async Task<WriteRecord> StopAsync()
     {
         await _stopping.CancelAsync();

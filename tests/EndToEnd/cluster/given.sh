@@ -1,4 +1,6 @@
-# The cluster of kubectl's current context. It pulls the images from a registry (RAFT_REGISTRY), to which they have been pushed.
+# SPDX-License-Identifier: Apache-2.0
+
+# Uses the existing cluster in the current kubectl context. Images are pushed to RAFT_REGISTRY, and the cluster pulls them from there.
 # shellcheck shell=bash
 # shellcheck disable=SC2154
 

@@ -1,9 +1,11 @@
+# SPDX-License-Identifier: Apache-2.0
+
 # Four nodes in Docker containers, created by kind: the control plane and a worker in each of three zones.
-#   KIND_IMAGE   the node image, and with it the version of Kubernetes; kind's default without it
+#   KIND_IMAGE   the node image, which determines the Kubernetes version (default: chosen by kind)
 # shellcheck shell=bash
 # shellcheck disable=SC2154
 
-# kind would create the nodes with another program than Docker.
+# This variable would make kind use a container runtime other than Docker.
 unset KIND_EXPERIMENTAL_PROVIDER
 kind_kubeconfig=$raft_cache/kind.kubeconfig
 control_plane=$cluster_name-control-plane
@@ -41,7 +43,7 @@ cluster_up() {
     with_progress 'creating the kind cluster' create_cluster
     trap - HUP INT TERM
   else
-    # Also starts single nodes that have stopped.
+    # This also restarts individual nodes that have stopped.
     with_progress 'starting the nodes of the kind cluster' start_nodes
   fi
   kind export kubeconfig --quiet --name "$cluster_name" --kubeconfig "$kind_kubeconfig"
@@ -49,7 +51,7 @@ cluster_up() {
   with_progress 'waiting for the nodes' await_nodes
 }
 
-# The API server keeps the last status of a node that was stopped. Only a lease that was renewed since the start proves that its kubelet runs.
+# Waits for each kubelet to renew its node lease. The node status is not enough, because it may date from before the node was stopped.
 await_nodes() {
   local node started renewed deadline=$((SECONDS + 180))
   for node in $(cluster_nodes); do
@@ -76,7 +78,7 @@ cluster_down() {
 }
 
 node_has_image() { [ -n "$(docker exec "$1" ctr --namespace k8s.io images list --quiet "name==$2")" ]; }
-# import_image ARCHIVE NODE...: with a rootless Docker, the nodes store images in a way that kind knows.
+# import_image ARCHIVE NODE...: imports through kind, which also handles the image storage used with rootless Docker.
 import_image() {
   local archive=$1 IFS=,
   shift
@@ -89,7 +91,7 @@ cluster_stop_node() {
 }
 cluster_start_node() { docker exec "$1" systemctl start containerd kubelet; }
 
-# on_processes NAMESPACE POD SCRIPT: runs the script on the pod's node for each container, with the ID of its first process in $pid.
+# on_processes NAMESPACE POD SCRIPT: runs the script on the pod's node for each container, with the container's main PID in $pid.
 on_processes() {
   local node
   node=$(KUBECONFIG=$kind_kubeconfig kubectl -n "$1" get pod "$2" -o 'jsonpath={.spec.nodeName}')

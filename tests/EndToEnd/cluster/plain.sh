@@ -1,5 +1,7 @@
-# Three nodes on this machine, without Docker: the control plane and two small services (names, volumes) run as processes, and each node is a
-# network namespace with its own containerd, kubelet and kube-proxy.
+# SPDX-License-Identifier: Apache-2.0
+
+# Three nodes on this machine, without Docker: the control plane and two small services (DNS, volumes) run as processes, and each
+# node is a network namespace with its own containerd, kubelet and kube-proxy.
 # shellcheck shell=bash
 # shellcheck disable=SC2154
 
@@ -62,7 +64,7 @@ cluster_start_node() { node_up "${1#node}"; }
 
 cluster_kill_store_leader() { kill_store_leader; }
 
-# on_processes NAMESPACE POD SCRIPT: runs the script for each container of the pod, with the ID of its first process in $pid.
+# on_processes NAMESPACE POD SCRIPT: runs the script for each container of the pod, with the container's main PID in $pid.
 on_processes() {
   local node pid
   node=$(KUBECONFIG=$admin_kubeconfig kubectl -n "$1" get pod "$2" -o 'jsonpath={.spec.nodeName}')

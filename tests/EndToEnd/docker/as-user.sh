@@ -1,6 +1,8 @@
 #!/usr/bin/env bash
-# Runs a command as on the machine of a user who has Docker, kind, kubectl and Helm, but no root, .NET SDK, compiler or package manager.
-# Run it in a mount namespace of its own, with the environment that engine.sh prints.
+# SPDX-License-Identifier: Apache-2.0
+
+# Runs a command as a user who has Docker, kind, kubectl and Helm, but no root access, .NET SDK, compiler or package manager.
+# Run it in a separate mount namespace, with the environment that engine.sh prints.
 #   as-user.sh HOME COMMAND...   HOME belongs to the user and is the working directory
 set -euo pipefail
 
@@ -14,7 +16,7 @@ mount --bind "$(dirname "${DOCKER_HOST#unix://}")" "$tools/run"
 chmod 666 "$tools/run/docker.sock"
 cp -L "$(command -v kubectl)" "$(command -v helm)" "$tools"
 
-# An empty file without permissions hides each program.
+# Hide each executable behind an empty, inaccessible file.
 touch "$tools/hidden" && chmod 000 "$tools/hidden"
 for program in dotnet gcc cc apt-get apt buildah; do
   ! path=$(command -v "$program") || mount --bind "$tools/hidden" "$(readlink -f "$path")"

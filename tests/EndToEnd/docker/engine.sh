@@ -1,9 +1,11 @@
 #!/usr/bin/env bash
-# Docker and kind for a machine that has neither and cannot pull images, so that CI can run `make up` as a user with Docker does. The programs are
-# those of Debian 13, and the public images are replaced with ones made of Debian packages. Needs root on Debian 12 and the .NET SDK.
-#   engine.sh up     starts Docker and prints the environment in which to run `make up`; exit code 3 without the privileges for this
-#   engine.sh down   stops it and deletes its containers, images and networks
-# Containers cannot reach other machines, except while an image is built.
+# SPDX-License-Identifier: Apache-2.0
+
+# Sets up Docker and kind on a machine that has neither and cannot pull images, so that CI can test `make up` with Docker. The binaries
+# come from Debian 13, and images built from Debian packages replace the public images. Needs root on Debian 12 and the .NET SDK.
+#   engine.sh up     starts Docker and prints the environment in which to run `make up`; exits with code 3 if privileges are missing
+#   engine.sh down   stops Docker and deletes its containers, images and networks
+# Containers cannot reach other machines, except while an image is being built.
 set -euo pipefail
 
 here=$(CDPATH='' cd "$(dirname "$0")" && pwd)
@@ -20,20 +22,20 @@ base_image=mcr.microsoft.com/dotnet/runtime-deps:10.0-noble-chiseled
 export PATH=$programs/usr/bin:$programs/usr/sbin:$PATH
 export DOCKER_HOST=unix://$state/docker.sock DOCKER_CONFIG=$state/client
 
-# runc of Debian 13 requires a newer libc than Debian 12 has.
+# runc is not taken from Debian 13, because that version requires a newer libc than Debian 12 has.
 fetch_programs() {
   [ ! -x "$programs/usr/bin/kind" ] || return 0
   unpack_packages trixie "$programs.new" docker.io docker-cli docker-buildx containerd kind && mv "$programs.new" "$programs"
 }
 
-# A container without privileges permits neither mounts nor firewall rules.
+# Exits with code 3 if mounts or firewall rules are not permitted, as in an unprivileged container.
 require_privileges() { unshare --mount true && iptables --list-rules > /dev/null || exit 3; }
 
 start_engine() {
   local interface deadline=$((SECONDS + ${ENGINE_TIMEOUT:-300}))
   mkdir -p "$DOCKER_CONFIG/cli-plugins"
   ln -sf "$programs/usr/libexec/docker/cli-plugins/docker-buildx" "$DOCKER_CONFIG/cli-plugins/"
-  # Docker keeps the rules of this chain and evaluates them first.
+  # Docker preserves the rules in this chain and evaluates them first.
   iptables --new-chain DOCKER-USER 2> /dev/null || iptables --flush DOCKER-USER
   for interface in $(ip route show default | sed -nE 's/.* dev ([^ ]+).*/\1/p'); do
     iptables --append DOCKER-USER --out-interface "$interface" --jump DROP || return 1
@@ -45,7 +47,7 @@ start_engine() {
   done
 }
 
-# root_file_system NAME PACKAGES [OPTION...]: prints the path of an archive, which stays in the cache.
+# root_file_system NAME PACKAGES [OPTION...]: builds and caches a root file system archive, and prints its path.
 root_file_system() {
   local archive=$raft_cache/$1.tar packages=$2
   shift 2
@@ -104,7 +106,7 @@ down() {
   fi
   pkill --pidfile "$state/pid" dockerd || true
   while pgrep --pidfile "$state/pid" dockerd > /dev/null 2>&1; do sleep 0.2; done
-  # Docker leaves its rules behind, and a policy that drops forwarded packets.
+  # Remove the firewall rules and the FORWARD DROP policy that Docker leaves behind.
   iptables-save | sed -E -e '/DOCKER|docker0|br-[0-9a-f]{12}/d' -e 's/^:FORWARD DROP/:FORWARD ACCEPT/' | iptables-restore
   ip link delete docker0 2> /dev/null || true
   rm -rf "$state"
@@ -112,5 +114,5 @@ down() {
 
 case ${1:-} in
   up | down) "$1" ;;
-  *) sed -n '2,/^set /{/^set /d;s/^# \{0,1\}//;p;}' "$0" >&2; exit 2 ;;
+  *) sed -n '4,/^set /{/^set /d;s/^# \{0,1\}//;p;}' "$0" >&2; exit 2 ;;
 esac

@@ -1,6 +1,8 @@
 #!/usr/bin/env bash
-# Runs `make up` and `make down` as a user with Docker does, on a machine without Docker: creates the cluster, repeats the command, and stops and
-# starts the cluster, which must keep its data. Deletes everything at the end. Needs root on Debian 12, for Docker itself.
+# SPDX-License-Identifier: Apache-2.0
+
+# Tests `make up` and `make down` with a temporary Docker installation. Creates the cluster, reruns `make up`, then restarts the cluster and
+# checks that its data survived. Deletes everything at the end. Needs root on Debian 12 to run Docker.
 set -euo pipefail
 
 here=$(CDPATH='' cd "$(dirname "$0")" && pwd)
@@ -30,7 +32,7 @@ with_client() {
     "$@"' bash "$@"
 }
 
-# timed MAXIMUM COMMAND...: fails if the command takes more than this number of seconds.
+# timed MAXIMUM COMMAND...: fails if the command takes more than MAXIMUM seconds.
 timed() {
   local maximum=$1 start=$SECONDS
   shift
@@ -44,7 +46,7 @@ with_progress_lines() {
   "$@" 2>&1 | {
     code=0
     while IFS= read -r -t 60 line || code=$?; [ $code -eq 0 ]; do echo "$line"; done
-    # 1 is the end of the output.
+    # read returns 1 at EOF and more than 128 on timeout.
     [ $code -eq 1 ] || { echo "no output for 60 s: $*"; exit 1; }
   }
 }

@@ -1,7 +1,9 @@
 #!/usr/bin/env bash
-# Makes the root file system on which the images are based where no public image can be pulled: the libraries that .NET programs need, from
-# Debian packages, without a shell. Prints the path of the archive, which stays in the cache.
-#   base.sh [ARCHITECTURE]   for another processor, for example arm64
+# SPDX-License-Identifier: Apache-2.0
+
+# Builds a base root file system for machines that cannot pull public images. It contains the Debian libraries that .NET needs, and no
+# shell. Prints the path of the cached archive.
+#   base.sh [ARCHITECTURE]   builds for another CPU architecture, for example arm64
 set -euo pipefail
 
 # shellcheck source=tests/prerequisites.sh
@@ -14,7 +16,7 @@ archive=$raft_cache/base-$architecture.tar
 [ -f "$archive" ] || lock_cache images
 if [ ! -f "$archive" ]; then
   need_packages mmdebstrap
-  # The packages are unpacked but not configured, because nothing of them runs in the image except the libraries.
+  # The packages are unpacked but not configured, because the image uses only their libraries.
   mmdebstrap --quiet --format=tar --variant=extract --architectures="$architecture" --include="$packages" \
     --extract-hook='cat "$1"/usr/share/ca-certificates/mozilla/*.crt > "$1/etc/ssl/certs/ca-certificates.crt"' \
     --extract-hook='cd "$1" && rm -rf usr/share/doc usr/share/man usr/share/locale usr/share/ca-certificates usr/share/perl5 usr/share/debconf usr/bin usr/sbin' \

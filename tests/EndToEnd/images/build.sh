@@ -1,12 +1,14 @@
 #!/usr/bin/env bash
-# Builds the images raft-datastore and raft-operator, and prints the names that they have been given.
-#   build.sh TAG ...   The character % in a tag is replaced with a hash of the image's content, so that the name changes only with the content.
+# SPDX-License-Identifier: Apache-2.0
+
+# Builds the raft-datastore and raft-operator images, and prints their full names.
+#   build.sh TAG ...   A % in a tag is replaced with a hash of the image's content, so that the name changes only with the content.
 #
-# With Docker, the programs are compiled in containers, for the platform of the Docker server. Without Docker, they are compiled on this machine
+# With Docker, the binaries are compiled in containers for the Docker server's platform. Without Docker, they are compiled on this machine
 # with the .NET SDK, and put into images with buildah.
-#   RAFT_REGISTRY      the registry for which the images are named, and to which they are pushed; without it they are named localhost/...
-#   SDK, BASE          the images in which the programs are compiled and run, instead of those of the Dockerfiles; Docker pulls them once
-#   DOCKER_NETWORK     the network of the containers that compile, for example `host`
+#   RAFT_REGISTRY      the registry to push the images to; if unset, the images are named localhost/...
+#   SDK, BASE          override the build and runtime base images in the Dockerfiles; Docker pulls them once
+#   DOCKER_NETWORK     the network for the build containers, for example `host`
 set -euo pipefail
 
 images=$(CDPATH='' cd "$(dirname "$0")" && pwd)
@@ -19,18 +21,18 @@ registry=${RAFT_REGISTRY:-localhost}
 
 hash_input() { if command -v sha256sum > /dev/null; then sha256sum; else shasum -a 256; fi | cut -c 1-12; }
 
-# A build asks the registry for each base image that Docker has not pulled itself, even if all layers are cached.
+# Pull base images explicitly. Otherwise, every build contacts the registry, even if all layers are cached.
 pull_base_image() { docker image inspect "$1" > /dev/null 2>&1 || with_progress "pulling $1" docker pull "$1"; }
 
 default_of() { sed -n "s/^ARG $1=//p" "$repository/datastore/Server/Dockerfile"; }
 
-# Attestations would contain the time of the build.
+# Attestations are disabled, because they contain the build time.
 build_with_docker() {
   BUILDX_NO_DEFAULT_ATTESTATIONS=1 docker build --build-arg SDK="$SDK" --build-arg BASE="$BASE" ${DOCKER_NETWORK:+--network "$DOCKER_NETWORK"} \
     --tag "$1" --file "$repository/$2/Dockerfile" "$repository"
 }
 
-# The identifier of an image depends on the time of the build and the version of Docker. The digests of its layers do not.
+# Identifies an image by its layer digests and configuration. The image ID also depends on the build time and the Docker version.
 content_with_docker() { docker image inspect --format '{{json .RootFS.Layers}}{{json .Config.Env}}{{json .Config.Entrypoint}}{{json .Config.User}}' "$1"; }
 
 # Publishes on this machine, then builds only the last stage of the Dockerfile.
@@ -38,7 +40,7 @@ build_with_buildah() {
   local published=$repository/artifacts/images/$2 base=${BASE:-localhost/raft-base}
   if [ -z "${BASE:-}" ] && ! buildah inspect --type image "$base" > /dev/null 2>&1; then import_base "$base" || return 1; fi
   dotnet publish "$repository/$2" -c Release -p:ForImage=true --output "$published/app" --nologo -v quiet || return 1
-  # Restored packages may be readable only for their owner; in the image, another user runs them.
+  # Restored package files may be readable only by their owner, but the image runs as a different user.
   chmod -R a+rX "$published"
   buildah bud --isolation chroot --timestamp 0 --build-context build="$published" --build-arg BASE="$base" --tag "$1" \
     --file <(echo 'ARG BASE'; sed -n '/^FROM \${BASE}/,$p' "$repository/$2/Dockerfile" | sed 's|--from=build /image/|--from=build /|') "$published"
@@ -69,11 +71,11 @@ build() {
   done
 }
 
-[ $# -gt 0 ] || { sed -n '2,/^set /{/^set /d;s/^# \{0,1\}//;p;}' "$0" >&2; exit 2; }
+[ $# -gt 0 ] || { sed -n '4,/^set /{/^set /d;s/^# \{0,1\}//;p;}' "$0" >&2; exit 2; }
 tags=("$@")
 if docker_answers; then
   builder=docker
-  # Another builder would keep the images in its own storage.
+  # Use the default builder. Other builders keep images in their own storage.
   unset BUILDX_BUILDER
   SDK=${SDK:-$(default_of SDK)} BASE=${BASE:-$(default_of BASE)}
   for image in "$SDK" "$BASE"; do pull_base_image "$image"; done

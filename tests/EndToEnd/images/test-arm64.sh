@@ -1,6 +1,8 @@
 #!/usr/bin/env bash
-# Compiles the programs of both images for linux-arm64 and runs them in an emulator: the server must store a value. Needs root on Debian 12 and the
-# .NET SDK.
+# SPDX-License-Identifier: Apache-2.0
+
+# Compiles the server and the operator for linux-arm64, runs them in an emulator, and checks that the server can store a value. Needs root
+# on Debian 12 and the .NET SDK.
 set -euo pipefail
 
 images=$(CDPATH='' cd "$(dirname "$0")" && pwd)

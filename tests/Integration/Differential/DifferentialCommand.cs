@@ -9,7 +9,7 @@ using Raft.Differential.Tests.Servers;
 
 namespace Raft.Differential.Tests;
 
-/// <summary>The command line, which <c>run.sh</c> describes.</summary>
+/// <summary>The command line of the differential tests. See <c>run.sh</c> for the options.</summary>
 internal sealed class DifferentialCommand
 {
     private int _seed = 1;
@@ -18,7 +18,7 @@ internal sealed class DifferentialCommand
     private bool _printsSteps;
     private bool _comparesEtcdWithItself;
 
-    /// <summary>Returns false if the arguments contain no option of the comparison.</summary>
+    /// <summary>Parses the arguments. Returns false if they are meant for the test runner.</summary>
     public static bool TryParse(string[] args, [NotNullWhen(true)] out DifferentialCommand? command)
     {
         command = new();

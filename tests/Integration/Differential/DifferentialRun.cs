@@ -18,13 +18,13 @@ internal sealed class DifferentialRun
     /// <summary>Starts the server to compare with etcd. The default is this server.</summary>
     public Func<Task<LocalCluster>>? StartRaft { get; init; }
 
-    /// <summary>Called with each step and the result of etcd.</summary>
+    /// <summary>Called with each step and etcd's result.</summary>
     public Action<string>? OnStep { get; init; }
 
     /// <summary>Called after each sequence with the number of sequences so far.</summary>
     public Action<int>? OnSequence { get; init; }
 
-    /// <summary>Whether a sequence with a difference is repeated and shortened on new servers.</summary>
+    /// <summary>Whether a failing sequence is replayed and shrunk on fresh servers.</summary>
     public bool Shrinks { get; init; } = true;
 
     public int Sequences { get; private set; }
@@ -37,7 +37,7 @@ internal sealed class DifferentialRun
     /// <summary>Runs the sequences of consecutive seeds.</summary>
     /// <param name="firstSeed">The first seed.</param>
     /// <param name="count">The number of seeds.</param>
-    /// <param name="limit">The maximum duration, after which the current sequence is completed.</param>
+    /// <param name="limit">The time after which no further sequence is started.</param>
     /// <returns>A report of the first unknown difference, or null.</returns>
     public async Task<string?> RunAsync(int firstSeed, int count, TimeSpan limit)
     {
@@ -67,7 +67,7 @@ internal sealed class DifferentialRun
         return null;
     }
 
-    /// <summary>Repeats a sequence on new servers and shortens it.</summary>
+    /// <summary>Replays a sequence on fresh servers and shrinks it.</summary>
     private async Task<string> RepeatAsync(IReadOnlyList<Step> steps)
     {
         if (!Shrinks) return "";
@@ -84,7 +84,7 @@ internal sealed class DifferentialRun
             if (pair is not null) await pair.DisposeAsync();
         }
 
-        // After a difference, the state of the servers may differ, so they cannot be used again.
+        // After a difference, the servers may have diverged and cannot be reused.
         async Task<Difference?> TryAsync(IReadOnlyList<Step> some)
         {
             pair ??= await ServerPair.StartAsync(StartRaft);

@@ -61,7 +61,7 @@ public sealed class DifferentialTests
 
     [Theory]
     [MemberData(nameof(Scenarios))]
-    public async Task Behaves_like_etcd_in_a_scenario_with(string subject)
+    public async Task Behaves_like_etcd_in_each_scenario(string subject)
     {
         var report = new ScenarioReport();
         await Scenario.All.Single(scenario => scenario.Name == subject).RunAsync(report);

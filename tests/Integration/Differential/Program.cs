@@ -2,7 +2,7 @@
 
 using Raft.Differential.Tests;
 
-// Runs the comparison if an option of it is present, and the tests otherwise. The second part is the entry point that xunit would generate.
+// Runs the comparison if any of its options is given. Otherwise, runs the tests as xunit's generated entry point would.
 if (DifferentialCommand.TryParse(args, out var command))
     return await command.RunAsync();
 return args.Any(argument => argument is "--server" or "--internal-msbuild-node")

@@ -9,18 +9,18 @@ using Raft.Protocol.Etcd;
 
 namespace Raft.Differential.Tests;
 
-/// <summary>Two different results of a step, and the steps before it.</summary>
-/// <param name="Steps">All steps up to this one, with the results of etcd.</param>
-/// <param name="EtcdResult">The result of etcd.</param>
-/// <param name="RaftResult">The result of this server.</param>
+/// <summary>A step for which the servers returned different results.</summary>
+/// <param name="Steps">All steps up to the failing step, with etcd's results.</param>
+/// <param name="EtcdResult">The result from etcd.</param>
+/// <param name="RaftResult">The result from this server.</param>
 internal sealed record Difference(IReadOnlyList<string> Steps, string EtcdResult, string RaftResult)
 {
     public override string ToString() => $"  {string.Join("\n  ", Steps)}\n  etcd: {EtcdResult}\n  raft: {RaftResult}";
 }
 
 /// <summary>
-/// Sends the same requests to etcd and to this server, and compares the results. Each sequence deletes its data at the end, but
-/// the revisions continue to increase. Servers with equal results therefore remain comparable.
+/// Sends the same requests to etcd and to this server, and compares the results. Each sequence deletes its data at the end, but the
+/// revisions continue to increase. The servers can be reused as long as all their results have matched.
 /// </summary>
 internal sealed class ServerPair : IAsyncDisposable
 {
@@ -38,10 +38,10 @@ internal sealed class ServerPair : IAsyncDisposable
     /// <summary>The number of compared results.</summary>
     public int Comparisons { get; private set; }
 
-    /// <summary>Called with each step and the result of etcd.</summary>
+    /// <summary>Called with each step and etcd's result.</summary>
     public Action<string>? OnStep { get; init; }
 
-    /// <summary>Starts etcd and this server with empty data.</summary>
+    /// <summary>Starts etcd and this server with empty data directories.</summary>
     /// <param name="raft">Starts the server to compare with etcd. The default is this server.</param>
     /// <param name="onStep">See <see cref="OnStep"/>.</param>
     public static async Task<ServerPair> StartAsync(Func<Task<LocalCluster>>? raft = null, Action<string>? onStep = null)
@@ -67,7 +67,7 @@ internal sealed class ServerPair : IAsyncDisposable
 
     /// <summary>Runs a sequence and deletes its data.</summary>
     /// <returns>
-    /// The first difference, or null. After a difference, the pair must not be used again. The exit of a server is a difference.
+    /// The first difference, or null. After a difference, the pair must not be used again. A server exit counts as a difference.
     /// </returns>
     public async Task<Difference?> RunAsync(IReadOnlyList<Step> steps)
     {
@@ -97,8 +97,7 @@ internal sealed class ServerPair : IAsyncDisposable
 
     private async Task<Difference?> RunStepAsync(Step step)
     {
-        // The events of an unsynced watcher depend on the time of a compaction or a cancellation. Therefore, all watchers must be synced
-        // before.
+        // Sync all watchers before a compaction or cancellation. Otherwise, the events that they receive would depend on timing.
         if (step is Call { Request: CompactionRequest } or WatchStep { Request.CreateRequest: null }
             && await CatchUpAsync() is { } difference) return difference;
         return step is Call call

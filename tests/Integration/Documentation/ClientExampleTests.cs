@@ -12,7 +12,7 @@ public sealed class ClientExampleTests : IDisposable
 {
     private static readonly string Examples = Path.Combine(ReferencePage.Root, "docs", "examples");
 
-    /// <summary>The output folder of a project, such as <c>bin/Release/net10.0</c>.</summary>
+    /// <summary>The output directory of a project, such as <c>bin/Release/net10.0</c>.</summary>
     private static readonly string BuildFolder = Path.GetRelativePath(
         Path.Combine(AppContext.BaseDirectory, "../../.."), AppContext.BaseDirectory);
 
@@ -41,7 +41,9 @@ public sealed class ClientExampleTests : IDisposable
         await VerifyAsync(url => RunAsync("node", "main.js", url));
     }
 
-    /// <summary>Debian 12 packages the sources of the client without Go modules, under the import path of etcd 3.4.</summary>
+    /// <summary>
+    /// Runs in GOPATH mode, because Debian 12 ships the client sources without Go modules, under the etcd 3.4 import path.
+    /// </summary>
     [Fact]
     public async Task Go()
     {

@@ -5,20 +5,20 @@ using System.Text.RegularExpressions;
 namespace Raft.Documentation.Tests;
 
 /// <summary>
-/// A page in <c>docs/reference</c>. The rows of its tables that start with a name in backquotes are generated from the code; headings, the
-/// order of the rows, and further columns are written by hand.
+/// A page in <c>docs/reference</c>. Table rows that start with a name in backticks are generated from the code; headings, the order of the
+/// rows, and additional columns are written by hand.
 /// </summary>
 internal sealed partial class ReferencePage(string name)
 {
     private readonly string _path = Path.Combine(Root, "docs", "reference", name);
 
-    /// <summary>The root folder of the repository.</summary>
+    /// <summary>The root directory of the repository.</summary>
     public static string Root { get; } = FindRoot(AppContext.BaseDirectory);
 
     /// <summary>Whether the pages are rewritten instead of compared (<c>make docs-update</c>).</summary>
     private static bool IsUpdate => Environment.GetEnvironmentVariable("UPDATE_DOCS") is { Length: > 0 };
 
-    /// <summary>Fails unless the page contains exactly one row for each name, with these cells after it.</summary>
+    /// <summary>Fails unless the page contains exactly one row for each name, with the expected cells.</summary>
     public void Verify(IEnumerable<(string Name, string[] Cells)> expected)
     {
         var missing = expected.ToDictionary(row => row.Name, row => row.Cells);
@@ -60,11 +60,13 @@ internal sealed partial class ReferencePage(string name)
         ? folder
         : FindRoot(Path.GetDirectoryName(folder) ?? throw new DirectoryNotFoundException("no Raft.sln above the tests"));
 
-    /// <summary>A name with an ellipsis means several texts. Such rows are written by hand.</summary>
+    /// <summary>
+    /// Matches a generated row. A name with an ellipsis covers several messages; such rows are handwritten and do not match.
+    /// </summary>
     [GeneratedRegex(@"^\| `(?<name>[^`…]+)` \| (?<cells>.*) \|$")]
     private static partial Regex Row();
 
-    /// <summary>A vertical bar within a cell is escaped.</summary>
+    /// <summary>Matches a cell separator, but not an escaped vertical bar within a cell.</summary>
     [GeneratedRegex(@"(?<!\\)\|")]
     private static partial Regex CellSeparator();
 }

@@ -48,7 +48,7 @@ public sealed partial class ReferencePageTests
         new ReferencePage("errors.md").Verify(store.Concat(node));
     }
 
-    /// <summary>The static fields with this type in all classes of its assembly.</summary>
+    /// <summary>Returns the values of all static fields of the given type in that type's assembly.</summary>
     private static IEnumerable<T> ConstantsOf<T>() => typeof(T).Assembly.GetTypes()
         .Where(static type => !type.ContainsGenericParameters)
         .SelectMany(static type => type.GetFields(BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.Static))

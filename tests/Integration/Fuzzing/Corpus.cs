@@ -6,7 +6,7 @@ namespace Raft.Fuzzing.Tests;
 
 /// <summary>
 /// The inputs in the source tree: <c>Corpus/TARGET/seed-*</c> contains valid and invalid data as the product writes it, and
-/// <c>Corpus/TARGET/failed-*</c> all inputs that have caused a failure.
+/// <c>Corpus/TARGET/failed-*</c> contains all inputs that have caused a failure.
 /// </summary>
 internal static class Corpus
 {
@@ -28,7 +28,7 @@ internal static class Corpus
     public static string AddFailed(IFuzzTarget target, byte[] input) =>
         Write(target, $"failed-{Convert.ToHexStringLower(SHA256.HashData(input))[..12]}", input);
 
-    /// <summary>Replaces the seeds, after a format has changed.</summary>
+    /// <summary>Regenerates the seed inputs. Use it after a format change.</summary>
     public static void ReplaceSeeds(IFuzzTarget target)
     {
         foreach (var file in Directory.CreateDirectory(Path.Combine(Root, target.Name)).EnumerateFiles(SeedPrefix + "*"))

@@ -7,7 +7,7 @@ using Raft.Fuzzing.Tests.Targets;
 
 namespace Raft.Fuzzing.Tests;
 
-/// <summary>The command line of the fuzzer, which <c>run.sh</c> describes.</summary>
+/// <summary>The command line of the fuzzer. See <c>run.sh</c> for the options.</summary>
 internal sealed class FuzzCommand
 {
     private double _minutes;
@@ -22,7 +22,7 @@ internal sealed class FuzzCommand
         new TokenTarget(), new MetadataTarget(),
     ];
 
-    /// <summary>Parses the arguments. Returns false if they are not for the fuzzer but for the test runner.</summary>
+    /// <summary>Parses the arguments. Returns false if they are meant for the test runner.</summary>
     public static bool TryParse(string[] args, [NotNullWhen(true)] out FuzzCommand? command)
     {
         command = new();
@@ -51,8 +51,8 @@ internal sealed class FuzzCommand
         return command._replacesSeeds || command._minutes > 0;
     }
 
-    /// <summary>Fuzzes each target for an equal part of the time, and adds failed inputs to the corpus.</summary>
-    /// <returns>The exit code: 0 if no input has failed.</returns>
+    /// <summary>Fuzzes each target for an equal part of the time, and adds failing inputs to the corpus.</summary>
+    /// <returns>The exit code: 0 if no input failed.</returns>
     public int Run()
     {
         var targets = Targets.Where(target => _target is null || target.Name == _target).ToList();

@@ -3,7 +3,7 @@
 namespace Raft.Fuzzing.Tests;
 
 /// <summary>
-/// Replays the corpus and a fixed number of mutated inputs for each target. No input may crash a member, block it, or allocate unlimited
+/// Replays the corpus and a fixed number of mutated inputs for each target. No input may crash a member, hang it, or allocate unbounded
 /// memory.
 /// </summary>
 public sealed class FuzzTests

@@ -10,7 +10,7 @@ namespace Raft.Fuzzing.Tests;
 /// </summary>
 internal sealed class Fuzzer(IFuzzTarget target, int seed)
 {
-    /// <summary>Maximum duration of an input. It is far above the usual duration, even on a busy machine.</summary>
+    /// <summary>The time limit for processing one input. It is generous even for a busy machine.</summary>
     private static readonly TimeSpan InputTimeout = TimeSpan.FromSeconds(60);
 
     private readonly List<(byte[] Input, string Finding)> _failures = [];
@@ -24,11 +24,11 @@ internal sealed class Fuzzer(IFuzzTarget target, int seed)
     public long AllocatedBytesMax { get; private set; }
 
     /// <summary>Runs the corpus and then mutated inputs.</summary>
-    /// <param name="continues">Whether to run another mutated input, given the number of previous ones.</param>
+    /// <param name="continues">Whether to run another mutated input, given the number of inputs run so far.</param>
     /// <returns>The failed inputs, with a description of each failure.</returns>
     public IReadOnlyList<(byte[] Input, string Finding)> Run(Func<int, bool> continues)
     {
-        // A separate thread, so that this one can detect an input that does not end.
+        // Run the inputs on a separate thread, so that the calling thread can detect a hang.
         var thread = new Thread(() => RunAll(continues)) { IsBackground = true, Name = $"fuzzing {target.Name}" };
         thread.Start();
         while (!thread.Join(TimeSpan.FromMilliseconds(200)))

@@ -21,6 +21,6 @@ internal interface IFuzzTarget
     string Run(byte[] input);
 }
 
-/// <summary>The component has violated a rule without an exception of its own.</summary>
+/// <summary>Thrown when the component under test misbehaves without throwing an exception itself.</summary>
 /// <param name="finding">The violation.</param>
 internal sealed class FuzzFindingException(string finding) : Exception(finding);

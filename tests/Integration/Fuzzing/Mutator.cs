@@ -5,8 +5,8 @@ using System.Buffers.Binary;
 namespace Raft.Fuzzing.Tests;
 
 /// <summary>
-/// Mutates inputs deterministically. It knows two formats: little-endian numbers, and the wire format of protobuf, whose fields it repeats,
-/// removes, swaps and nests. It corrects the lengths of the fields, so that the parser accepts the mutated messages.
+/// Mutates inputs deterministically. It understands two formats: little-endian numbers, and the protobuf wire format, whose fields it
+/// repeats, removes, swaps and nests. It corrects the field lengths, so that the parser accepts the mutated messages.
 /// </summary>
 internal sealed class Mutator(int seed)
 {
@@ -30,7 +30,7 @@ internal sealed class Mutator(int seed)
         var changes = 1 << Next(4);
         for (var i = 0; i < changes; i++)
         {
-            // Most mutations preserve the first byte, which selects a mode of the target.
+            // Most mutations preserve the first byte, which selects the target's mode.
             input = Next(3) == 0 && input.Length > 1
                 ? [input[0], .. MutateMessage(input[1..], 0)]
                 : MutateBytes(input, others[Next(others.Count)]);

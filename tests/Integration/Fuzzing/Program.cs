@@ -2,7 +2,7 @@
 
 using Raft.Fuzzing.Tests;
 
-// With options of the fuzzer, runs the fuzzer; otherwise the tests, like the entry point that xunit generates.
+// Runs the fuzzer if any of its options is given. Otherwise, runs the tests as xunit's generated entry point would.
 if (FuzzCommand.TryParse(args, out var command))
     return command.Run();
 return args.Any(static argument => argument is "--server" or "--internal-msbuild-node")

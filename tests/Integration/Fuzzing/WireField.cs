@@ -2,7 +2,7 @@
 
 namespace Raft.Fuzzing.Tests;
 
-/// <summary>A field in the wire format of protobuf: a tag, followed by a varint, a fixed-size number, or bytes with their length.</summary>
+/// <summary>A field in the protobuf wire format: a tag, followed by a varint, a fixed-size number, or length-prefixed bytes.</summary>
 /// <param name="Tag">The field number multiplied by eight, plus the wire type.</param>
 /// <param name="Number">The value of a numeric field.</param>
 /// <param name="Payload">The bytes of a field with wire type 2, otherwise null.</param>

@@ -8,7 +8,7 @@ internal static class LabBrowser
 {
     public static string File { get; } = Path.Combine(FindRoot(AppContext.BaseDirectory), "artifacts", "lab", "raft-lab.html");
 
-    /// <summary>Opens the lab and waits until the consensus core runs.</summary>
+    /// <summary>Opens the lab and waits until the consensus core is running.</summary>
     public static async Task<OpenPage> OpenLabAsync(
         this Browser browser, string fragment = "", ColorScheme scheme = ColorScheme.Light, int width = 1400)
     {
@@ -18,7 +18,7 @@ internal static class LabBrowser
         return open;
     }
 
-    /// <summary>Selects an experiment and shows its end, without waiting for the animation.</summary>
+    /// <summary>Selects an experiment and skips to its end, without waiting for the animation.</summary>
     public static async Task ShowEndAsync(this OpenPage open, string experiment)
     {
         await open.Page.Locator($"[data-experiment='{experiment}']").ClickAsync();

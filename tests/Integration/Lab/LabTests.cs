@@ -5,7 +5,7 @@ using Raft.World;
 
 namespace Raft.Lab.Tests;
 
-/// <summary>The lab in a browser. No test depends on the speed of the animation.</summary>
+/// <summary>Tests the lab in a browser. No test depends on the speed of the animation.</summary>
 public sealed class LabTests(Browser browser)
 {
     private const int BytesMax = 4_000_000;
@@ -14,7 +14,7 @@ public sealed class LabTests(Browser browser)
     [InlineData(ColorScheme.Light, 1400)]
     [InlineData(ColorScheme.Dark, 1400)]
     [InlineData(ColorScheme.Light, 390)]
-    public async Task Opens_from_a_disk_without_any_request(ColorScheme scheme, int width)
+    public async Task Opens_from_a_local_file_without_network_requests(ColorScheme scheme, int width)
     {
         await using var open = await browser.OpenLabAsync(scheme: scheme, width: width);
 
@@ -104,7 +104,7 @@ public sealed class LabTests(Browser browser)
     }
 
     [Fact]
-    public async Task An_action_in_the_past_starts_a_branch_and_undo_returns()
+    public async Task Acting_at_an_earlier_time_starts_a_branch_that_can_be_undone()
     {
         await using var open = await browser.OpenLabAsync();
         await open.ShowEndAsync("partition");

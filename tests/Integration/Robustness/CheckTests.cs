@@ -7,7 +7,7 @@ using Raft.Robustness.Tests.Checks;
 
 namespace Raft.Robustness.Tests;
 
-/// <summary>The checks of watchers and leases accept correct histories and detect each kind of violation.</summary>
+/// <summary>The watch and lease checkers accept correct histories and detect each kind of violation.</summary>
 public sealed class CheckTests
 {
     private const long Second = 1_000_000;
@@ -98,7 +98,7 @@ public sealed class CheckTests
     }
 
     [Fact]
-    public void Accounts_for_the_revisions_of_leases()
+    public void Accounts_for_the_revisions_created_by_leases()
     {
         var record = new WatchRecord("watcher", 11);
         record.Take([.. AllEvents(), Put(LeaseChecker.KeyOf(7, 0), "1", 15, lease: 7), Delete(LeaseChecker.KeyOf(7, 0), 16)]);

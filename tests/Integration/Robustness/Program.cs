@@ -2,7 +2,7 @@
 
 using Raft.Robustness.Tests;
 
-// Runs the suite if --minutes or --seed is present, and the tests otherwise. The second part is the entry point that xunit would generate.
+// Runs the suite if --minutes or --seed is given. Otherwise, runs the tests as xunit's generated entry point would.
 if (RobustnessCommand.TryParse(args, out var command))
     return await command.RunAsync();
 return args.Any(argument => argument is "--server" or "--internal-msbuild-node")

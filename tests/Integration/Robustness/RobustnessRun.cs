@@ -13,9 +13,9 @@ using Raft.Robustness.Tests.Workload;
 namespace Raft.Robustness.Tests;
 
 /// <summary>
-/// Runs clients against a cluster of real processes while faults are injected. After each round, all faults end. Then all clients
-/// must be served within a time limit, abandoned leases must expire, all members must have the same data, no member may have
-/// exited unexpectedly, and the responses and watch events must be consistent.
+/// Runs clients against a cluster of real processes while faults are injected. After each round, all faults are healed. Then all clients
+/// must be served within a time limit, abandoned leases must expire, all members must have the same data, no member may have exited
+/// unexpectedly, and the responses and watch events must be consistent.
 /// </summary>
 internal sealed class RobustnessRun(TestCluster cluster, int seed, Action<string> report)
 {
@@ -109,7 +109,9 @@ internal sealed class RobustnessRun(TestCluster cluster, int seed, Action<string
         await TryAsync(planned.Fault, planned.Fault.Heal, context);
     }
 
-    /// <summary>Starts or ends a fault. If this fails because of other faults, the end of the round restores the cluster.</summary>
+    /// <summary>
+    /// Injects or heals a fault. This may fail because of another fault; the cluster is restored at the end of the round anyway.
+    /// </summary>
     private async Task TryAsync(Fault fault, Func<FaultContext, Task> action, FaultContext context)
     {
         try
@@ -143,7 +145,7 @@ internal sealed class RobustnessRun(TestCluster cluster, int seed, Action<string
         await Task.Delay(PauseBetweenFaults);
     }
 
-    /// <summary>The lease holders have stopped, so all leases and their keys must disappear.</summary>
+    /// <summary>Waits until all leases and their keys have expired. The lease holders must already have stopped.</summary>
     private async Task WaitForLeaseExpiryAsync()
     {
         var timeout = new ActiveTimeout(ProgressTimeout);
@@ -243,5 +245,5 @@ internal sealed class RobustnessRun(TestCluster cluster, int seed, Action<string
     }
 }
 
-/// <summary>A guarantee of the datastore was violated.</summary>
+/// <summary>Thrown when the datastore violates one of its guarantees.</summary>
 internal sealed class RobustnessException(string message) : Exception(message);

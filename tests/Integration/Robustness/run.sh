@@ -1,7 +1,9 @@
 #!/usr/bin/env bash
+# SPDX-License-Identifier: Apache-2.0
+
 # Runs servers in network namespaces, injects faults while clients use them, and checks all responses. Requires root.
 #   run.sh --minutes 60           selects a random seed and prints it
-#   run.sh --minutes 60 --seed 7  repeats the faults of this seed
+#   run.sh --minutes 60 --seed 7  replays the faults for this seed
 set -euo pipefail
 CDPATH='' cd "$(dirname "$0")"
 # shellcheck source=tests/prerequisites.sh

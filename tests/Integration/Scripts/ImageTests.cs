@@ -5,7 +5,7 @@ using System.Text.Json;
 namespace Raft.Scripts.Tests;
 
 /// <summary>
-/// Images are compiled for the platform of the Docker server, so the lock files of both platforms must contain the same packages.
+/// The lock files of both platforms must list the same packages, because images are built for whichever platform the Docker server uses.
 /// </summary>
 public sealed class ImageTests
 {
@@ -18,7 +18,7 @@ public sealed class ImageTests
     [Theory]
     [InlineData("datastore/Server")]
     [InlineData("operator/Host")]
-    public void Images_have_the_package_versions_of_other_builds(string project)
+    public void Images_use_the_same_package_versions_as_other_builds(string project)
     {
         var others = Packages($"{project}/packages.lock.json");
 

@@ -7,7 +7,8 @@ namespace Raft.Scripts.Tests;
 public sealed class PlainClusterTests
 {
     /// <summary>
-    /// On a machine with Docker, the cluster without Docker used to start and then wait forever, because its nodes could not connect.
+    /// Regression test: on a machine with Docker installed, the plain (non-Docker) cluster hung, because its nodes could not reach each
+    /// other.
     /// </summary>
     [Fact]
     public async Task Nodes_can_connect_although_docker_drops_forwarded_packets()

@@ -4,7 +4,7 @@ using System.Text.RegularExpressions;
 
 namespace Raft.Scripts.Tests;
 
-/// <summary>The scripts run with bash 3.2, the version of macOS, and with the settings of every user.</summary>
+/// <summary>The scripts work with bash 3.2, which macOS ships, regardless of the user's shell settings.</summary>
 public sealed partial class PortabilityTests
 {
     /// <summary>Scripts that only run on Debian.</summary>
@@ -19,7 +19,7 @@ public sealed partial class PortabilityTests
 
     [Theory]
     [MemberData(nameof(Scripts))]
-    public void Uses_no_construct_of_a_later_bash(string script) =>
+    public void Uses_no_features_of_newer_bash_versions(string script) =>
         Assert.DoesNotMatch(LaterBash(), SimulatedMachine.Read(script));
 
     /// <summary>
@@ -39,27 +39,27 @@ public sealed partial class PortabilityTests
         Assert.Empty(unguarded);
     }
 
-    /// <summary>
-    /// If the user has set CDPATH, `cd` may select another folder than the one below the working directory, and prints its name.
-    /// </summary>
+    /// <summary>If CDPATH is set, `cd` may resolve a relative path to the wrong directory, and it prints the directory name.</summary>
     [Fact]
-    public void Finds_its_own_folder_without_cdpath()
+    public void Finds_its_own_directory_without_cdpath()
     {
         Assert.Contains(".ci/run", AllScripts());
         Assert.DoesNotContain(AllScripts(), static script => RelativeChange().IsMatch(SimulatedMachine.Read(script)));
     }
 
     /// <summary>
-    /// `grep -q` and `head` exit before they have read all input. The program before them can then fail with SIGPIPE, and with `pipefail` the whole
-    /// pipeline fails, depending on the timing.
+    /// `grep -q` and `head` exit before they have read all input. The upstream command can then fail with SIGPIPE, and with `pipefail` the
+    /// whole pipeline fails, depending on the timing.
     /// </summary>
     [Fact]
     public void Pipelines_read_their_input_to_the_end() =>
         Assert.DoesNotContain(AllScripts(), static script => EarlyExit().IsMatch(SimulatedMachine.Read(script)));
 
-    /// <summary>Several clones on one machine share the cache. A second build of Kubernetes deleted the files of the first.</summary>
+    /// <summary>
+    /// Regression test: clones on one machine share the cache, and concurrent Kubernetes builds deleted each other's files.
+    /// </summary>
     [Fact]
-    public async Task Only_one_script_at_a_time_builds_the_same_program()
+    public async Task Only_one_script_at_a_time_builds_the_same_binary()
     {
         using var machine = new SimulatedMachine();
         File.CreateSymbolicLink(machine.PathOf("bin/flock"), "/usr/bin/flock");

@@ -5,9 +5,9 @@ using System.Diagnostics;
 namespace Raft.Scripts.Tests;
 
 /// <summary>
-/// A machine of a user who is not root. Its PATH contains basic commands and simulated versions of Docker, kind, kubectl, Helm and curl, but
-/// no .NET SDK, compiler or package manager. The scripts run in a copy of the repository. The environment contains settings that change the
-/// behaviour of the shell and of these programs.
+/// Simulates the machine of a non-root user. Its PATH contains basic commands and simulated versions of Docker, kind, kubectl, Helm and
+/// curl, but no .NET SDK, compiler or package manager. The scripts run in a copy of the repository. The environment contains settings that
+/// change the behaviour of the shell and of these tools.
 /// </summary>
 internal sealed class SimulatedMachine : IDisposable
 {
@@ -32,7 +32,7 @@ internal sealed class SimulatedMachine : IDisposable
         KubectlVersion = "Client Version: v1.35.0";
     }
 
-    /// <summary>The arguments of every simulated program, in the order of the calls.</summary>
+    /// <summary>The command lines of all simulated tools, in call order.</summary>
     public IReadOnlyList<string> Calls => File.Exists(PathOf("state/calls")) ? File.ReadAllLines(PathOf("state/calls")) : [];
 
     public string HelmVersion { set => File.WriteAllText(PathOf("state/helm-version"), value); }
@@ -56,16 +56,16 @@ internal sealed class SimulatedMachine : IDisposable
         foreach (var program in programs) File.Delete(PathOf($"bin/{program}"));
     }
 
-    /// <summary>Adds a program to a folder of the machine.</summary>
+    /// <summary>Installs a script as an executable on the simulated machine.</summary>
     public void Install(string program, string script, string folder = "bin")
     {
         Directory.CreateDirectory(PathOf(folder));
-        // The copy of another program is executable.
+        // Copy an existing executable first to inherit its file mode.
         File.Copy(PathOf("bin/id"), PathOf($"{folder}/{program}"), overwrite: true);
         File.WriteAllText(PathOf($"{folder}/{program}"), $"#!/bin/bash\n{script}\n");
     }
 
-    /// <summary>Sets a condition of the simulated programs: <c>is-root</c>, <c>is-offline</c> or <c>docker-is-stopped</c>.</summary>
+    /// <summary>Sets a flag for the simulated tools: <c>is-root</c>, <c>is-offline</c> or <c>docker-is-stopped</c>.</summary>
     public void Set(string condition) => File.WriteAllText(PathOf($"state/{condition}"), "");
 
     public void ForgetCalls() => File.Delete(PathOf("state/calls"));
@@ -105,7 +105,7 @@ internal sealed class SimulatedMachine : IDisposable
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
-    /// <summary>The shell scripts below a folder of the repository, relative to its root.</summary>
+    /// <summary>Returns the shell scripts under a directory, as paths relative to the repository root.</summary>
     public static IEnumerable<string> ScriptsOf(string folder) =>
         new DirectoryInfo(Path.Combine(Repository.FullName, folder)).EnumerateFiles("*", SearchOption.AllDirectories)
             .Select(file => Path.GetRelativePath(Repository.FullName, file.FullName))

@@ -32,9 +32,7 @@ public sealed class UpTests : IDisposable
         Assert.True(exitCode == 0, output);
     }
 
-    /// <summary>
-    /// Docker gives an image a new identifier with each build, so the operator and the nodes used to get a new image with every run.
-    /// </summary>
+    /// <summary>Regression test: Docker assigns a new image ID on every build, so every run used to roll out new images.</summary>
     [Fact]
     public async Task A_second_run_without_changes_loads_no_image_and_keeps_the_versions()
     {
@@ -64,7 +62,7 @@ public sealed class UpTests : IDisposable
     }
 
     [Fact]
-    public async Task A_change_of_the_server_updates_the_members_and_not_the_operator()
+    public async Task A_server_change_updates_the_members_but_not_the_operator()
     {
         await _machine.UpAsync();
         var (operatorBefore, serverBefore) = Versions();
@@ -83,10 +81,11 @@ public sealed class UpTests : IDisposable
     }
 
     /// <summary>
-    /// `make up` prints a file that sets KUBECONFIG; a later `make up` or `make down` in the same shell must act on the same cluster.
+    /// `make up` prints the path of a file that sets KUBECONFIG; a later `make up` or `make down` in the same shell must act on the same
+    /// cluster.
     /// </summary>
     [Fact]
-    public async Task Ignores_the_cluster_that_kubeconfig_names()
+    public async Task Ignores_the_cluster_selected_by_kubeconfig()
     {
         const string Production = "KUBECONFIG=/production";
 
@@ -99,7 +98,7 @@ public sealed class UpTests : IDisposable
     }
 
     [Fact]
-    public async Task Names_a_given_cluster_before_it_changes_it_and_uses_images_of_its_registry()
+    public async Task Prints_the_name_of_a_given_cluster_before_changing_it_and_uses_its_registry()
     {
         var (exitCode, output) = await _machine.UpAsync(
             "RAFT_CLUSTER=given", "KUBECONFIG=/production", "RAFT_REGISTRY=registry.example.com/team");
@@ -157,7 +156,7 @@ public sealed class UpTests : IDisposable
     }
 
     [Fact]
-    public async Task Reports_everything_that_is_missing_at_once_and_changes_nothing()
+    public async Task Reports_all_missing_prerequisites_together_and_changes_nothing()
     {
         _machine.Remove("docker", "kind", "kubectl", "helm");
 
@@ -191,7 +190,9 @@ public sealed class UpTests : IDisposable
         Assert.Contains("docker    is installed but does not respond", output);
     }
 
-    /// <summary>On Debian, root can run the cluster without Docker. It is the default only if this machine has no Docker engine.</summary>
+    /// <summary>
+    /// On Debian, root can run the cluster without Docker. That mode is the default only if this machine has no Docker engine.
+    /// </summary>
     [Theory]
     [InlineData(true, "kind")]
     [InlineData(false, "plain")]
@@ -211,7 +212,7 @@ public sealed class UpTests : IDisposable
     [Theory]
     [InlineData("Client Version: v1.32.4-dispatcher")]
     [InlineData("Client Version: v0.0.0-master+$Format:%H$")]
-    public async Task Supports_the_kubectl_of_every_vendor(string version)
+    public async Task Supports_vendor_builds_of_kubectl(string version)
     {
         _machine.KubectlVersion = version;
 
@@ -220,7 +221,7 @@ public sealed class UpTests : IDisposable
         Assert.True(exitCode == 0, output);
     }
 
-    /// <summary>Version managers put a wrapper on PATH even if the program itself is not installed.</summary>
+    /// <summary>Version managers put a wrapper on PATH even if the tool itself is not installed.</summary>
     [Fact]
     public async Task A_kubectl_that_does_not_work_is_reported()
     {
@@ -246,9 +247,9 @@ public sealed class UpTests : IDisposable
         if (!isSupported) Assert.Contains("version 3 or 4 is required", output);
     }
 
-    /// <summary>An earlier run on this machine may have fetched its own kubectl and helm; the user has installed others since.</summary>
+    /// <summary>An earlier run may have downloaded kubectl and helm before the user installed their own versions.</summary>
     [Fact]
-    public async Task Prefers_the_installed_tools_of_the_user()
+    public async Task Prefers_tools_installed_by_the_user()
     {
         var fetched = _machine.PathOf("home/.cache/raft/tools");
         Directory.CreateDirectory(fetched);
@@ -274,7 +275,7 @@ public sealed class UpTests : IDisposable
     }
 
     [Fact]
-    public async Task Rejects_another_store_for_a_cluster_that_exists()
+    public async Task Rejects_changing_the_store_of_an_existing_cluster()
     {
         var state = _machine.PathOf("home/.cache/raft-kubernetes/run");
         Directory.CreateDirectory(state);
@@ -286,7 +287,7 @@ public sealed class UpTests : IDisposable
         Assert.Contains("the cluster was created with STORE=etcd", output);
     }
 
-    /// <summary>The tags of the operator and of the datastore that the last run has installed.</summary>
+    /// <summary>Returns the operator and datastore image tags that the last run installed.</summary>
     private (string Operator, string Server) Versions()
     {
         var installation = _machine.Calls.Last(call => call.Contains("helm upgrade"));

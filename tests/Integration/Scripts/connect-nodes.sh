@@ -1,10 +1,12 @@
 #!/usr/bin/env bash
-# Creates the networks of two nodes of the plain cluster on a machine that drops forwarded packets, as Docker does, and connects from one to the
-# other. Succeeds if the other node refuses the connection, and therefore has received it. Run it in separate network and mount namespaces.
-#   connect-nodes.sh FOLDER   the folder of the cluster's scripts
+# SPDX-License-Identifier: Apache-2.0
+
+# Checks that two nodes of the plain cluster can reach each other when the host drops forwarded packets, as it does with Docker.
+# "Connection refused" counts as success, because the packet arrived. Run this script in separate network and mount namespaces.
+#   connect-nodes.sh FOLDER   the directory that contains the cluster scripts
 set -euo pipefail
 
-# Read by the scripts.
+# These variables are used by the sourced scripts.
 # shellcheck disable=SC2034
 here=$1 cluster_name=raft
 # shellcheck source=tests/prerequisites.sh

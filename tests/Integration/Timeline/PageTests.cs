@@ -4,7 +4,7 @@ using Microsoft.Playwright;
 
 namespace Raft.Timeline.Tests;
 
-/// <summary>The page in a browser: its content, and its reactions to scrolling, clicks and keys.</summary>
+/// <summary>Tests the page in a browser: its content, and how it responds to scrolling, clicks and key presses.</summary>
 public sealed class PageTests(Browser browser)
 {
     [Theory]
@@ -86,7 +86,7 @@ public sealed class PageTests(Browser browser)
     }
 
     [Fact]
-    public async Task A_click_on_a_bar_or_a_sign_shows_its_details()
+    public async Task A_click_on_a_bar_or_a_marker_shows_its_details()
     {
         await using var open = await browser.OpenAsync(SyntheticRun.Story());
         var details = open.Page.Locator("#details");
@@ -142,7 +142,7 @@ public sealed class PageTests(Browser browser)
     }
 
     [Fact]
-    public async Task The_fragment_of_the_address_selects_the_time()
+    public async Task The_URL_fragment_selects_the_time()
     {
         var run = SyntheticRun.Story();
         await using var open = await browser.OpenAsync(run, $"#t={run.Now}");
@@ -163,7 +163,7 @@ public sealed class PageTests(Browser browser)
     }
 
     [Fact]
-    public async Task Shows_scripts_in_recorded_texts_without_running_them()
+    public async Task Shows_scripts_in_recorded_text_without_running_them()
     {
         const string Hostile = "</script><script>window.broken = 1</script><img src=x onerror='window.broken = 2'>";
         await using var open = await browser.OpenAsync(SyntheticRun.Story(Hostile));

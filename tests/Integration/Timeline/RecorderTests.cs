@@ -49,7 +49,7 @@ public sealed class RecorderTests
     [InlineData("quotes \" ' ` and \\ and \u2028 and \0")]
     [InlineData("{{script}}")]
     [InlineData("half a letter: \ud800")]
-    public void Escapes_recorded_texts(string hostile)
+    public void Escapes_recorded_text(string hostile)
     {
         var recorder = new TimelineRecorder(1, hostile);
         recorder.Note(0, null, hostile);
@@ -75,7 +75,7 @@ public sealed class RecorderTests
     }
 
     [Fact]
-    public void Creates_the_folder_of_the_page_and_replaces_an_existing_page()
+    public void Creates_the_output_directory_and_replaces_an_existing_page()
     {
         var folder = Directory.CreateTempSubdirectory("timeline-");
         try

@@ -173,7 +173,7 @@ internal sealed class SyntheticRun
         return run;
     }
 
-    /// <summary>A run with many events, as long as the longest ones of the simulator.</summary>
+    /// <summary>Creates a run with many events, comparable to the longest simulator runs.</summary>
     public static SyntheticRun Long(int events)
     {
         var run = new SyntheticRun(5, $"{events} events");

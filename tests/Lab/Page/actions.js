@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// The actions that a user can take on a member, a message or a link. Each is a label and an action of a script.
+// The actions that a user can take on a member, a message or a link. Each consists of a label and a script action.
 const others = (state, id) => state.members.map(member => member.id).filter(other => other !== id).join(' ');
 
 export function memberActions(state, id) {
@@ -36,7 +36,7 @@ export function linkActions(state, link) {
 
 export const leaderOf = state => state.members.filter(member => member.role === 'leader').sort((one, other) => other.term - one.term)[0];
 
-/** Cuts off the leader together with a minority. */
+/** Isolates the leader in a minority partition. */
 export function splitAction(state) {
   const ids = state.members.map(member => member.id);
   const leader = leaderOf(state)?.id ?? ids[0];

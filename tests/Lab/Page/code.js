@@ -23,7 +23,7 @@ const withoutIndentation = lines => {
   return lines.map(line => line.slice(indentation)).join('\n').replace(/^(public|private|internal) (virtual |override |static )?/, '');
 };
 
-/** The rule as it is in the production code, and the incorrect version of the lab. */
+/** Renders a rule's production code and the lab's deliberately broken version. */
 export async function ruleCode(code, isBroken) {
   const intact = await find(code);
   const broken = code.startsWith('ConsensusRules.cs') ? await find(`BrokenRules.cs#${intact.method}`, 'tests/World/Rules/') : null;
@@ -32,7 +32,7 @@ export async function ruleCode(code, isBroken) {
     ${intact.comment ? html`<p>${intact.comment}</p>` : ''}<pre class="${isBroken && broken ? 'broken' : ''}">${withoutIndentation(shown.lines.slice(shown.from, Math.min(shown.to, shown.from + 11) + 1))}</pre></button>`;
 }
 
-/** A whole file with the method highlighted. */
+/** Renders a whole file with the method highlighted. */
 export async function file(code) {
   const { path, lines, from, to } = await find(code);
   return html`<h2 id="dialog-title">${path}</h2><pre class="file" tabindex="0">${lines.map((line, i) =>

@@ -2,7 +2,9 @@
 
 const LENGTH_MIN = 60;
 
-/** A line that the user draws across the ring splits the network. Touch screens use the same gesture for scrolling, so they have a button. */
+/**
+ * Partitions the network when the user drags a line across the ring. Touch screens get a button instead, because dragging scrolls the page.
+ */
 export function listenToDrags(lab, rings) {
   let line = null;
   const pointIn = (svg, event) => new DOMPoint(event.clientX, event.clientY).matrixTransform(svg.getScreenCTM().inverse());

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// The functions of tests/Lab/Program.cs, which a worker executes.
+// Wrappers for the functions in tests/Lab/Program.cs, which run in a web worker.
 const files = JSON.parse(document.getElementById('files').textContent);
 const worker = new Worker(URL.createObjectURL(new Blob([document.getElementById('worker').textContent], { type: 'text/javascript' })));
 const pending = new Map();
@@ -34,13 +34,13 @@ export const start = async (name, link, from, until) => JSON.parse(await call('S
 export const extend = async (name, until) => JSON.parse(await call('Continue', name, until));
 export const search = (rule, seed, attempts) => call('Search', rule, seed, attempts);
 
-/** The text of a source file of the consensus core. */
+/** Returns the text of an embedded consensus source file. */
 export async function source(name) {
   const bytes = Uint8Array.from(atob(files[name]), character => character.charCodeAt(0));
   return new Response(new Blob([bytes]).stream().pipeThrough(new DecompressionStream('gzip'))).text();
 }
 
-/** The recorded runs of the simulator that this file contains. */
+/** The simulator timelines that are embedded in the page. */
 export const timelines = Object.keys(files).filter(name => name.endsWith('.html'));
 
 export async function openTimeline(name) {

@@ -4,7 +4,7 @@ export const $ = id => document.getElementById(id);
 
 const escapes = { '&': '&amp;', '<': '&lt;', '>': '&gt;', '"': '&quot;' };
 
-/** A template for HTML. Values are escaped, unless they are the result of another template. */
+/** A tagged template for HTML. Values are escaped, unless they are the result of another template. */
 export function html(parts, ...values) {
   const text = values.map(value => [value].flat().map(one => one?.isHtml ? one : String(one ?? '').replace(/[&<>"]/g, character => escapes[character])).join(''));
   const result = new String(String.raw({ raw: parts }, ...text));
@@ -12,7 +12,7 @@ export function html(parts, ...values) {
   return result;
 }
 
-/** Replaces the content of an element, unless it is the same. */
+/** Replaces an element's content if it has changed. */
 export function render(element, content) {
   const text = String(content);
   if (element.rendered !== text) {

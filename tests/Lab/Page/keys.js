@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Member keys select a member; letters act on it, or on the leader.
+// Number keys select a member. Letter keys act on the selected member; without a selection, they run a toolbar action.
 export function listenToKeys(lab) {
   let selected = null;
   const select = id => {

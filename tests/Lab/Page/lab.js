@@ -21,7 +21,7 @@ class Lab {
   run = new Run('main');
   other = new Run('other'); // the same actions with all rules intact, for a comparison
   at = 0;
-  until = null; // playback stops at this time once
+  until = null; // the time at which playback next pauses
   experiment = null;
   mode = 'intact'; // or 'broken' or 'compare'
   scenario = scenario.parse('');
@@ -45,7 +45,7 @@ class Lab {
     await this.load({ ...parsed, at: 0 }, parsed.at || null);
   }
 
-  /** Shows a scenario from its time on. */
+  /** Loads a scenario and shows it at the time that it specifies. */
   async load(parsed, until = null) {
     closeMenu();
     this.player.isPlaying = false;
@@ -74,7 +74,7 @@ class Lab {
       this.view.notify('The consensus core has changed since this link was made, so this run may differ from the original.');
   }
 
-  /** Calculates the run again from a time on, for example after a new action. */
+  /** Recomputes the run from the given time, for example after a new action. */
   async replay(from, at = this.at) {
     const end = Math.max(at, this.experiment?.end ?? 0) + LOOKAHEAD_MS;
     const rule = this.mode === 'intact' ? '' : this.scenario.rule;
@@ -95,7 +95,7 @@ class Lab {
     this.view.draw();
   }
 
-  /** Does something now. Later actions of the script are dropped; undo restores them. */
+  /** Inserts actions at the current time. Later script actions are dropped; undo restores them. */
   async act(...actions) {
     if (actions.includes('put'))
       actions = actions.map(action => action === 'put' ? `put ${this.nextWord()}` : action);
@@ -122,7 +122,9 @@ class Lab {
 
   nextWord() { return String.fromCharCode(97 + this.words++ % 26); }
 
-  /** Replays the same actions with the rule broken or intact. At the end of an experiment, it returns to the time at which the rule matters. */
+  /**
+   * Replays the same actions with the rule broken or intact. If the experiment has finished, rewinds to the point where the rule matters.
+   */
   async setMode(mode) {
     this.player.isPlaying = false;
     this.mode = mode;
@@ -216,7 +218,7 @@ class Lab {
     this.view.draw();
   }
 
-  /** The actions of the toolbar. */
+  /** Runs a toolbar action. */
   tool(name) {
     const leader = leaderOf(this.state)?.id;
     const { members } = this.state;

@@ -4,7 +4,7 @@ import { html, roleLetters, roleNames, termColor } from 'lab/html.js';
 
 const CELLS = 7;
 
-/** The logs of all members as a table. Equal entries have the same color, because it depends on the term. */
+/** Renders the logs of all members as a table. Entries are colored by term, so matching entries have the same color. */
 export function logs(state, title) {
   const last = Math.max(...state.members.map(member => member.base + member.log.length));
   const first = Math.max(Math.min(...state.members.map(member => member.base)) + 1, last - CELLS + 1, 2);
@@ -29,7 +29,7 @@ function cell(member, index) {
   return html`<td><span class="entry${isCommitted ? ' committed' : ''}${isDurable ? ' durable' : ''}${word.length > 2 ? ' long' : ''}" style="--term:${termColor(term)}" title="${title}">${word || '·'}<sub>${term}</sub></span></td>`;
 }
 
-/** The leader's knowledge of a follower (matchIndex in the Raft paper). */
+/** A follower's replication progress as known to the leader (matchIndex in the Raft paper). */
 function progress(leader, member) {
   const known = leader?.progress?.[member.id];
   return html`<td class="match">${known && member.id !== leader.id && known[0] > 0 ? html`<span title="The leader knows that this log matches its own up to index ${known[0]}. It sends index ${known[1]} next.">${known[0]}</span>` : ''}</td>`;

@@ -6,7 +6,7 @@ let close = () => {};
 
 export const closeMenu = () => close();
 
-/** Shows actions next to an element, or at the lower edge of a small screen. Returns the focus when it closes. */
+/** Shows an action menu next to an element, or at the bottom of a small screen. Restores focus when the menu closes. */
 export function openMenu(anchor, title, items, choose) {
   close();
   const menu = document.createElement('div');

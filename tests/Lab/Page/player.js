@@ -3,7 +3,7 @@
 const AHEAD_MS = 3000; // simulated time that is calculated in advance
 const STEP_MS = 1100; // real time between two events if the user prefers reduced motion
 
-/** Advances the displayed time: slowly while something happens, and fast while there are only heartbeats. */
+/** Advances the displayed time: slowly while events occur, and quickly while there are only heartbeats. */
 export class Player {
   constructor(lab) {
     this.lab = lab;
@@ -37,7 +37,7 @@ export class Player {
       this.waited = 0;
       at = run.neighbour(lab.at, 1) ?? run.end;
     } else {
-      // A gradual change of the speed looks calm.
+      // Ease towards the target speed to avoid abrupt changes.
       this.pace += (this.targetPace() - this.pace) * Math.min(1, passed / 180);
       at = lab.at + passed * this.pace * this.speed;
     }
@@ -50,7 +50,7 @@ export class Player {
     lab.show(at);
   }
 
-  /** Simulated milliseconds for each real one. */
+  /** The target speed, in simulated milliseconds per real millisecond. */
   targetPace() {
     const { run, at } = this.lab;
     const state = run.stateAt(at);

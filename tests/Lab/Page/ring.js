@@ -35,7 +35,7 @@ function write(element, text) {
     element.textContent = text;
 }
 
-/** The members of the cluster in a circle, and the messages between them. Elements are kept between states, so that they keep the focus. */
+/** Draws the members in a circle, with the messages between them. DOM elements are reused across states, so that they keep focus. */
 export class Ring {
   constructor(parent, title) {
     this.element = document.createElement('figure');
@@ -177,7 +177,7 @@ export class Ring {
     const part = message.arrives < 0 ? 0.5 : Math.min(1, Math.max(0, (at - message.sent) / (message.arrives - message.sent)));
     const length = Math.hypot(to.x - from.x, to.y - from.y) || 1;
     const along = (SIZE + 8 + part * (length - 2 * SIZE - 16)) / length;
-    // Requests and responses keep to different sides of the link.
+    // Requests and responses travel on opposite sides of the link.
     const x = from.x + (to.x - from.x) * along - 8 * (to.y - from.y) / length;
     const y = from.y + (to.y - from.y) * along + 8 * (to.x - from.x) / length;
     set(group, {

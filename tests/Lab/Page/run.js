@@ -61,7 +61,7 @@ export class Run {
     this.end = until;
   }
 
-  /** The position of the last state that is not later than a time. */
+  /** Returns the index of the last state at or before the given time. */
   indexAt(at) {
     let low = 0, high = this.frames.length - 1;
     while (low < high) {

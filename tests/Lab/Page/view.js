@@ -10,7 +10,7 @@ import { Ring } from 'lab/ring.js';
 const EVENTS_SHOWN = 7;
 const severity = { damage: 0, stop: 1, cause: 2 };
 
-/** Draws the state of the page. Everything except moving messages changes only with the state of the cluster. */
+/** Draws the page. Apart from moving messages, elements change only when the cluster state changes. */
 export class View {
   constructor(lab, experiments) {
     this.lab = lab;
@@ -93,7 +93,7 @@ export class View {
     this.drawMarks(end);
   }
 
-  /** The step of the experiment, and its result at the end. */
+  /** Draws the caption for the current step of the experiment, or the result once the experiment has finished. */
   drawCaption(at) {
     const { lab } = this;
     const { experiment, mode } = lab;

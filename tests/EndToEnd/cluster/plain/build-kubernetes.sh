@@ -1,6 +1,8 @@
 #!/usr/bin/env bash
-# Builds the five programs of Kubernetes from the source package of Debian 12, which has no server packages, and a pause image for pods. This takes
-# about ten minutes on two cores, once: the result stays in the cache.
+# SPDX-License-Identifier: Apache-2.0
+
+# Builds the five Kubernetes binaries and a pause image. Debian 12 does not package the server components, so they are compiled from its
+# source package. The first build takes about ten minutes on two cores; the result is cached.
 set -euo pipefail
 
 here=$(CDPATH='' cd "$(dirname "$0")" && pwd)
@@ -27,8 +29,8 @@ fetch_source() {
   apt-get "${apt[@]}" update -q && (cd "$work" && apt-get "${apt[@]}" source -q --only-source kubernetes)
 }
 
-# The package includes its libraries (vendor/). Its version of reflect2 does not support maps of Go 1.18 and later, so the API server would crash at
-# the first custom resource. Debian's package of this library is newer.
+# Replaces the vendored reflect2 with Debian's newer version. The vendored version is incompatible with maps in Go 1.18 and later, which
+# would crash the API server on the first custom resource.
 mend_source() {
   local ours=$source/vendor/github.com/modern-go/reflect2
   rm -rf "$ours"
@@ -36,7 +38,7 @@ mend_source() {
   rm -f "$ours"/*_test.go
 }
 
-# KUBE_GIT_* replace the git history, which the package does not contain.
+# The KUBE_GIT_* variables supply the version, because the source package has no git history.
 compile() {
   local source program
   source=$(find "$work" -maxdepth 1 -type d -name 'kubernetes-*' | sed -n 1p)

@@ -1,3 +1,5 @@
+# SPDX-License-Identifier: Apache-2.0
+
 # Certificate authority of the plain cluster, its certificates, and the kubeconfigs that contain them.
 # shellcheck shell=bash
 # shellcheck disable=SC2154
@@ -21,7 +23,7 @@ certificate() {
     -extfile <(printf 'keyUsage=digitalSignature,keyEncipherment\nextendedKeyUsage=serverAuth,clientAuth\n%s\n' "${names:+subjectAltName=$names}") 2> /dev/null
 }
 
-# kubeconfig NAME: state/NAME.kubeconfig for the certificate of that name
+# kubeconfig NAME: writes state/NAME.kubeconfig for the certificate of that name
 kubeconfig() {
   cat > "$state/$1.kubeconfig" <<YAML
 apiVersion: v1

@@ -1,12 +1,14 @@
-# The control plane: the API server with its store, the controllers and the scheduler, and two services that are add-ons in other clusters: names
-# (name-records.sh) and volumes (volumes.sh).
+# SPDX-License-Identifier: Apache-2.0
+
+# The control plane: the API server with its store, the controllers and the scheduler, plus two services that other clusters
+# run as add-ons: DNS (name-records.sh) and volumes (volumes.sh).
 # shellcheck shell=bash
 # shellcheck disable=SC2154
 
 control_plane_processes=(volumes name-records name-server scheduler controller-manager api-server "${store_processes[@]}")
 
-# The machine forwards packets between the nodes, but not from them to other networks. Docker drops all forwarded packets that no rule accepts,
-# including those between two ports of a bridge.
+# Forward packets between the nodes, but not from the nodes to other networks. The ACCEPT rule is needed because Docker drops forwarded
+# packets by default, even between two ports of a bridge.
 isolation=(FORWARD --in-interface "$bridge" ! --out-interface "$bridge" --jump DROP)
 forwarding=(FORWARD --in-interface "$bridge" --out-interface "$bridge" --jump ACCEPT)
 

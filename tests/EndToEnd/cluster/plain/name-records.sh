@@ -1,6 +1,8 @@
 #!/usr/bin/env bash
-# Updates the records of the name server as the DNS of a cluster does: the address of each service, and for a headless service the addresses of its
-# published pods, under the name of the service and that of the pod.
+# SPDX-License-Identifier: Apache-2.0
+
+# Maintains the cluster's DNS records. A regular service resolves to its cluster IP. A headless service resolves to the addresses of its
+# published pods, and each of these pods also gets its own record.
 #   name-records.sh FILE NAME_SERVER_PID_FILE
 set -uo pipefail
 records=$1
@@ -27,8 +29,8 @@ write_records() {
   kill -HUP "$(cut -d ' ' -f 1 "$name_server")"
 }
 
-# Changes that follow within 0.1 s are handled together. The watch ends every five minutes; the records are then written completely, because a change
-# may have been missed.
+# Changes within 0.1 s of each other are batched. The watch restarts every five minutes, and all records are then rewritten in case a change
+# was missed.
 while :; do
   write_records
   kubectl get endpoints --all-namespaces --watch-only --no-headers --request-timeout=300s 2> /dev/null | while read -r _; do

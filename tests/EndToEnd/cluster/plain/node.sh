@@ -1,5 +1,7 @@
-# One node: containerd, a kubelet and kube-proxy in a network namespace, which a bridge connects to the machine, and in a mount namespace. It uses the
-# cgroups of the machine, which `ip netns exec` would hide from the kubelet.
+# SPDX-License-Identifier: Apache-2.0
+
+# One node: containerd, a kubelet and kube-proxy in their own network and mount namespaces, bridged to the host. The node is entered
+# with nsenter, because `ip netns exec` would hide the host's cgroups from the kubelet.
 # shellcheck shell=bash
 # shellcheck disable=SC2154
 
@@ -7,7 +9,7 @@ node_folder() { echo "$state/node$1"; }
 namespace() { echo "raft-node$1"; }
 containerd_socket() { echo "$state/node$1/containerd.sock"; }
 
-# enter NUMBER: prints the prefix of a command that is to run in the node.
+# enter NUMBER: prints the prefix that runs a command inside the node.
 enter() { echo nsenter --net="/run/netns/$(namespace "$1")" --mount="/proc/$(process_of "node$1-mounts")/ns/mnt"; }
 
 node_up() {
@@ -30,7 +32,7 @@ node_up() {
   start "$name-proxy" $(enter "$number") "$binaries/kube-proxy" --config="$(node_folder "$number")/proxy.yaml"
 }
 
-# Simulates a power failure. The kubelet is killed first, so that it cannot restart containers or report their end.
+# Simulates a power failure. The kubelet is killed first, so that it cannot restart containers or report that they exited.
 node_halt() {
   SIGNAL=KILL stop "node$1-kubelet" "node$1-containerd"
   kill_containers "$1"
@@ -45,7 +47,7 @@ node_down() {
   ip link delete "$(namespace "$number")" 2> /dev/null || true
 }
 
-# A shim is the parent of the first process of each container, whose end stops the container.
+# Each container's main process is a child of a shim. Killing that process stops the container.
 kill_containers() {
   local shim
   for shim in $(pgrep -f "containerd-shim.* -address $(containerd_socket "$1")"); do
@@ -54,7 +56,7 @@ kill_containers() {
   done
 }
 
-# container_processes NODE_NUMBER NAMESPACE POD: prints the first process of each container of the pod, except its sandbox.
+# container_processes NODE_NUMBER NAMESPACE POD: prints the main PID of each container in the pod, except the sandbox.
 container_processes() {
   local ctr=(ctr --address "$(containerd_socket "$1")" --namespace k8s.io) container
   for container in $("${ctr[@]}" containers list --quiet "labels.\"io.kubernetes.pod.namespace\"==$2,labels.\"io.kubernetes.pod.name\"==$3,labels.\"io.cri-containerd.kind\"==container"); do
@@ -62,8 +64,8 @@ container_processes() {
   done
 }
 
-# A kubelet deletes the logs of pods that it does not know, and their folder is fixed; containerd keeps the network namespaces of pods mounted.
-# Therefore, each node has its own mounts for both folders, which disappear with its last process.
+# Gives each node private mounts for /var/log/pods and /run/netns, which disappear with its last process. Otherwise, each kubelet would
+# delete the other nodes' pod logs, and containerd would leave pod network namespaces mounted on the host.
 node_mounts_up() {
   local number=$1 name=node$1-mounts
   # shellcheck disable=SC2016
@@ -102,7 +104,7 @@ start_containerd() {
   node_has_image "node$number" "$pause_image" || ctr --address "$socket" --namespace k8s.io images import "$kubernetes_home/pause.tar" > /dev/null
 }
 
-# The pods of a node are in a cgroup with the name of the node. Version 1 has a tree for each controller, version 2 a single one.
+# A node's pods run in a cgroup named after the node. cgroup v1 has one hierarchy per controller; v2 has a single hierarchy.
 make_cgroups() {
   local tree file
   if [ -f /sys/fs/cgroup/cgroup.controllers ]; then
@@ -172,7 +174,7 @@ conntrack: {maxPerCore: 0, tcpCloseWaitTimeout: 0s, tcpEstablishedTimeout: 0s}
 YAML
 }
 
-# Ignores a status that the kubelet has reported before its last start.
+# Whether the node is ready. Ignores any status reported before the kubelet last started.
 node_ready() {
   local ready heard
   read -r ready heard < <(KUBECONFIG=$admin_kubeconfig kubectl get node "node$1" \

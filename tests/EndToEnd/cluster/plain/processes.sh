@@ -1,8 +1,10 @@
-# Long-running processes of the plain cluster. Each is recorded with its process ID and start time, because the system reuses IDs.
+# SPDX-License-Identifier: Apache-2.0
+
+# Long-running processes of the plain cluster. Each is recorded with its process ID and start time, because PIDs are reused.
 # shellcheck shell=bash
 # shellcheck disable=SC2154
 
-# Prints nothing for a process that has ended, including a zombie.
+# Prints a process's start time, or nothing if the process has exited or is a zombie.
 start_time_of() { awk '{ sub(/.*\) /, ""); if ($1 != "Z") print $20 }' "/proc/$1/stat" 2> /dev/null; }
 
 is_running() {
@@ -13,7 +15,7 @@ is_running() {
 
 process_of() { cut -d ' ' -f 1 "$state/pids/$1"; }
 
-# start NAME COMMAND...: starts a background process with its output in log/NAME.log, unless it is running.
+# start NAME COMMAND...: starts a background process with its output in log/NAME.log, unless it is already running.
 start() {
   local name=$1 pid
   shift
@@ -24,7 +26,7 @@ start() {
   echo "$pid $(start_time_of "$pid")" > "$state/pids/$name"
 }
 
-# stop NAME...: sends SIGTERM, and SIGKILL to processes that are running after ten seconds. SIGNAL=KILL sends SIGKILL at once.
+# stop NAME...: sends SIGTERM, then SIGKILL to any process still running after ten seconds. SIGNAL=KILL sends SIGKILL immediately.
 stop() {
   local name pid deadline=$((SECONDS + 10))
   for name in "$@"; do

@@ -1,9 +1,11 @@
-# Names, addresses and folders of the plain cluster. All its files are in one folder of the user's cache.
+# SPDX-License-Identifier: Apache-2.0
+
+# Names, addresses and directories of the plain cluster. All its files are in one directory in the user's cache.
 # shellcheck shell=bash
 # shellcheck disable=SC2034,SC2154
 
 kubernetes_version=1.20.2
-kubernetes_recipe=2                  # increase this with every change of the build, so that the programs are built again
+kubernetes_recipe=2                  # increment whenever the build changes, to invalidate the cached binaries
 kubernetes_home=${XDG_CACHE_HOME:-$HOME/.cache}/raft-kubernetes
 binaries=$kubernetes_home/$kubernetes_version-$kubernetes_recipe
 state=$kubernetes_home/run

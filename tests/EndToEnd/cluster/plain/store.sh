@@ -1,4 +1,6 @@
-# The store of the API server: etcd, or three members of this datastore with STORE=raft. A cluster keeps the store with which it was created.
+# SPDX-License-Identifier: Apache-2.0
+
+# The API server's store: etcd, or three members of this datastore with STORE=raft. The store is fixed at cluster creation.
 # shellcheck shell=bash
 # shellcheck disable=SC2034,SC2154
 
@@ -60,7 +62,7 @@ kill_store_leader() {
 
 store_has_other_leader() { local now; now=$(store_leader) && [ -n "$now" ] && [ "$now" != "$1" ]; }
 
-# Prints nothing if no reachable member is the leader.
+# Prints the leader's name, or nothing if no reachable member is the leader.
 store_leader() {
   local name
   for name in "${store_members[@]}"; do

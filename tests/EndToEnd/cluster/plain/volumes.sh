@@ -1,8 +1,10 @@
 #!/usr/bin/env bash
-# Provisions the storage class `standard`: a subfolder of FOLDER for each claim, deleted together with the claim. The volumes are of type `local`,
-# because the kubelet applies fsGroup only to those, so that pods without root can write to them.
+# SPDX-License-Identifier: Apache-2.0
+
+# Provisions volumes for the `standard` storage class: one subdirectory of FOLDER per PVC, deleted together with the PVC. The volumes are
+# `local` rather than `hostPath`, so that the kubelet applies fsGroup and non-root pods can write to them.
 #   volumes.sh FOLDER        all nodes can access FOLDER, so each of them can use a volume, as with a network disk
-#   volumes.sh FOLDER NODE   only NODE can access FOLDER: provisions the claims of pods that are scheduled to it
+#   volumes.sh FOLDER NODE   only NODE can access FOLDER: provisions the PVCs of pods that are scheduled to it
 set -uo pipefail
 volumes=$1
 node=${2:-}
@@ -24,7 +26,7 @@ volumeBindingMode: $binding
 allowVolumeExpansion: true
 YAML
 
-# Prints the pending actions, one in a line: `create UID NAMESPACE CLAIM SIZE`, `grow UID NAMESPACE CLAIM SIZE`, `wipe UID`.
+# Prints the pending actions, one per line: `create UID NAMESPACE CLAIM SIZE`, `grow UID NAMESPACE CLAIM SIZE`, `wipe UID`.
 # shellcheck disable=SC2016
 program='
   ([.items[] | select(.kind == "PersistentVolume") | {key: .metadata.name, value: .}] | from_entries) as $volumes
@@ -82,7 +84,7 @@ reconcile() {
   done
 }
 
-# Both watches feed one loop. Changes that follow within 0.1 s are handled together.
+# Both watches feed one loop. Changes within 0.1 s of each other are batched.
 while :; do
   reconcile
   { kubectl get pvc --all-namespaces --watch-only --no-headers --request-timeout=300s & kubectl get pv --watch-only --no-headers --request-timeout=300s; wait; } 2> /dev/null |

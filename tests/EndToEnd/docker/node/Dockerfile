@@ -1,4 +1,4 @@
-# Node image for kind that runs each program of Kubernetes as a service; engine.sh describes the reason, and assembles the context.
+# A kind node image that runs each Kubernetes component as a systemd service. engine.sh explains why and assembles the build context.
 ARG ROOT
 FROM ${ROOT}
 ARG VERSION
@@ -14,6 +14,6 @@ RUN echo "$VERSION" > /kind/version \
     && systemctl enable containerd \
     && systemctl mask etcd.service getty.target systemd-logind.service
 ENV container=docker
-# systemd shuts down in order only on this signal.
+# systemd shuts down cleanly only on this signal.
 STOPSIGNAL SIGRTMIN+3
 ENTRYPOINT ["/kind/entrypoint"]

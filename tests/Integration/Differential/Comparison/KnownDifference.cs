@@ -6,11 +6,9 @@ using Raft.Protocol.Etcd;
 
 namespace Raft.Differential.Tests.Comparison;
 
-/// <summary>
-/// A known and accepted difference from etcd. <c>docs/reference/compatibility.md</c> describes each of them under its name.
-/// </summary>
+/// <summary>A known and accepted difference from etcd. <c>docs/reference/compatibility.md</c> describes each difference by name.</summary>
 /// <param name="Covers">
-/// Whether the difference explains two results (of etcd and of this server) of a request. It must not cover other differences.
+/// Whether the difference explains the results that etcd and this server returned for a request. It must not match any other difference.
 /// </param>
 internal sealed record KnownDifference(string Name, Func<IMessage, RpcResult, RpcResult, bool> Covers)
 {

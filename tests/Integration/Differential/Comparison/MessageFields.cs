@@ -6,7 +6,7 @@ using Google.Protobuf.Reflection;
 
 namespace Raft.Differential.Tests.Comparison;
 
-/// <summary>Visits all fields of a message that have a value, including those of nested messages.</summary>
+/// <summary>Visits all populated fields of a message, including those of nested messages.</summary>
 internal static class MessageFields
 {
     /// <summary>Replaces the values of fields.</summary>

@@ -8,20 +8,20 @@ using Raft.Protocol.Etcd;
 namespace Raft.Differential.Tests.Comparison;
 
 /// <summary>
-/// Replaces placeholders in requests with the values of one server, such as the IDs that it has assigned, and replaces these
-/// values in its responses, so that the responses of both servers can be compared.
+/// Translates between placeholders and server-specific values, such as assigned IDs. It resolves placeholders in requests and restores them
+/// in responses, so that the responses of the two servers can be compared.
 /// </summary>
 internal sealed class Normalizer
 {
-    /// <summary>The leases of all sequences, because watchers may receive events of earlier ones.</summary>
+    /// <summary>The leases of all sequences, because watchers may receive events from earlier sequences.</summary>
     private readonly List<long> _leases = [];
     private int _earlierLeases;
     private ulong _member;
 
-    /// <summary>Sets the ID of the member, which every response header contains.</summary>
+    /// <summary>Sets the member ID, which every response header contains.</summary>
     public void SetMember(ulong id) => _member = id;
 
-    /// <summary>Starts the next sequence, in which the numbers of leases start again.</summary>
+    /// <summary>Starts the next sequence and resets the lease numbering.</summary>
     public void StartSequence() => _earlierLeases = _leases.Count;
 
     /// <summary>Returns a copy of a request in which the placeholders are replaced.</summary>
@@ -39,7 +39,7 @@ internal sealed class Normalizer
         return (T)copy;
     }
 
-    /// <summary>Removes values from a response that always differ between two servers.</summary>
+    /// <summary>Masks the response values that always differ between servers.</summary>
     public void Hide(IMessage request, IMessage response)
     {
         if (response is LeaseGrantResponse grant && request is LeaseGrantRequest { ID: 0 }) _leases.Add(grant.ID);
@@ -70,7 +70,7 @@ internal sealed class Normalizer
         }
     }
 
-    /// <summary>Replaces only IDs.</summary>
+    /// <summary>Masks only the IDs in a response.</summary>
     public void HideIds(IMessage response) => MessageFields.Rewrite(response, HideField);
 
     private object HideField(FieldDescriptor field, object value)
@@ -109,7 +109,7 @@ internal sealed class Normalizer
             $"{_member}", "own", StringComparison.Ordinal);
     }
 
-    /// <summary>etcd returns keys in random order.</summary>
+    /// <summary>Sorts the keys, because etcd returns them in random order.</summary>
     private static void Sort(RepeatedField<ByteString> keys)
     {
         var sorted = keys.Order(Comparer<ByteString>.Create((left, right) => left.Span.SequenceCompareTo(right.Span))).ToList();
@@ -117,7 +117,7 @@ internal sealed class Normalizer
         keys.AddRange(sorted);
     }
 
-    /// <summary>etcd sorts leases by their remaining time, and those of the same second in random order.</summary>
+    /// <summary>Sorts the leases by ID, because etcd orders them by remaining TTL and breaks ties randomly.</summary>
     private static void Sort(LeaseLeasesResponse response)
     {
         var sorted = response.Leases.OrderBy(lease => lease.ID).ToList();

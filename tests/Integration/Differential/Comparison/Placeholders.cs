@@ -5,8 +5,8 @@ using System.Globalization;
 namespace Raft.Differential.Tests.Comparison;
 
 /// <summary>
-/// Numbers in a request that represent values that are known only when the request is sent. With them, a sequence is data that
-/// can be generated, shortened and repeated. They are far from all ordinary values.
+/// Sentinel numbers for values that are unknown until a request is sent. They make a sequence plain data that can be generated,
+/// shrunk and replayed. The sentinels lie far outside the range of ordinary values.
 /// </summary>
 internal static class Placeholders
 {
@@ -24,7 +24,7 @@ internal static class Placeholders
     /// <summary>The current revision plus an offset.</summary>
     public static long Revision(long offset) => Revisions + offset;
 
-    /// <summary>The lease with this number, among those of the sequence with an ID from the server.</summary>
+    /// <summary>The nth server-assigned lease ID in the current sequence.</summary>
     public static long Lease(int number) => Leases + number;
 
     public static bool IsRevision(long value, out long offset) => IsNear(value, Revisions, out offset);

@@ -38,7 +38,7 @@ internal sealed class AuthRequests(RandomChoices random, KvRequests keys)
     public static IEnumerable<Call> Login() =>
         new[] { Root, Users[0], Users[1] }.Select(user => new Call(CreateLogin(user)));
 
-    /// <summary>Uses the initial password, which root keeps.</summary>
+    /// <summary>Creates a login request with the user's initial password.</summary>
     public static AuthenticateRequest CreateLogin(string user) => new() { Name = user, Password = user };
 
     /// <summary>The user that sends the next request.</summary>
@@ -81,7 +81,7 @@ internal sealed class AuthRequests(RandomChoices random, KvRequests keys)
         return new() { Name = user, Password = PasswordFor(user) };
     }
 
-    /// <summary>The password of root never changes, because it is required at the end of the sequence.</summary>
+    /// <summary>Returns a password for a user. The root password never changes, because the cleanup after each sequence needs it.</summary>
     private string PasswordFor(string user) => user == Root ? Root : Password();
 
     private AuthRoleGrantPermissionRequest GrantPermission(string role) => new()

@@ -8,7 +8,7 @@ using Raft.Protocol.Etcd.Locks;
 
 namespace Raft.Differential.Tests.Requests;
 
-/// <summary>Locks and elections without competitors: each lease uses its own, so that no call waits for another one.</summary>
+/// <summary>Uncontended lock and election requests. Each lease has its own lock and election, so that no call blocks.</summary>
 internal sealed class CoordinationRequests(RandomChoices random)
 {
     private const long NoLease = 7;
@@ -49,6 +49,6 @@ internal sealed class CoordinationRequests(RandomChoices random)
     private static LeaderKey Leader(long lease, long revision) =>
         new() { Name = KvRequests.Bytes($"election-{lease}"), Key = Key("election", lease), Rev = revision, Lease = lease };
 
-    /// <summary>The key consists of the name and the lease in hexadecimal.</summary>
+    /// <summary>Builds the ownership key from the lock or election name and the hexadecimal lease ID.</summary>
     private static ByteString Key(string kind, long lease) => KvRequests.Bytes($"{kind}-{lease}/{lease:x}");
 }

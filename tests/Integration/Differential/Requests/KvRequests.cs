@@ -8,7 +8,7 @@ using static Raft.Protocol.Etcd.RangeRequest.Types;
 
 namespace Raft.Differential.Tests.Requests;
 
-/// <summary>Valid and invalid requests of the KV service. They use few keys, so that they affect each other.</summary>
+/// <summary>Valid and invalid KV requests. They share a small set of keys, so that they interact.</summary>
 /// <param name="random">The source of all choices.</param>
 /// <param name="nestedMax">The maximum depth of nested transactions.</param>
 /// <param name="checksPermissions">
@@ -21,7 +21,7 @@ internal sealed class KvRequests(RandomChoices random, int nestedMax, bool check
     private const int FarTooManyBytes = 2_500_000;
 
     /// <summary>
-    /// Ten keys: etcd sorts up to twelve with insertion sort, which preserves the order of equal elements (see
+    /// The key set. It has only ten keys, because etcd's sort is stable only for up to twelve elements (see
     /// docs/reference/compatibility.md).
     /// </summary>
     private static readonly string[] Keys = ["a", "a\0", "a\0\0b", "a\0ÿ", "ab", "b", "bÿ", "c", "\0", "ÿÿ"];
@@ -38,13 +38,13 @@ internal sealed class KvRequests(RandomChoices random, int nestedMax, bool check
 
     public ByteString Key() => _lastKey = random.Percent(3) ? ByteString.Empty : Bytes(random.Pick(Keys));
 
-    /// <summary>An end for the last key.</summary>
+    /// <summary>Returns a range end for the most recently chosen key.</summary>
     public ByteString End() =>
         AnyEnd() is var end && checksPermissions && end is not ([] or [0]) && end.Span.SequenceCompareTo(_lastKey.Span) <= 0
             ? ByteString.Empty
             : end;
 
-    /// <summary>An end that may be less than the key.</summary>
+    /// <summary>Returns a range end that may sort before the key.</summary>
     public ByteString AnyEnd() => random.Weighted(
         (4, () => ByteString.Empty), (3, () => Bytes(random.Pick(Keys))), (2, () => Bytes("\0")),
         (1, () => Bytes(random.Pick("aa", "d", "b\0"))));
@@ -96,7 +96,7 @@ internal sealed class KvRequests(RandomChoices random, int nestedMax, bool check
         }
     }
 
-    /// <summary>A recent or the next revision, 0 for the current one, or rarely a negative number.</summary>
+    /// <summary>Returns a recent revision, the next revision, 0 (the current revision) or, rarely, a negative number.</summary>
     public long Revision(int percent) =>
         !random.Percent(percent) ? 0 : random.Weighted<long>(
             (10, () => Placeholders.Revision(-random.Below(9))), (1, () => Placeholders.Revision(1)), (1, () => -1));
@@ -117,7 +117,9 @@ internal sealed class KvRequests(RandomChoices random, int nestedMax, bool check
             : new TxnRequest { Success = { new RequestOp { RequestPut = new() { Key = Key(), Value = value } } } };
     }
 
-    /// <summary>A number of operations near the limit of 128. They only read, so that the number of keys remains small.</summary>
+    /// <summary>
+    /// Returns a transaction close to the limit of 128 operations. All operations are reads, so that the key set stays small.
+    /// </summary>
     private TxnRequest ManyOperations()
     {
         var request = new TxnRequest { Success = { Reads(random.Between(120, 129)) } };
@@ -145,7 +147,7 @@ internal sealed class KvRequests(RandomChoices random, int nestedMax, bool check
             Result = random.Pick(CompareResult.Equal, CompareResult.Greater, CompareResult.Less, CompareResult.NotEqual),
             Target = random.Pick(CompareTarget.Version, CompareTarget.Create, CompareTarget.Mod, CompareTarget.Value, CompareTarget.Lease),
         };
-        // In a few cases, the value has a different type than the target.
+        // Occasionally, the value type does not match the comparison target.
         switch (random.Percent(3) ? random.Pick(CompareTarget.Version, CompareTarget.Mod, CompareTarget.Value) : compare.Target)
         {
             case CompareTarget.Version: compare.Version = random.Between(-1, 4); break;
@@ -154,7 +156,7 @@ internal sealed class KvRequests(RandomChoices random, int nestedMax, bool check
             case CompareTarget.Value: compare.Value = Value(); break;
             default:
                 compare.Lease = random.Percent(50) ? leases() : 0;
-                // The order of lease IDs is random if the servers have assigned them.
+                // Server-assigned lease IDs have no predictable order, so compare them only for equality.
                 if (Placeholders.IsLease(compare.Lease)) compare.Result = CompareResult.Equal;
                 break;
         }
@@ -165,8 +167,8 @@ internal sealed class KvRequests(RandomChoices random, int nestedMax, bool check
     private ByteString Value() => Bytes(random.Pick("", "x", "y", "zz"));
 
     /// <summary>
-    /// etcd does not detect that an open-ended delete overlaps a put, and panics if this put keeps the value or the lease of a
-    /// deleted key. This server rejects such transactions.
+    /// Whether the transaction would crash etcd. etcd does not detect that an open-ended delete overlaps a put, and panics if this put
+    /// keeps the value or the lease of a deleted key. This server rejects such transactions.
     /// </summary>
     private static bool CrashesEtcd(TxnRequest txn)
     {

@@ -14,7 +14,7 @@ internal sealed class LeaseRequests(RandomChoices random)
 
     private int _assigned;
 
-    /// <summary>An ID that may have been granted. 7 is never granted.</summary>
+    /// <summary>Returns a lease ID that may or may not have been granted. ID 7 is never granted.</summary>
     public long Id() => random.Weighted<long>(
         (12, () => random.Pick(Ids)), (_assigned > 0 ? 6 : 0, () => Placeholders.Lease(random.Below(_assigned))), (1, () => 7),
         (1, () => -5));
@@ -43,7 +43,7 @@ internal sealed class LeaseRequests(RandomChoices random)
     }
 
     /// <summary>
-    /// The servers increase a short time to live, and return the new value. The lease is revoked before it can expire.
+    /// Grants a lease with a very short TTL, which the servers raise to their minimum, and revokes it before it can expire.
     /// </summary>
     private Call[] ShortLived() =>
     [

@@ -22,7 +22,7 @@ internal sealed class MaintenanceRequests(RandomChoices random)
         (1, () => new DefragmentRequest()),
         (1, () => new MoveLeaderRequest { TargetID = random.Pick(Placeholders.NoMember, 0UL, Placeholders.OwnMember) }),
         (1, () => new DowngradeRequest { Action = random.Pick(DowngradeAction.Validate, DowngradeAction.Cancel, (DowngradeAction)7), Version = Version() }),
-        // A valid one would take seven seconds in etcd; DifferentialTests covers it.
+        // Only invalid versions: a valid downgrade takes seven seconds in etcd, and DifferentialTests covers that case.
         (1, () => new DowngradeRequest { Action = DowngradeAction.Enable, Version = BadVersion() }),
         (2, () => new MemberListRequest { Linearizable = random.Percent(50) }),
         (1, () => new MemberAddRequest { PeerURLs = { BadUrls() }, IsLearner = random.Percent(50) }),
@@ -31,7 +31,7 @@ internal sealed class MaintenanceRequests(RandomChoices random)
         (1, () => new MemberUpdateRequest { ID = random.Pick(Placeholders.NoMember, 0UL), PeerURLs = { random.Percent(50) ? BadUrls() : ["http://127.0.0.1:1"] } }),
         (1, () => Alarm(AlarmAction.Get, random.Pick(AlarmType.None, AlarmType.Nospace, AlarmType.Corrupt), AnyMember())));
 
-    /// <summary>Activates and deactivates alarms, also for a member that does not exist.</summary>
+    /// <summary>Activates and deactivates alarms, including alarms for a member that does not exist.</summary>
     public AlarmRequest Alarm() => random.Weighted(
         (3, () => Alarm(AlarmAction.Activate, _alarm, _alarmed)),
         (4, () => Alarm(AlarmAction.Deactivate, _alarm, _alarmed)),

@@ -2,7 +2,7 @@
 
 namespace Raft.Differential.Tests.Requests;
 
-/// <summary>Random choices that are the same for the same seed.</summary>
+/// <summary>Random choices that are determined by a seed.</summary>
 internal sealed class RandomChoices(int seed)
 {
     private readonly Random _random = new(seed);
@@ -13,7 +13,7 @@ internal sealed class RandomChoices(int seed)
     /// <summary>Returns a number between two inclusive bounds.</summary>
     public int Between(int first, int last) => _random.Next(first, last + 1);
 
-    /// <summary>Returns true with this probability.</summary>
+    /// <summary>Returns true with the given probability, in percent.</summary>
     public bool Percent(int chance) => _random.Next(100) < chance;
 
     public T Pick<T>(params ReadOnlySpan<T> choices) => choices[_random.Next(choices.Length)];

@@ -6,8 +6,8 @@ using Raft.Protocol.Etcd;
 namespace Raft.Differential.Tests.Requests;
 
 /// <summary>
-/// Generates the steps for a seed. Each seed selects the features that its sequence uses (swarm testing, Groce et al., 2012),
-/// because a feature that is always used can hide defects of the others.
+/// Generates the steps for a seed. Each seed selects the features that its sequence uses (swarm testing, Groce et al., 2012), because a
+/// feature that is always used can hide bugs in other features.
 /// </summary>
 internal static class SequenceGenerator
 {
@@ -19,13 +19,13 @@ internal static class SequenceGenerator
         var random = new RandomChoices(seed);
         bool Takes(Feature feature, int percent) => random.Percent(percent) && allowed.HasFlag(feature);
         var (hasMaintenance, hasAlarms) = (Takes(Feature.Maintenance, 40), Takes(Feature.Alarms, 12));
-        // The comparison of watchers has to write a key at certain points, which an alarm would prevent.
+        // Watches and alarms are never combined: syncing the watchers requires a write, which an alarm would block.
         var (hasLeases, hasWatches, hasAuth) =
             (Takes(Feature.Leases, 45), Takes(Feature.Watches, 45) && !hasAlarms, Takes(Feature.Auth, 30) && !hasAlarms);
 
         var hasCoordination = Takes(Feature.Coordination, 20) && !hasAlarms && !hasAuth;
         var leases = new LeaseRequests(random);
-        // etcd checks alarms only for the first level of a transaction (see docs/reference/compatibility.md).
+        // etcd checks alarms only at the top level of a transaction (see docs/reference/compatibility.md).
         var kv = new KvRequests(
             random, nestedMax: hasAlarms || hasAuth ? 0 : 2, checksPermissions: hasAuth, hasLeases ? leases.Id : () => 7);
         var maintenance = new MaintenanceRequests(random);

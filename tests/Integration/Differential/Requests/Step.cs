@@ -6,14 +6,14 @@ using Raft.Protocol.Etcd;
 
 namespace Raft.Differential.Tests.Requests;
 
-/// <summary>An action of a client. Its values may be placeholders, see <see cref="Placeholders"/>.</summary>
+/// <summary>A client action. Its values may be placeholders; see <see cref="Placeholders"/>.</summary>
 /// <param name="User">The user whose last token is sent, or null for no token.</param>
 internal abstract record Step(string? User)
 {
     protected string By => User is null ? "" : $" by {User}";
 }
 
-/// <summary>A request with one response, or a renewal of a lease, which uses a stream.</summary>
+/// <summary>A unary request, or a single lease renewal on a stream.</summary>
 /// <param name="User">See <see cref="Step"/>.</param>
 internal sealed record Call(IMessage Request, string? User = null) : Step(User)
 {
@@ -28,7 +28,8 @@ internal sealed record WatchStep(int Stream, WatchRequest Request, string? User 
     public const int StreamCount = 3;
 
     /// <summary>
-    /// The stream for watchers with a future start revision. While it contains such a watcher, a stream is not synced.
+    /// The stream for watchers with a future start revision. They need a dedicated stream, because a stream with such a watcher does not
+    /// count as synced.
     /// </summary>
     public const int FutureStream = 2;
 

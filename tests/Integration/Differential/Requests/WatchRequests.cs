@@ -16,7 +16,7 @@ namespace Raft.Differential.Tests.Requests;
 internal sealed class WatchRequests(RandomChoices random, KvRequests keys, bool checksPermissions)
 {
     /// <summary>
-    /// Maximum distance of a start revision from the current one. The end of a sequence writes at least this number of revisions.
+    /// How far a start revision may be in the future. The cleanup after each sequence writes at least this many revisions.
     /// </summary>
     public const int FutureRevisionsMax = 3;
 
@@ -53,8 +53,7 @@ internal sealed class WatchRequests(RandomChoices random, KvRequests keys, bool 
     {
         var request = Create();
         request.StartRevision = Placeholders.Revision(random.Between(1, FutureRevisionsMax));
-        // The previous pair is read when the event is sent, and may be compacted by then, because the comparison does not wait for this
-        // stream.
+        // The comparison does not wait for this stream, so the previous key-value pair may already be compacted when the event is sent.
         request.PrevKv = false;
         return new(WatchStep.FutureStream, new() { CreateRequest = request });
     }

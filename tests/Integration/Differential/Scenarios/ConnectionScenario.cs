@@ -21,7 +21,7 @@ internal static class ConnectionScenario
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(20);
 
     /// <param name="Sent">Description of the bytes that the client sends before it closes the connection.</param>
-    /// <param name="Bytes">These bytes.</param>
+    /// <param name="Bytes">The bytes to send.</param>
     /// <param name="IsAnswered">Whether the bytes received so far are the expected response.</param>
     private sealed record Case(string Sent, byte[] Bytes, Func<string, bool> IsAnswered);
 
@@ -70,7 +70,9 @@ internal static class ConnectionScenario
         }
     }
 
-    /// <summary>Sends the request, waits for the first response bytes, ends the connection, and reports how the server ends it.</summary>
+    /// <summary>
+    /// Sends the request, waits for the first response bytes, closes the client side, and reports how the server closes the connection.
+    /// </summary>
     private static async Task<string> EndAsync(string url, Case sent, TestAuthority authority)
     {
         using var limit = new CancellationTokenSource(Timeout);

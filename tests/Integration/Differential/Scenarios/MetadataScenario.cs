@@ -13,8 +13,8 @@ internal static class MetadataScenario
     private const string Method = "/etcdserverpb.KV/Range";
 
     /// <summary>
-    /// Values of <c>:authority</c> that clients send: gRPC's C core the whole target, etcd's Go client 3.5.0 the address of an object, and
-    /// clients of Unix sockets a path.
+    /// <c>:authority</c> values that real clients send. gRPC's C core sends the whole target, etcd's Go client 3.5.0 sends an object
+    /// address, and Unix socket clients send a path.
     /// </summary>
     private static readonly string[] Authorities =
     [

@@ -3,7 +3,7 @@
 namespace Raft.Differential.Tests.Scenarios;
 
 /// <summary>
-/// A fixed comparison of both servers, for behaviour that random sequences of requests to a single member cannot reach.
+/// A scripted comparison of both servers, for behaviour that random sequences of requests to a single member cannot reach.
 /// </summary>
 /// <param name="Name">The subject, for the report.</param>
 /// <param name="RunAsync">Starts the servers and compares them.</param>
@@ -31,9 +31,9 @@ internal sealed class ScenarioReport
 
     /// <summary>Compares two results.</summary>
     /// <param name="request">The request, for the report.</param>
-    /// <param name="etcd">The result of etcd.</param>
-    /// <param name="raft">The result of this server.</param>
-    /// <param name="difference">The name of the expected difference, see <see cref="Comparison.KnownDifference.InScenarios"/>.</param>
+    /// <param name="etcd">The result from etcd.</param>
+    /// <param name="raft">The result from this server.</param>
+    /// <param name="difference">The name of the expected difference; see <see cref="Comparison.KnownDifference.InScenarios"/>.</param>
     public void Compare(string request, string etcd, string raft, string? difference = null)
     {
         Comparisons++;

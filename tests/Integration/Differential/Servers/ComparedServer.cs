@@ -13,7 +13,7 @@ namespace Raft.Differential.Tests.Servers;
 /// <summary>One of the two servers, with the tokens, streams and assigned IDs of the current sequence.</summary>
 internal sealed class ComparedServer : IAsyncDisposable
 {
-    /// <summary>Long enough for a busy machine.</summary>
+    /// <summary>The response timeout, with headroom for a busy machine.</summary>
     private static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(120);
 
     private readonly LocalCluster _cluster;
@@ -38,7 +38,7 @@ internal sealed class ComparedServer : IAsyncDisposable
     /// <summary>Whether a watch stream is open.</summary>
     public bool HasStreams => _streams.Any(stream => stream is not null);
 
-    /// <summary>The last member of the cluster receives the requests.</summary>
+    /// <summary>The member that receives the requests, which is the last member of the cluster.</summary>
     private LocalMember Member => _cluster.Members[^1];
 
     public static async Task<ComparedServer> ConnectAsync(string name, Task<LocalCluster> starting)
@@ -58,7 +58,6 @@ internal sealed class ComparedServer : IAsyncDisposable
         }
     }
 
-    /// <summary>Starts the next sequence.</summary>
     public void StartSequence()
     {
         _normalizer.StartSequence();
@@ -89,7 +88,7 @@ internal sealed class ComparedServer : IAsyncDisposable
 
     /// <summary>Sends a message on a stream and waits until the server has processed it.</summary>
     /// <returns>
-    /// The response to a created watcher. For other messages, a status with the information whether the effect was observed.
+    /// For a create request, the server's response. For other messages, a status that indicates whether the effect was observed.
     /// </returns>
     public async Task<RpcResult> WatchAsync(WatchStep step, long now)
     {
@@ -109,7 +108,7 @@ internal sealed class ComparedServer : IAsyncDisposable
     }
 
     /// <summary>Waits until the watchers of all streams have received all events up to a revision.</summary>
-    /// <returns>The stream that has not, or null.</returns>
+    /// <returns>A description of the first stream that did not catch up, or null.</returns>
     public async Task<string?> WaitForWatchersAsync(long now, bool isEnd)
     {
         for (var i = 0; i < _streams.Length; i++)
@@ -165,14 +164,14 @@ internal sealed class ComparedServer : IAsyncDisposable
     private async Task ThrowIfExitedAsync(StatusCode code, Step step)
     {
         if (code is not (StatusCode.Unavailable or StatusCode.Internal or StatusCode.Cancelled or StatusCode.Unknown)) return;
-        // The connection is lost shortly before the exit of the process is visible.
+        // The connection drops shortly before the process is reported as exited, so wait briefly.
         using var pause = new PeriodicTimer(TimeSpan.FromMilliseconds(20));
         for (var i = 0; i < 10 && Member.IsRunning; i++) await pause.WaitForNextTickAsync();
         if (!Member.IsRunning) throw new ServerExitedException(Name, $"exited after {step}:\n{Member.Process!.RecentOutput}");
     }
 }
 
-/// <summary>A server has exited. The message contains its last output.</summary>
+/// <summary>Thrown when a server has exited. The message contains its last output.</summary>
 internal sealed class ServerExitedException(string server, string message) : Exception(message)
 {
     /// <summary>See <see cref="ComparedServer.Name"/>.</summary>

@@ -7,7 +7,7 @@ using Raft.Protocol.Etcd;
 
 namespace Raft.Differential.Tests.Servers;
 
-/// <summary>All unary methods of etcd's services, by the type of their request. These types are unique.</summary>
+/// <summary>All unary methods of etcd's services, keyed by request type. No two methods share a request type.</summary>
 internal static class RpcTable
 {
     private static readonly Dictionary<MessageDescriptor, Method<IMessage, IMessage>> Methods = new[]

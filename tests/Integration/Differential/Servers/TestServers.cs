@@ -7,7 +7,7 @@ namespace Raft.Differential.Tests.Servers;
 /// <summary>Starts the compared servers, each as a cluster with one member.</summary>
 internal static class TestServers
 {
-    /// <summary>The data is in memory, because the tests do not depend on the speed or the durability of a disk.</summary>
+    /// <summary>A tmpfs directory for the data, if available. These tests do not depend on disk speed or durability.</summary>
     private static readonly string? DataFolder = Directory.Exists("/dev/shm") ? "/dev/shm" : null;
 
     public static Task<LocalCluster> StartRaftAsync(params string[] options) => StartAsync(ServerProgram.Raft, options);

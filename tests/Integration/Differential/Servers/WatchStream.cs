@@ -7,8 +7,8 @@ using Raft.Protocol.Etcd;
 namespace Raft.Differential.Tests.Servers;
 
 /// <summary>
-/// A watch stream. It records the events by watcher and not by response, because servers may distribute events over responses
-/// differently. Callers must not use it concurrently.
+/// A watch stream. It records the events by watcher and not by response, because servers may batch events differently. Callers must not use
+/// it concurrently.
 /// </summary>
 internal sealed class WatchStream : IAsyncDisposable
 {
@@ -74,7 +74,7 @@ internal sealed class WatchStream : IAsyncDisposable
         return false;
     }
 
-    /// <summary>The events of each watcher, in the order of their creation, and the reason why the stream has ended.</summary>
+    /// <summary>Returns the events of each watcher, with the watchers in creation order, and the reason why the stream ended.</summary>
     public IReadOnlyList<string> Transcript()
     {
         lock (_gate)
@@ -91,8 +91,8 @@ internal sealed class WatchStream : IAsyncDisposable
     }
 
     /// <summary>
-    /// Sends a message. Before that, it cancels watchers that etcd has cancelled because of a compaction, as etcd's client does.
-    /// Otherwise, etcd would not send progress notifications.
+    /// Sends a message. Like etcd's client, it first sends a cancel request for each watcher whose revision was compacted. Otherwise, etcd
+    /// would not send progress notifications.
     /// </summary>
     private async Task SendAsync(WatchRequest request)
     {
@@ -150,7 +150,7 @@ internal sealed class WatchStream : IAsyncDisposable
         {
             foreach (var each in response.Events) watcher.Add(MessageText.Of(each));
             if (!response.Canceled) return;
-            // The revision depends on the time at which the server detects the compaction.
+            // Ignore the header: its revision depends on when the server detects the compaction.
             response.Header = null;
             watcher.Add(MessageText.Of(response));
             _active.Remove(response.WatchId);

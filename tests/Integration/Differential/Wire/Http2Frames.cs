@@ -5,9 +5,7 @@ using Google.Protobuf;
 
 namespace Raft.Differential.Tests.Wire;
 
-/// <summary>
-/// The few frames of HTTP/2 (RFC 9113) that a gRPC call needs, for connections and headers that no client library produces.
-/// </summary>
+/// <summary>The few HTTP/2 frames (RFC 9113) that a gRPC call needs, for connections and headers that no client library produces.</summary>
 internal static class Http2Frames
 {
     private const int HeadBytes = 9;
@@ -35,7 +33,7 @@ internal static class Http2Frames
     }
 
     /// <summary>The first frame that contains the result of the call, or null if none has arrived.</summary>
-    /// <param name="received">All bytes received so far, one for each character.</param>
+    /// <param name="received">All bytes received so far, one byte per character.</param>
     public static string? Outcome(string received)
     {
         for (var at = 0; at + HeadBytes <= received.Length; at += HeadBytes + (received[at] << 16) + (received[at + 1] << 8) + received[at + 2])

@@ -10,7 +10,7 @@ namespace Raft.Differential.Tests.Wire;
 /// <summary>A response on the wire, without the values that always differ between two servers.</summary>
 /// <param name="Status">The HTTP status.</param>
 /// <param name="Head">The headers and trailers that clients use.</param>
-/// <param name="Body">The text, or for gRPC whether there is a message.</param>
+/// <param name="Body">The body text. For gRPC, it only indicates whether a message is present.</param>
 internal sealed record RawResponse(int Status, string Head, string Body)
 {
     private static readonly string[] ComparedHeaders = ["content-type", "grpc-status", "grpc-message", "grpc-encoding", "allow"];
@@ -22,7 +22,7 @@ internal sealed record RawResponse(int Status, string Head, string Body)
         var body = await response.Content.ReadAsByteArrayAsync();
         var head = response.Headers.Concat(response.Content.Headers).Concat(response.TrailingHeaders)
             .Select(header => (Name: header.Key.ToLowerInvariant(), Value: string.Join(", ", header.Value).Split(';')[0]))
-            // Clients treat a missing and an empty message alike.
+            // Clients treat an empty grpc-message header like a missing one.
             .Where(header => ComparedHeaders.Contains(header.Name) && header.Value.Length > 0)
             .Select(header => $"{header.Name}: {header.Value}")
             .Order(StringComparer.Ordinal);
@@ -34,7 +34,7 @@ internal sealed record RawResponse(int Status, string Head, string Body)
 
     public (int Status, string Head) StatusAndHead => (Status, Head);
 
-    /// <summary>Omits the text of an error, if it comes from the gRPC library and not from etcd.</summary>
+    /// <summary>Returns a copy without the error text. Use it for errors that come from the gRPC library rather than from etcd.</summary>
     public RawResponse WithoutMessage()
     {
         var headers = Head.Split("; ").Where(static header => !header.StartsWith("grpc-message", StringComparison.Ordinal));
@@ -43,7 +43,9 @@ internal sealed record RawResponse(int Status, string Head, string Body)
 
     public override string ToString() => $"{Status} [{Head}] {Body}";
 
-    /// <summary>Whether the body contains a message. Its content starts with the header, which always differs.</summary>
+    /// <summary>
+    /// Describes whether the body contains a message. The content is ignored, because its response header always differs.
+    /// </summary>
     private static string Frames(byte[] body) =>
         body.Length == 0 ? "no message" : string.Create(CultureInfo.InvariantCulture, $"a message, compressed: {body[0]}");
 
@@ -52,7 +54,7 @@ internal sealed record RawResponse(int Status, string Head, string Body)
         try
         {
             var node = JsonNode.Parse(body)!;
-            // The official build of etcd 3.5 repeats the text of an error in the field `error`, but that of Debian does not.
+            // The official etcd 3.5 build repeats the error text in the `error` field, but Debian's build does not.
             if (node["code"] is { } code) return $"error: {code} {node["message"]}";
             Hide(node);
             return node.ToJsonString();

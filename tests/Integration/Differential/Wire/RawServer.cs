@@ -17,7 +17,7 @@ internal sealed class RawServer(LocalCluster cluster) : IAsyncDisposable
 
     private readonly HttpClient _http = new() { BaseAddress = new Uri(cluster.Members[0].ClientUrl), Timeout = TimeSpan.FromMinutes(2) };
 
-    /// <summary>Calls a gRPC method with a message that consists of any bytes.</summary>
+    /// <summary>Calls a gRPC method with arbitrary bytes as the message.</summary>
     public async Task<RawResponse> CallAsync(string method, ReadOnlyMemory<byte> message, params (string Name, string Value)[] metadata)
     {
         var frame = new byte[FrameHeadBytes + message.Length];
@@ -30,7 +30,7 @@ internal sealed class RawServer(LocalCluster cluster) : IAsyncDisposable
     public Task<RawResponse> CallAsync(string method, IMessage message, params (string Name, string Value)[] metadata) =>
         CallAsync(method, message.ToByteArray(), metadata);
 
-    /// <summary>Calls a gRPC method with any request body.</summary>
+    /// <summary>Calls a gRPC method with an arbitrary request body.</summary>
     public async Task<RawResponse> SendGrpcAsync(string method, byte[] body, params (string Name, string Value)[] metadata)
     {
         using var request = new HttpRequestMessage(HttpMethod.Post, method)
@@ -82,7 +82,7 @@ internal sealed class RawServer(LocalCluster cluster) : IAsyncDisposable
         }
     }
 
-    /// <summary>Sends a request with HTTP/1.1, and with a JSON body if there is one.</summary>
+    /// <summary>Sends an HTTP/1.1 request with an optional JSON body.</summary>
     public async Task<RawResponse> HttpAsync(string verb, string path, string? json = null)
     {
         using var request = new HttpRequestMessage(new HttpMethod(verb), path);

@@ -8,7 +8,7 @@ namespace Raft.Fuzzing.Tests.Targets;
 /// <summary>The context of a gRPC call without a network.</summary>
 internal sealed class Call : ServerCallContext
 {
-    /// <summary>Key of the HTTP request in the user state, if the call context was not created by gRPC for .NET.</summary>
+    /// <summary>The user state key under which gRPC for .NET looks up the HTTP context of a custom call context.</summary>
     private const string HttpContextKey = "__HttpContext";
 
     /// <param name="method">The path of the method.</param>

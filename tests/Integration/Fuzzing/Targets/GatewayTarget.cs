@@ -15,8 +15,8 @@ using Raft.Server.Metrics;
 namespace Raft.Fuzzing.Tests.Targets;
 
 /// <summary>
-/// The body of a request to the JSON gateway, which arrives in two parts. The first byte selects the type of its messages. Each message is
-/// formatted, parsed again, and sent to a method that returns its request.
+/// Fuzzes the JSON gateway with a request body that arrives in two parts. The first byte selects the message type. Each message is
+/// formatted, parsed again, and sent to a method that echoes its request.
 /// </summary>
 internal sealed class GatewayTarget : IFuzzTarget
 {

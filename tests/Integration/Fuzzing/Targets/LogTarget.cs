@@ -9,8 +9,8 @@ using Raft.Storage.Log;
 namespace Raft.Fuzzing.Tests.Targets;
 
 /// <summary>
-/// The segments of a write-ahead log, each with its length. If the first byte is odd, the checksums are corrected after the mutation, so
-/// that the code behind the checks is reached.
+/// Fuzzes write-ahead log recovery with length-prefixed segments. If the first byte is odd, the checksums are recomputed after the
+/// mutation, so that the input gets past checksum validation.
 /// </summary>
 internal sealed class LogTarget : IFuzzTarget
 {
@@ -61,7 +61,7 @@ internal sealed class LogTarget : IFuzzTarget
         }
     }
 
-    /// <summary>Checks that the recovered log accepts another entry and can be recovered with it.</summary>
+    /// <summary>Checks that the recovered log accepts another entry and that the entry survives a second recovery.</summary>
     private static void CheckAcceptsEntries(InMemoryDisk disk, RecoveredLog recovered)
     {
         var (log, again) = SegmentedLog.Open(disk, Options, Identity);
@@ -124,7 +124,7 @@ internal sealed class LogTarget : IFuzzTarget
         {
             var length = Math.Min(BitConverter.ToUInt16(input[1..]), input.Length - 3);
             var segment = input.Slice(3, length).ToArray();
-            // The highest bytes result in invalid names.
+            // Byte values of 250 and above produce invalid segment names.
             var name = input[0] < 250 ? LogFormat.SegmentName(input[0]) : $"{input[0]:X16}{LogFormat.SegmentSuffix}";
             if (correctsChecksums)
                 CorrectChecksums(segment);

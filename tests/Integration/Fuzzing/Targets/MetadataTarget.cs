@@ -8,8 +8,8 @@ using Raft.Server.Rpc;
 namespace Raft.Fuzzing.Tests.Targets;
 
 /// <summary>
-/// The metadata that assigns a request to a session, as lines of HTTP headers. The first byte selects the method. A name in several lines
-/// has several values.
+/// Fuzzes session metadata, given as HTTP header lines. The first byte selects the method. Repeating a header name gives it multiple
+/// values.
 /// </summary>
 internal sealed class MetadataTarget : IFuzzTarget
 {

@@ -14,13 +14,13 @@ using Raft.Transport.Messages;
 namespace Raft.Fuzzing.Tests.Targets;
 
 /// <summary>
-/// A connection of another member to member 1 of 3. The input is the first frame or, if the highest bit of the first byte is set, all data
-/// of the connection. The other bits of the first byte select the role of the member: follower, candidate or leader.
+/// Fuzzes an incoming peer connection to member 1 of 3. The input is the first frame or, if the highest bit of the first byte is set, all
+/// data on the connection. The other bits of the first byte select the role of the member: follower, candidate or leader.
 /// </summary>
 /// <remarks>
-/// Messages of another cluster must never be delivered. Members of the same cluster are trusted: Raft tolerates crashes, but not Byzantine
-/// failures. A message that contradicts the known state can end in an <see cref="InvariantViolationException"/>, which stops the member;
-/// see the README.
+/// Messages from another cluster must never be delivered. Members of the same cluster are trusted: Raft tolerates crashes, but not
+/// Byzantine failures. A message that contradicts the known state can cause an <see cref="InvariantViolationException"/>, which stops the
+/// member; see the README.
 /// </remarks>
 internal sealed class PeerTarget : IFuzzTarget
 {

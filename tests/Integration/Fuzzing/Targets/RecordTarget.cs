@@ -9,8 +9,8 @@ using Raft.Storage;
 namespace Raft.Fuzzing.Tests.Targets;
 
 /// <summary>
-/// Small records on disk. The first byte selects the kind: a configuration change in the log, the identity file, or the identity file with
-/// a corrected checksum.
+/// Fuzzes small on-disk records. The first byte selects the kind: a configuration change in the log, the identity file, or the identity
+/// file with a corrected checksum.
 /// </summary>
 internal sealed class RecordTarget : IFuzzTarget
 {

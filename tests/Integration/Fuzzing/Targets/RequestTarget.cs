@@ -13,7 +13,7 @@ using Raft.Serving.Watching;
 namespace Raft.Fuzzing.Tests.Targets;
 
 /// <summary>
-/// A client request, which is processed as on a member: it is validated, encoded as a command, decoded, applied in a session, and applied
+/// Fuzzes client requests. As on a real member, each request is validated, encoded as a command, decoded, applied in a session, and applied
 /// again as a retry. The first byte selects the type: a range, a transaction, a command, or a watch. Commands with an identity are applied
 /// to a store with authentication enabled.
 /// </summary>
@@ -165,7 +165,8 @@ internal sealed class RequestTarget : IFuzzTarget
     }
 
     /// <summary>
-    /// Whether the command changes users or roles. Its retry needs the same permission as the request, which the command may have removed.
+    /// Whether the command changes users or roles. A retry of such a command can be rejected, because the first attempt may have revoked
+    /// the caller's permission.
     /// </summary>
     private static bool ChangesUsers(Command command) =>
         command.OperationCase is >= Command.OperationOneofCase.AuthEnable and <= Command.OperationOneofCase.AuthRoleRevokePermission;

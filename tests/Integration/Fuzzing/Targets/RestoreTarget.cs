@@ -8,7 +8,7 @@ using Raft.Storage.Ordered;
 namespace Raft.Fuzzing.Tests.Targets;
 
 /// <summary>
-/// A backup file, which is unpacked into a real staging directory. The first byte selects the mode: unchanged, without checking the
+/// Fuzzes backup files, which are unpacked into a real staging directory. The first byte selects the mode: unchanged, without checking the
 /// SHA-256, or with a corrected SHA-256.
 /// </summary>
 internal sealed class RestoreTarget : IFuzzTarget

@@ -15,8 +15,8 @@ using Raft.Transport.Snapshots;
 namespace Raft.Fuzzing.Tests.Targets;
 
 /// <summary>
-/// The parts of a snapshot, as repeated field 1 of a protobuf message. They are written to a real staging directory. If the first byte is
-/// odd, the checksums of the chunks are corrected.
+/// Fuzzes snapshot parts, encoded as repeated field 1 of a protobuf message. They are written to a real staging directory. If the first
+/// byte is odd, the chunk checksums are recomputed.
 /// </summary>
 internal sealed class SnapshotTarget : IFuzzTarget
 {
@@ -102,7 +102,7 @@ internal sealed class SnapshotTarget : IFuzzTarget
     private static byte[] Pack(byte mode, IEnumerable<SnapshotPart> parts) =>
         [mode, .. WireField.Encode(parts.Select(static part => new WireField(0x0A, 0, part.ToByteArray())))];
 
-    /// <summary>A staging directory inside another one, which detects files outside the staging directory.</summary>
+    /// <summary>A staging directory nested in an otherwise empty parent, so that files written outside it can be detected.</summary>
     private sealed class StagingDirectory : ISnapshotReceiver, IDisposable
     {
         private readonly DirectoryInfo _outer = Directory.CreateTempSubdirectory("raft-fuzzing-");

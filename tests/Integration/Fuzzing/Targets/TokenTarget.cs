@@ -10,13 +10,13 @@ using Raft.Serving;
 
 namespace Raft.Fuzzing.Tests.Targets;
 
-/// <summary>The token of a client. The first byte selects a signed or a random token.</summary>
+/// <summary>Fuzzes authentication tokens. The first byte selects a signed or a random token.</summary>
 internal sealed class TokenTarget : IFuzzTarget
 {
     private const long NowMs = 1_750_000_000_000;
     private const string Random = "abcdefghijklmnopqrstuvwxyzABCDEF";
 
-    /// <summary>A constant, so that the tokens in the corpus remain valid.</summary>
+    /// <summary>The signing secret. It is fixed, so that the tokens in the corpus remain valid.</summary>
     private static readonly string Secret = new('s', 64);
 
     private static readonly AuthIdentity[] Users =

@@ -1,10 +1,12 @@
 #!/usr/bin/env bash
+# SPDX-License-Identifier: Apache-2.0
+
 # Builds crd-server from main.go with the Go toolchain and the Kubernetes libraries of Debian unstable, which packages current releases.
-# It downloads 140 MB through the mirror of the machine's own apt configuration, takes 5 to 7 minutes on two cores, and needs 3.4 GB of
-# disk space in the meantime. It installs nothing. The result stays in the cache, together with the version of Kubernetes (`version`).
+# It downloads 140 MB through the machine's configured apt mirror, takes 5 to 7 minutes on two cores, and needs 3.4 GB of
+# disk space while it runs. It installs nothing. The result is cached, together with the Kubernetes version (`version`).
 #
 # Debian unstable changes every day. If the libraries are not the last tested ones (`tested`) and main.go does not compile with them, the
-# script succeeds, but leaves the file `skip` with the reason in place of the program. The tests that need the program are then skipped.
+# script succeeds, but writes the reason to a `skip` file instead of producing the binary. Tests that need the binary are then skipped.
 set -euo pipefail
 
 here=$(CDPATH='' cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
@@ -19,7 +21,7 @@ tested=0654ee63ccec82f0
 
 is_current() { cmp -s "$here/main.go" "$folder/main.go" && { [ -x "$folder/crd-server" ] || [ -s "$folder/skip" ]; }; }
 
-# apt with separate package lists of Debian unstable, in which no package counts as installed.
+# Runs apt with separate package lists for Debian unstable, as if no packages were installed.
 unstable_apt() {
   apt-get -o Dir::Etc::SourceList="$work/sources.list" -o Dir::Etc::SourceParts=/dev/null -o Dir::State="$work/apt" \
     -o Dir::State::Status="$work/apt/status" -o Dir::Cache="$work/apt" -o APT::Sandbox::User= -o Acquire::Languages=none "$@"
@@ -37,7 +39,7 @@ configure_apt() {
   echo "deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] $mirror sid main" > "$work/sources.list"
 }
 
-# Only some of the dependencies are imported. Of those above 10 MB, the toolchain is the only one.
+# Selects the Go packages to download. Packages over 10 MB are skipped, except for the toolchain, because the build does not import them.
 needed_packages() {
   awk '$2 ~ /^golang-/ && ($3 < 10e6 || $2 ~ /^golang-[0-9.]+-(go|src)_/) { sub(/_.*/, "", $2); print $2 }' "$work/dependencies"
 }
@@ -54,7 +56,7 @@ download() {
   rm -r "$work/archives"
 }
 
-# Debian's Go libraries have no modules, only a GOPATH. HOME keeps the files of the toolchain in the work folder.
+# Builds in GOPATH mode, because Debian's Go libraries are not modules. Setting HOME keeps the toolchain's files in the work directory.
 compile() {
   local go
   go=$(echo "$work"/root/usr/lib/go-*/bin/go)

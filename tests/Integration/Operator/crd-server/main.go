@@ -1,3 +1,5 @@
+// SPDX-License-Identifier: Apache-2.0
+
 // Command crd-server serves custom resources with the validation of a current Kubernetes release, for tests.
 //
 // It is the part of kube-apiserver that handles CustomResourceDefinitions (k8s.io/apiextensions-apiserver), without built-in resources

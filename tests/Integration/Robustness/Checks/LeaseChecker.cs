@@ -6,16 +6,17 @@ using Raft.Protocol.Etcd;
 namespace Raft.Robustness.Tests.Checks;
 
 /// <summary>
-/// Records what responses guarantee about leases. A lease exists for its time to live from the time of the request for its grant
-/// or renewal, unless its holder revokes it. After a revocation, it has no keys. Times are in microseconds on the clock of the
-/// history.
+/// Checks lease guarantees. Unless its holder revokes it, a lease must exist for its full TTL, counted from when the grant or renewal was
+/// requested. A revoked lease must have no keys. Times are in microseconds on the history clock.
 /// </summary>
 internal sealed class LeaseChecker(Action<string> reportViolation)
 {
-    /// <summary>The prefix of all keys with a lease. The ID of the lease follows.</summary>
+    /// <summary>The prefix of all leased keys. It is followed by the lease ID.</summary>
     public const string Prefix = "lease/";
 
-    /// <summary>Members measure time in ticks of 100 ms, and the first tick may follow at once.</summary>
+    /// <summary>
+    /// How early a lease may expire. Members count time in 100 ms ticks, and the first tick may occur right after a grant.
+    /// </summary>
     private const long ToleranceMicroseconds = 300_000;
 
     private readonly Lock _gate = new();
@@ -41,7 +42,7 @@ internal sealed class LeaseChecker(Action<string> reportViolation)
             GetEntry(lease).Puts.Add((key, value));
     }
 
-    /// <summary>Called for the response to a grant or a renewal.</summary>
+    /// <summary>Called when a grant or renewal is acknowledged.</summary>
     public void OnRenewed(long lease, long requestedAt, long ttlSeconds)
     {
         lock (_gate)
@@ -53,14 +54,14 @@ internal sealed class LeaseChecker(Action<string> reportViolation)
         }
     }
 
-    /// <summary>Called before the holder revokes a lease. After this call, the lease may end at any time.</summary>
+    /// <summary>Called before the holder revokes a lease. After this call, the lease may disappear at any time.</summary>
     public void OnRevoking(long lease)
     {
         lock (_gate)
             GetEntry(lease).MayBeRevoked = true;
     }
 
-    /// <summary>Called for the response to a revocation.</summary>
+    /// <summary>Called when a revocation is acknowledged.</summary>
     public void OnRevoked(long lease, long revision)
     {
         lock (_gate)
@@ -88,7 +89,7 @@ internal sealed class LeaseChecker(Action<string> reportViolation)
         }
     }
 
-    /// <summary>Whether a client has requested a change of a key with a lease, or the end of the lease explains it.</summary>
+    /// <summary>Whether a change to a leased key is explained by a client request, or by the lease expiring or being revoked.</summary>
     public bool Explains(Event change)
     {
         var key = change.Kv.Key.ToStringUtf8();
@@ -103,7 +104,7 @@ internal sealed class LeaseChecker(Action<string> reportViolation)
         }
     }
 
-    /// <summary>Returns a description of a key that still exists at the end of a round, according to its last event, or null.</summary>
+    /// <summary>Describes a leased key whose last event shows that it outlived the round. Returns null if there is no such key.</summary>
     public static string? FindRemainingKey(IEnumerable<Event> events) =>
         events.Where(change => IsUnderLease(change.Kv.Key.ToStringUtf8())).GroupBy(change => change.Kv.Key).Select(key => key.Last())
             .FirstOrDefault(last => last.Type == Event.Types.EventType.Put) is { } remaining
@@ -139,7 +140,9 @@ internal sealed class LeaseChecker(Action<string> reportViolation)
 
         public long? RevokedAt { get; set; }
 
-        /// <summary>Whether a violation has been reported. All watchers receive the same events.</summary>
+        /// <summary>
+        /// Whether a violation has already been reported. This prevents duplicate reports, because all watchers receive the same events.
+        /// </summary>
         public bool IsReported { get; set; }
     }
 }

@@ -6,8 +6,8 @@ using Raft.Protocol.Etcd;
 namespace Raft.Robustness.Tests.Checks;
 
 /// <summary>
-/// Compares the events of all watchers with each other and with the history of the clients. Each watcher must receive every
-/// revision with the same changes, and a client must have requested them.
+/// Compares the events of all watchers with each other and with the client history. Each watcher must receive every revision with the same
+/// changes, and a client must have requested those changes.
 /// </summary>
 internal sealed class WatchChecker
 {
@@ -15,7 +15,7 @@ internal sealed class WatchChecker
     private readonly long _first;
     private readonly long _last;
 
-    /// <summary>Checks the revisions after the first one, up to and including the last one.</summary>
+    /// <summary>Creates a checker for the range from the first revision (exclusive) to the last revision (inclusive).</summary>
     public WatchChecker(IReadOnlyList<WatchRecord> records, long firstRevision, long lastRevision)
     {
         (_records, _first, _last) = (records, firstRevision, lastRevision);
@@ -36,8 +36,8 @@ internal sealed class WatchChecker
         CheckCompleteness() ?? CheckResponses(history) ?? CheckRequests(history, leases) ?? CheckVersions();
 
     /// <summary>
-    /// The revisions of leases as operations, so that the history accounts for every revision. Revisions that were compacted
-    /// before a watcher received them may belong to leases.
+    /// Returns an operation for each revision that changed leased keys, so that the history accounts for every revision. A revision that
+    /// was compacted before any watcher received it may also be such a change.
     /// </summary>
     public IEnumerable<Operation> GetLeaseOperations(IReadOnlyList<Operation> history)
     {
@@ -103,7 +103,8 @@ internal sealed class WatchChecker
     }
 
     /// <summary>
-    /// The version of a key must count its puts since its creation, and the previous pair must be that of the event before.
+    /// Checks that each key's version equals the number of puts since its creation, and that each previous key-value pair matches the
+    /// preceding event.
     /// </summary>
     private string? CheckVersions()
     {

@@ -5,8 +5,8 @@ using Raft.Protocol.Etcd;
 namespace Raft.Robustness.Tests.Checks;
 
 /// <summary>
-/// The events that a watcher of all keys has received from all members and streams. It must receive each revision once, in order
-/// and completely, except compacted revisions.
+/// The events that a watcher of all keys has received from all members and streams. It must receive each revision exactly once, in order
+/// and in full, unless the revision was compacted.
 /// </summary>
 /// <param name="name">The name of the watcher.</param>
 /// <param name="first">The first revision that it must receive.</param>
@@ -18,7 +18,7 @@ internal sealed class WatchRecord(string name, long first)
 
     public string Name => name;
 
-    /// <summary>The revision from which the watcher continues on the next stream.</summary>
+    /// <summary>The revision from which the watcher resumes on the next stream.</summary>
     public long Next => Volatile.Read(ref _next);
 
     public IReadOnlyList<Event> At(long revision) => _events.GetValueOrDefault(revision, []);

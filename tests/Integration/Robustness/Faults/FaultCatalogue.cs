@@ -69,7 +69,7 @@ internal static class FaultCatalogue
         await context.Cluster.Network.DropAsync(other.Index, context.Target.Index);
     }
 
-    /// <summary>Drops the packets from the target, or those to it.</summary>
+    /// <summary>Drops either the target's outgoing packets or its incoming packets.</summary>
     private static async Task IsolateOneWayAsync(FaultContext context)
     {
         foreach (var other in context.Others)
@@ -152,7 +152,7 @@ internal static class FaultCatalogue
         }
         catch (RpcException error) when (error.StatusCode == StatusCode.OutOfRange)
         {
-            // The revision is already compacted, or the member is behind the others.
+            // The revision is already compacted, or the member is lagging.
         }
     });
 }

@@ -8,11 +8,11 @@ internal sealed class Schedule(int seed)
     private const int StepsPerRound = 9;
     private readonly Random _random = new(seed);
 
-    /// <summary>The rounds of a short run, with every fault once and no concurrent faults.</summary>
+    /// <summary>Plans a short run that injects every fault once, one at a time.</summary>
     public IReadOnlyList<IReadOnlyList<IReadOnlyList<PlannedFault>>> EachOnce() =>
         [.. Shuffled().Select(fault => new[] { Plan(fault, seconds: 3) }).Chunk(StepsPerRound)];
 
-    /// <summary>A round of a long run.</summary>
+    /// <summary>Plans one round of a long run.</summary>
     public IReadOnlyList<IReadOnlyList<PlannedFault>> Round() => [.. Enumerable.Range(0, StepsPerRound).Select(_ => DrawStep())];
 
     private PlannedFault[] DrawStep()

@@ -10,13 +10,13 @@ namespace Raft.Robustness.Tests.Testbed;
 /// </summary>
 internal sealed class ActiveTimeout(TimeSpan duration)
 {
-    /// <summary>Maximum time that counts between two reads of <see cref="HasExpired"/>.</summary>
+    /// <summary>Maximum time that is counted between two reads of <see cref="HasExpired"/>.</summary>
     private static readonly TimeSpan IntervalMax = TimeSpan.FromSeconds(3);
 
     private readonly Stopwatch _sinceLast = Stopwatch.StartNew();
     private TimeSpan _spent;
 
-    /// <summary>Must be read in every iteration of the waiting loop.</summary>
+    /// <summary>Whether the timeout has expired. Read it in every iteration of the wait loop.</summary>
     public bool HasExpired
     {
         get

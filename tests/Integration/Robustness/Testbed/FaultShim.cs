@@ -20,13 +20,13 @@ internal sealed class FaultShim : IDisposable
 
     public string Path { get; }
 
-    /// <summary>Difference between the wall clock of the member and that of this machine.</summary>
+    /// <summary>The offset of the member's wall clock from the host clock.</summary>
     public TimeSpan ClockOffset
     {
         set => _faults.Write(0, value.Ticks * 100);
     }
 
-    /// <summary>Additional duration of each sync.</summary>
+    /// <summary>The delay added to each sync.</summary>
     public TimeSpan SyncDelay
     {
         set => _faults.Write(8, value.Ticks / 10);

@@ -7,8 +7,8 @@ using Raft.Protocol.Etcd;
 namespace Raft.Robustness.Tests.Testbed;
 
 /// <summary>
-/// A network namespace, a disk and a clock for a member, and the process if the member is running. <see cref="TestCluster"/>
-/// knows whether it belongs to the cluster.
+/// A member's network namespace, disk, clock and, while it is running, process. <see cref="TestCluster"/> tracks whether the member belongs
+/// to the cluster.
 /// </summary>
 internal sealed class Member : IAsyncDisposable
 {
@@ -55,7 +55,7 @@ internal sealed class Member : IAsyncDisposable
 
     public bool IsRunning => _process is { HasExited: false };
 
-    /// <summary>The exit code if the process has exited on its own.</summary>
+    /// <summary>The exit code if the process exited without being killed; otherwise null.</summary>
     public int? UnexpectedExitCode => _process is { HasExited: true } ended ? ended.ExitCode : null;
 
     private string ClientUrl => $"http://{_network.AddressOf(Index)}:2379";
@@ -74,7 +74,7 @@ internal sealed class Member : IAsyncDisposable
     });
 
     /// <summary>
-    /// Starts the server as a member of a new cluster, or to join an existing one. If its disk contains data, it continues with its
+    /// Starts the server as a member of a new cluster, or to join an existing one. If its disk contains data, it keeps its existing
     /// identity.
     /// </summary>
     public void Start(bool isNewCluster, string initialCluster)
@@ -85,13 +85,13 @@ internal sealed class Member : IAsyncDisposable
             ServerProgram.Raft.Path,
             .. ServerProgram.GetClusterFlags(
                 Name, Disk.DataDirectory, ClientUrl, PeerUrl, initialCluster, isNewCluster ? "new" : "existing"),
-            // With a low value, a member that was stopped needs a snapshot after a short time.
+            // A low value ensures that even a briefly stopped member needs a snapshot.
             "--snapshot-count=1000",
         ];
         Restart();
     }
 
-    /// <summary>Starts the server with the arguments of its last start.</summary>
+    /// <summary>Restarts the server with the same arguments.</summary>
     public void Restart() => _process = ChildProcess.Start("ip", _arguments, onLine: Log);
 
     /// <summary>Sends SIGKILL.</summary>
@@ -105,7 +105,7 @@ internal sealed class Member : IAsyncDisposable
 
     public Task ResumeAsync() => _process?.ResumeAsync() ?? Task.CompletedTask;
 
-    /// <summary>Ends all faults of the clock, the disk, the network and the process.</summary>
+    /// <summary>Heals all clock, disk, network and process faults.</summary>
     public async Task HealAsync()
     {
         Shim.ClockOffset = TimeSpan.Zero;

@@ -2,7 +2,7 @@
 
 namespace Raft.Robustness.Tests.Testbed;
 
-/// <summary>A small file system for a single member, so that a full disk does not affect the others.</summary>
+/// <summary>A small file system for a single member, so that a full disk does not affect other members.</summary>
 internal sealed class MemberDisk(string folder)
 {
     private const string Size = "512m";
@@ -26,7 +26,7 @@ internal sealed class MemberDisk(string folder)
 
     public void Free() => File.Delete(FillerFile);
 
-    /// <summary>Deletes the data, as if the disk was replaced.</summary>
+    /// <summary>Deletes the data, as if the disk had been replaced.</summary>
     public void Wipe()
     {
         if (Directory.Exists(DataDirectory))

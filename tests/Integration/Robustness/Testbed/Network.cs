@@ -3,9 +3,8 @@
 namespace Raft.Robustness.Tests.Testbed;
 
 /// <summary>
-/// A bridge that connects a network namespace for each member with the clients. Packets are dropped without notice by their
-/// receiver, as with a broken cable. Links are slowed down by netem if the kernel supports it, otherwise by a token bucket, whose
-/// queue delays the packets.
+/// A bridge that connects the members' network namespaces to the clients. Packets are silently dropped at the receiver, as with a broken
+/// cable. Links are slowed down by netem if the kernel supports it, otherwise by a token bucket, whose queue delays the packets.
 /// </summary>
 internal sealed class Network
 {
@@ -22,7 +21,7 @@ internal sealed class Network
     /// <summary>Distinguishes concurrent runs on this machine.</summary>
     public int Id { get; }
 
-    /// <summary>The folder with the files of this run.</summary>
+    /// <summary>The directory that holds this run's files.</summary>
     public string Folder => $"/run/raft-robustness/{Id}";
 
     public static async Task<Network> CreateAsync()
@@ -68,7 +67,7 @@ internal sealed class Network
     /// <summary>Drops all packets from clients to a member.</summary>
     public Task DropClientsAsync(int member) => DropAsync($"{_subnet}.254", member, "");
 
-    /// <summary>Slows down all packets from and to a member.</summary>
+    /// <summary>Slows down all packets to and from a member.</summary>
     public async Task ThrottleAsync(int member, int kilobitsPerSecond)
     {
         var limit = _hasNetem
@@ -78,7 +77,7 @@ internal sealed class Network
         await Shell.RunAsync($"tc qdisc replace dev rbt{Id}v{member} root {limit}");
     }
 
-    /// <summary>Ends all network faults of a member.</summary>
+    /// <summary>Heals all network faults that affect a member.</summary>
     public async Task HealAsync(int member)
     {
         await Shell.RunAsync($"ip netns exec {NamespaceOf(member)} iptables -w -F INPUT");

@@ -2,7 +2,7 @@
 
 namespace Raft.Robustness.Tests.Testbed;
 
-/// <summary>The requirements of this suite.</summary>
+/// <summary>Checks whether this machine can run the robustness tests.</summary>
 internal static class Requirements
 {
     /// <summary>Returns the first requirement that this machine does not meet, or null.</summary>

@@ -5,10 +5,10 @@ using System.Diagnostics;
 
 namespace Raft.Robustness.Tests.Testbed;
 
-/// <summary>Runs commands of the system.</summary>
+/// <summary>Runs external commands.</summary>
 internal static class Shell
 {
-    /// <summary>Runs a command and waits for its end. Single spaces separate its arguments.</summary>
+    /// <summary>Runs a command and waits for it to exit. Arguments are separated by single spaces.</summary>
     /// <exception cref="InvalidOperationException">The exit code is not 0. The message contains the output.</exception>
     public static async Task<string> RunAsync(string command)
     {

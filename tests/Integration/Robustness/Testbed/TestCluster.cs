@@ -6,10 +6,10 @@ using Raft.Protocol.Etcd;
 
 namespace Raft.Robustness.Tests.Testbed;
 
-/// <summary>The cluster and its configuration changes, one at a time.</summary>
+/// <summary>The cluster under test. It performs one membership change at a time.</summary>
 internal sealed class TestCluster : IAsyncDisposable
 {
-    /// <summary>The number of voters when no configuration change is in progress.</summary>
+    /// <summary>The number of voters when no membership change is in progress.</summary>
     public const int Size = 3;
 
     private const int Places = 4;
@@ -28,13 +28,13 @@ internal sealed class TestCluster : IAsyncDisposable
 
     public Network Network => _network;
 
-    /// <summary>All members, including those that do not belong to the cluster now.</summary>
+    /// <summary>All members, including those that are not currently in the cluster.</summary>
     public IReadOnlyList<Member> All { get; }
 
     /// <summary>The members of the cluster, including one that is being added. The newest is last.</summary>
     public ImmutableList<Member> Members { get; private set; } = [];
 
-    /// <summary>Descriptions of members that exited on their own without a fault that explains it.</summary>
+    /// <summary>Descriptions of member exits that no injected fault explains.</summary>
     public List<string> UnexpectedExits { get; } = [];
 
     public static async Task<TestCluster> StartAsync(string logFolder, Action<string> report)
@@ -102,8 +102,8 @@ internal sealed class TestCluster : IAsyncDisposable
     }
 
     /// <summary>
-    /// Whether a fault may cause this member to exit. <see cref="RestartExitedMembersAsync"/> then restarts it without reporting
-    /// a problem.
+    /// Sets whether a fault may cause this member to exit. <see cref="RestartExitedMembersAsync"/> then restarts it without reporting a
+    /// problem.
     /// </summary>
     public void ExpectExit(Member member, bool isExpected)
     {
@@ -111,7 +111,7 @@ internal sealed class TestCluster : IAsyncDisposable
             _ = isExpected ? _expectedToExit.Add(member) : _expectedToExit.Remove(member);
     }
 
-    /// <summary>Restarts members that have exited on their own, as a supervisor does, until it is cancelled.</summary>
+    /// <summary>Acts as a supervisor: restarts members that have exited, until the token is cancelled.</summary>
     public async Task RestartExitedMembersAsync(CancellationToken stop)
     {
         while (!stop.IsCancellationRequested)
@@ -133,7 +133,7 @@ internal sealed class TestCluster : IAsyncDisposable
     }
 
     /// <summary>
-    /// Adds an empty member as a learner and promotes it. <see cref="RecoverAsync"/> completes changes that have failed.
+    /// Adds an empty member as a learner and promotes it. <see cref="RecoverAsync"/> completes the membership change if it fails here.
     /// </summary>
     public async Task AddAsync(Member added, ActiveTimeout timeout)
     {
@@ -144,7 +144,7 @@ internal sealed class TestCluster : IAsyncDisposable
         });
         added.Disk.Wipe();
         Members = Members.Add(added);
-        // The member exits if it cannot reach the others to learn its identity.
+        // The member exits if it cannot reach its peers to learn its identity.
         ExpectExit(added, true);
         added.Start(isNewCluster: false, InitialCluster());
         await PromoteAsync(added, timeout);
@@ -172,9 +172,7 @@ internal sealed class TestCluster : IAsyncDisposable
         ExpectExit(removed, false);
     }
 
-    /// <summary>
-    /// After the end of all faults, completes pending configuration changes, and restores the initial number of voters.
-    /// </summary>
+    /// <summary>Completes pending membership changes and restores the initial number of voters once all faults are healed.</summary>
     public async Task RecoverAsync(ActiveTimeout timeout)
     {
         foreach (var member in All)
@@ -211,7 +209,7 @@ internal sealed class TestCluster : IAsyncDisposable
         await _network.RemoveAsync();
     }
 
-    /// <summary>Repeats a request on one member after another until it succeeds.</summary>
+    /// <summary>Retries a request on each member in turn until it succeeds.</summary>
     public async Task CallAnyMemberAsync(ActiveTimeout timeout, Func<Member, Task> send, Member? except = null)
     {
         RpcException? last = null;

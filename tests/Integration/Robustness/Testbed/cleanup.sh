@@ -1,7 +1,9 @@
 #!/usr/bin/env bash
+# SPDX-License-Identifier: Apache-2.0
+
 # Removes the processes, namespaces, bridges and mounts of a run.
-#   cleanup.sh ID   removes those of this run
-#   cleanup.sh      removes those of all runs whose process has ended
+#   cleanup.sh ID   cleans up the given run
+#   cleanup.sh      cleans up all runs whose process has exited
 set -uo pipefail
 runs=/run/raft-robustness
 
@@ -11,7 +13,7 @@ clean_up() {
     ip netns pids "$namespace" | xargs -r kill -KILL 2> /dev/null
     ip netns del "$namespace"
   done
-  # A deleted namespace remains while one of its connections waits for the peer. Its link can be deleted at once.
+  # Delete the veth links explicitly, because a deleted namespace lingers until all its connections have closed.
   for link in $(ip -o link show type veth | grep -o "rbt${id}v[0-9]*"); do ip link del "$link"; done
   ip link del "rbt$id" 2> /dev/null
   for mount in $(awk -v prefix="$runs/$id/" 'index($2, prefix) == 1 { print $2 }' /proc/mounts); do umount -l "$mount"; done

@@ -1,5 +1,5 @@
-// Replaces functions of libc in one process, to change its clock and slow down its disk while it is running. The faults are read at each
-// call from a small file, which the tests have mapped into memory (FaultShim.cs).
+// Intercepts libc functions in one process, to shift its clock and slow down its disk while it is running. The fault settings are read on
+// each call from a small file, which the tests have mapped into memory (FaultShim.cs).
 #define _GNU_SOURCE
 #include <dlfcn.h>
 #include <fcntl.h>
@@ -88,7 +88,7 @@ int fsync(int file) {
   return real_fsync(file);
 }
 
-// .NET looks up functions directly in libc, and would not find the replacements in this library.
+// Intercept dlsym too: .NET looks up functions directly in libc and would otherwise bypass this library.
 void *dlsym(void *restrict library, const char *restrict name) {
   find_real_functions();
   if (library != RTLD_NEXT && strcmp(name, "fdatasync") == 0) return fdatasync;

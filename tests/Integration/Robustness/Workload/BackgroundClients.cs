@@ -9,8 +9,8 @@ using Member = Raft.Robustness.Tests.Testbed.Member;
 namespace Raft.Robustness.Tests.Workload;
 
 /// <summary>
-/// The watchers and the lease holders of a round. The holders stop together with the other clients, and the watchers when they
-/// have received all events.
+/// The watchers and the lease holders of a round. The holders stop together with the other clients, and the watchers stop once they have
+/// received all events.
 /// </summary>
 internal sealed class BackgroundClients : IAsyncDisposable
 {
@@ -38,7 +38,7 @@ internal sealed class BackgroundClients : IAsyncDisposable
 
     public int Streams => _watchers.Sum(watcher => watcher.Streams);
 
-    /// <summary>The number of received events, counted for each watcher.</summary>
+    /// <summary>The number of events received, summed over all watchers.</summary>
     public int Events { get; private set; }
 
     public int Leases => _leases.Count;
@@ -46,7 +46,7 @@ internal sealed class BackgroundClients : IAsyncDisposable
     public Task HoldLeasesAsync(CancellationToken stop) =>
         Task.WhenAll(_leaseHolders.Select(holder => Task.Run(() => holder.WorkAsync(stop))));
 
-    /// <summary>Waits until every watcher has received a revision, then stops the watchers.</summary>
+    /// <summary>Waits until every watcher has received the given revision, then stops the watchers.</summary>
     /// <returns>False if the timeout has expired.</returns>
     public async Task<bool> WaitForRevisionAsync(long revision, ActiveTimeout timeout)
     {

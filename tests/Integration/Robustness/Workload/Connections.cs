@@ -10,8 +10,7 @@ using Member = Raft.Robustness.Tests.Testbed.Member;
 namespace Raft.Robustness.Tests.Workload;
 
 /// <summary>
-/// The connections of one client to all members. It uses one of them until a request fails. A pinned client always uses the same
-/// one.
+/// One client's connections to all members. The client stays with a member until a request fails. A pinned client never switches.
 /// </summary>
 internal sealed class Connections(IReadOnlyList<Member> members, int first, bool isPinned) : IDisposable
 {

@@ -25,7 +25,6 @@ internal sealed class LeaseHolder : IDisposable
     private readonly Stopwatch _clock;
     private readonly Action<string> _reportViolation;
 
-    /// <summary>Creates a lease holder without a lease.</summary>
     public LeaseHolder(
         int number, int seed, IReadOnlyList<Member> members, LeaseChecker leases, Stopwatch clock, Action<string> reportViolation)
     {
@@ -33,7 +32,7 @@ internal sealed class LeaseHolder : IDisposable
         (_random, _leases, _clock, _reportViolation) = (new Random(seed), leases, clock, reportViolation);
     }
 
-    /// <summary>Runs until it is cancelled, and then abandons its lease.</summary>
+    /// <summary>Runs until the token is cancelled, then abandons the current lease.</summary>
     public async Task WorkAsync(CancellationToken stop)
     {
         while (!stop.IsCancellationRequested)
@@ -111,7 +110,7 @@ internal sealed class LeaseHolder : IDisposable
         },
         Options());
 
-    /// <returns>Whether the request has succeeded.</returns>
+    /// <returns>Whether the request succeeded.</returns>
     private async Task<bool> TryAsync(Func<long, Task> send)
     {
         try

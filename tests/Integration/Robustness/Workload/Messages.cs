@@ -8,8 +8,8 @@ using Raft.Protocol.Etcd;
 namespace Raft.Robustness.Tests.Workload;
 
 /// <summary>
-/// Converts the requests of a history to messages of etcd, and their responses back. Writes request the previous pair, which
-/// makes the checks stronger.
+/// Converts history requests to etcd messages, and etcd responses to history responses. Writes request the previous key-value pair, which
+/// makes the checks stricter.
 /// </summary>
 internal static class Messages
 {

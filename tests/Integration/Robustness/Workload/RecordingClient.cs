@@ -7,9 +7,9 @@ using Member = Raft.Robustness.Tests.Testbed.Member;
 namespace Raft.Robustness.Tests.Workload;
 
 /// <summary>
-/// A client that sends requests without pause and records them. For each member, one client is pinned to it. If the member is isolated,
-/// this client detects stale responses. The other clients switch members after a failure. Most of them write with sessions, so that
-/// all attempts of a write are a single operation.
+/// A client that sends requests continuously and records them. One client is pinned to each member, to detect stale responses while that
+/// member is isolated. The other clients switch members after a failure. Most of them write with sessions, so that all attempts of a write
+/// count as a single operation.
 /// </summary>
 internal sealed class RecordingClient : IDisposable
 {
@@ -24,11 +24,11 @@ internal sealed class RecordingClient : IDisposable
     private readonly IRequestSender _sender;
     private long _lastResponse;
 
-    /// <summary>Creates a client that does not run yet.</summary>
+    /// <summary>Creates a client without starting it.</summary>
     /// <param name="number">The number of the client in the history. It also selects the first member.</param>
     /// <param name="seed">The seed for its requests.</param>
     /// <param name="history">The history in which it records its requests.</param>
-    /// <param name="clock">The clock of the history, in microseconds.</param>
+    /// <param name="clock">The history clock, in microseconds.</param>
     /// <param name="reportViolation">Called if a repeated request returns a different response.</param>
     public RecordingClient(
         int number, int seed, IReadOnlyList<Member> members, History history, Stopwatch clock, Action<string> reportViolation)
@@ -45,13 +45,13 @@ internal sealed class RecordingClient : IDisposable
             : new SessionRequestSender(_connections, _random, reportViolation);
     }
 
-    /// <summary>The only member that this client uses, or null if it uses all.</summary>
+    /// <summary>The member to which this client is pinned, or null if the client is not pinned.</summary>
     public Member? PinnedTo { get; }
 
-    /// <summary>The time of the last response that had to be up to date, on the clock of the history.</summary>
+    /// <summary>The time of the last linearizable response, on the history clock.</summary>
     public long LastResponse => Volatile.Read(ref _lastResponse);
 
-    /// <summary>Runs until it is cancelled, and completes the current request.</summary>
+    /// <summary>Runs until the token is cancelled. A request in flight is allowed to complete.</summary>
     public async Task WorkAsync(Func<string> generation, CancellationToken stop)
     {
         while (!stop.IsCancellationRequested)

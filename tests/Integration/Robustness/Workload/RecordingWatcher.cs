@@ -10,8 +10,8 @@ using Member = Raft.Robustness.Tests.Testbed.Member;
 namespace Raft.Robustness.Tests.Workload;
 
 /// <summary>
-/// Watches all keys. Every few seconds, and whenever its member fails or has no leader, it continues on the next member after the
-/// last received revision.
+/// Watches all keys. Every few seconds, and whenever its member fails or has no leader, it resumes on the next member after the last
+/// received revision.
 /// </summary>
 internal sealed class RecordingWatcher : IDisposable
 {
@@ -27,7 +27,6 @@ internal sealed class RecordingWatcher : IDisposable
     private readonly Action<string> _reportViolation;
     private readonly bool _requestsPrevious;
 
-    /// <summary>Creates a watcher that does not run yet.</summary>
     public RecordingWatcher(
         int number, int seed, IReadOnlyList<Member> members, WatchRecord record, LeaseChecker leases, Stopwatch clock,
         Action<string> reportViolation)
@@ -37,10 +36,10 @@ internal sealed class RecordingWatcher : IDisposable
         _requestsPrevious = number % 2 == 0;
     }
 
-    /// <summary>The number of streams that it has opened.</summary>
+    /// <summary>The number of streams opened so far.</summary>
     public int Streams { get; private set; }
 
-    /// <summary>Runs until it is cancelled.</summary>
+    /// <summary>Watches until the token is cancelled.</summary>
     public async Task WatchAsync(CancellationToken stop)
     {
         while (!stop.IsCancellationRequested)

@@ -5,7 +5,7 @@ using Raft.Linearizability;
 namespace Raft.Robustness.Tests.Workload;
 
 /// <summary>
-/// Draws the requests of one client. All clients use the same few keys, so that their requests conflict. New keys are used at
+/// Generates random requests for one client. All clients use the same few keys, so that their requests conflict. New keys are used at
 /// regular intervals, so that the histories remain short enough to be checked. Each value is written once.
 /// </summary>
 internal sealed class RequestMix(int client, Random random)
@@ -36,7 +36,7 @@ internal sealed class RequestMix(int client, Random random)
         };
     }
 
-    /// <summary>Remembers the results of reads, which later comparisons use.</summary>
+    /// <summary>Records read results for use in later comparisons.</summary>
     public void Learn(Request request, Response response)
     {
         foreach (var (step, result) in request.Branch(response.Succeeded).Zip(response.Results))

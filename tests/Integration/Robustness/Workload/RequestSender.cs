@@ -15,7 +15,7 @@ internal interface IRequestSender
 /// <param name="IsWithoutEffect">Whether a request without a response has not taken effect and never will.</param>
 internal readonly record struct Outcome(Response? Response, bool IsWithoutEffect = false);
 
-/// <summary>Sends each request once, like a client of etcd. If it fails, the outcome may remain unknown.</summary>
+/// <summary>Sends each request once, like an etcd client. If a request fails, its outcome may remain unknown.</summary>
 internal sealed class SingleAttemptSender(Connections connections) : IRequestSender
 {
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(1.5);

@@ -8,8 +8,8 @@ using Raft.Protocol.V1;
 namespace Raft.Robustness.Tests.Workload;
 
 /// <summary>
-/// Sends writes with exactly-once semantics: it repeats a write with its number in a client session, on one member after another,
-/// until it receives a response. Its short timeout makes attempts overlap. From time to time, it repeats a completed request,
+/// Sends writes with exactly-once semantics: it retries a write with the same sequence number in a client session, on one member after
+/// another, until it receives a response. Its short timeout makes attempts overlap. From time to time, it resends a completed request,
 /// which must return the same response.
 /// </summary>
 internal sealed class SessionRequestSender(Connections connections, Random random, Action<string> reportViolation) : IRequestSender
@@ -67,7 +67,7 @@ internal sealed class SessionRequestSender(Connections connections, Random rando
         }
         catch (RpcException)
         {
-            // The session expires.
+            // Safe to ignore: the session will expire.
         }
     }
 
@@ -95,7 +95,7 @@ internal sealed class SessionRequestSender(Connections connections, Random rando
         }
         catch (RpcException)
         {
-            // The first response is valid without the second.
+            // The resend failed, but the first response is still valid.
         }
     }
 

@@ -4,7 +4,7 @@ using Raft.Server.Admission;
 
 namespace Raft.Server.Tests.Admission;
 
-/// <summary>The queue for password hashes, with operations that the test finishes.</summary>
+/// <summary>Tests the password hashing queue. Each test controls when the operations complete.</summary>
 public sealed class FairQueueTests : IDisposable
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);

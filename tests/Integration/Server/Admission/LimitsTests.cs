@@ -64,7 +64,7 @@ public sealed class LimitsTests
         Assert.Equal(200, (await kv.RangeAsync(new() { Key = all.Key, RangeEnd = all.RangeEnd }, cancellationToken: Stop)).Count);
         Assert.Equal(100, (await kv.DeleteRangeAsync(new() { Key = Bytes("0"), RangeEnd = Bytes("1") }, cancellationToken: Stop)).Deleted);
 
-        // The values of single keys count too.
+        // Values read by single-key requests also count towards the limit.
         await kv.PutAsync(new() { Key = Bytes("large"), Value = ByteString.CopyFrom(new byte[100 * 1024]) }, cancellationToken: Stop);
         var read = new RequestOp { RequestRange = new() { Key = Bytes("large"), KeysOnly = true } };
         var write = new RequestOp { RequestPut = new() { Key = Bytes("a") } };
@@ -97,7 +97,7 @@ public sealed class LimitsTests
             (-1, true, true, "etcdserver: too many requests"),
             (rejected.WatchId, rejected.Created, rejected.Canceled, rejected.CancelReason));
 
-        // The stream and its other watchers continue.
+        // The stream and its other watchers keep working.
         await stream.RequestStream.WriteAsync(new() { CancelRequest = new() { WatchId = 3 } }, Stop);
         Assert.True(await stream.ResponseStream.MoveNext(Stop));
         Assert.Equal((3, true), (stream.ResponseStream.Current.WatchId, stream.ResponseStream.Current.Canceled));

@@ -6,7 +6,7 @@ using Grpc.Core;
 
 namespace Raft.Server.Tests.Admission;
 
-/// <summary>The server rejects malformed requests, which no client library sends, with the codes of etcd.</summary>
+/// <summary>The server rejects malformed requests, which no client library sends, with the same status codes as etcd.</summary>
 public sealed class MalformedRequestTests
 {
     private static readonly byte[] Undecodable = Frame(0, 3, 0x0a, 0xff, 0xff);

@@ -29,7 +29,7 @@ public sealed class MemoryBudgetTests
     }
 
     [Fact]
-    public void The_only_call_can_exceed_the_budget()
+    public void A_lone_call_can_exceed_the_budget()
     {
         using var reservation = _budget.CreateReservation(One);
         Assert.True(reservation.TryReserve(900));

@@ -14,11 +14,11 @@ public sealed class OverloadTests
     private const long HeapBytesMax = 768L << 20;
     private const long ResidentBytesMax = 1024L << 20;
 
-    /// <summary>In a container, the runtime limits the heap to three quarters of the memory.</summary>
+    /// <summary>A server with a heap limit, as in a container, where the runtime caps the heap at 75% of the memory limit.</summary>
     private static readonly ServerProgram LimitedHeap =
         ServerProgram.Raft with { Variables = new Dictionary<string, string> { ["DOTNET_GCHeapHardLimit"] = $"0x{HeapBytesMax:x}" } };
 
-    /// <summary>On most machines, the leader misses some heartbeats. Clients then receive a clear error.</summary>
+    /// <summary>On most machines, this load makes the leader miss heartbeats. Clients must then receive a meaningful error.</summary>
     [Fact]
     public async Task Responds_to_ten_thousand_concurrent_requests()
     {
@@ -28,9 +28,9 @@ public sealed class OverloadTests
         Assert.Contains(Status.DefaultSuccess, responses);
     }
 
-    /// <summary>Without a quorum, no request completes, so all of them are pending.</summary>
+    /// <summary>The test removes the quorum, so that no request completes and pending requests pile up.</summary>
     [Fact]
-    public async Task Rejects_requests_before_the_memory_is_exhausted()
+    public async Task Rejects_requests_before_memory_is_exhausted()
     {
         await using var cluster = await LocalCluster.StartAsync(LimitedHeap, size: 3);
         var leader = await cluster.WaitForLeaderAsync();
@@ -48,8 +48,8 @@ public sealed class OverloadTests
     }
 
     /// <summary>
-    /// Sixty responses of 40 MB exceed the memory several times. A client that reads none of them gets a few, and does not block small
-    /// requests.
+    /// Sixty 40 MB responses are several times larger than the available memory. If a client reads none of them, only a few are admitted,
+    /// and small requests still succeed.
     /// </summary>
     [Fact]
     public async Task Limits_the_memory_for_responses_that_clients_do_not_read()
@@ -76,7 +76,7 @@ public sealed class OverloadTests
             "memory is available again", member, async () => (await unlimited.RangeAsync(everything)).Count == 40);
     }
 
-    /// <summary>Returns when the response begins, and does not read it.</summary>
+    /// <summary>Sends a range request and returns once the response headers arrive, without reading the body.</summary>
     private static Task<HttpResponseMessage> SendAsync(HttpClient http, LocalMember member, RangeRequest range)
     {
         byte[] message = [0, 0, 0, 0, (byte)range.CalculateSize(), .. range.ToByteArray()];

@@ -74,7 +74,7 @@ public sealed class RequestBodyTests
         Assert.True(await more);
     }
 
-    /// <summary>A parser that started again with each part would read most of them thousands of times.</summary>
+    /// <summary>A parser that restarted whenever a part arrived would read most parts thousands of times.</summary>
     [Fact]
     public async Task Reads_each_part_of_a_JSON_body_only_once()
     {
@@ -94,7 +94,7 @@ public sealed class RequestBodyTests
     }
 
     [Fact]
-    public async Task Incomplete_requests_time_out_and_do_not_block_others()
+    public async Task Incomplete_requests_time_out_and_do_not_block_other_requests()
     {
         await using var cluster = await LocalCluster.StartAsync(1);
         var member = cluster.Members[0];

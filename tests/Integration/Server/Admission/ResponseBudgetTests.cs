@@ -36,7 +36,7 @@ public sealed class ResponseBudgetTests : IDisposable
         Assert.Equal(0, _budget.ReservedBytes);
     }
 
-    /// <summary>Most responses are small. They must not cost as much as large ones.</summary>
+    /// <summary>Most responses are small and should not incur the overhead of a reservation.</summary>
     [Fact]
     public async Task Small_responses_need_no_reservation()
     {
@@ -129,14 +129,14 @@ public sealed class ResponseBudgetTests : IDisposable
     {
         var isPooled = await _reads.RunAsync(new Call().Context, 0, static (_, read) =>
         {
-            read(0); // ranges report the keys that they only visit
+            read(0); // a range also reports keys that it scans but does not return
             return Thread.CurrentThread.IsThreadPoolThread;
         });
         Assert.False(isPooled);
     }
 
     [Fact]
-    public async Task Ends_a_read_of_many_keys_when_its_client_cancels_the_call()
+    public async Task Aborts_a_read_of_many_keys_when_its_client_cancels_the_call()
     {
         using var canceled = new CancellationTokenSource();
         var call = new Call();
@@ -191,7 +191,7 @@ public sealed class ResponseBudgetTests : IDisposable
 
         public DefaultHttpContext Context { get; }
 
-        /// <summary>Number of callbacks for the end of the call.</summary>
+        /// <summary>The number of registered completion callbacks.</summary>
         public int PendingCallbacks => _completed.Count;
 
         public override void OnCompleted(Func<object, Task> callback, object state) => _completed.Add(() => callback(state));

@@ -11,7 +11,9 @@ using Raft.Serving;
 
 namespace Raft.Server.Tests.Authentication;
 
-/// <summary>The duration of a failed login must not reveal whether the user exists, so the number and cost of hashes are equal.</summary>
+/// <summary>
+/// The duration of a failed login must not reveal whether the user exists, so every failure performs the same hashing work.
+/// </summary>
 public sealed class PasswordCheckTests : IDisposable
 {
     private const int Cost = 4;

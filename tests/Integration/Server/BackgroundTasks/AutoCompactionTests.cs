@@ -10,7 +10,7 @@ using Raft.Server.Options;
 
 namespace Raft.Server.Tests.BackgroundTasks;
 
-/// <summary>Automatic compaction, as with <c>--auto-compaction-mode</c> and <c>--auto-compaction-retention</c> of etcd.</summary>
+/// <summary>Automatic compaction, as with etcd's <c>--auto-compaction-mode</c> and <c>--auto-compaction-retention</c>.</summary>
 public sealed class AutoCompactionTests
 {
     private readonly FakeTimeProvider _time = new();
@@ -27,7 +27,7 @@ public sealed class AutoCompactionTests
         await RunAsync(compaction, interval, TimeSpan.FromMinutes(periodMinutes) - interval);
         Assert.Empty(_store.Requested);
 
-        // The store gets one revision for each evaluation, and there are ten evaluations in a period.
+        // The store advances by one revision per evaluation, and each period has ten evaluations.
         await RunAsync(compaction, interval, 2 * interval);
         Assert.Equal([1], _store.Requested);
         await RunAsync(compaction, interval, TimeSpan.FromMinutes(2 * periodMinutes));
@@ -35,7 +35,7 @@ public sealed class AutoCompactionTests
     }
 
     [Fact]
-    public async Task Compacts_every_hour_after_a_long_period()
+    public async Task Compacts_hourly_if_the_retention_period_is_long()
     {
         var compaction = Compaction("periodic", "24h", out var interval);
         Assert.Equal(TimeSpan.FromMinutes(6), interval);
@@ -72,7 +72,7 @@ public sealed class AutoCompactionTests
     }
 
     [Fact]
-    public async Task Keeps_a_number_of_revisions()
+    public async Task Keeps_the_configured_number_of_revisions()
     {
         var compaction = Compaction("revision", "100", out var interval);
         Assert.Equal(TimeSpan.FromMinutes(5), interval);

@@ -11,7 +11,7 @@ using Raft.Serving;
 
 namespace Raft.Server.Tests.BackgroundTasks;
 
-/// <summary>The background tasks of a member, without a member.</summary>
+/// <summary>Tests a member's background tasks in isolation.</summary>
 public sealed class BackgroundTaskTests : IDisposable
 {
     private const ulong Self = 7;
@@ -24,7 +24,7 @@ public sealed class BackgroundTaskTests : IDisposable
     public void Dispose() => _store.Dispose();
 
     [Fact]
-    public void Reports_a_lost_leader_but_not_a_missing_one_at_the_start()
+    public void Reports_a_lost_leader_but_not_a_missing_leader_at_startup()
     {
         var leadership = new LeadershipLog(_log);
         var leader = new MemberId(1);
@@ -60,7 +60,7 @@ public sealed class BackgroundTaskTests : IDisposable
     }
 
     [Fact]
-    public async Task Raises_the_alarm_NOSPACE_once_when_the_store_exceeds_its_quota()
+    public async Task Raises_the_NOSPACE_alarm_once_when_the_store_exceeds_its_quota()
     {
         var bytes = 100L;
         var quota = new QuotaMonitor(Self, quotaBytes: 100, _store, () => bytes, ProposeAsync, _log);

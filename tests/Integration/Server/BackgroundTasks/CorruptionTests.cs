@@ -12,7 +12,7 @@ namespace Raft.Server.Tests.BackgroundTasks;
 /// <summary>The corruption check detects a member whose store was changed on disk.</summary>
 public sealed class CorruptionTests
 {
-    /// <summary>Flushes the store early, so that a restart does not replay the entries of the test.</summary>
+    /// <summary>Flushes the store early, so that a restart does not replay the entries that the test wrote.</summary>
     private const string FlushEarly = "--snapshot-count=20";
 
     [Fact]
@@ -28,7 +28,7 @@ public sealed class CorruptionTests
         Assert.Equal(ServerCommand.Failed, await corrupt.Process.WaitForExitAsync());
         Assert.Contains("differs from that of other members", corrupt.Process.Output, StringComparison.Ordinal);
         Assert.Contains("etcdctl member remove", corrupt.Process.Output, StringComparison.Ordinal);
-        // The other members continue.
+        // The other members keep accepting writes.
         await KvOf(cluster, await cluster.WaitForLeaderAsync()).PutAsync(Put("after"));
     }
 
@@ -52,7 +52,7 @@ public sealed class CorruptionTests
     }
 
     [Fact]
-    public async Task Starts_without_the_responses_of_its_peers()
+    public async Task Starts_even_if_its_peers_do_not_respond()
     {
         await using var cluster = await FilledAsync();
         await Task.WhenAll(cluster.Members.Select(member => member.Process!.TerminateAsync()));
@@ -71,7 +71,7 @@ public sealed class CorruptionTests
         await corrupt.Process!.TerminateAsync();
         await CorruptAsync(corrupt);
 
-        // The other members may find the corruption before this member is ready, which it then never becomes.
+        // Do not wait for readiness: if its peers detect the corruption first, this member never becomes ready.
         cluster.Start(corrupt, options: "--initial-corrupt-check=false");
 
         var maintenance = MaintenanceOf(cluster, corrupt);
@@ -80,7 +80,7 @@ public sealed class CorruptionTests
         Assert.Single((await maintenance.AlarmAsync(new())).Alarms);
         var rejection = await Assert.ThrowsAsync<RpcException>(() => KvOf(cluster, corrupt).PutAsync(Put("after")).ResponseAsync);
         Assert.Equal((StatusCode.DataLoss, "etcdserver: corrupt cluster"), (rejection.StatusCode, rejection.Status.Detail));
-        // The leader at that time has found the corruption.
+        // Find the member that detected the corruption while it was the leader.
         var finder = cluster.Members
             .First(member => member.Process!.Output.Contains($"The data of member {id:x} is corrupt", StringComparison.Ordinal));
         using var http = new HttpClient();
@@ -112,7 +112,7 @@ public sealed class CorruptionTests
         Assert.Empty((await MaintenanceOf(cluster, leader).AlarmAsync(new())).Alarms);
     }
 
-    // The suffix of a stored version, see KeyLayout.
+    // The length of the suffix that follows a stored key-value pair; see KeyLayout.
     private const int BytesAfterPair = 5;
 
     private static async Task<LocalCluster> FilledAsync(params string[] further)
@@ -133,7 +133,7 @@ public sealed class CorruptionTests
         return cluster.Members.First(member => member != leader);
     }
 
-    /// <summary>Changes a value in the store of a stopped member. No checksum can detect that.</summary>
+    /// <summary>Changes a value in the store of a stopped member. The storage checksums remain valid.</summary>
     private static async Task CorruptAsync(LocalMember member)
     {
         using var directory = DataDirectory.Open(member.DataDirectory);

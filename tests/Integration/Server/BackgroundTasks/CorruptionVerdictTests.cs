@@ -4,7 +4,7 @@ using Raft.Server.BackgroundTasks;
 
 namespace Raft.Server.Tests.BackgroundTasks;
 
-/// <summary>Decisions from hashes. This member has the ID 1 and the hash 10.</summary>
+/// <summary>Tests how hashes identify corrupt members. The local member has ID 1 and hash 10.</summary>
 public sealed class CorruptionVerdictTests
 {
     private const uint Own = 10;
@@ -29,7 +29,7 @@ public sealed class CorruptionVerdictTests
     {
         HashComparison[] comparisons = [new(2, Range, 11, Own), new(3, Range with { Revision = 19 }, 11, 9)];
         Assert.Equal([CorruptionVerdict.UnknownMember], CorruptionVerdict.FindCorruptMembers(1, comparisons));
-        // Members that equal this one agree, even with different ranges.
+        // Peers that match the local member count as agreeing with each other, even if they were compared over different ranges.
         comparisons = [new(2, Range, Own, Own), new(3, Range with { Revision = 19 }, 9, 9), new(4, Range, 11, Own)];
         Assert.Equal([4ul], CorruptionVerdict.FindCorruptMembers(1, comparisons));
     }

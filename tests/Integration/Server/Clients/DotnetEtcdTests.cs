@@ -8,7 +8,7 @@ using V3Lockpb;
 
 namespace Raft.Server.Tests.Clients;
 
-/// <summary>The NuGet package dotnet-etcd works with this server.</summary>
+/// <summary>The dotnet-etcd NuGet package works with this server.</summary>
 public sealed class DotnetEtcdTests
 {
     private static CancellationToken Stop => TestContext.Current.CancellationToken;

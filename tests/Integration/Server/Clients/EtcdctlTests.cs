@@ -58,7 +58,7 @@ public sealed class EtcdctlTests
     }
 
     [Fact]
-    public async Task Compact_defragment_and_disarm_end_the_alarm_NOSPACE()
+    public async Task Compact_defragment_and_disarm_clear_the_NOSPACE_alarm()
     {
         await using var cluster = await LocalCluster.StartAsync(1, "--quota-backend-bytes=3000000");
         var (isFull, answer) = (false, "");
@@ -109,7 +109,7 @@ public sealed class EtcdctlTests
     }
 
     [Fact]
-    public async Task Transfers_the_leadership_to_the_requested_member()
+    public async Task Transfers_leadership_to_the_requested_member()
     {
         await using var cluster = await LocalCluster.StartAsync(3);
         var leader = await cluster.WaitForLeaderAsync();

@@ -4,7 +4,9 @@ using System.Diagnostics;
 
 namespace Raft.Server.Tests.Clients;
 
-/// <summary>gRPC's C core, on which the clients for C++, Python, Ruby and PHP are built (Debian package python3-grpcio).</summary>
+/// <summary>
+/// The server works with gRPC's C core, which underlies the C++, Python, Ruby and PHP clients. Requires the python3-grpcio Debian package.
+/// </summary>
 public sealed class PythonClientTests : IDisposable
 {
     private readonly TlsFolder _tls = new();

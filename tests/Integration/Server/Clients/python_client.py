@@ -1,3 +1,5 @@
+# SPDX-License-Identifier: Apache-2.0
+
 """Writes a key with gRPC's C core and prints the value that it then reads: python_client.py TARGET KEY VALUE [CA_FILE]
 
 The C core joins all endpoints of a target into the authority of its requests. The messages are encoded by hand, so this needs no
@@ -23,7 +25,7 @@ def main(target, key, value, ca_file=None):
         key = key.encode()
         channel.unary_unary("/etcdserverpb.KV/Put")(field(1, key) + field(2, value.encode()), timeout=30)
         response = channel.unary_unary("/etcdserverpb.KV/Range")(field(1, key), timeout=30)
-        # The value is field 5 of the only key-value pair, behind its key and revisions.
+        # The value is field 5 of the only key-value pair, after its key and revisions.
         sys.stdout.write(response[response.index(field(5, value.encode())) + 2:][:len(value)].decode())
 
 

@@ -47,7 +47,7 @@ public sealed class AuthorityTests : IDisposable
             await AssertServedAsync(client, $"{value} as the host", Header("host", bytes));
         }
 
-        // "a/b,c" with the codes of RFC 7541, appendix B, padded with ones.
+        // "a/b,c" in Huffman coding (RFC 7541, appendix B), padded with 1 bits.
         await AssertServedAsync(client, "a compressed value", Header(":authority", [0x1b, 0x11, 0xfd, 0x13], isHuffman: true));
         await AssertServedAsync(client, "no authority", []);
     }

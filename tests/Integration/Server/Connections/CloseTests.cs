@@ -39,7 +39,7 @@ public sealed class CloseTests : IDisposable
         if (isTls)
         {
             using var watching = await WatchAsync(cluster, isTls);
-            watching.CloseSocketSide(); // some clients do not announce the end of TLS
+            watching.CloseSocketSide(); // some clients do not send a TLS close_notify
             await watching.ReadToEndAsync();
         }
     }
@@ -65,11 +65,11 @@ public sealed class CloseTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_client_that_is_still_sending_reads_why_the_server_ends_the_connection(bool isTls)
+    public async Task A_client_that_is_still_sending_reads_why_the_server_closes_the_connection(bool isTls)
     {
         await using var cluster = await _tls.StartAsync(1, isTls);
         using var client = await ConnectAsync(cluster.Members[0].ClientUrl, _tls.AuthorityIf(isTls));
-        await client.SendAsync(FrameType.Data, 0, 0, new byte[100]); // stream 0 carries no data
+        await client.SendAsync(FrameType.Data, 0, 0, new byte[100]); // DATA on stream 0 is a protocol error
         await client.SendAsync(FrameType.Settings, 0, 0, new byte[6 * 2000]);
 
         Assert.Equal(FrameType.GoAway, (await client.ReadUntilAsync(0, FrameType.GoAway)).Type);
@@ -83,7 +83,7 @@ public sealed class CloseTests : IDisposable
         await using var cluster = await _tls.StartAsync(1, isTls: false);
         using var client = new TcpClient("127.0.0.1", new Uri(cluster.Members[0].ClientUrl).Port);
         var stream = client.GetStream();
-        await stream.WriteAsync("POST /v3/kv/put HTTP/1.1\r\nContent-Length: 3000000\r\n\r\n"u8.ToArray(), Stop); // without a host
+        await stream.WriteAsync("POST /v3/kv/put HTTP/1.1\r\nContent-Length: 3000000\r\n\r\n"u8.ToArray(), Stop); // no Host header
         await stream.WriteAsync(new byte[3_000_000], Stop);
 
         using var reader = new StreamReader(stream);
@@ -97,7 +97,7 @@ public sealed class CloseTests : IDisposable
     {
         await using var cluster = await _tls.StartAsync(1, isTls: false);
 
-        // Several times, because the end can arrive before, during and after the start of the request.
+        // Repeat the test, because the FIN can arrive before, while or after the server starts processing the request.
         for (var count = 0; count < 20; count++)
         {
             using var client = new TcpClient("127.0.0.1", new Uri(cluster.Members[0].ClientUrl).Port);

@@ -15,7 +15,7 @@ namespace Raft.Server.Tests.Connections;
 public sealed class ListenerTests : IAsyncLifetime
 {
     /// <summary>
-    /// The only pages without data, and therefore the only ones on the metrics listener, which needs no client certificate.
+    /// The endpoints that expose no stored data. The metrics listener serves only these, because it requires no client certificate.
     /// </summary>
     private static readonly string[] PagesWithoutData = ["metrics", "health", "livez", "readyz", "version"];
 
@@ -28,7 +28,7 @@ public sealed class ListenerTests : IAsyncLifetime
     private IEnumerable<RouteEndpoint> AllEndpoints =>
         _server!.Application.Services.GetRequiredService<EndpointDataSource>().Endpoints.Cast<RouteEndpoint>();
 
-    /// <summary>Client and metrics listener share a port number, on different addresses.</summary>
+    /// <summary>Sets up a server whose client and metrics listeners use the same port on different addresses.</summary>
     public async ValueTask InitializeAsync()
     {
         var port = FreePort.Take();
@@ -120,7 +120,7 @@ public sealed class ListenerTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Only_the_peer_listener_accepts_the_protocol_of_the_members()
+    public async Task Only_the_peer_listener_accepts_the_peer_protocol()
     {
         foreach (var (listener, url) in _urls)
         {
@@ -130,7 +130,7 @@ public sealed class ListenerTests : IAsyncLifetime
 
             var length = await client.GetStream().ReadAsync(first, Stop);
 
-            // The reply of a peer begins with its length, an HTTP response with a letter.
+            // A peer protocol reply starts with a length prefix, whereas an HTTP response starts with a letter.
             Assert.True((length == 1 && first[0] == 0) == (listener == Listeners.Peer), $"{listener} sent {length} bytes: {first[0]}");
         }
     }
@@ -147,7 +147,7 @@ public sealed class ListenerTests : IAsyncLifetime
             : Listeners.Client;
     }
 
-    /// <summary>Whether an endpoint handles the request. The member is not started, so most endpoints reject it.</summary>
+    /// <summary>Whether an endpoint handles the request. The member is not started, so most endpoints reject the request.</summary>
     private async Task<bool> IsServedAsync(Listeners listener, Version version, RouteEndpoint endpoint, string path)
     {
         var isCall = endpoint.Metadata.GetMetadata<GrpcMethodMetadata>() is not null;

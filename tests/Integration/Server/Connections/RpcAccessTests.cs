@@ -15,7 +15,9 @@ using Raft.Protocol.V1;
 
 namespace Raft.Server.Tests.Connections;
 
-/// <summary>The callers that each RPC accepts while authentication is enabled. An RPC without a row in the table fails the test.</summary>
+/// <summary>
+/// Verifies which callers each RPC accepts while authentication is enabled. An RPC without a row in the table fails the test.
+/// </summary>
 public sealed class RpcAccessTests : IAsyncLifetime
 {
     private const string User = "alice";
@@ -34,7 +36,7 @@ public sealed class RpcAccessTests : IAsyncLifetime
     {
         None = 0,
 
-        /// <summary>A client without a certificate or token, on a listener that demands neither.</summary>
+        /// <summary>A client without a certificate or token, on a listener that requires neither.</summary>
         Anonymous = 1,
 
         /// <summary>A client whose certificate is valid but names no user.</summary>
@@ -45,7 +47,7 @@ public sealed class RpcAccessTests : IAsyncLifetime
 
         Root = 8,
 
-        /// <summary>The holder of a certificate from the peer authority, on the peer listener.</summary>
+        /// <summary>A caller on the peer listener with a certificate issued by the peer CA.</summary>
         Peer = 16,
 
         Users = User | Root,
@@ -55,7 +57,8 @@ public sealed class RpcAccessTests : IAsyncLifetime
     private static CancellationToken Stop => TestContext.Current.CancellationToken;
 
     /// <summary>
-    /// Requests that pass validation and change nothing that a later row needs. AuthDisable is last, because it ends authentication.
+    /// The permitted callers and a sample request for each RPC. The requests are valid and do not affect later rows. AuthDisable comes
+    /// last, because it turns authentication off.
     /// </summary>
     private static (string Rpc, Callers Permitted, IMessage Request)[] Table =>
     [
@@ -185,7 +188,7 @@ public sealed class RpcAccessTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task The_peer_listener_rejects_the_certificates_of_clients()
+    public async Task The_peer_listener_rejects_client_certificates()
     {
         var channel = Channel(_peerUrl, "client", _peers);
 

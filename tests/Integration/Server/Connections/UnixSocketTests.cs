@@ -62,7 +62,7 @@ public sealed class UnixSocketTests
             }
             catch (RpcException error) when (error.StatusCode == StatusCode.Unavailable && DateTime.UtcNow < deadline && !server.HasExited)
             {
-                // The server does not listen yet.
+                // The server is not listening yet.
             }
         }
     }

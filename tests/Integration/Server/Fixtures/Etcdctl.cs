@@ -7,8 +7,8 @@ namespace Raft.Server.Tests.Fixtures;
 internal static class Etcdctl
 {
     /// <summary>
-    /// Returns the output. The test fails if the command fails. The timeout allows for the first connection to a new server on a busy
-    /// machine.
+    /// Runs etcdctl and returns its output. The test fails if the command fails. The timeout allows for the first connection to a new
+    /// server on a busy machine.
     /// </summary>
     public static async Task<string> RunAsync(string endpoints, params string[] arguments)
     {
@@ -17,7 +17,7 @@ internal static class Etcdctl
         return output;
     }
 
-    /// <summary>Returns the exit code and the output.</summary>
+    /// <summary>Runs etcdctl and returns its exit code and output.</summary>
     public static async Task<(int ExitCode, string Output)> TryAsync(string endpoints, params string[] arguments)
     {
         var start = new ProcessStartInfo("etcdctl") { RedirectStandardOutput = true, RedirectStandardError = true };

@@ -27,7 +27,7 @@ internal sealed class EtcdctlProcess : IDisposable
 
     public static EtcdctlProcess Start(string endpoints, params string[] arguments) => new(endpoints, arguments);
 
-    /// <summary>Returns the next line of the output, or null if the command has ended.</summary>
+    /// <summary>Returns the next line of the output, or null if the command has exited.</summary>
     public async Task<string?> ReadLineAsync()
     {
         using var limit = new CancellationTokenSource(Timeout);

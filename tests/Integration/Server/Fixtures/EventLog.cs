@@ -5,7 +5,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Raft.Server.Tests.Fixtures;
 
-/// <summary>A logger that records the names of the log messages, which are those of their methods.</summary>
+/// <summary>A logger that records each message's event name, which is the name of its logging method.</summary>
 internal sealed class EventLog : ILogger
 {
     public ConcurrentQueue<string?> Events { get; } = [];

@@ -5,7 +5,7 @@ using System.Net;
 
 namespace Raft.Server.Tests.Fixtures;
 
-/// <summary>A request that announces a message of two MiB but sends only one byte of it.</summary>
+/// <summary>A request body that declares a 2 MiB message but sends only one byte of it.</summary>
 internal sealed class HalfSentMessage : HttpContent
 {
     private const int AnnouncedBytes = 2 * 1024 * 1024;
@@ -17,7 +17,7 @@ internal sealed class HalfSentMessage : HttpContent
 
     public Task IsHalfSent => _halfSent.Task;
 
-    /// <summary>Creates a call to a method with this request.</summary>
+    /// <summary>Creates a request for the given method with a half-sent body.</summary>
     public HttpRequestMessage To(LocalMember member, string method) => new(HttpMethod.Post, $"{member.ClientUrl}/{method}")
     {
         Version = HttpVersion.Version20,

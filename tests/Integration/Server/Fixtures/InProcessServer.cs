@@ -8,7 +8,7 @@ using Raft.Server.Options;
 
 namespace Raft.Server.Tests.Fixtures;
 
-/// <summary>A server inside the test process, for tests that need its services or do not need a process of its own.</summary>
+/// <summary>A server inside the test process, for tests that need its services or do not need a separate process.</summary>
 internal sealed class InProcessServer : IAsyncDisposable
 {
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("raft-server-tests-");
@@ -36,7 +36,7 @@ internal sealed class InProcessServer : IAsyncDisposable
 
     public WebApplication Application => _app;
 
-    /// <summary>Starts the only member of a cluster, or a waiting member with --initial-cluster-state=await.</summary>
+    /// <summary>Starts a single-member cluster or, with --initial-cluster-state=await, an uninitialized member.</summary>
     public static async Task<InProcessServer> StartAsync(params string[] arguments)
     {
         var server = new InProcessServer(arguments);

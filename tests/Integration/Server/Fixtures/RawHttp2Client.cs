@@ -15,7 +15,7 @@ internal sealed class RawHttp2Client : IDisposable
     /// <summary>A range request for one key that does not exist.</summary>
     public static readonly byte[] RangeMessage = [0, 0, 0, 0, 3, 0x0a, 1, (byte)'x'];
 
-    /// <summary>A request that creates a watcher of one key.</summary>
+    /// <summary>A request that creates a watcher on one key.</summary>
     public static readonly byte[] WatchMessage = [0, 0, 0, 0, 5, 0x0a, 3, 0x0a, 1, (byte)'x'];
 
     private readonly Socket _socket;
@@ -41,8 +41,8 @@ internal sealed class RawHttp2Client : IDisposable
 
     private static CancellationToken Stop => TestContext.Current.CancellationToken;
 
-    /// <param name="authority">The authority of the server's certificate, if it uses TLS.</param>
-    /// <param name="preface">What to send first, if the connection is not for HTTP/2.</param>
+    /// <param name="authority">The CA that issued the server certificate, if the server uses TLS.</param>
+    /// <param name="preface">The bytes to send first, if the connection is not for HTTP/2.</param>
     public static async Task<RawHttp2Client> ConnectAsync(string url, X509Certificate2? authority = null, byte[]? preface = null)
     {
         var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
@@ -69,16 +69,16 @@ internal sealed class RawHttp2Client : IDisposable
         return client;
     }
 
-    /// <summary>A header as RFC 7541 encodes it without compression.</summary>
+    /// <summary>Encodes a literal header without indexing (RFC 7541).</summary>
     /// <param name="value">The value, already compressed if <paramref name="isHuffman"/> is set.</param>
-    /// <param name="isHuffman">The value is compressed with Huffman codes.</param>
+    /// <param name="isHuffman">Whether the value is Huffman-coded.</param>
     public static byte[] Header(string name, ReadOnlySpan<byte> value, bool isHuffman = false) =>
         [0x00, .. Text(System.Text.Encoding.ASCII.GetBytes(name), false), .. Text(value, isHuffman)];
 
-    /// <summary>An authority that is added to the dynamic table, where it has the index 62.</summary>
+    /// <summary>Encodes an :authority header that is added to the dynamic table at index 62.</summary>
     public static byte[] IndexedAuthority(ReadOnlySpan<byte> value) => [0x41, .. Text(value, false)];
 
-    /// <summary>Sends a gRPC request with some more headers, optionally in frames of a few bytes.</summary>
+    /// <summary>Sends a gRPC request with additional headers, optionally split into small frames.</summary>
     public async Task<int> RequestAsync(string path, byte[] further, byte[] message, int frameBytesMax = 16 * 1024, bool isLast = true)
     {
         _lastStream += 2;
@@ -105,7 +105,8 @@ internal sealed class RawHttp2Client : IDisposable
         await _stream.WriteAsync(Frame(type, flags, stream, payload), Stop);
 
     /// <summary>
-    /// The next frame; null if the server has closed the connection. A reset connection throws an <see cref="IOException"/>.
+    /// Reads the next frame, or returns null if the server has closed the connection. A reset connection throws an
+    /// <see cref="IOException"/>.
     /// </summary>
     public async Task<(FrameType Type, int Stream, byte[] Payload)?> ReadAsync()
     {
@@ -120,7 +121,7 @@ internal sealed class RawHttp2Client : IDisposable
         return ((FrameType)head[3], BinaryPrimitives.ReadInt32BigEndian(head.AsSpan(5)), payload);
     }
 
-    /// <summary>The first frame of a stream with one of the types.</summary>
+    /// <summary>Reads until a frame of one of the given types arrives on the stream, and returns that frame.</summary>
     public async Task<(FrameType Type, byte[] Payload)> ReadUntilAsync(int stream, params FrameType[] types)
     {
         while (await ReadAsync() is { } frame)
@@ -150,7 +151,7 @@ internal sealed class RawHttp2Client : IDisposable
     /// <summary>Sends pings until the server closes its side.</summary>
     public Task SendPingsToEndAsync() => SendToEndAsync(Frame(FrameType.Ping, 0, 0, new byte[8]));
 
-    /// <summary>Sends the same bytes until the server closes its side.</summary>
+    /// <summary>Sends the same bytes repeatedly until the server closes its side.</summary>
     public async Task SendToEndAsync(byte[] bytes)
     {
         var reading = ReadToEndAsync();
@@ -172,7 +173,6 @@ internal sealed class RawHttp2Client : IDisposable
         }
     }
 
-    /// <summary>Closes the connection.</summary>
     public void Dispose()
     {
         _stream.Dispose();

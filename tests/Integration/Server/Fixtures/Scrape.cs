@@ -5,12 +5,12 @@ using System.Text.RegularExpressions;
 
 namespace Raft.Server.Tests.Fixtures;
 
-/// <summary>The metrics of a server at one time, read from <c>/metrics</c>.</summary>
+/// <summary>A snapshot of a server's metrics, read from <c>/metrics</c>.</summary>
 /// <param name="Types">Type of each metric.</param>
 /// <param name="Samples">Value of each series, by its name and sorted labels, as in <c>up{job="etcd"}</c>.</param>
 internal sealed partial record Scrape(IReadOnlyDictionary<string, string> Types, IReadOnlyDictionary<string, double> Samples)
 {
-    /// <summary>The header of Prometheus 2.42.</summary>
+    /// <summary>The Accept header that Prometheus 2.42 sends.</summary>
     private const string Accept = "application/openmetrics-text;version=1.0.0,application/openmetrics-text;version=0.0.1;q=0.75,text/plain;version=0.0.4;q=0.5,*/*;q=0.1";
 
     private static readonly HttpClient Http = new() { DefaultRequestHeaders = { { "Accept", Accept } } };

@@ -2,7 +2,7 @@
 
 namespace Raft.Server.Tests.Fixtures;
 
-/// <summary>Runs the server program until it exits.</summary>
+/// <summary>Runs the server executable until it exits.</summary>
 internal static class ServerCommand
 {
     /// <summary>Exit code for invalid settings.</summary>
@@ -11,7 +11,7 @@ internal static class ServerCommand
     /// <summary>Exit code if the server cannot start or a command fails.</summary>
     public const int Failed = 65;
 
-    /// <summary>Exit code if the data of the member is damaged. The operator then replaces the member.</summary>
+    /// <summary>Exit code if the member's data is damaged. The operator then replaces the member.</summary>
     public const int DataDamaged = 74;
 
     public static async Task<(int ExitCode, string Output)> RunAsync(params string[] arguments)

@@ -4,7 +4,7 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace Raft.Server.Tests.Fixtures;
 
-/// <summary>A folder with the certificates of a test, which one authority has issued, and the settings and clients that use them.</summary>
+/// <summary>A directory of test certificates issued by one CA, with helpers for the server flags and clients that use them.</summary>
 internal sealed class TlsFolder : IDisposable
 {
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("raft-server-tests-");
@@ -20,7 +20,7 @@ internal sealed class TlsFolder : IDisposable
     public string AuthorityFile => GetPath("ca.crt");
 
     /// <summary>
-    /// Flags for TLS on the client and peer URLs without client certificates. All members share the certificate "server".
+    /// Flags for TLS on the client and peer URLs without client certificates. All members share the "server" certificate.
     /// </summary>
     public string[] Options =>
     [
@@ -30,7 +30,7 @@ internal sealed class TlsFolder : IDisposable
 
     public string GetPath(string file) => Path.Combine(_folder.FullName, file);
 
-    /// <summary>Returns the authority's certificate if the test uses TLS.</summary>
+    /// <summary>Returns the CA certificate if the test uses TLS.</summary>
     public X509Certificate2? AuthorityIf(bool isTls) => isTls ? Authority.Certificate : null;
 
     /// <summary>Starts a cluster with or without TLS, for tests that must pass in both cases.</summary>
@@ -42,7 +42,7 @@ internal sealed class TlsFolder : IDisposable
         _folder.Delete(recursive: true);
     }
 
-    /// <summary>Creates a policy that trusts only one authority.</summary>
+    /// <summary>Creates a policy that trusts only the given CA.</summary>
     public static X509ChainPolicy Trust(TestAuthority authority)
     {
         var policy = new X509ChainPolicy { TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck };

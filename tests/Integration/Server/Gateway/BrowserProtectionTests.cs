@@ -20,11 +20,11 @@ public sealed class BrowserProtectionTests
     [InlineData("application/x-www-form-urlencoded")]
     [InlineData("multipart/form-data")]
     [InlineData("application/json")]
-    public async Task Rejects_the_requests_of_web_pages_and_accepts_all_others(string contentType)
+    public async Task Rejects_only_requests_from_web_pages(string contentType)
     {
         await using var server = await InProcessServer.StartAsync();
 
-        // A page whose origin is hidden, and one whose host name leads to this server (DNS rebinding).
+        // The origins include an opaque origin ("null") and a host name that resolves to this server (DNS rebinding).
         foreach (var origin in new[] { Foreign, "null", "http://attacker.test", server.ClientUrl })
         {
             using var rejected = await PutAsync(server, contentType, origin, host: "attacker.test");
@@ -43,7 +43,7 @@ public sealed class BrowserProtectionTests
     [InlineData("--cors=https://app.test,http://other.test:8080", "http://app.test", HttpStatusCode.Forbidden, null)]
     [InlineData("--cors=https://app.test,http://other.test:8080", Foreign, HttpStatusCode.Forbidden, null)]
     [InlineData("--cors=*", Foreign, HttpStatusCode.OK, "*")]
-    public async Task Cors_permits_origins(string setting, string origin, HttpStatusCode expected, string? allowed)
+    public async Task Accepts_origins_permitted_by_the_cors_flag(string setting, string origin, HttpStatusCode expected, string? allowed)
     {
         await using var server = await InProcessServer.StartAsync(setting);
         using var preflight = new HttpRequestMessage(HttpMethod.Options, $"{server.ClientUrl}/v3/kv/put");

@@ -6,13 +6,13 @@ using System.Text.Json.Nodes;
 
 namespace Raft.Server.Tests.Gateway;
 
-/// <summary>The JSON gateway and the health endpoints have the requests and responses of etcd.</summary>
+/// <summary>The JSON gateway and the health endpoints use the same request and response formats as etcd.</summary>
 public sealed class GatewayTests
 {
     private static readonly HttpClient Http = new();
 
     [Fact]
-    public async Task Responses_have_the_JSON_format_of_etcd()
+    public async Task Responses_use_the_etcd_JSON_format()
     {
         await using var cluster = await LocalCluster.StartAsync(1);
         var url = cluster.Endpoints;
@@ -108,7 +108,7 @@ public sealed class GatewayTests
         }
     }
 
-    /// <summary>A probe must restart a member only because of its own failure.</summary>
+    /// <summary>A probe must not restart a member because of a failure elsewhere in the cluster.</summary>
     [Fact]
     public async Task Health_checks_report_their_failures_and_can_be_excluded()
     {
@@ -162,7 +162,7 @@ public sealed class GatewayTests
     }
 
     [Fact]
-    public async Task Errors_have_the_messages_and_HTTP_statuses_of_etcd()
+    public async Task Error_messages_and_HTTP_statuses_match_etcd()
     {
         await using var cluster = await LocalCluster.StartAsync(1);
         foreach (var (path, body, status, code, message) in new (string, string, HttpStatusCode, int, string?)[]
@@ -203,7 +203,7 @@ public sealed class GatewayTests
     }
 
     [Fact]
-    public async Task An_invalid_request_ends_its_stream()
+    public async Task An_invalid_request_closes_its_stream()
     {
         await using var cluster = await LocalCluster.StartAsync(1);
         using var request = new HttpRequestMessage(HttpMethod.Post, $"{cluster.Endpoints}/v3/watch");
@@ -220,7 +220,7 @@ public sealed class GatewayTests
         return (response.StatusCode, JsonNode.Parse(await response.Content.ReadAsStringAsync(TestContext.Current.CancellationToken))!);
     }
 
-    /// <summary>Compares a response without the fields of the header that depend on the member.</summary>
+    /// <summary>Compares a response with the expected JSON, ignoring member-specific header fields.</summary>
     private static void AssertResponse(string expected, (HttpStatusCode Status, JsonNode Response) actual)
     {
         Assert.Equal(HttpStatusCode.OK, actual.Status);

@@ -8,7 +8,7 @@ using Raft.Protocol.V1;
 
 namespace Raft.Server.Tests.Lifecycle;
 
-/// <summary>Restarts, crashes and identities of members. No acknowledged write is lost.</summary>
+/// <summary>Members keep their identities and all acknowledged writes across restarts and crashes.</summary>
 public sealed class RecoveryTests
 {
     [Fact]
@@ -51,7 +51,7 @@ public sealed class RecoveryTests
     }
 
     [Fact]
-    public async Task A_stopping_leader_transfers_the_leadership_first()
+    public async Task A_stopping_leader_transfers_leadership_first()
     {
         await using var cluster = await LocalCluster.StartAsync(3);
         var leader = await cluster.WaitForLeaderAsync();

@@ -8,9 +8,7 @@ using Raft.Protocol.V1;
 
 namespace Raft.Server.Tests.Lifecycle;
 
-/// <summary>
-/// A member that has been removed from the cluster ends its clients' streams and stops, however it learns of its removal.
-/// </summary>
+/// <summary>A removed member closes its client streams and stops, no matter how it learns of its removal.</summary>
 public sealed class RemovalTests
 {
     private static CancellationToken Stop => TestContext.Current.CancellationToken;
@@ -21,7 +19,7 @@ public sealed class RemovalTests
     [InlineData(3, false)]
     [InlineData(3, true)]
     [InlineData(2, true)]
-    public async Task Ends_all_streams_and_exits_with_code_0(int members, bool removesLeader)
+    public async Task Closes_all_streams_and_exits_with_code_0(int members, bool removesLeader)
     {
         await using var cluster = await LocalCluster.StartAsync(members);
         var leader = await cluster.WaitForLeaderAsync();
@@ -93,7 +91,7 @@ public sealed class RemovalTests
         Assert.Equal(isLearner, status.IsLearner);
         if (isLearner)
         {
-            // The code makes clients try their next endpoint.
+            // This status code makes clients try their next endpoint.
             var rejection = await Assert.ThrowsAsync<RpcException>(() => listing);
             Assert.Equal(
                 (StatusCode.Unavailable, "etcdserver: rpc not supported for learner"), (rejection.StatusCode, rejection.Status.Detail));
@@ -139,11 +137,11 @@ public sealed class RemovalTests
                 "this member has been removed from the cluster", await response.Content.ReadAsStringAsync(Stop), StringComparison.Ordinal);
         }
 
-        // The operator recognizes the outdated volume by the identity on it.
+        // The operator detects the stale volume by its stored identity.
         var identity = await new Bootstrap.BootstrapClient(cluster.GetPeerChannel(removed)).IdentityAsync(new(), cancellationToken: Stop);
         Assert.Equal((IdentityResponse.Types.State.Initialized, id), (identity.State, identity.MemberId));
 
-        // Dashboards and alerts must not count it as a member without a leader.
+        // Dashboards and alerts must not count the removed member as a member without a leader.
         Assert.DoesNotContain("etcd_server_has_leader", await http.GetStringAsync("/metrics", Stop), StringComparison.Ordinal);
         var kv = new KV.KVClient(cluster.GetChannel(removed));
         var read = await Assert.ThrowsAsync<RpcException>(() => kv.RangeAsync(new() { Key = Put.Key, Serializable = true }).ResponseAsync);
@@ -167,7 +165,7 @@ public sealed class RemovalTests
     private static async Task RemoveAsync(LocalCluster cluster, LocalMember by, ulong id) =>
         await new Cluster.ClusterClient(cluster.GetChannel(by)).MemberRemoveAsync(new() { ID = id }, cancellationToken: Stop);
 
-    /// <summary>One open stream of each method whose streams have no natural end.</summary>
+    /// <summary>Holds one open stream for each long-lived streaming method.</summary>
     private sealed class ClientStreams : IDisposable
     {
         private readonly AsyncDuplexStreamingCall<WatchRequest, WatchResponse> _watch;

@@ -50,7 +50,7 @@ public sealed class StartTests : IDisposable
     }
 
     [Fact]
-    public async Task Rejects_restrictions_by_both_common_names_and_host_names()
+    public async Task Rejects_combining_allowed_common_names_with_allowed_host_names()
     {
         var (exitCode, output) = await ServerCommand.RunAsync("--peer-cert-allowed-cn=a", "--peer-cert-allowed-hostname=a.test");
 
@@ -79,7 +79,7 @@ public sealed class StartTests : IDisposable
     }
 
     [Fact]
-    public async Task The_reason_for_a_failed_start_has_the_configured_log_format()
+    public async Task Startup_errors_use_the_configured_log_format()
     {
         var file = Path.Combine(_folder.FullName, "file");
         await File.WriteAllTextAsync(file, "", TestContext.Current.CancellationToken);
@@ -202,13 +202,13 @@ public sealed class StartTests : IDisposable
     }
 
     /// <summary>
-    /// While the others are down or suspended, the member cannot know that it was started before. A suspended process accepts connections,
+    /// While its peers are down or suspended, the member cannot know that it was started before. A suspended process accepts connections,
     /// but does not respond.
     /// </summary>
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_member_without_its_data_stops_when_the_others_respond_later(bool othersAreSuspended)
+    public async Task A_member_without_its_data_stops_when_its_peers_respond_later(bool othersAreSuspended)
     {
         await using var cluster = await LocalCluster.StartAsync(3);
         var lost = cluster.Members[2];
@@ -299,7 +299,7 @@ public sealed class StartTests : IDisposable
     }
 
     [Fact]
-    public async Task An_initial_member_can_start_after_the_others_have_formed_the_cluster()
+    public async Task An_initial_member_can_start_after_its_peers_have_formed_the_cluster()
     {
         await using var cluster = new LocalCluster(ServerProgram.Raft, 3);
         var late = cluster.Members[2];
@@ -332,7 +332,7 @@ public sealed class StartTests : IDisposable
     private static async Task<IEnumerable<Member>> MembersAsync(LocalCluster cluster, LocalMember observer) =>
         (await new Cluster.ClusterClient(cluster.GetChannel(observer)).MemberListAsync(new() { Linearizable = true })).Members;
 
-    /// <summary>Returns a hash of each file in the folder.</summary>
+    /// <summary>Returns a hash of each file in the directory.</summary>
     private static SortedDictionary<string, string> HashFiles(string folder) => new(
         Directory.GetFiles(folder, "*", SearchOption.AllDirectories)
             .ToDictionary(file => file, file => Convert.ToHexString(SHA256.HashData(File.ReadAllBytes(file)))),

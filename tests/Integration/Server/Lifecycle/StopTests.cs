@@ -12,9 +12,9 @@ public sealed class StopTests
     private static CancellationToken Stop => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task Ends_endless_calls_when_the_member_stops()
+    public async Task Closes_long_lived_streams_when_the_member_stops()
     {
-        // The timeout exceeds that of the test.
+        // The shutdown timeout is longer than the test timeout, so the test fails if the member waits for its clients.
         await using var cluster = await LocalCluster.StartAsync(1, "--shutdown-timeout=600000");
         var member = cluster.Members[0];
         using var watch = new Grpc.Health.V1.Health.HealthClient(cluster.GetChannel(member)).Watch(new(), cancellationToken: Stop);

@@ -10,8 +10,8 @@ using Raft.Protocol.Etcd;
 namespace Raft.Server.Tests.Metrics;
 
 /// <summary>
-/// The metrics that etcd's published dashboards and alerts query have the names, types and labels of etcd 3.5, and the same load gives
-/// the same numbers of calls, messages and operations.
+/// The metrics that etcd's published dashboards and alerts query have the same names, types and labels as in etcd 3.5, and the same load
+/// produces the same numbers of calls, messages and operations.
 /// </summary>
 public sealed partial class EtcdParityTests
 {
@@ -32,7 +32,7 @@ public sealed partial class EtcdParityTests
         "process_open_fds", "process_max_fds",
     ];
 
-    /// <summary>Metrics with the IDs of members or the server's version as labels.</summary>
+    /// <summary>Metrics whose label values differ between servers, because they contain member IDs or the server version.</summary>
     private static readonly string[] WithOwnLabels =
     [
         "etcd_server_version", "etcd_server_id", "etcd_network_active_peers", "etcd_network_peer_sent_bytes_total",
@@ -44,7 +44,7 @@ public sealed partial class EtcdParityTests
     private static CancellationToken Stop => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task Metrics_equal_those_of_etcd_under_the_same_load()
+    public async Task Metrics_match_etcd_under_the_same_load()
     {
         var starting = LocalCluster.StartAsync(ServerProgram.Etcd.With("--metrics=extensive"), size: 2);
         await using var ours = await LocalCluster.StartAsync(2);
@@ -63,7 +63,7 @@ public sealed partial class EtcdParityTests
         Assert.InRange(actual[Sent], expected[Sent] * 0.9, expected[Sent] * 1.1);
     }
 
-    /// <summary>Sends the same requests to each server, and waits until it has counted all of them.</summary>
+    /// <summary>Sends a fixed set of requests to a server, and returns its metrics once all requests have been counted.</summary>
     private static async Task<Scrape> ScrapeUnderLoadAsync(string url)
     {
         using var channel = GrpcChannel.ForAddress(url);
@@ -107,7 +107,7 @@ public sealed partial class EtcdParityTests
         while (true)
         {
             var metrics = await Scrape.ReadAsync(url);
-            var hasPinged = metrics.Types.ContainsKey("etcd_network_peer_round_trip_time_seconds"); // etcd begins some seconds after its start
+            var hasPinged = metrics.Types.ContainsKey("etcd_network_peer_round_trip_time_seconds"); // etcd delays its first ping
             if (hasPinged && Sum(metrics, "grpc_server_started_total").Equals(Sum(metrics, "grpc_server_handled_total")))
             {
                 return metrics;
@@ -126,8 +126,8 @@ public sealed partial class EtcdParityTests
         metrics.SeriesOf(metric).Select(static series => LabelValue().Replace(series, "")).Distinct().Order(StringComparer.Ordinal);
 
     /// <summary>
-    /// Everything that the load determines. The sizes of responses depend on IDs, and the number of ranges on etcd's health checks, which
-    /// read a key.
+    /// Returns the counters that depend only on the load. This excludes response sizes, which depend on IDs, and the range count, which
+    /// includes etcd's own health checks.
     /// </summary>
     private static IEnumerable<string> Counts(Scrape metrics) => metrics.Samples
         .Where(static sample => sample.Value > 0 && Counted().IsMatch(sample.Key))

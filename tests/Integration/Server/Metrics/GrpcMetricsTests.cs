@@ -8,7 +8,7 @@ using LockClient = Raft.Protocol.Etcd.Locks.Lock.LockClient;
 
 namespace Raft.Server.Tests.Metrics;
 
-/// <summary>Every call of a client is counted once, however it ends.</summary>
+/// <summary>Every client call is counted exactly once, regardless of its outcome.</summary>
 public sealed class GrpcMetricsTests
 {
     private const string Put = "grpc_method=\"Put\",grpc_service=\"etcdserverpb.KV\",grpc_type=\"unary\"";
@@ -96,7 +96,7 @@ public sealed class GrpcMetricsTests
         return call;
     }
 
-    /// <summary>Waits until calls have ended with a code, and returns the metrics.</summary>
+    /// <summary>Waits until the given number of calls have completed with a status code, and returns the metrics.</summary>
     private static async Task<Scrape> EndedAsync(LocalMember member, string method, string code, int count = 1)
     {
         Scrape? metrics = null;

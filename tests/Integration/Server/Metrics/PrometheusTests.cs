@@ -7,7 +7,7 @@ using Raft.Protocol.Etcd;
 namespace Raft.Server.Tests.Metrics;
 
 /// <summary>
-/// etcd's dashboard and alerts find their data. The queries are those of the mixin that the etcd project publishes (etcd-io/etcd,
+/// etcd's dashboard and alerts work with this server. The queries come from the mixin that the etcd project publishes (etcd-io/etcd,
 /// contrib/mixin), with its default selector.
 /// </summary>
 public sealed class PrometheusTests
@@ -79,7 +79,7 @@ public sealed class PrometheusTests
         return $"sum(grpc_server_started_total{selector}) - sum(grpc_server_handled_total{selector})";
     }
 
-    /// <summary>Writes, reads, and fails with a code that the alert on failed requests counts.</summary>
+    /// <summary>Sends writes, reads, and requests that fail with a status code that the failed-requests alert counts.</summary>
     private static async Task SendRequestsAsync(KV.KVClient kv, Lease.LeaseClient leases, CancellationToken enough)
     {
         var key = ByteString.CopyFromUtf8("key");

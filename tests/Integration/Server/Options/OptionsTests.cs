@@ -76,7 +76,7 @@ public sealed class OptionsTests : IDisposable
         Assert.Contains(expected, error.ToString(), StringComparison.Ordinal);
     }
 
-    /// <summary>Compares the settings as text: lists are not equal by value.</summary>
+    /// <summary>Compares options by their JSON form, because lists lack value equality.</summary>
     private static IEqualityComparer<ServerOptions> Comparer { get; } = EqualityComparer<ServerOptions>.Create(
         (left, right) => System.Text.Json.JsonSerializer.Serialize(left) == System.Text.Json.JsonSerializer.Serialize(right));
 

@@ -213,7 +213,7 @@ public sealed class AuthTests
     }
 
     [Fact]
-    public async Task Rejects_the_session_of_another_user()
+    public async Task Rejects_a_session_owned_by_another_user()
     {
         await using var cluster = await LocalCluster.StartAsync(1, "--bcrypt-cost=4");
         var member = cluster.Members[0];
@@ -280,7 +280,7 @@ public sealed class AuthTests
         }
     }
 
-    /// <summary>As in etcd. Clients such as Patroni renew a lease for hours on one stream without logging in again.</summary>
+    /// <summary>This matches etcd. Clients such as Patroni renew a lease for hours on one stream without logging in again.</summary>
     [Fact]
     public async Task Renews_leases_without_a_valid_token()
     {
@@ -421,7 +421,7 @@ public sealed class AuthTests
     }
 
     /// <summary>
-    /// Enables authentication, and permits the new user alice to read and write the keys from a to b. Returns the token of root.
+    /// Enables authentication, and permits the new user alice to read and write the keys from a to b. Returns the root user's token.
     /// </summary>
     private static async Task<Metadata> AddAliceAsync(LocalCluster cluster)
     {
@@ -436,7 +436,7 @@ public sealed class AuthTests
         return root;
     }
 
-    /// <summary>Adds the user root, enables authentication and returns the token of root.</summary>
+    /// <summary>Adds the root user, enables authentication and returns that user's token.</summary>
     private static async Task<Metadata> EnableAsync(LocalCluster cluster, LocalMember member)
     {
         var auth = GetAuth(cluster, member);

@@ -6,7 +6,7 @@ using static Raft.Protocol.Etcd.DowngradeRequest.Types;
 
 namespace Raft.Server.Tests.Services;
 
-/// <summary>The responses of Maintenance.Downgrade are those of etcd 3.5, see <c>tests/Integration/Differential</c>.</summary>
+/// <summary>Maintenance.Downgrade returns the same responses as in etcd 3.5; see <c>tests/Integration/Differential</c>.</summary>
 public sealed class DowngradeTests
 {
     [Fact]
@@ -19,7 +19,7 @@ public sealed class DowngradeTests
         Assert.Equal("3.5.0", (await first.DowngradeAsync(Request(DowngradeAction.Validate, "3.4.0"))).Version);
         Assert.Equal(new DowngradeInfo(), (await second.StatusAsync(new())).DowngradeInfo);
 
-        // Through a follower, so that the leader's response is forwarded.
+        // Send the request to a follower to exercise forwarding.
         var enabled = await second.DowngradeAsync(Request(DowngradeAction.Enable, "3.4.7"));
 
         Assert.Equal("3.5.0", enabled.Version);
@@ -37,14 +37,14 @@ public sealed class DowngradeTests
             "\"downgrade\":\"3.4.0\"", await http.GetStringAsync(follower.ClientUrl + "/version", TestContext.Current.CancellationToken),
             StringComparison.Ordinal);
 
-        // A member can restart during a downgrade. A member of etcd 3.5 could not.
+        // Unlike in etcd 3.5, a member can restart during a downgrade.
         await follower.Process!.KillAsync();
         cluster.Start(follower);
         await cluster.WaitUntilReadyAsync(follower);
         await first.DowngradeAsync(Request(DowngradeAction.Cancel, ""));
         await AssertRejectedAsync(
             second, Request(DowngradeAction.Cancel, ""), StatusCode.FailedPrecondition, "etcdserver: no inflight downgrade job");
-        // Status returns the state of this member, which can be behind. Validate waits until it is current.
+        // Status returns local state, which can be stale. Call Validate first, because it waits for the member to catch up.
         await second.DowngradeAsync(Request(DowngradeAction.Validate, "3.4.0"));
         Assert.False((await second.StatusAsync(new())).DowngradeInfo.Enabled);
         Assert.DoesNotContain(

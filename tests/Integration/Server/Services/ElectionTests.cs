@@ -9,7 +9,7 @@ using Pair = Raft.Protocol.Etcd.KeyValue;
 
 namespace Raft.Server.Tests.Services;
 
-/// <summary>v3electionpb.Election. The errors are those of etcd 3.4 and 3.5.</summary>
+/// <summary>Tests the v3electionpb.Election service. Its errors match etcd 3.4 and 3.5.</summary>
 public sealed class ElectionTests
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
@@ -70,7 +70,7 @@ public sealed class ElectionTests
         using var observing = Elections(cluster, 2).Observe(new LeaderRequest { Name = Bytes("race") }, cancellationToken: limit.Token);
         var observed = observing.ResponseStream;
 
-        // The observer receives this proclamation whether it starts before or after it.
+        // The observer receives this value whether it subscribes before or after the campaign.
         var first = (await elections.CampaignAsync(new CampaignRequest { Name = Bytes("race"), Lease = 1, Value = Bytes("v1") })).Leader;
         Assert.Equal(("race/1", "v1"), await NextAsync(observed, limit.Token));
         Assert.True(observed.Current.Header.Revision >= first.Rev);
@@ -80,7 +80,7 @@ public sealed class ElectionTests
         Assert.Equal(("race/1", "v2"), await NextAsync(observed, limit.Token));
         Assert.Equal(proclaimed.Header.Revision, observed.Current.Header.Revision);
 
-        // A leader loses the leadership with its lease.
+        // A leader loses leadership when its lease is revoked.
         await new Lease.LeaseClient(cluster.GetChannel(cluster.Members[0])).LeaseRevokeAsync(new LeaseRevokeRequest { ID = 1 });
         Assert.Equal("race/2", (await next).Leader.Key.ToStringUtf8());
         Assert.Equal(("race/2", "w1"), await NextAsync(observed, limit.Token));
@@ -110,7 +110,7 @@ public sealed class ElectionTests
     }
 
     [Fact]
-    public async Task Errors_are_those_of_etcd()
+    public async Task Errors_match_etcd()
     {
         await using var cluster = await LocalCluster.StartAsync(1);
         var elections = Elections(cluster, 0);

@@ -5,7 +5,7 @@ using Raft.Protocol.Etcd;
 
 namespace Raft.Server.Tests.Services;
 
-/// <summary>Leases expire, survive the leader and can be renewed concurrently.</summary>
+/// <summary>Leases expire, survive a leader failure and can be renewed concurrently.</summary>
 public sealed class LeaseTests
 {
     private const int Renewals = 1000;
@@ -13,7 +13,7 @@ public sealed class LeaseTests
     private static CancellationToken Stop => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task A_renewed_lease_survives_the_leader_and_expires_without_renewals()
+    public async Task A_renewed_lease_survives_a_leader_failure_and_expires_without_renewals()
     {
         await using var cluster = await LocalCluster.StartAsync(3);
         var leader = await cluster.WaitForLeaderAsync();
@@ -39,7 +39,7 @@ public sealed class LeaseTests
     }
 
     [Fact]
-    public async Task Responds_to_the_renewals_of_a_stream_in_their_order()
+    public async Task Responds_to_renewals_on_a_stream_in_order()
     {
         await using var cluster = await LocalCluster.StartAsync(3);
         var leases = new Lease.LeaseClient(cluster.GetChannel(cluster.Members[1]));
@@ -70,7 +70,7 @@ public sealed class LeaseTests
     /// pending at the same time.
     /// </summary>
     [Fact]
-    public async Task Serves_the_renewals_of_a_stream_concurrently()
+    public async Task Serves_renewals_on_a_stream_concurrently()
     {
         await using var cluster = await LocalCluster.StartAsync(3);
         var leader = await cluster.WaitForLeaderAsync();
@@ -95,7 +95,7 @@ public sealed class LeaseTests
     }
 
     [Fact]
-    public async Task Etcdctl_grants_lists_keeps_alive_and_revokes()
+    public async Task Etcdctl_grants_lists_renews_and_revokes_leases()
     {
         await using var cluster = await LocalCluster.StartAsync(1);
         var id = (await Etcdctl.RunAsync(cluster.Endpoints, "lease", "grant", "100")).Split(' ')[1];

@@ -8,11 +8,11 @@ using LockClient = Raft.Protocol.Etcd.Locks.Lock.LockClient;
 
 namespace Raft.Server.Tests.Services;
 
-/// <summary>v3lockpb.Lock. The errors are those of etcd 3.4 and 3.5.</summary>
+/// <summary>Tests the v3lockpb.Lock service. Its errors match etcd 3.4 and 3.5.</summary>
 public sealed class LockTests
 {
     [Fact]
-    public async Task Grants_a_lock_in_the_order_of_the_requests_across_members()
+    public async Task Grants_a_lock_in_request_order_across_members()
     {
         await using var cluster = await LocalCluster.StartAsync(3);
         var client = new Client(cluster, 0);
@@ -81,7 +81,7 @@ public sealed class LockTests
     }
 
     [Fact]
-    public async Task Errors_are_those_of_etcd()
+    public async Task Errors_match_etcd()
     {
         await using var cluster = await LocalCluster.StartAsync(1);
         var client = new Client(cluster, 0);
@@ -98,7 +98,7 @@ public sealed class LockTests
     }
 
     [Fact]
-    public async Task Grants_a_lease_of_one_minute_to_clients_without_one()
+    public async Task Grants_a_one_minute_lease_if_the_request_has_no_lease()
     {
         await using var cluster = await LocalCluster.StartAsync(1);
         var client = new Client(cluster, 0);

@@ -12,7 +12,7 @@ public sealed class RangeStreamTests
     private const int Keys = 400;
 
     [Fact]
-    public async Task The_parts_equal_the_response_of_a_range()
+    public async Task The_combined_parts_equal_the_unary_range_response()
     {
         await using var cluster = await LocalCluster.StartAsync(1);
         var client = new KV.KVClient(cluster.GetChannel(cluster.Members[0]));

@@ -6,11 +6,13 @@ using Raft.Protocol.Etcd;
 
 namespace Raft.Server.Tests.Services;
 
-/// <summary>Details in which the services of etcd differ from each other, see <c>docs/reference/compatibility.md</c>.</summary>
+/// <summary>
+/// The server reproduces the formatting inconsistencies between etcd's services; see <c>docs/reference/compatibility.md</c>.
+/// </summary>
 public sealed class ResponseFormatTests
 {
     [Fact]
-    public async Task Headers_alarms_and_URLs_have_the_format_of_etcd()
+    public async Task Headers_alarms_and_URLs_use_the_etcd_format()
     {
         await using var cluster = await LocalCluster.StartAsync(1);
         var channel = cluster.GetChannel(cluster.Members[0]);

@@ -19,7 +19,7 @@ public sealed class SessionTests
         Success = { new RequestOp { RequestRange = new RangeRequest { Key = Bytes("a") } } },
     };
 
-    /// <summary>All writes of the KV service. The responses do not contain the fields of the header that depend on the member.</summary>
+    /// <summary>All KV write requests. Member-specific header fields are stripped from the responses.</summary>
     private static readonly Func<KV.KVClient, Metadata, Task<(long Revision, IMessage Body)>>[] Writes =
     [
         async (kv, metadata) =>
@@ -38,7 +38,7 @@ public sealed class SessionTests
         async (kv, metadata) => Bare(await kv.CompactAsync(new() { Revision = 3 }, metadata), response => response.Header),
     ];
 
-    /// <summary>All other requests that are replicated. Without a session, most of them would fail when they are repeated.</summary>
+    /// <summary>All other requests that are replicated. Without a session, most of them would fail if retried.</summary>
     private static readonly (string Name, Func<GrpcChannel, Metadata, Task<IMessage>> SendAsync)[] Changes =
     [
         ("grant", async (channel, metadata) => await new Lease.LeaseClient(channel).LeaseGrantAsync(new() { ID = 7, TTL = 100 }, metadata)),
@@ -94,7 +94,7 @@ public sealed class SessionTests
     }
 
     [Fact]
-    public async Task Requests_of_ended_sessions_have_no_effect()
+    public async Task Requests_have_no_effect_after_their_session_has_ended()
     {
         await using var cluster = await LocalCluster.StartAsync(1);
         var (sessions, kv) = (GetSessions(cluster, cluster.Members[0]), GetKv(cluster, cluster.Members[0]));
@@ -173,7 +173,7 @@ public sealed class SessionTests
             }
         }
 
-        // A rejection is repeated too.
+        // A retry of a rejected request returns the same rejection.
         Task Missing() => GetAuth(channel).UserDeleteAsync(new() { Name = "later" }, In(session, 100)).ResponseAsync;
         await Assert.ThrowsAsync<RpcException>(Missing);
         await GetAuth(channel).UserAddAsync(new() { Name = "later", Password = "pw" });
@@ -269,7 +269,7 @@ public sealed class SessionTests
             }
             catch (RpcException error) when (error.StatusCode == StatusCode.Unavailable && attempt < 20)
             {
-                // Again.
+                // Retry.
             }
         }
     }

@@ -38,7 +38,7 @@ public sealed class WatchTests
     }
 
     [Fact]
-    public async Task Rejects_watchers_with_the_reasons_of_etcd()
+    public async Task Rejects_watchers_with_the_same_reasons_as_etcd()
     {
         await using var cluster = await LocalCluster.StartAsync(1);
         var kv = new KV.KVClient(cluster.GetChannel(cluster.Members[0]));
@@ -120,7 +120,7 @@ public sealed class WatchTests
         var ended = await Assert.ThrowsAsync<RpcException>(watch.NextAsync);
         Assert.Equal((StatusCode.Unavailable, "etcdserver: no leader"), (ended.StatusCode, ended.Status.Detail));
 
-        // Calls of all services are rejected without a leader, but only if they have this metadata.
+        // Without a leader, every service rejects calls, but only those that carry the hasleader metadata.
         var channel = cluster.GetChannel(cluster.Members[0]);
         var needed = new Metadata { { "hasleader", "true" } };
         await AssertRejectedAsync(

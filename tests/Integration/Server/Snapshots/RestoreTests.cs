@@ -54,7 +54,7 @@ public sealed class RestoreTests : IDisposable
             StatusCode.OutOfRange, "etcdserver: mvcc: required revision has been compacted",
             kv.RangeAsync(new() { Key = Bytes("k"), Revision = saved.Revision }, root).ResponseAsync);
 
-        // A watcher that continues at its last revision is notified that it missed changes.
+        // A watcher that resumes from its last revision is notified that it missed changes.
         using (var watch = new Watch.WatchClient(channel).Watch(root))
         {
             await watch.RequestStream.WriteAsync(
@@ -65,7 +65,7 @@ public sealed class RestoreTests : IDisposable
                 (true, saved.Revision + Bump), (watch.ResponseStream.Current.Canceled, watch.ResponseStream.Current.CompactRevision));
         }
 
-        // Leases and their keys exist, with the full time to live.
+        // Leases and their keys are restored, and each lease has its full TTL.
         var lease = await new Lease.LeaseClient(channel).LeaseTimeToLiveAsync(new() { ID = saved.Lease, Keys = true }, root);
         Assert.Equal((600, "leased"), (lease.GrantedTTL, Assert.Single(lease.Keys).ToStringUtf8()));
         Assert.InRange(lease.TTL, 500, 600);
@@ -74,7 +74,7 @@ public sealed class RestoreTests : IDisposable
         var again = await kv.PutAsync(new() { Key = Bytes("once") }, [.. root, .. InSession(saved.Session)]);
         Assert.Equal(saved.OnceRevision, again.Header.Revision);
 
-        // Users have their earlier permissions.
+        // Users keep their permissions.
         var alice = new Metadata
         {
             { "token", (await new Auth.AuthClient(channel).AuthenticateAsync(new() { Name = "alice", Password = "pw" })).Token },
@@ -209,7 +209,7 @@ public sealed class RestoreTests : IDisposable
     }
 
     [Fact]
-    public async Task Replaces_the_result_of_an_interrupted_restoration()
+    public async Task Replaces_the_leftovers_of_an_interrupted_restore()
     {
         await SaveAsync();
         Assert.Equal(0, (await RestoreAsync()).ExitCode);
@@ -232,7 +232,7 @@ public sealed class RestoreTests : IDisposable
     }
 
     [Fact]
-    public async Task The_status_of_a_snapshot_equals_that_of_its_member()
+    public async Task The_snapshot_status_matches_the_source_member()
     {
         uint hash;
         await using (var cluster = await LocalCluster.StartAsync(1))
@@ -260,7 +260,7 @@ public sealed class RestoreTests : IDisposable
         }
     }
 
-    /// <summary>Saves a snapshot of three members with many keys and their history, a lease, a session and users.</summary>
+    /// <summary>Saves a snapshot of a three-member cluster with many keys and their history, a lease, a session and users.</summary>
     private async Task<Saved> SaveClusterAsync()
     {
         await using var cluster = await LocalCluster.StartAsync(3, "--bcrypt-cost=4");

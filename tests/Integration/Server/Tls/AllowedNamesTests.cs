@@ -62,7 +62,7 @@ public sealed class AllowedNamesTests : IDisposable
     }
 
     [Fact]
-    public void Accepts_all_certificates_without_restrictions() => Assert.True(AllowedNames.Any.Permits(Certificate([], [])));
+    public void Accepts_all_certificates_if_names_are_not_restricted() => Assert.True(AllowedNames.Any.Permits(Certificate([], [])));
 
     private X509Certificate2 Certificate(string[] commonNames, string[] alternativeNames)
     {

@@ -13,7 +13,7 @@ using Raft.Server.Tls;
 namespace Raft.Server.Tests.Tls;
 
 /// <summary>
-/// The certificate files that the server accepts at startup and after a change, and the callers that it trusts with them.
+/// Verifies which certificate files the server accepts at startup and on reload, and which callers it trusts as a result.
 /// </summary>
 public sealed class CertificateFilesTests : IDisposable
 {
@@ -54,7 +54,7 @@ public sealed class CertificateFilesTests : IDisposable
     [InlineData("revoked.crl", "")]
     [InlineData("revoked.crl", "no list")]
     [InlineData("revoked.crl", "ca.crt")]
-    public async Task Rejects_a_file_without_the_expected_content_at_the_start_and_keeps_the_previous_content_later(string file, string content)
+    public async Task Rejects_an_invalid_file_at_startup_and_ignores_it_on_reload(string file, string content)
     {
         Revoke("bob");
         var files = Files with { RevocationListFile = File_("revoked.crl") };
@@ -75,7 +75,7 @@ public sealed class CertificateFilesTests : IDisposable
     }
 
     [Fact]
-    public async Task Rejects_a_revoked_certificate_as_soon_as_the_list_contains_it()
+    public async Task Rejects_a_revoked_certificate_as_soon_as_the_CRL_contains_it()
     {
         Revoke("bob");
         var files = new CertificateFiles(Files with { RevocationListFile = File_("revoked.crl") }, NullLogger.Instance);
@@ -101,7 +101,7 @@ public sealed class CertificateFilesTests : IDisposable
         {
             var files = new CertificateFiles(Files with { RevocationListFile = File_(file) }, NullLogger.Instance);
 
-            // Another authority revoked a certificate with the same serial number.
+            // Alice is accepted, even though a different CA revoked a certificate with the same serial number.
             Assert.True(await AcceptsAsync(files, "alice"));
             Assert.False(await AcceptsAsync(files, "bob"));
         }
@@ -143,7 +143,7 @@ public sealed class CertificateFilesTests : IDisposable
         return ConnectsAsync(server, new() { ClientCertificates = [Load(client)], CertificateChainPolicy = trusted });
     }
 
-    /// <summary>Whether both sides accept the certificate of the other one.</summary>
+    /// <summary>Whether the client and the server accept each other's certificates.</summary>
     private static async Task<bool> ConnectsAsync(CertificateFiles server, SslClientAuthenticationOptions client)
     {
         using var listener = new TcpListener(IPAddress.Loopback, 0);
@@ -164,7 +164,7 @@ public sealed class CertificateFilesTests : IDisposable
         }
         catch (Exception error) when (error is AuthenticationException or IOException)
         {
-            // Ends the handshake of the server if the client rejected it.
+            // Aborts the server's handshake in case the client rejected the certificate.
             connection.Close();
             await handshake.ContinueWith(static _ => { }, TaskScheduler.Default);
             return false;

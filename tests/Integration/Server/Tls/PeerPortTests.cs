@@ -49,7 +49,7 @@ public sealed class PeerPortTests : IDisposable
     }
 
     [Fact]
-    public async Task Separate_authorities_separate_clients_and_peers()
+    public async Task Separate_CAs_isolate_clients_from_peers()
     {
         await using var cluster = Prepare(3);
         using var members = new TestAuthority("members' authority");
@@ -67,12 +67,11 @@ public sealed class PeerPortTests : IDisposable
     }
 
     /// <summary>
-    /// The procedure with which the operator separates the authorities of clients and members: the members trust the new authority, then
-    /// use its certificates, then stop trusting the old one. The files of the members change at different times, and each member can
-    /// restart at any time.
+    /// Follows the operator's procedure for splitting the client and peer CAs: members first trust the new CA, then use its certificates,
+    /// and finally stop trusting the old CA. Each member's files change at a different time, and any member can restart at any point.
     /// </summary>
     [Fact]
-    public async Task Members_can_change_their_authority_one_at_a_time()
+    public async Task Members_can_change_their_CA_one_at_a_time()
     {
         await using var cluster = Prepare(3);
         using var members = new TestAuthority("members' authority");
@@ -117,7 +116,7 @@ public sealed class PeerPortTests : IDisposable
     }
 
     [Fact]
-    public async Task Rejects_a_peer_that_presents_the_certificate_of_a_client()
+    public async Task Rejects_a_peer_that_presents_a_client_certificate()
     {
         await using var cluster = Prepare(3);
         _authority.Issue(_folder.FullName, "member");
@@ -140,13 +139,15 @@ public sealed class PeerPortTests : IDisposable
             line.Contains("Connected to peer", StringComparison.Ordinal) && line.Contains(impostor.PeerUrl, StringComparison.Ordinal));
     }
 
-    /// <summary>Waits until the last message of one member about the other is that they are connected.</summary>
+    /// <summary>Waits until a member's latest log message about a peer reports that they are connected.</summary>
     private static Task WaitUntilConnectedAsync(LocalMember one, LocalMember other) => LocalCluster.WaitUntilAsync(
         $"{one.Name} is connected to {other.Name}", one,
         () => Task.FromResult(one.Process!.Output.Split('\n').LastOrDefault(line => line.Contains(other.PeerUrl, StringComparison.Ordinal))
             ?.Contains("Connected to peer", StringComparison.Ordinal) == true));
 
-    /// <summary>Checks that the first member accepts gRPC calls and peer connections of "member", and rejects those of "alice".</summary>
+    /// <summary>
+    /// Checks that the first member accepts gRPC calls and peer connections from "member", and rejects them from "alice".
+    /// </summary>
     private async Task AssertAcceptsOnlyMembersAsync(LocalCluster cluster, TestAuthority authority)
     {
         var (member, caller) = (cluster.Members[0], cluster.Members[1]);
@@ -167,7 +168,7 @@ public sealed class PeerPortTests : IDisposable
         ulong IdOf(LocalMember one) => known.Members.Single(listed => listed.PeerURLs.Contains(one.PeerUrl)).ID;
     }
 
-    /// <summary>Reads the ID of the data directory, without which the other members reject the connection, from the identity file.</summary>
+    /// <summary>Reads the data directory ID from the identity file. Peers reject connections that lack this ID.</summary>
     private static ulong DirectoryIdOf(LocalMember member)
     {
         using var document = JsonDocument.Parse(File.ReadLines(Path.Combine(member.DataDirectory, "identity")).First());
@@ -207,7 +208,7 @@ public sealed class PeerPortTests : IDisposable
         }
     }
 
-    /// <summary>Uses the certificate NAME.crt and trusts only the authority.</summary>
+    /// <summary>Creates client options that present NAME.crt and trust only the given CA.</summary>
     private SslClientAuthenticationOptions Tls(string name, TestAuthority authority)
     {
         return new()
@@ -229,7 +230,7 @@ public sealed class PeerPortTests : IDisposable
         return cluster;
     }
 
-    /// <summary>Starts a member that uses NAME.crt for its peers and trusts the authority in a file.</summary>
+    /// <summary>Starts a member that presents NAME.crt to its peers and trusts the given CA file.</summary>
     private void Start(LocalCluster cluster, LocalMember member, string name, string trusted, params string[] further) => cluster.Start(
         member, "new",
         [

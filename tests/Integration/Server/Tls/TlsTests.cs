@@ -4,7 +4,7 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace Raft.Server.Tests.Tls;
 
-/// <summary>Client certificates, and the renewal of certificates.</summary>
+/// <summary>Tests client certificates and certificate renewal.</summary>
 public sealed class TlsTests : IDisposable
 {
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("raft-server-tests-");
@@ -17,7 +17,7 @@ public sealed class TlsTests : IDisposable
     }
 
     [Fact]
-    public async Task Rejects_connections_without_a_certificate_of_the_trusted_authority()
+    public async Task Rejects_connections_without_a_certificate_from_the_trusted_CA()
     {
         await using var cluster = await StartAsync();
         var endpoint = cluster.Members[0].ClientUrl;
@@ -76,7 +76,7 @@ public sealed class TlsTests : IDisposable
     }
 
     [Fact]
-    public async Task A_trusted_authority_suffices_to_require_client_certificates()
+    public async Task Setting_a_trusted_CA_makes_client_certificates_mandatory()
     {
         await File.WriteAllTextAsync(File_("ca.crt"), _authority.Certificate.ExportCertificatePem());
         _authority.Issue(_folder.FullName, "tls");
@@ -91,7 +91,7 @@ public sealed class TlsTests : IDisposable
             0, (await Etcdctl.TryAsync(member.ClientUrl, "--cacert", File_("ca.crt"), "--command-timeout=2s", "get", "a")).ExitCode);
     }
 
-    /// <summary>Prometheus and curl offer HTTP/2 as well, which the metrics URLs do not serve.</summary>
+    /// <summary>Prometheus and curl also offer HTTP/2, which the metrics listener does not support.</summary>
     [Fact]
     public async Task Metrics_over_https_are_available_to_clients_that_prefer_http_2()
     {

@@ -1,3 +1,5 @@
+// SPDX-License-Identifier: Apache-2.0
+
 // Draws the visible messages as arrows between lanes. A lost message ends with a cross, and a message that is still in flight at the end of
 // the run ends with a ring.
 

@@ -1,3 +1,5 @@
+// SPDX-License-Identifier: Apache-2.0
+
 // Handles the mouse, the keyboard, the buttons and the filters.
 
 Object.assign(Timeline.prototype, {

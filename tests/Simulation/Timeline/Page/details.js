@@ -1,3 +1,5 @@
+// SPDX-License-Identifier: Apache-2.0
+
 // The side panel. It shows the details and consequences of the selected event, or a summary of the run.
 
 const StoryItemsMax = 400;

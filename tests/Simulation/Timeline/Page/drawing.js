@@ -1,3 +1,5 @@
+// SPDX-License-Identifier: Apache-2.0
+
 // Draws only the visible part of the run, so that the cost does not depend on the length of the run.
 
 const Gutter = 76, BarHalf = 8, StripeWidth = 4, RibbonLeft = BarHalf + 3, RibbonWidth = 24;

@@ -1,3 +1,5 @@
+// SPDX-License-Identifier: Apache-2.0
+
 // Draws faults, notes and violations as labelled markers, and highlights the selection and search matches.
 
 Object.assign(Drawing.prototype, {

@@ -1,3 +1,5 @@
+// SPDX-License-Identifier: Apache-2.0
+
 // An overview of the whole run with roles, elections, faults, violations and search results. A frame shows the visible part.
 
 class Minimap {

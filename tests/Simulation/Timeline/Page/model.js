@@ -1,3 +1,5 @@
+// SPDX-License-Identifier: Apache-2.0
+
 'use strict';
 // Converts the JSON data from TimelineRecorder into items that can be drawn, selected and searched.
 

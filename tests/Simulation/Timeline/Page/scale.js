@@ -1,3 +1,5 @@
+// SPDX-License-Identifier: Apache-2.0
+
 // Converts between times and positions on the page. The distance between two events is proportional to the time between them, but long idle
 // periods are collapsed to QuietPixels.
 

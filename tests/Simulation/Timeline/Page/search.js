@@ -1,3 +1,5 @@
+// SPDX-License-Identifier: Apache-2.0
+
 // Finds the events whose text contains all words of a query. Hidden events are excluded.
 
 class Search {

@@ -1,3 +1,5 @@
+// SPDX-License-Identifier: Apache-2.0
+
 // Reads the colours of the light or dark scheme from the style sheet, for use in the canvas.
 
 class Theme {

@@ -1,3 +1,5 @@
+// SPDX-License-Identifier: Apache-2.0
+
 // Wires up the page components. The URL fragment stores the current time and the selected event.
 
 const element = id => document.getElementById(id);
