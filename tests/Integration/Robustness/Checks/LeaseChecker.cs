@@ -104,7 +104,7 @@ internal sealed class LeaseChecker(Action<string> reportViolation)
         }
     }
 
-    /// <summary>Describes a leased key whose last event shows that it outlived the round. Returns null if there is no such key.</summary>
+    /// <summary>Describes a leased key whose last event shows that it outlived the round. Returns null if no key did.</summary>
     public static string? FindRemainingKey(IEnumerable<Event> events) =>
         events.Where(change => IsUnderLease(change.Kv.Key.ToStringUtf8())).GroupBy(change => change.Kv.Key).Select(key => key.Last())
             .FirstOrDefault(last => last.Type == Event.Types.EventType.Put) is { } remaining
