@@ -1,6 +1,6 @@
 apiVersion: v2
 name: raft-cluster
-description: A RaftCluster, for the raft-operator to run.
+description: Deploys a RaftCluster that is managed by the raft-operator.
 type: application
 version: 0.1.0
 appVersion: 0.1.0

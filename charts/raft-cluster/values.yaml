@@ -1,16 +1,16 @@
-# All values except nameOverride and monitoring are fields of the RaftCluster's spec: see `kubectl explain raftcluster.spec`. The operator selects a default
-# for each absent field.
+# All values except nameOverride and monitoring are fields of the RaftCluster spec; see `kubectl explain raftcluster.spec`.
+# Unset fields use the operator's defaults.
 
-# Name of the RaftCluster, with at most 40 characters. Default: the name of the release.
+# Name of the RaftCluster, with at most 40 characters. Default: the release name.
 nameOverride: ""
 
-# Number of members. Prefer odd numbers: 3 members tolerate the loss of one, 5 the loss of two.
+# Number of members. Prefer odd numbers: 3 members tolerate one failure, and 5 tolerate two.
 replicas: 3
 
-# Repository of the image, including the registry.
+# Image repository, including the registry.
 image: raft-datastore
 
-# Tag of the image. Default: the appVersion of the chart. A change starts a rolling update.
+# Image tag. Default: the chart's appVersion. A change starts a rolling update.
 version: ""
 
 imagePullPolicy: IfNotPresent
@@ -19,7 +19,7 @@ imagePullSecrets: []
 storage:
   # Size of each volume. It can grow, but not shrink.
   size: 8Gi
-  # Storage class. Default: that of the Kubernetes cluster. It cannot be changed later.
+  # Storage class. If unset, the default StorageClass is used. It cannot be changed later.
   # storageClassName: fast
   retention:
     # Whether to Delete or Retain the volumes of members that are removed by scaling in.
@@ -33,25 +33,26 @@ resources:
     cpu: 100m
     memory: 256Mi
 
-# affinity, tolerations, nodeSelector and topologySpreadConstraints, as in a pod. By default, members are spread over nodes and zones.
+# Scheduling constraints: affinity, tolerations, nodeSelector and topologySpreadConstraints, as in a pod spec.
+# By default, members are spread across nodes and zones.
 placement: {}
 
-# heartbeatIntervalMilliseconds, electionTimeoutMilliseconds, snapshotCount, quotaBackendBytes, logLevel and extraFlags.
+# Server settings: heartbeatIntervalMilliseconds, electionTimeoutMilliseconds, snapshotCount, quotaBackendBytes, logLevel and extraFlags.
 serverOptions: {}
 
 tls:
-  # It cannot be changed later.
+  # Whether members require TLS with client certificates. This cannot be changed later.
   enabled: true
-  # Secrets with your own certificates, instead of those that the operator issues and renews. Set all three of them.
+  # To use your own certificates instead of operator-managed certificates, set all three Secret names.
   # serverSecretName: ""
   # peerSecretName: ""
   # operatorSecretName: ""
-  # Additional DNS names and IP addresses in the certificate for clients.
+  # Additional DNS names and IP addresses for the server certificate.
   extraSubjectNames: []
 
 disruptionBudget:
   enabled: true
-  # Number of members that can be evicted at the same time. Default: depends on the quorum.
+  # Number of members that can be evicted at the same time. Default: derived from the quorum size.
   # maxUnavailable: 1
 
 updates:
@@ -59,21 +60,21 @@ updates:
   hold: false
 
 recovery:
-  # Seconds after which the member of a deleted pod on a lost node is replaced.
+  # Seconds to wait before replacing a member whose pod is stuck terminating on a lost node.
   lostPodSeconds: 300
-  # Whether to keep the volumes of members with damaged data for analysis.
+  # Whether to keep volumes with damaged data for later analysis.
   keepLostVolumes: true
 
-# type (ClusterIP, NodePort or LoadBalancer), annotations and externalNames of the Service for clients.
+# Client Service settings: type (ClusterIP, NodePort or LoadBalancer), annotations and externalNames.
 clientService: {}
 
-# User and groups of the pods. OpenShift assigns its own; set all three fields to null there.
+# User and group IDs for the pods. OpenShift assigns its own; set all three fields to null there.
 securityContext:
   runAsUser: 65532
   runAsGroup: 65532
   fsGroup: 65532
 
-# Time at which all members restart once, one by one, for example "2026-12-31T02:00:00Z".
+# Time at which to perform a rolling restart, for example "2026-12-31T02:00:00Z".
 restartAt: ""
 
 podLabels: {}
@@ -83,21 +84,21 @@ priorityClassName: ""
 # Whether to pause the operator for this cluster.
 paused: false
 
-# Metrics, alerts and dashboard. true creates a resource, false does not, and auto creates it if the API server offers its type. `helm template`
-# does not contact an API server: set the values explicitly, or pass --api-versions=monitoring.coreos.com/v1/PodMonitor and
-# --api-versions=monitoring.coreos.com/v1/PrometheusRule.
+# Metrics, alerts and dashboard. true creates a resource, false does not, and auto creates it if the API server serves its type.
+# `helm template` does not contact an API server: set the values explicitly, or pass
+# --api-versions=monitoring.coreos.com/v1/PodMonitor and --api-versions=monitoring.coreos.com/v1/PrometheusRule.
 monitoring:
   # Whether Prometheus scrapes the members.
   podMonitor: auto
   # Whether Prometheus evaluates the alerts for this cluster.
   prometheusRule: auto
-  # Whether to create a ConfigMap with the dashboard, for the sidecar of Grafana. The dashboard shows all clusters, so one release is enough.
+  # Whether to create a dashboard ConfigMap for the Grafana sidecar. The dashboard shows all clusters, so enable it in only one release.
   dashboard: false
-  # Labels of these resources, for example {release: prometheus} to match the selectors of a Prometheus resource.
+  # Additional labels for these resources, for example {release: prometheus} to match the selectors of a Prometheus resource.
   labels: {}
   # Interval at which Prometheus scrapes the members.
   interval: 30s
-  # Label `job` of the metrics. The alerts of etcd select jobs whose name contains etcd.
+  # Value of the `job` label. etcd's standard alerts select jobs whose name contains etcd.
   jobName: raft-etcd
-  # URL of the folder that contains the runbooks of the alerts. Default: the repository that published the chart.
+  # Base URL for the alert runbooks. Default: the repository that published the chart.
   runbookUrl: ""

@@ -1,19 +1,20 @@
-# Number of replicas of each Deployment. One of them is the leader. If it stops gracefully, another one takes over at once, otherwise after 15 seconds.
+# Number of replicas per Deployment. Only the leader is active. A standby replica takes over immediately after a graceful shutdown,
+# and otherwise after 15 seconds.
 replicas: 1
 
 image:
-  # Repository of the image, including the registry.
+  # Image repository, including the registry.
   repository: raft-operator
-  # Tag of the image. Default: the appVersion of the chart.
+  # Image tag. Default: the chart's appVersion.
   tag: ""
   pullPolicy: IfNotPresent
 
 # Secrets with credentials for the registry, for example [{name: registry}].
 imagePullSecrets: []
 
-# Namespaces whose RaftClusters are managed, for example [team-a, team-b]. Default: all namespaces. With a list, each namespace has a Deployment
-# of its own, and the permissions are limited to these namespaces, except for reading nodes and storage classes,
-# and for the reclaim policy of persistent volumes.
+# Namespaces whose RaftClusters are managed, for example [team-a, team-b]. Default: all namespaces.
+# Each listed namespace gets its own Deployment. Permissions are limited to these namespaces, except for reading nodes and
+# storage classes and for setting the reclaim policy of persistent volumes.
 watchNamespaces: []
 
 crds:
@@ -30,11 +31,11 @@ resync: "00:10:00"
 # Maximum number of RaftClusters that the operator reconciles at the same time.
 parallel: 32
 
-# Maximum number of RaftClusters whose pods are updated at the same time, for example after an upgrade of the operator. With watchNamespaces,
-# it applies to each namespace.
+# Maximum number of RaftClusters whose pods are updated at the same time, for example after an operator upgrade. With watchNamespaces,
+# the limit applies to each namespace.
 maxRollingClusters: 5
 
-# User and group of the operator. OpenShift assigns its own; set both fields to null there.
+# User and group IDs for the operator. OpenShift assigns its own; set both fields to null there.
 securityContext:
   runAsUser: 65532
   runAsGroup: 65532
@@ -48,22 +49,22 @@ log:
 metrics:
   # Whether to create a Service for the Prometheus metrics (port 8080, path /metrics).
   service: true
-  # Annotations of this Service.
+  # Annotations for this Service.
   annotations: {}
 
-# Resources for the Prometheus operator. true creates a resource, false does not, and auto creates it if the API server offers its type.
-# `helm template` does not contact an API server: set the values explicitly, or pass --api-versions=monitoring.coreos.com/v1/ServiceMonitor and
-# --api-versions=monitoring.coreos.com/v1/PrometheusRule.
+# Resources for the Prometheus operator. true creates a resource, false does not, and auto creates it if the API server serves its type.
+# `helm template` does not contact an API server: set the values explicitly, or pass
+# --api-versions=monitoring.coreos.com/v1/ServiceMonitor and --api-versions=monitoring.coreos.com/v1/PrometheusRule.
 monitoring:
   # Whether Prometheus scrapes the operator. This requires metrics.service.
   serviceMonitor: auto
   # Whether Prometheus evaluates the alerts for the operator.
   prometheusRule: auto
-  # Labels of these resources, for example {release: prometheus} to match the selectors of a Prometheus resource.
+  # Additional labels for these resources, for example {release: prometheus} to match the selectors of a Prometheus resource.
   labels: {}
   # Interval at which Prometheus scrapes the operator.
   interval: 30s
-  # URL of the folder that contains the runbooks of the alerts. Default: the repository that published the chart.
+  # Base URL for the alert runbooks. Default: the repository that published the chart.
   runbookUrl: ""
 
 serviceAccount:

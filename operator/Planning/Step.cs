@@ -23,7 +23,9 @@ internal abstract record Step(string Reason)
     /// <summary>Creates an object. Fails if the name is already taken, because the existing object may have a different owner.</summary>
     public sealed record CreateObject(string Reason, IKubernetesObject<V1ObjectMeta> Target) : Step(Reason);
 
-    /// <summary>Updates the object with this UID. Fields that the target does not set remain unchanged.</summary>
+    /// <summary>
+    /// Updates the object with this UID using server-side apply, which preserves fields that only other field managers set.
+    /// </summary>
     public sealed record UpdateObject(string Reason, IKubernetesObject<V1ObjectMeta> Target, string Uid) : Step(Reason);
 
     /// <summary>Makes the cluster the owner of an object, unless the object has changed since it was observed.</summary>

@@ -11,13 +11,13 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 helm.sh/chart: {{ .Chart.Name }}-{{ .Chart.Version }}
 {{- end }}
 
-{{- /* Not empty if the resource of this type is enabled: list CONTEXT VALUE TYPE. With auto, this depends on the API server. */}}
+{{- /* Takes (list CONTEXT VALUE TYPE). Renders "true" if VALUE is true, or if it is auto and the API server serves TYPE. */}}
 {{- define "raft-cluster.monitors" -}}
 {{- $value := index . 1 | toString }}
 {{- if or (eq $value "true") (and (eq $value "auto") ((index . 0).Capabilities.APIVersions.Has (index . 2))) }}true{{ end }}
 {{- end }}
 
-{{- /* The folder that contains the runbooks. Published charts name their repository as their home page. */}}
+{{- /* The runbook base URL. For published charts, it defaults to the source repository in the chart's home field. */}}
 {{- define "raft-cluster.runbooks" -}}
 {{- $folder := "docs/runbooks" }}
 {{- if .Chart.Home }}{{ $folder = printf "%s/blob/v%s/%s" .Chart.Home .Chart.Version $folder }}{{ end }}

@@ -19,7 +19,7 @@ spec:
     relabelings:
     - targetLabel: job
       replacement: {{ .Values.monitoring.jobName }}
-    # The dashboards and alerts of etcd group by this label.
+    # etcd's dashboards and alerts group by this label.
     - targetLabel: cluster
       replacement: {{ include "raft-cluster.name" . }}
 {{- end }}

@@ -37,37 +37,37 @@ spec:
       labels: {severity: warning}
       annotations:
         summary: Member {{ `{{ $labels.pod }}` }} of cluster {{ $cluster }} is down.
-        description: Prometheus has not been able to scrape this member for ten minutes. The cluster tolerates fewer further failures.
+        description: Prometheus has not been able to scrape this member for ten minutes. Fault tolerance is reduced.
         runbook_url: {{ $runbooks }}/RaftMemberDown.md
-    # A pod that cannot be scheduled is not a target of Prometheus, so RaftMemberDown does not detect it.
+    # A pod that cannot be scheduled is not a Prometheus target, so RaftMemberDown does not detect it.
     - alert: RaftDegraded
       expr: max by (namespace, cluster) (raft_cluster_condition{ {{- $of }}, type="Degraded", status="True"}) == 1
       for: 15m
       labels: {severity: warning}
       annotations:
         summary: Cluster {{ $cluster }} has fewer healthy members than desired.
-        description: A member has been missing or unhealthy for 15 minutes, and the operator could not replace it. The cluster tolerates fewer further failures.
+        description: A member has been missing or unhealthy for 15 minutes, and the operator could not replace it. Fault tolerance is reduced.
         runbook_url: {{ $runbooks }}/RaftDegraded.md
     - alert: RaftDataCorrupt
       expr: max by (namespace, cluster) (raft_server_corrupt_alarms{ {{- $of -}} }) > 0
       labels: {severity: critical}
       annotations:
         summary: Members of cluster {{ $cluster }} have different data.
-        description: A corruption check has raised the alarm CORRUPT. The cluster rejects writes until the affected member is replaced.
+        description: A corruption check has raised the CORRUPT alarm. The cluster rejects writes until the affected member is replaced.
         runbook_url: {{ $runbooks }}/RaftDataCorrupt.md
     - alert: RaftNoSpace
       expr: max by (namespace, cluster) (raft_server_nospace_alarms{ {{- $of -}} }) > 0
       labels: {severity: critical}
       annotations:
         summary: Cluster {{ $cluster }} has reached its quota.
-        description: The store of a member exceeds its quota, which has raised the alarm NOSPACE. The cluster rejects writes that add data.
+        description: A member has exceeded its storage quota and raised the NOSPACE alarm. The cluster rejects writes that add data.
         runbook_url: {{ $runbooks }}/RaftNoSpace.md
     - alert: RaftQuotaNearlyReached
       expr: max by (namespace, cluster) (etcd_mvcc_db_total_size_in_bytes{ {{- $of -}} } / etcd_server_quota_backend_bytes{ {{- $of -}} }) > 0.8
       for: 10m
       labels: {severity: warning}
       annotations:
-        summary: Cluster {{ $cluster }} uses {{ `{{ $value | humanizePercentage }}` }} of its quota.
+        summary: Cluster {{ $cluster }} is using {{ `{{ $value | humanizePercentage }}` }} of its quota.
         description: At 100 %, the cluster rejects writes that add data.
         runbook_url: {{ $runbooks }}/RaftQuotaNearlyReached.md
     - alert: RaftVolumeNearlyFull
@@ -76,7 +76,7 @@ spec:
       labels: {severity: warning}
       annotations:
         summary: The volume of {{ `{{ $labels.pod }}` }} in cluster {{ $cluster }} is nearly full.
-        description: Only {{ `{{ $value | humanizePercentage }}` }} of the volume is free. A member with a full volume stops.
+        description: Only {{ `{{ $value | humanizePercentage }}` }} of the volume is free. The member will exit if it fills up.
         runbook_url: {{ $runbooks }}/RaftVolumeNearlyFull.md
     - alert: RaftSlowFsync
       expr: histogram_quantile(0.99, sum by (namespace, cluster, pod, le) (rate(etcd_disk_wal_fsync_duration_seconds_bucket{ {{- $of -}} }[5m]))) > 0.5
@@ -91,15 +91,15 @@ spec:
       for: 15m
       labels: {severity: warning}
       annotations:
-        summary: Writes to cluster {{ $cluster }} fail.
-        description: '{{ `{{ $value | printf "%.0f" }}` }} proposals per second have failed for 15 minutes.'
+        summary: Writes to cluster {{ $cluster }} are failing.
+        description: '{{ `{{ $value | printf "%.0f" }}` }} proposals per second have been failing for 15 minutes.'
         runbook_url: {{ $runbooks }}/RaftProposalsFailing.md
     - alert: RaftLeaderUnstable
       expr: max by (namespace, cluster) (increase(etcd_server_leader_changes_seen_total{ {{- $of -}} }[15m])) >= 4
       for: 5m
       labels: {severity: warning}
       annotations:
-        summary: The leader of cluster {{ $cluster }} changes frequently.
+        summary: The leader of cluster {{ $cluster }} is changing frequently.
         description: The leader has changed {{ `{{ $value | printf "%.0f" }}` }} times in 15 minutes. Requests fail or are delayed during each change.
         runbook_url: {{ $runbooks }}/RaftLeaderUnstable.md
     - alert: RaftCertificateExpiring
@@ -107,7 +107,7 @@ spec:
       for: 1h
       labels: {severity: warning}
       annotations:
-        summary: A certificate of cluster {{ $cluster }} expires soon.
-        description: The certificate in the Secret {{ `{{ $labels.secret }}` }} expires in {{ `{{ $value | humanizeDuration }}` }}. Connections fail afterwards.
+        summary: A certificate for cluster {{ $cluster }} expires soon.
+        description: The certificate in the Secret {{ `{{ $labels.secret }}` }} expires in {{ `{{ $value | humanizeDuration }}` }}. Connections will then fail.
         runbook_url: {{ $runbooks }}/RaftCertificateExpiring.md
 {{- end }}

@@ -1,4 +1,4 @@
-{{- /* int64 prevents the scientific notation: Helm parses numbers as floating point and would render 8589934592 as 8.589934592e+09. */ -}}
+{{- /* int64 prevents scientific notation: Helm parses numbers as floating point and would render 8589934592 as 8.589934592e+09. */ -}}
 apiVersion: raft.io/v1alpha1
 kind: RaftCluster
 metadata:
@@ -42,7 +42,7 @@ spec:
   {{- range $field, $id := .Values.securityContext }}
   {{- if not (kindIs "invalid" $id) }}{{ $_ := set $ids $field (int64 $id) }}{{ end }}
   {{- end }}
-  {{- /* An empty object leaves the choice to Kubernetes or OpenShift. */}}
+  {{- /* An empty object lets the platform, such as OpenShift, choose the IDs. */}}
   securityContext: {{ toJson $ids }}
   {{- with .Values.restartAt }}
   restartAt: {{ . | quote }}

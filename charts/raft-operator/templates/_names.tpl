@@ -22,8 +22,8 @@ helm.sh/chart: {{ .Chart.Name }}-{{ .Chart.Version }}
 {{- end }}
 
 {{/*
-Not empty if this release creates and updates the CustomResourceDefinition. It leaves a definition alone that kubectl or another release
-applied, because Helm rejects an installation with objects that it does not own.
+Renders "true" if this release manages the CustomResourceDefinition. A CRD that was applied by kubectl or by another release is
+left alone, because Helm rejects an installation with objects that it does not own.
 */}}
 {{- define "raft-operator.manages-definition" -}}
 {{- if .Values.crds.install }}
@@ -38,13 +38,13 @@ applied, because Helm rejects an installation with objects that it does not own.
 {{- end }}
 {{- end }}
 
-{{- /* Not empty if the resource of this type is enabled: list CONTEXT VALUE TYPE. With auto, this depends on the API server. */}}
+{{- /* Takes (list CONTEXT VALUE TYPE). Renders "true" if VALUE is true, or if it is auto and the API server serves TYPE. */}}
 {{- define "raft-operator.monitors" -}}
 {{- $value := index . 1 | toString }}
 {{- if or (eq $value "true") (and (eq $value "auto") ((index . 0).Capabilities.APIVersions.Has (index . 2))) }}true{{ end }}
 {{- end }}
 
-{{- /* The folder that contains the runbooks. Published charts name their repository as their home page. */}}
+{{- /* The runbook base URL. For published charts, it defaults to the source repository in the chart's home field. */}}
 {{- define "raft-operator.runbooks" -}}
 {{- $folder := "docs/runbooks" }}
 {{- if .Chart.Home }}{{ $folder = printf "%s/blob/v%s/%s" .Chart.Home .Chart.Version $folder }}{{ end }}

@@ -1,4 +1,4 @@
-{{- /* An operator watches one namespace or all. Each of several watched namespaces has an operator and a lease of its own. */ -}}
+{{- /* An operator watches either one namespace or all namespaces, so each watched namespace gets its own Deployment and lease. */ -}}
 {{- range $namespace := .Values.watchNamespaces | default (list "") }}
 {{- with $ }}
 ---

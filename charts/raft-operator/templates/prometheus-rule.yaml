@@ -20,7 +20,7 @@ spec:
       for: 10m
       labels: {severity: critical, namespace: {{ .Release.Namespace }}}
       annotations:
-        summary: The raft-operator in the namespace {{ .Release.Namespace }} does not work.
+        summary: The raft-operator in namespace {{ .Release.Namespace }} is down.
         description: No replica has held {{ if .Values.watchNamespaces }}one of the leases{{ else }}the lease{{ end }} for ten minutes. All clusters continue to run, but failed members are not replaced.
         runbook_url: {{ $runbooks }}/RaftOperatorDown.md
     - alert: RaftReconcileFailing
@@ -30,7 +30,7 @@ spec:
       for: 15m
       labels: {severity: warning}
       annotations:
-        summary: Most reconciliations of the raft-operator in the namespace {{ .Release.Namespace }} fail.
-        description: '{{ `{{ $value | humanizePercentage }}` }} of the reconciliations have failed in the last ten minutes. Changes of clusters are delayed.'
+        summary: Most raft-operator reconciliations in namespace {{ .Release.Namespace }} are failing.
+        description: '{{ `{{ $value | humanizePercentage }}` }} of the reconciliations have failed in the last ten minutes. Cluster changes are delayed.'
         runbook_url: {{ $runbooks }}/RaftReconcileFailing.md
 {{- end }}

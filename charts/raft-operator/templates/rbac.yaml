@@ -1,9 +1,9 @@
 {{- /*
-The minimal permissions of the operator. A test compares them with the attributes of the controller. With watchNamespaces, they are limited
-to these namespaces.
+The minimum permissions that the operator needs. A test compares them with the controller's RBAC attributes.
+If watchNamespaces is set, they are limited to those namespaces.
 */ -}}
 {{- range .Values.watchNamespaces }}
-{{- /* Without this check, the installation would fail at the Role, after Helm has created other objects. Offline, lookup finds nothing. */ -}}
+{{- /* Fail on a missing namespace before Helm creates any objects. Skip the check offline, where even "default" is not found. */ -}}
 {{- if and (ne . $.Release.Namespace) (lookup "v1" "Namespace" "" "default") (not (lookup "v1" "Namespace" "" .)) }}
 {{- fail (printf "watchNamespaces: namespace %q does not exist" .) }}
 {{- end }}

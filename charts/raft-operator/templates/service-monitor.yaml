@@ -16,7 +16,7 @@ spec:
   endpoints:
   - port: http
     interval: {{ .Values.monitoring.interval }}
-    # The label `namespace` of the metrics is the namespace of a RaftCluster, not the one of the operator.
+    # Keep the exported `namespace` label, which refers to the RaftCluster's namespace rather than the operator's.
     honorLabels: true
 {{- else if eq (toString .Values.monitoring.serviceMonitor) "true" }}
 {{- fail "monitoring.serviceMonitor requires metrics.service" }}

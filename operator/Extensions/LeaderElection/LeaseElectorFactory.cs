@@ -51,7 +51,7 @@ internal sealed class LeaseElectorFactory(
 
     /// <summary>
     /// Exits the process if a reconciliation is still running when the lost lease expires. Another replica can take over at that point, so
-    /// there is no time for a graceful shutdown.
+    /// a graceful shutdown would be unsafe.
     /// </summary>
     private async Task ExitIfStillReconcilingAsync()
     {

@@ -24,7 +24,7 @@ internal static class ServerFlags
     /// <summary>The dual-stack wildcard address. On nodes without IPv6, the server falls back to IPv4.</summary>
     public const string AnyAddress = "[::]";
 
-    /// <summary>Mount path of the volume.</summary>
+    /// <summary>Mount path of the data volume.</summary>
     public const string VolumePath = "/var/lib/raft";
 
     /// <summary>Mount path of the Secrets.</summary>

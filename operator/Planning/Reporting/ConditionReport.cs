@@ -49,7 +49,7 @@ internal static class ConditionReport
         ];
     }
 
-    /// <summary>Returns when the cluster lost quorum, or null if it has a quorum or has not been bootstrapped.</summary>
+    /// <summary>Returns the time at which the cluster lost quorum, or null if it has a quorum or has not been bootstrapped.</summary>
     public static DateTimeOffset? QuorumMissingSince(ClusterView view)
     {
         if (!view.Bootstrapped || QuorumRule.FindProblem(view) is null)

@@ -14,7 +14,7 @@ public sealed class CertificateTests
     private static readonly DateTimeOffset Now = new(2026, 1, 1, 0, 0, 0, TimeSpan.Zero);
 
     [Fact]
-    public void Only_the_issuing_authority_makes_a_certificate_trusted()
+    public void A_certificate_validates_only_against_its_issuing_CA()
     {
         var authority = CertificateFactory.CreateAuthority("one", Now, TimeSpan.FromDays(100));
         var other = CertificateFactory.CreateAuthority("two", Now, TimeSpan.FromDays(100));
@@ -24,7 +24,7 @@ public sealed class CertificateTests
     }
 
     [Fact]
-    public void A_certificate_does_not_outlive_its_authority()
+    public void A_certificate_does_not_outlive_its_CA()
     {
         var authority = CertificateFactory.CreateAuthority("one", Now, TimeSpan.FromDays(5));
         using var leaf = X509Certificate2.CreateFromPem(

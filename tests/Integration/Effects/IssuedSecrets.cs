@@ -9,15 +9,15 @@ using Raft.Operator.Planning.Objects;
 
 namespace Raft.Operator.Effects.Tests;
 
-/// <summary>The Secrets with the certificates of a cluster, as the operator issues them.</summary>
+/// <summary>A cluster's certificate Secrets, in the form that the operator issues them.</summary>
 internal sealed class IssuedSecrets
 {
     private static readonly TimeSpan Lifetime = TimeSpan.FromDays(10);
 
     /// <param name="cluster">The cluster that the certificates are for.</param>
-    /// <param name="authority">Signs the certificates of the client port.</param>
-    /// <param name="peerAuthority">Signs the certificates of the peer port.</param>
-    /// <param name="trustedPeerAuthorities">Authorities that the peer port trusts. Default: <paramref name="peerAuthority"/>.</param>
+    /// <param name="authority">The CA for the client port.</param>
+    /// <param name="peerAuthority">The CA for the peer port.</param>
+    /// <param name="trustedPeerAuthorities">The CAs that the peer port trusts. Default: <paramref name="peerAuthority"/>.</param>
     public IssuedSecrets(
         RaftCluster cluster, CertificateFactory.Pair authority, CertificateFactory.Pair peerAuthority,
         params CertificateFactory.Pair[] trustedPeerAuthorities)
@@ -30,10 +30,10 @@ internal sealed class IssuedSecrets
             trustedPeerAuthorities is [] ? [peerAuthority] : trustedPeerAuthorities);
     }
 
-    /// <summary>Mounted into the pods, for the client port.</summary>
+    /// <summary>The server certificate that is mounted into the pods.</summary>
     public V1Secret Server { get; }
 
-    /// <summary>Mounted into the pods, for the peer port.</summary>
+    /// <summary>The peer certificate that is mounted into the pods.</summary>
     public V1Secret Peer { get; }
 
     /// <summary>The operator's own certificate.</summary>

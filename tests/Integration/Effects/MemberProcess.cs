@@ -8,7 +8,7 @@ using Raft.Processes;
 namespace Raft.Operator.Effects.Tests;
 
 /// <summary>
-/// A server process with the command line of a pod. Instead of all addresses, it listens on a loopback address of its own.
+/// A server process that runs with the same command line as a pod, except that it listens on a dedicated loopback address.
 /// </summary>
 internal sealed class MemberProcess : IAsyncDisposable
 {

@@ -13,7 +13,9 @@ using Raft.Protocol.Etcd;
 
 namespace Raft.Operator.Effects.Tests;
 
-/// <summary>The operator's requests to a real server. The connections use the pod's IP address and verify its host name.</summary>
+/// <summary>
+/// Tests the operator's requests against a real server. The connections use the pod's IP address and verify its host name.
+/// </summary>
 public sealed class MemberTests
 {
     private static readonly ClusterId Id = new(0xc1);
@@ -106,7 +108,10 @@ public sealed class MemberTests
         }
     }
 
-    /// <summary>The operator reads Secrets from the API server; kubelets update the mounted copies up to two minutes later.</summary>
+    /// <summary>
+    /// Members can lag behind a CA rotation: the operator reads Secrets from the API server, whereas the kubelet takes up to two minutes to
+    /// update the mounted copies.
+    /// </summary>
     [Theory]
     [InlineData("the new authority is trusted", "127.0.0.79")]
     [InlineData("the new authority signs", "127.0.0.80")]

@@ -8,7 +8,7 @@ using Raft.Operator.Host.Options;
 
 namespace Raft.Operator.Host.Tests;
 
-/// <summary>The operator's client while the API server is unreachable, for example after a restart of its node.</summary>
+/// <summary>Tests the operator's client against an unreachable API server, as happens when the server's node restarts.</summary>
 public sealed class ApiServerConnectionTests : IDisposable
 {
     private readonly TcpListener _apiServer = new(IPAddress.Loopback, 0);
@@ -39,7 +39,7 @@ public sealed class ApiServerConnectionTests : IDisposable
         _apiServer.Dispose();
     }
 
-    /// <summary>Without a timeout, a connection attempt lasts until the kernel gives up, after two minutes.</summary>
+    /// <summary>Without a connect timeout, the attempt would block for two minutes until the kernel gives up.</summary>
     [Fact]
     public async Task A_connection_attempt_to_an_unresponsive_api_server_fails_within_seconds()
     {

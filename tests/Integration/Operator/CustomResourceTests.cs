@@ -11,7 +11,7 @@ using Raft.Operator.Host.Tests.Kubernetes;
 
 namespace Raft.Operator.Host.Tests;
 
-/// <summary>The CustomResourceDefinition and RaftClusters on an API server with the validation of a current Kubernetes version.</summary>
+/// <summary>Tests the CRD and RaftCluster resources against the validation logic of a current Kubernetes version.</summary>
 public sealed class CustomResourceTests
 {
     private const string MinimalSpec = """{"version":"1"}""";
@@ -35,7 +35,9 @@ public sealed class CustomResourceTests
             definition.Status.Conditions.Where(condition => condition.Status == "True").Select(condition => condition.Type).Order(StringComparer.Ordinal));
     }
 
-    /// <summary>Verifies that the server finds the mistake that made an earlier definition unusable.</summary>
+    /// <summary>
+    /// Verifies that the test server detects an invalid default, a mistake thimmediately made the CRD impossible to install.
+    /// </summary>
     [Fact]
     public async Task Rejects_a_definition_whose_default_violates_a_rule()
     {
@@ -50,7 +52,7 @@ public sealed class CustomResourceTests
     [InlineData("raftcluster", "replicated key-value store")]
     [InlineData("raftcluster.spec", "Desired state of the cluster")]
     [InlineData("raftcluster.status", "Observed state of the cluster")]
-    public async Task Explains_the_resource(string field, string description)
+    public async Task Kubectl_explain_describes_the_resource(string field, string description)
     {
         var words = (await _server.KubectlAsync(["explain", field])).Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries);
         Assert.Contains(description, string.Join(' ', words), StringComparison.Ordinal);
@@ -151,10 +153,10 @@ public sealed class CustomResourceTests
     [InlineData("serverOptions.quotaBackendBytes=8589934592,serverOptions.logLevel=debug,serverOptions.electionTimeoutMilliseconds=2000")]
     [InlineData("clientService.type=NodePort,clientService.annotations.a=b,podLabels.a=b,podAnnotations.a=b,priorityClassName=high,paused=true")]
     [InlineData("imagePullSecrets[0].name=registry,disruptionBudget.maxUnavailable=1,resources.limits.memory=1Gi,placement.nodeSelector.disk=fast")]
-    public async Task Accepts_the_RaftClusters_of_the_chart(string settings)
+    public async Task Accepts_the_RaftClusters_that_the_chart_renders(string settings)
     {
         var rendered = await Helm.RunAsync("template", "charted", Repository.Find("charts/raft-cluster"), "--namespace", _namespace, "--set", settings);
-        // Helm 3 sends the complete object, Helm 4 uses server-side apply.
+        // Test both ways of creating the object: Helm 3 uses a plain create, and Helm 4 uses server-side apply.
         await _server.KubectlAsync(["create", "--validate=strict", "-f", "-"], rendered);
         await _server.KubectlAsync(["apply", "--server-side", "--validate=strict", "-f", "-"], rendered);
     }

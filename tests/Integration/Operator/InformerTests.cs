@@ -12,7 +12,7 @@ using Raft.Operator.Host.Tests.Kubernetes;
 
 namespace Raft.Operator.Host.Tests;
 
-/// <summary>The informer with a real API server whose watches are interrupted.</summary>
+/// <summary>Tests the informer against a real API server, including interrupted watches.</summary>
 public sealed class InformerTests(ApiServer server) : IAsyncLifetime
 {
     private readonly ConcurrentQueue<string> _changes = new();
@@ -97,7 +97,7 @@ public sealed class InformerTests(ApiServer server) : IAsyncLifetime
 
     private Informer<V1ConfigMap> Start()
     {
-        // Each object is its own owner, so that a change names the object.
+        // Each object is its own owner, so that the Changed event identifies the object.
         var informer = new Informer<V1ConfigMap>(
             new ObjectSource<V1ConfigMap>(_client, new ObjectScope(_namespace)),
             map => map.Metadata.Name,
@@ -134,8 +134,8 @@ public sealed class InformerTests(ApiServer server) : IAsyncLifetime
     }
 
     /// <summary>
-    /// Interrupts all watches and then returns an error: 410 for the next watch only, other errors for all watches and lists until the next
-    /// interruption.
+    /// Interrupts all watches and injects an error. 410 Gone fails only the next watch; any other status fails all watches and lists until
+    /// the next interruption.
     /// </summary>
     private sealed class WatchFaults : DelegatingHandler
     {
@@ -151,11 +151,11 @@ public sealed class InformerTests(ApiServer server) : IAsyncLifetime
         protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
         {
             var isWatch = request.RequestUri!.Query.Contains("watch=true", StringComparison.Ordinal);
-            // Reads the token before the response, so that a watch that is being established is interrupted as well.
+            // Read the token before sending the request, so that a watch that is being established is interrupted as well.
             var interruption = Volatile.Read(ref _watches).Token;
             if (_error is { } error && (isWatch || error != HttpStatusCode.Gone))
             {
-                // The list after this error returns a new version, so the error occurs only once.
+                // Return 410 only once, because the informer then relists and obtains a new resource version.
                 if (error == HttpStatusCode.Gone)
                     _error = null;
                 return new HttpResponseMessage(error) { Content = new StringContent("{}") };

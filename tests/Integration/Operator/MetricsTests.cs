@@ -5,7 +5,7 @@ using Raft.Operator.Host.Tests.Kubernetes;
 
 namespace Raft.Operator.Host.Tests;
 
-/// <summary>The operator's metrics about RaftClusters, which the alerts of the charts query.</summary>
+/// <summary>Tests the operator metrics that the charts' alerting rules query.</summary>
 public sealed class MetricsTests(ApiServer server)
 {
     [Fact]
@@ -27,7 +27,7 @@ public sealed class MetricsTests(ApiServer server)
         await clusters.DeleteAsync("db");
         await Until.TrueAsync("the metrics of the cluster are removed", async () => (await SeriesAsync()).Count == 0);
 
-        // Other operators in this process use the same names.
+        // Filter by namespace, because other operators in this process export the same metrics.
         async Task<List<string>> SeriesAsync() =>
             [.. (await running.ScrapeAsync()).Where(each => each.Contains($"namespace=\"{space}\"", StringComparison.Ordinal))];
     }
@@ -65,7 +65,7 @@ public sealed class MetricsTests(ApiServer server)
     [InlineData("DELETE", "/api/v1/namespaces/x/pods/db-0", "delete pods")]
     [InlineData("GET", "/apis/policy/v1", "get discovery")]
     [InlineData("GET", "/version", "get discovery")]
-    public void Names_requests_like_the_rules_of_RBAC(string method, string path, string expected)
+    public void Labels_requests_with_RBAC_verbs_and_resources(string method, string path, string expected)
     {
         var (verb, resource) = ApiRequestCounter.Describe(new HttpMethod(method), new Uri("https://server" + path));
         Assert.Equal(expected, $"{verb} {resource}");

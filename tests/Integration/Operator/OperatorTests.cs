@@ -19,7 +19,8 @@ using Raft.Operator.Planning;
 namespace Raft.Operator.Host.Tests;
 
 /// <summary>
-/// The complete operator on a real API server, with the permissions of its chart. Without controllers, there are no pods.
+/// Tests the complete operator against a real API server, with the permissions that its chart grants. No Kubernetes controllers are
+/// running, so no pods are created.
 /// </summary>
 public sealed class OperatorTests(ApiServer server) : IAsyncLifetime
 {
@@ -56,7 +57,7 @@ public sealed class OperatorTests(ApiServer server) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Reverts_changes_by_others()
+    public async Task Reverts_external_changes()
     {
         await using var running = await RunningOperator.StartAsync(server, _namespace);
         await _clusters.CreateAsync("db");
@@ -71,7 +72,7 @@ public sealed class OperatorTests(ApiServer server) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Uses_an_object_of_others_only_with_consent()
+    public async Task Uses_an_existing_object_only_if_it_is_annotated_for_adoption()
     {
         var authority = await server.Admin.CoreV1.CreateNamespacedSecretAsync(
             new V1Secret { Metadata = new V1ObjectMeta { Name = "db-ca" } }, _namespace, cancellationToken: Stop);
@@ -99,7 +100,7 @@ public sealed class OperatorTests(ApiServer server) : IAsyncLifetime
         var consent = new V1Patch("""{"metadata":{"annotations":{"raft.io/adopt-by":"db"}}}""", V1Patch.PatchType.MergePatch);
         await server.Admin.CoreV1.PatchNamespacedSecretAsync(consent, "db-ca", _namespace, cancellationToken: Stop);
         await server.Admin.CoreV1.PatchNamespacedServiceAsync(consent, "db-client", _namespace, cancellationToken: Stop);
-        // The objects have no label yet, so the operator does not notice the consent before it checks the cluster again.
+        // Trigger a reconciliation. The objects lack the cluster label, so the operator's watches do not report the new annotation.
         await _clusters.PatchAsync("db", """{"metadata":{"annotations":{"checked":"true"}}}""");
         await Until.TrueAsync("the StatefulSet exists", () => ExistsAsync(StatefulSetAsync));
         Assert.Null((await AuthorityAsync()).GetAnnotation(Labels.AdoptBy));
@@ -110,7 +111,7 @@ public sealed class OperatorTests(ApiServer server) : IAsyncLifetime
 
     /// <summary>Another user can create an object after the operator has observed that it does not exist.</summary>
     [Fact]
-    public async Task Does_not_overwrite_an_object_that_was_created_at_the_same_time()
+    public async Task Does_not_overwrite_an_object_that_was_created_concurrently()
     {
         var cluster = await _clusters.CreateAsync("db");
         var existing = await server.Admin.CoreV1.CreateNamespacedServiceAccountAsync(
@@ -162,7 +163,7 @@ public sealed class OperatorTests(ApiServer server) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_cluster_that_is_deleted_during_a_change_owns_all_its_claims()
+    public async Task A_cluster_that_is_deleted_during_a_change_takes_ownership_of_its_PVCs()
     {
         await using var running = await RunningOperator.StartAsync(server, _namespace);
         var cluster = await _clusters.CreateAsync("db", spec => spec.Storage.Retention.WhenDeleted = VolumeRetentionSpec.Delete);
@@ -179,7 +180,7 @@ public sealed class OperatorTests(ApiServer server) : IAsyncLifetime
     [Theory]
     [InlineData("db-ca", "db-server-tls")]
     [InlineData("db-ca-peers", "db-peer-tls")]
-    public async Task Replaces_a_deleted_authority_and_continues_to_trust_its_certificates(string authority, string leaf)
+    public async Task Replaces_a_deleted_CA_and_continues_to_trust_its_certificates(string authority, string leaf)
     {
         await using var running = await RunningOperator.StartAsync(server, _namespace);
         await _clusters.CreateAsync("db");
@@ -274,7 +275,7 @@ public sealed class OperatorTests(ApiServer server) : IAsyncLifetime
         }
     }
 
-    /// <summary>The type of the response depends on the version of the server, so this method ignores it.</summary>
+    /// <summary>Deletes an object without parsing the response, whose type depends on the server version.</summary>
     private async Task DeleteAsync<T>(string name)
         where T : IKubernetesObject<V1ObjectMeta>
     {

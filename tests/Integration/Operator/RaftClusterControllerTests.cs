@@ -20,7 +20,7 @@ using Raft.Operator.Planning.Observation;
 
 namespace Raft.Operator.Host.Tests;
 
-/// <summary>One reconciliation, with fakes that record the order of the calls.</summary>
+/// <summary>Tests single reconciliations with fakes that record the call order.</summary>
 public sealed class RaftClusterControllerTests : IClusterObserver, IStepExecutor, IStatusWriter, IDisposable
 {
     private readonly ServiceProvider _services = new ServiceCollection().AddMetrics().BuildServiceProvider();
@@ -47,8 +47,8 @@ public sealed class RaftClusterControllerTests : IClusterObserver, IStepExecutor
     public void Dispose() => _services.Dispose();
 
     /// <summary>
-    /// The patch of the finalizer requires the observed resource version, which a status update changes. Under load, the status changes in
-    /// each reconciliation. In the reverse order, the API server would reject every patch, and no step would be executed.
+    /// The finalizer patch requires the observed resource version, which a status update changes. Under load, the status changes in each
+    /// reconciliation. In the reverse order, the API server would reject every patch, and no step would be executed.
     /// </summary>
     [Fact]
     public async Task Updates_the_finalizer_before_the_status_and_the_status_before_the_step()
@@ -59,7 +59,7 @@ public sealed class RaftClusterControllerTests : IClusterObserver, IStepExecutor
         Assert.Equal(["""{"metadata":{"resourceVersion":"7","finalizers":["raft.io/volumes"]}}""", "status", "step"], _calls);
     }
 
-    /// <summary>The published KubeOps packages never retry a failure without a delay.</summary>
+    /// <summary>Every failure must specify a delay, because the published KubeOps packages would otherwise not retry it.</summary>
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
@@ -82,7 +82,7 @@ public sealed class RaftClusterControllerTests : IClusterObserver, IStepExecutor
     }
 
     [Fact]
-    public async Task Does_nothing_while_the_caches_lack_its_own_writes()
+    public async Task Does_nothing_until_the_caches_reflect_its_own_writes()
     {
         _cached = null;
 
@@ -93,9 +93,9 @@ public sealed class RaftClusterControllerTests : IClusterObserver, IStepExecutor
         Assert.Empty(_calls);
     }
 
-    /// <summary>A cache can be outdated, so it must not lead to the deletion of a pod.</summary>
+    /// <summary>Caches can be stale, so a pod must never be deleted based on cached state alone.</summary>
     [Fact]
-    public async Task Plans_a_destructive_step_again_with_the_live_state()
+    public async Task Replans_a_destructive_step_against_the_live_state()
     {
         var earlierPod = new PodView { Ordinal = 0, Name = "db-0", Uid = "pod", ClusterUid = "earlier" };
         var objects = new DesiredState(NewCluster());
@@ -159,7 +159,7 @@ public sealed class RaftClusterControllerTests : IClusterObserver, IStepExecutor
         return Task.FromResult(false);
     }
 
-    /// <summary>A client that supports only patches of RaftClusters.</summary>
+    /// <summary>A fake client that records RaftCluster patches and supports no other requests.</summary>
     public class PatchRecorder : DispatchProxy
     {
         public Action<string> Patched { get; set; } = null!;

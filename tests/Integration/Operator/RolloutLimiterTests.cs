@@ -10,7 +10,7 @@ using Raft.Operator.Host.Options;
 
 namespace Raft.Operator.Host.Tests;
 
-/// <summary>The limit for rolling updates of different clusters at the same time.</summary>
+/// <summary>Tests the limit on concurrent rolling updates across clusters.</summary>
 public sealed class RolloutLimiterTests
 {
     private const int Limit = 5;
@@ -25,7 +25,7 @@ public sealed class RolloutLimiterTests
     private static CancellationToken Stop => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task An_operator_upgrade_updates_all_clusters_but_only_a_few_at_the_same_time()
+    public async Task An_operator_upgrade_updates_all_clusters_but_only_a_few_at_a_time()
     {
         using var limiter = NewLimiter();
         var remaining = _clusters.ToList();
@@ -56,7 +56,7 @@ public sealed class RolloutLimiterTests
         Assert.True(await limiter.PermitAsync(_clusters[0], Rolling, Stop));
     }
 
-    /// <summary>After a failed update of the status, the next reconciliation still reads the previous one.</summary>
+    /// <summary>If the status update fails, the next reconciliation reads the old status and requests a permit again.</summary>
     [Fact]
     public async Task A_permitted_update_remains_permitted_until_the_status_shows_it()
     {

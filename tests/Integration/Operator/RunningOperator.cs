@@ -9,7 +9,7 @@ using Raft.Operator.Host.Tests.Kubernetes;
 
 namespace Raft.Operator.Host.Tests;
 
-/// <summary>The complete operator in this process.</summary>
+/// <summary>Runs the complete operator in the test process.</summary>
 internal sealed class RunningOperator : IAsyncDisposable
 {
     private readonly WebApplication _application;
@@ -37,7 +37,7 @@ internal sealed class RunningOperator : IAsyncDisposable
         return new RunningOperator(application);
     }
 
-    /// <summary>URL of the health checks and the metrics.</summary>
+    /// <summary>The base URL of the health and metrics endpoints.</summary>
     public string Url => _application.Urls.Single();
 
     /// <summary>Returns the series at <c>/metrics</c>, with their labels and values.</summary>
@@ -57,7 +57,7 @@ internal sealed class RunningOperator : IAsyncDisposable
     }
 }
 
-/// <summary>Creates, reads and changes RaftClusters as a user.</summary>
+/// <summary>Creates, reads and modifies RaftClusters as a user would.</summary>
 internal sealed class Clusters(ApiServer server, string @namespace)
 {
     public Task<RaftCluster> CreateAsync(string name, Action<RaftClusterSpec>? configure = null)

@@ -10,7 +10,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Raft.Operator.KubeOps.Tests;
 
-/// <summary>The operator while the API server is unreachable, for example after a restart of its node.</summary>
+/// <summary>Tests leader election against an unreachable API server, as happens when the server's node restarts.</summary>
 public sealed class ApiServerConnectionTests : IDisposable
 {
     private readonly TcpListener _apiServer = new(IPAddress.Loopback, 0);
@@ -41,7 +41,7 @@ public sealed class ApiServerConnectionTests : IDisposable
         _apiServer.Dispose();
     }
 
-    /// <summary>The operator once exited after such an error, and Kubernetes delayed its restart.</summary>
+    /// <summary>Regression test: the operator used to exit on a refused connection, and Kubernetes then delayed its restart.</summary>
     [Fact]
     public async Task Leader_election_continues_after_refused_connections()
     {

@@ -7,11 +7,11 @@ using KubeOps.Abstractions.Builder;
 namespace Raft.Operator.KubeOps.Tests;
 
 /// <summary>
-/// The bundled runtime has only public members that KubeOps 13.1.2 has too. All other projects of the operator can use only its public
-/// members, so they also compile with the published packages.
+/// Verifies that the bundled runtime exposes only members that also exist in KubeOps 13.1.2. The other operator projects can use only these
+/// members, so they also compile against the published packages.
 /// </summary>
 /// <remarks>
-/// <c>PublicApi.txt</c> lists these members. Compare each line that you add with the source of KubeOps. UPDATE_API=1 rewrites the file.
+/// <c>PublicApi.txt</c> lists these members. Compare each line that you add with the KubeOps source. UPDATE_API=1 rewrites the file.
 /// </remarks>
 public sealed class PublicApiTests
 {

@@ -9,7 +9,7 @@ namespace Raft.Operator.Planning.Tests;
 public sealed class BootstrapTests
 {
     [Fact]
-    public void Records_the_IDs_before_the_first_member_gets_them()
+    public void Records_the_IDs_before_initializing_the_first_member()
     {
         var builder = NewCluster(1).WithUninitializedMember(0);
 
@@ -21,11 +21,11 @@ public sealed class BootstrapTests
     }
 
     [Fact]
-    public void Waits_for_a_pod_that_may_contain_data_of_an_existing_cluster() =>
+    public void Waits_for_a_pod_that_may_contain_data_from_an_existing_cluster() =>
         NewCluster(2).WithUninitializedMember(0).WithUnreachableMember(1).PlanStep<Step.Wait>();
 
     [Fact]
-    public void Replaces_the_first_member_after_the_loss_of_its_volume()
+    public void Replaces_the_first_member_if_it_loses_its_volume()
     {
         var builder = new ObservationBuilder(TestResources.Cluster(configure: WithoutBudget));
 
@@ -35,7 +35,7 @@ public sealed class BootstrapTests
     }
 
     [Fact]
-    public void Does_not_create_a_second_cluster_after_the_loss_of_all_volumes()
+    public void Does_not_create_a_second_cluster_if_all_volumes_are_lost()
     {
         var builder = new ObservationBuilder(TestResources.Cluster(configure: WithoutBudget));
 
@@ -45,14 +45,14 @@ public sealed class BootstrapTests
     }
 
     [Fact]
-    public void Continues_the_cluster_on_retained_volumes() =>
+    public void Resumes_the_cluster_from_retained_volumes() =>
         Assert.Equal(ObservationBuilder.ClusterId, NewCluster(3).PlanStep<Step.RecordBootstrapped>().ClusterId);
 
     [Fact]
     public void Does_not_choose_between_retained_volumes_of_two_clusters() =>
         NewCluster(3).WithProbe(1, new MemberProbe.Initialized(new ClusterId(0xbad), new MemberId(9))).PlanStep<Step.Wait>();
 
-    /// <summary>The pods exist, but the status does not contain a cluster yet.</summary>
+    /// <summary>Builds a cluster whose pods exist but whose status is still empty.</summary>
     private static ObservationBuilder NewCluster(int replicas)
     {
         var builder = new ObservationBuilder(TestResources.Cluster(replicas, configure: WithoutBudget)).WithUnknownMemberList();

@@ -28,7 +28,7 @@ public sealed class CertificateRuleTests
     private readonly List<LeafVersion> _versions = [];
     private int _tasks;
 
-    /// <summary>An authority, and the Secrets whose certificates it signs.</summary>
+    /// <summary>A CA, and the Secrets whose certificates it signs.</summary>
     private sealed record TrustDomain(string Authority, params string[] Leaves);
 
     /// <summary>A version of a Secret with a leaf certificate.</summary>
@@ -72,7 +72,7 @@ public sealed class CertificateRuleTests
     }
 
     [Fact]
-    public void Replaces_authorities_without_interrupting_trust()
+    public void Rotates_CAs_without_interrupting_trust()
     {
         Run(TimeSpan.FromMinutes(1));
         var before = _secrets.ToDictionary();
@@ -90,7 +90,7 @@ public sealed class CertificateRuleTests
     [Theory]
     [InlineData("store-ca")]
     [InlineData("store-ca-peers")]
-    public void Replaces_a_deleted_authority_without_interrupting_trust(string deleted)
+    public void Replaces_a_deleted_CA_without_interrupting_trust(string deleted)
     {
         Run(TimeSpan.FromHours(1));
         var before = _secrets.ToDictionary();
@@ -109,7 +109,7 @@ public sealed class CertificateRuleTests
     [InlineData(6)]
     [InlineData(9)]
     [InlineData(12)]
-    public void Replaces_an_authority_that_is_deleted_during_its_replacement(int minutes)
+    public void Replaces_a_CA_that_is_deleted_during_its_rotation(int minutes)
     {
         Run(TimeSpan.FromHours(1));
 
@@ -138,7 +138,7 @@ public sealed class CertificateRuleTests
     }
 
     [Fact]
-    public void Waits_for_the_secrets_of_the_user_and_never_changes_them()
+    public void Waits_for_user_provided_secrets_and_never_changes_them()
     {
         var tls = _builder.Cluster.Spec.Tls;
         (tls.ServerSecretName, tls.PeerSecretName, tls.OperatorSecretName) = ("own-server", "own-peer", "own-operator");
@@ -164,10 +164,10 @@ public sealed class CertificateRuleTests
         }
     }
 
-    /// <summary>Advances the clock to two thirds of the lifetime of the authorities, which is 3,650 days.</summary>
+    /// <summary>Advances the clock by two thirds of the 3,650-day CA lifetime, which triggers a rotation.</summary>
     private void StartReplacementOfAuthorities() => _builder.Now += TimeSpan.FromDays(2434);
 
-    /// <summary>Plans and executes steps every 30 seconds, or every hour during long periods.</summary>
+    /// <summary>Plans and executes steps every 30 simulated seconds, or every hour if the duration exceeds one day.</summary>
     private void Run(TimeSpan duration)
     {
         var interval = duration > TimeSpan.FromDays(1) ? TimeSpan.FromHours(1) : TimeSpan.FromSeconds(30);
@@ -223,7 +223,7 @@ public sealed class CertificateRuleTests
         };
     }
 
-    /// <summary>Verifies that all versions that pods can currently use trust each other.</summary>
+    /// <summary>Verifies that all Secret versions that may still be mounted trust each other.</summary>
     private void AssertMutualTrust()
     {
         var inUse = _versions.GroupBy(version => version.Secret).SelectMany(versions => versions.Where((_, index) =>

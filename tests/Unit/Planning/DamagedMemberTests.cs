@@ -5,7 +5,7 @@ using Raft.Operator.Planning.Observation;
 
 namespace Raft.Operator.Planning.Tests;
 
-/// <summary>Members with damaged data, and volumes of former clusters.</summary>
+/// <summary>Tests the handling of members with damaged data and of volumes that predate a cluster recovery.</summary>
 public sealed class DamagedMemberTests
 {
     private const int CannotStart = 65;
@@ -27,9 +27,9 @@ public sealed class DamagedMemberTests
         Assert.Equal("volume-2", builder.PlanStep<Step.DeleteVolumeClaim>().Uid);
     }
 
-    /// <summary>An expired certificate, a locked directory and a newer data format have this exit code. The data is intact.</summary>
+    /// <summary>Exit code 65 indicates an expired certificate, a locked directory or a newer data format, so the data is intact.</summary>
     [Fact]
-    public void Keeps_a_member_that_cannot_start_for_another_reason() =>
+    public void Keeps_a_member_that_cannot_start_but_has_intact_data() =>
         Cluster().WithFailedStarts(2, CannotStart, restarts: 100).PlanStep<Step.Wait>();
 
     [Fact]
@@ -37,13 +37,13 @@ public sealed class DamagedMemberTests
     {
         Cluster().WithFailedStarts(2, DataDamaged, restarts: 1).PlanStep<Step.Wait>();
 
-        // The other restarts had earlier causes.
+        // A high restart count is not enough if the pod was ready recently, because those restarts had other causes.
         var builder = Cluster().WithFailedStarts(2, DataDamaged, restarts: 100);
         builder.WithPod(2, pod => pod with { ReadyChangedAt = builder.Now - TimeSpan.FromSeconds(5) }).PlanStep<Step.Wait>();
     }
 
     [Fact]
-    public void Replaces_a_member_with_a_failed_disk_only_if_all_others_are_healthy()
+    public void Replaces_a_member_with_a_failed_disk_only_if_all_other_members_are_healthy()
     {
         var builder = Cluster(5).WithFailedStarts(4, Failed);
         builder.PlanStep<Step.RemoveMember>();
@@ -54,7 +54,7 @@ public sealed class DamagedMemberTests
     [Theory]
     [InlineData(3)]
     [InlineData(5)]
-    public void Only_reports_two_members_with_damaged_data(int replicas)
+    public void Reports_two_damaged_members_without_replacing_them(int replicas)
     {
         var plan = Cluster(replicas).WithFailedStarts(1, DataDamaged).WithFailedStarts(2, DataDamaged).Plan();
 
@@ -66,7 +66,7 @@ public sealed class DamagedMemberTests
     }
 
     [Fact]
-    public void Replaces_a_corrupt_leader_and_ends_the_alarm()
+    public void Replaces_a_corrupt_leader_and_disarms_the_alarm()
     {
         var builder = Cluster().WithCorruptAlarms("memberID:1 alarm:CORRUPT ");
         Assert.Equal("Corrupt", builder.Plan().Status.Condition(ConditionTypes.Available).Reason);
@@ -75,12 +75,12 @@ public sealed class DamagedMemberTests
         builder.WithLeader(1).WithCorruptAlarms("memberID:1 alarm:CORRUPT ");
         Assert.Equal(ObservationBuilder.Id(0), builder.PlanStep<Step.RemoveMember>().MemberId);
 
-        // The cluster rejects writes until the alarm has ended, so this precedes the addition of a new member.
+        // Disarm the alarm before adding a new member, because the cluster rejects writes while the alarm is active.
         builder.WithoutMember(0).PlanStep<Step.DisarmCorruptAlarm>();
     }
 
     [Fact]
-    public void Only_reports_an_alarm_without_a_member()
+    public void Waits_for_manual_repair_if_a_corrupt_alarm_names_no_member()
     {
         var plan = Cluster().WithCorruptAlarms("alarm:CORRUPT ").Plan();
 
@@ -98,7 +98,7 @@ public sealed class DamagedMemberTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void Replaces_a_volume_of_the_cluster_before_its_recovery(bool responds)
+    public void Replaces_a_volume_that_predates_a_cluster_recovery(bool responds)
     {
         var former = new ClusterId(0xbad);
         var builder = Cluster(keepLostVolumes: true).WithoutMember(2).WithUnreachableMember(2)
@@ -106,7 +106,7 @@ public sealed class DamagedMemberTests
         if (responds)
             builder.WithProbe(2, new MemberProbe.Initialized(former, ObservationBuilder.Id(2)));
 
-        // The ID is unknown, so the data may be needed.
+        // The operator keeps a volume with an unknown cluster ID, because its data may still be needed.
         builder.PlanStep<Step.Wait>();
 
         builder.Cluster.Status.FormerClusterIds = [former.ToString()];
@@ -115,9 +115,11 @@ public sealed class DamagedMemberTests
         Assert.Equal("volume-2", builder.PlanStep<Step.DeleteVolumeClaim>().Uid);
     }
 
-    /// <summary>A partitioned member increases its term with each election, but receives no entries.</summary>
+    /// <summary>
+    /// The current term must not affect the ranking, because a partitioned member can increase its term without receiving entries.
+    /// </summary>
     [Fact]
-    public void Ranks_the_survivors_of_a_lost_quorum_by_their_logs()
+    public void Ranks_surviving_members_by_their_last_log_entry_after_quorum_loss()
     {
         var builder = Cluster(5).WithUnreachableMember(2).WithUnreachableMember(3).WithUnreachableMember(4).WithUnknownMemberList();
         builder.WithProbe(0, Survivor(0, term: 90, lastLogTerm: 5, lastLogIndex: 200));

@@ -8,7 +8,7 @@ namespace Raft.Operator.Planning.Tests;
 
 public sealed class ExampleTests
 {
-    /// <summary>The example in the documentation of <see cref="Planner"/>.</summary>
+    /// <summary>Runs the example from the <see cref="Planner"/> documentation.</summary>
     [Fact]
     public void The_first_step_of_a_new_cluster_creates_its_service_account()
     {

@@ -7,7 +7,7 @@ namespace Raft.Operator.Planning.Tests;
 public sealed class MemberReportTests
 {
     [Fact]
-    public void Reads_the_members_with_an_alarm()
+    public void Parses_alarms_and_their_member_IDs()
     {
         var report = new MemberReport(
             Leader: null, Term: 1, CommitIndex: 9, AppliedIndex: 9, Errors: ["memberID:17 alarm:CORRUPT ", "alarm:CORRUPT ", "memberID:5 alarm:NOSPACE "]);

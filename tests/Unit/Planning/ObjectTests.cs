@@ -9,7 +9,7 @@ using Raft.Operator.Planning.Rules;
 
 namespace Raft.Operator.Planning.Tests;
 
-/// <summary>The Kubernetes objects of a cluster.</summary>
+/// <summary>Tests how the planner builds and maintains a cluster's Kubernetes objects.</summary>
 public sealed class ObjectTests
 {
     [Fact]
@@ -51,7 +51,7 @@ public sealed class ObjectTests
     }
 
     [Fact]
-    public void Removes_annotations_that_the_spec_no_longer_contains_and_keeps_those_of_others()
+    public void Removes_annotations_dropped_from_the_spec_and_keeps_annotations_from_other_controllers()
     {
         var annotated = new DesiredState(TestResources.Cluster(configure: spec => spec.ClientService = new ClientServiceSpec
         {
@@ -89,8 +89,8 @@ public sealed class ObjectTests
     }
 
     /// <summary>
-    /// The readiness probe once performed a linearizable read. An expensive command delayed these reads, and all pods disappeared from the
-    /// Service.
+    /// Regression test: the readiness probe used to perform a linearizable read. When an expensive command delayed those reads, all pods
+    /// were removed from the Service.
     /// </summary>
     [Fact]
     public void Probes_do_not_depend_on_other_members()
@@ -101,7 +101,9 @@ public sealed class ObjectTests
         Assert.Equal("/livez", container.LivenessProbe.HttpGet.Path);
     }
 
-    /// <summary>A client that synchronizes its endpoints replaces the address of the Service by the advertised ones.</summary>
+    /// <summary>
+    /// A client that synchronizes its endpoints switches to the advertised URLs, so they must be reachable from outside Kubernetes.
+    /// </summary>
     [Fact]
     public void Members_advertise_the_external_names_of_their_service()
     {
@@ -113,7 +115,7 @@ public sealed class ObjectTests
         Assert.Contains("db.example.com", CertificateNames.ServerSubjects(cluster));
     }
 
-    /// <summary>OpenShift assigns a range of IDs to each namespace, and rejects pods with others.</summary>
+    /// <summary>OpenShift assigns a range of IDs to each namespace, and rejects pods with IDs outside that range.</summary>
     [Fact]
     public void The_user_and_groups_of_the_pods_can_be_omitted()
     {

@@ -10,7 +10,7 @@ using Raft.Operator.Planning.Observation;
 namespace Raft.Operator.Planning.Tests;
 
 /// <summary>
-/// Builds observations. It starts with a healthy cluster, in which the member of ordinal N has the ID N + 1 and ordinal 0 leads.
+/// Builds observations. It starts with a healthy cluster, in which ordinal N has member ID N + 1 and ordinal 0 is the leader.
 /// </summary>
 internal sealed class ObservationBuilder
 {
@@ -67,7 +67,9 @@ internal sealed class ObservationBuilder
 
     public bool CanStartRollout { get; set; } = true;
 
-    /// <summary>The Services, the ServiceAccount and the PodDisruptionBudget. By default, those of the spec without a budget.</summary>
+    /// <summary>
+    /// The Services, the ServiceAccount and the PodDisruptionBudget. Defaults to the desired Services and ServiceAccount.
+    /// </summary>
     public List<IKubernetesObject<V1ObjectMeta>>? Objects { get; set; }
 
     public string CurrentHash => TemplateHash.Of(Desired.Template)!;
@@ -146,7 +148,7 @@ internal sealed class ObservationBuilder
             ClusterId, Id(ordinal), "0.1.0",
             new MemberReport(knowsLeader ? Id(_leader) : null, Term: 7, CommitIndex: applied, AppliedIndex: applied)));
 
-    /// <summary>The pod runs with an empty volume.</summary>
+    /// <summary>Simulates a pod that is running with an empty volume.</summary>
     public ObservationBuilder WithUninitializedMember(int ordinal)
     {
         WithPod(ordinal, pod => pod with { Ready = false });
@@ -160,7 +162,7 @@ internal sealed class ObservationBuilder
         return WithProbe(ordinal, new MemberProbe.Unreachable("connection refused"));
     }
 
-    /// <summary>The server exits repeatedly with this code.</summary>
+    /// <summary>Simulates a server that crash-loops with the given exit code.</summary>
     public ObservationBuilder WithFailedStarts(int ordinal, int exitCode, int restarts = 3)
     {
         WithUnreachableMember(ordinal, "CrashLoopBackOff");
@@ -179,11 +181,11 @@ internal sealed class ObservationBuilder
         return this;
     }
 
-    /// <summary>All members report the NOSPACE alarm of the first one.</summary>
+    /// <summary>Makes all members report a NOSPACE alarm raised by the first member.</summary>
     public ObservationBuilder WithNoSpaceAlarm(int usedPercent) => WithReports(
         status => status with { Errors = ["memberID:1 alarm:NOSPACE "], StoreBytes = usedPercent, QuotaBytes = 100 });
 
-    /// <summary>All members report these CORRUPT alarms.</summary>
+    /// <summary>Makes all members report the given CORRUPT alarms.</summary>
     public ObservationBuilder WithCorruptAlarms(params string[] alarms) =>
         WithReports(status => status with { Errors = [.. alarms] });
 

@@ -7,15 +7,15 @@ using Raft.Operator.Planning.Observation;
 namespace Raft.Operator.Planning.Tests;
 
 /// <summary>
-/// Objects that others created. Without these rules, the right to create a RaftCluster would include access to every Service, Secret and
-/// certificate authority with a matching name.
+/// Tests the handling of objects that the operator did not create. Without ownership checks, permission to create a RaftCluster would grant
+/// access to every Service, Secret and certificate authority with a matching name.
 /// </summary>
 public sealed class OwnershipTests
 {
     private readonly ObservationBuilder _builder = new(TestResources.Cluster(configure: spec => spec.DisruptionBudget.Enabled = false));
 
     [Fact]
-    public void Changes_nothing_while_a_service_belongs_to_others_and_explains_the_solutions()
+    public void A_service_name_conflict_blocks_changes_and_is_reported_with_a_remedy()
     {
         var service = AddService("store-client", owner: null);
 
@@ -31,7 +31,7 @@ public sealed class OwnershipTests
     }
 
     [Fact]
-    public void Adopts_an_object_with_consent()
+    public void Adopts_an_object_that_is_annotated_for_adoption()
     {
         AddService("store-client", owner: null).Metadata.Annotations = new Dictionary<string, string> { [Labels.AdoptBy] = "store" };
 
@@ -53,7 +53,7 @@ public sealed class OwnershipTests
     }
 
     [Fact]
-    public void Waits_for_the_deletion_of_objects_of_an_earlier_cluster_with_the_same_name()
+    public void Waits_until_objects_from_an_earlier_cluster_with_the_same_name_are_deleted()
     {
         var earlier = TestResources.Cluster();
         earlier.Metadata.Uid = "earlier";
@@ -66,7 +66,7 @@ public sealed class OwnershipTests
     }
 
     [Fact]
-    public void Does_not_sign_with_an_authority_of_others()
+    public void Does_not_sign_with_a_CA_that_the_cluster_does_not_own()
     {
         var builder = new ObservationBuilder(TestResources.Cluster(configure: spec => spec.Tls.Enabled = true));
         builder.Secrets = [Secret("store-ca", owner: null)];
@@ -75,7 +75,7 @@ public sealed class OwnershipTests
         builder.Secrets = [Secret("store-ca", builder.Cluster)];
         builder.PlanStep<Step.IssueCertificates>();
 
-        // The operator only reads the Secrets that the spec names.
+        // Secrets named in the spec pass the ownership check, because the operator only reads them.
         var tls = builder.Cluster.Spec.Tls;
         (tls.ServerSecretName, tls.PeerSecretName, tls.OperatorSecretName) = ("own", "own", "own");
         builder.Secrets = [Secret("own", owner: null)];
@@ -83,7 +83,7 @@ public sealed class OwnershipTests
     }
 
     [Fact]
-    public void Ignores_a_disruption_budget_of_others_if_it_does_not_need_one()
+    public void Ignores_an_unowned_disruption_budget_if_the_spec_disables_the_budget()
     {
         var budget = new V1PodDisruptionBudget { Metadata = TestResources.Metadata("store", owner: null) };
         _builder.Objects = [.. _builder.Build().Objects, budget];

@@ -8,8 +8,8 @@ using Raft.Operator.Planning.Tests.Simulated;
 namespace Raft.Operator.Planning.Tests;
 
 /// <summary>
-/// Runs the planner in simulations with random faults and changes of the spec. RAFT_PLANNING_SEED=n replays one simulation, and
-/// RAFT_PLANNING_RUNS=n changes their number.
+/// Runs the planner in simulations with random faults and spec changes. RAFT_PLANNING_SEED=n replays one simulation, and
+/// RAFT_PLANNING_RUNS=n sets the number of simulations.
 /// </summary>
 public sealed class RandomClusterTests(ITestOutputHelper output)
 {
@@ -36,7 +36,7 @@ public sealed class RandomClusterTests(ITestOutputHelper output)
             simulation.Settle();
 
             Assert.Equal(restarts + simulation.Cluster.Spec.Replicas, CountRestarts(simulation));
-            // With one or two members, any restart ends the leadership.
+            // Skip clusters with one or two members, which lose their leader on every restart.
             if (simulation.Cluster.Spec.Replicas > 2)
                 Assert.InRange(simulation.Raft.LeadershipChanges - leadershipChanges, 0, 1);
         }));
@@ -49,7 +49,7 @@ public sealed class RandomClusterTests(ITestOutputHelper output)
             Assert.Equal(
                 [(false, "QuorumHealthy"), (false, "AllHealthy")],
                 simulation.Events.Select(@event => (@event.IsWarning, @event.Reason)).Distinct());
-            // Clusters with one or two members are unavailable while one of them restarts.
+            // Skip clusters with one or two members, which are unavailable whenever a member restarts.
             if (simulation.Cluster.Spec.Replicas < 3)
                 return;
 
@@ -184,7 +184,7 @@ public sealed class RandomClusterTests(ITestOutputHelper output)
                 simulation.Kubernetes.Delete(pod);
                 break;
             case 4:
-                simulation.Log("fault: a user replaces the Service for clients");
+                simulation.Log("fault: a user replaces the client Service");
                 simulation.Kubernetes.Objects.RemoveAll(existing => existing.Metadata.Name == simulation.Names.ClientService);
                 simulation.Kubernetes.Objects.Add(
                     new V1Service { Metadata = TestResources.Metadata(simulation.Names.ClientService, owner: null) });
@@ -216,14 +216,17 @@ public sealed class RandomClusterTests(ITestOutputHelper output)
             claim.Disk.ExitCode = 0;
     }
 
-    /// <summary>Whether the other voters still have a quorum of intact volumes. The operator cannot recover from a greater loss.</summary>
+    /// <summary>
+    /// Whether a quorum of voters would still have intact volumes if this pod lost its volume. The operator cannot recover from a greater
+    /// loss.
+    /// </summary>
     private static bool CanLoseVolume(OperatorSimulation simulation, Pod pod)
     {
         var raft = simulation.Raft;
-        // Until the status records the cluster, the volume of its first member is the only evidence of it.
+        // Until the bootstrap is recorded in the status, the first member's volume is the only evidence that the cluster exists.
         if (simulation.Cluster.Status.Bootstrapped != true)
             return raft.Id is null;
-        // The operator replaces only one damaged member. A user has to decide about several.
+        // Allow only one damaged member at a time, because several damaged members require manual intervention.
         if (raft.Corrupt.Count > 0 || simulation.Kubernetes.Claims.Values.Any(claim => claim.Disk.ExitCode == 74))
             return false;
         var intact = raft.Voters.Count(voter => voter.Ordinal != pod.Ordinal

@@ -4,14 +4,14 @@ using Raft.Operator.Api;
 
 namespace Raft.Operator.Planning.Tests;
 
-/// <summary>Lost pods, nodes and volumes, and the loss of the quorum.</summary>
+/// <summary>Tests recovery from lost pods, nodes and volumes, and the handling of quorum loss.</summary>
 public sealed class RecoveryTests
 {
     [Fact]
-    public void Keeps_the_member_of_a_missing_pod() => Cluster(3).WithPod(2, _ => null).PlanStep<Step.Wait>();
+    public void Keeps_a_member_whose_pod_is_missing() => Cluster(3).WithPod(2, _ => null).PlanStep<Step.Wait>();
 
     [Fact]
-    public void Deletes_the_volume_of_a_removed_member_while_its_pod_runs() =>
+    public void Deletes_the_volume_of_a_removed_member_while_its_pod_is_running() =>
         Assert.Equal("volume-2", Cluster(3).WithoutMember(2).PlanStep<Step.DeleteVolumeClaim>().Uid);
 
     [Theory]
@@ -40,7 +40,7 @@ public sealed class RecoveryTests
     }
 
     [Fact]
-    public void Deletes_the_volume_and_the_pod_on_a_lost_node_after_the_removal_of_the_member()
+    public void Deletes_the_volume_and_the_pod_on_a_lost_node_after_removing_the_member()
     {
         var builder = Cluster(3).WithoutMember(2).WithUnreachableMember(2);
         builder.WithPod(2, pod => pod with { DeletionTimestamp = builder.Now - TimeSpan.FromHours(1), NodeLost = true });

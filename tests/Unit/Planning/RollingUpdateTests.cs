@@ -87,7 +87,7 @@ public sealed class RollingUpdateTests
     }
 
     [Fact]
-    public void Can_be_postponed()
+    public void A_rolling_update_can_be_put_on_hold()
     {
         var builder = Cluster(configure: spec => spec.Updates.Hold = true);
         var previous = new DesiredState(TestResources.Cluster(version: "0"));
@@ -102,7 +102,7 @@ public sealed class RollingUpdateTests
     }
 
     [Fact]
-    public void Waits_for_the_updates_of_other_clusters()
+    public void Waits_for_other_clusters_to_finish_updating()
     {
         var builder = Cluster().WithOutdatedPods(0, 1, 2);
         builder.CanStartRollout = false;
@@ -159,7 +159,7 @@ public sealed class RollingUpdateTests
             builder.WithPod(ordinal, pod => pod with { TemplateHash = TemplateHash.Of(updated.Spec.Template), RestartedAt = request });
         builder.PlanStep<Step.Nothing>();
 
-        // The expansion of volumes replaces the StatefulSet.
+        // Recreating the StatefulSet, as volume expansion does, must not trigger another restart.
         builder.StatefulSet = null;
         var replacement = Assert.IsType<V1StatefulSet>(builder.PlanStep<Step.CreateObject>().Target);
         Assert.Equal(TemplateHash.Of(updated.Spec.Template), TemplateHash.Of(replacement.Spec.Template));

@@ -5,7 +5,7 @@ namespace Raft.Operator.Planning.Tests;
 public sealed class ScalingTests
 {
     [Fact]
-    public void Completes_the_addition_of_a_learner_after_a_crash_of_the_operator()
+    public void Finishes_adding_a_learner_after_an_operator_crash()
     {
         var builder = Cluster(4).WithUninitializedMember(3)
             .WithMember(3, learner: true, started: false).WithVolume(3, volume => volume with { Joining = true });
@@ -39,7 +39,7 @@ public sealed class ScalingTests
     }
 
     [Fact]
-    public void Deletes_the_claim_of_a_removed_member_before_its_ordinal_is_used_again()
+    public void Deletes_the_PVC_of_a_removed_member_before_reusing_its_ordinal()
     {
         var builder = Cluster(4, members: 3).WithVolume(3, volume => volume with { MemberId = ObservationBuilder.Id(3) });
 
@@ -57,7 +57,7 @@ public sealed class ScalingTests
     }
 
     [Fact]
-    public void Does_not_remove_a_healthy_member_if_the_others_have_no_quorum() =>
+    public void Does_not_remove_a_healthy_member_if_the_cluster_would_lose_quorum() =>
         Cluster(2, members: 3).WithUnreachableMember(1).PlanStep<Step.Wait>();
 
     [Fact]

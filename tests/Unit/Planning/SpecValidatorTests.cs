@@ -19,7 +19,7 @@ public sealed class SpecValidatorTests
         ["spec.clientService.externalNames contains 'https://db', which is neither a DNS name nor an IP address"] = spec =>
             spec.ClientService = new ClientServiceSpec { ExternalNames = ["db.example.com", "::1", "https://db"] },
         ["spec.serverOptions.extraFlags.--name is reserved for the operator"] = spec => spec.ServerOptions = ExtraFlag("--name"),
-        // This flag would reject the certificate of the operator.
+        // This flag would make the members reject the operator's certificate.
         ["spec.serverOptions.extraFlags.client-cert-allowed-hostname is reserved for the operator"] = spec =>
             spec.ServerOptions = ExtraFlag("client-cert-allowed-hostname"),
         ["spec.serverOptions.extraFlags.a b is not a valid flag name"] = spec => spec.ServerOptions = ExtraFlag("a b"),

@@ -37,7 +37,7 @@ public sealed class StatusTests
     [Theory]
     [InlineData("4Gi", null)]
     [InlineData("8Gi", "fast")]
-    public void Rejects_a_smaller_volume_and_another_storage_class(string size, string? storageClass)
+    public void Rejects_a_smaller_volume_and_a_different_storage_class(string size, string? storageClass)
     {
         var builder = Cluster(spec =>
         {
@@ -92,18 +92,20 @@ public sealed class StatusTests
     [Theory]
     [InlineData(95, typeof(Step.Nothing))]
     [InlineData(80, typeof(Step.DisarmNoSpaceAlarm))]
-    public void The_alarm_ends_after_enough_space_has_become_available(int usedPercent, Type expected) =>
+    public void The_alarm_is_disarmed_once_enough_space_is_available(int usedPercent, Type expected) =>
         Assert.IsType(expected, Cluster().WithNoSpaceAlarm(usedPercent).Plan().Step);
 
     [Fact]
     public void The_alarm_remains_while_a_member_is_unreachable() =>
         Assert.IsNotType<Step.DisarmNoSpaceAlarm>(Cluster().WithNoSpaceAlarm(80).WithUnreachableMember(2).Plan().Step);
 
-    /// <summary>The creation of a cluster or an active alarm can last longer than the grace period.</summary>
+    /// <summary>
+    /// Time that the cluster has already been unavailable because of its creation or an alarm must not count towards the grace period.
+    /// </summary>
     [Theory]
     [InlineData("Creating")]
     [InlineData("ReadOnly")]
-    public void The_grace_period_of_a_lost_quorum_starts_when_the_quorum_is_lost(string reason)
+    public void Earlier_unavailability_does_not_shorten_the_quorum_loss_grace_period(string reason)
     {
         var builder = Cluster().WithUnknownMemberList();
         builder.Cluster.Status.Conditions =

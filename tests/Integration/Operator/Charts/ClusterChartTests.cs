@@ -39,7 +39,7 @@ public sealed class ClusterChartTests(ApiServer server)
         Assert.Equal("x", cluster.Spec.PodLabels!["team"]);
     }
 
-    /// <summary>OpenShift assigns the IDs. They can have ten digits, which Helm would render in scientific notation.</summary>
+    /// <summary>On OpenShift, the IDs are either omitted or ten digits long. Helm must not render them in scientific notation.</summary>
     [Theory]
     [InlineData("", 65532L, 65532L)]
     [InlineData("securityContext.runAsUser=null,securityContext.runAsGroup=null,securityContext.fsGroup=null", null, null)]
@@ -64,7 +64,7 @@ public sealed class ClusterChartTests(ApiServer server)
     }
 
     [Fact]
-    public async Task Rejects_numbers_as_values_of_extra_flags() =>
+    public async Task Rejects_numeric_values_for_extra_flags() =>
         // Helm would render 2000000 as 2e+06, which the server does not accept.
         Assert.Contains("Expected: string", (await Assert.ThrowsAsync<InvalidOperationException>(() =>
             RenderAsync("--set", "serverOptions.extraFlags.max-request-bytes=2000000"))).Message, StringComparison.Ordinal);
@@ -75,7 +75,7 @@ public sealed class ClusterChartTests(ApiServer server)
     [InlineData("tls.enabled=true", "Secret charted-client-tls")]
     [InlineData("storage.retention.whenDeleted=Delete", "volumes are deleted, too")]
     [InlineData("storage.retention.whenDeleted=Retain", "volumes are retained")]
-    public async Task The_notes_describe_the_values(string setting, string expected) =>
+    public async Task The_install_notes_reflect_the_values(string setting, string expected) =>
         Assert.Contains(expected, await Helm.NotesAsync(server, "charts/raft-cluster", "--set", setting), StringComparison.Ordinal);
 
     private static async Task<RaftCluster> RenderAsync(params string[] settings)

@@ -21,12 +21,12 @@ public sealed class GeneratedFilesTests
     }
 
     [Fact]
-    public void The_folder_crds_contains_only_generated_files() =>
+    public void The_crds_folder_contains_only_generated_files() =>
         Assert.Equal(
             GeneratedFiles.All().Select(file => file.Path).Where(path => path.StartsWith("crds/", StringComparison.Ordinal)),
             Directory.GetFiles(Repository.Find("crds")).Select(path => $"crds/{Path.GetFileName(path)}"));
 
-    /// <summary>`kubectl explain` shows these descriptions. Types of Kubernetes have none.</summary>
+    /// <summary><c>kubectl explain</c> shows these descriptions. The fields of embedded Kubernetes types are exempt.</summary>
     [Fact]
     public void Every_field_has_a_description()
     {

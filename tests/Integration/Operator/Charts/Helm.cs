@@ -6,10 +6,10 @@ namespace Raft.Operator.Host.Tests;
 
 internal static class Helm
 {
-    /// <summary>Runs Helm and returns its output. Throws with its error output if it fails.</summary>
+    /// <summary>Runs Helm and returns its output. On failure, throws an exception that includes stderr.</summary>
     public static Task<string> RunAsync(params string[] arguments) => Tool.RunAsync("helm", arguments);
 
-    /// <summary>Returns the notes that Helm prints after the installation of a chart.</summary>
+    /// <summary>Returns the notes that Helm prints after installing a chart.</summary>
     public static async Task<string> NotesAsync(ApiServer server, string chart, params string[] settings) =>
         (await RunAsync([
             "install", "charted", Repository.Find(chart), "--dry-run=client", "--kubeconfig", server.Kubeconfig, "--namespace", "x",

@@ -31,7 +31,7 @@ public sealed class OperatorChartTests(ApiServer server)
     }
 
     [Fact]
-    public async Task Limits_the_permissions_to_the_watched_namespace_except_for_nodes_and_storage_classes()
+    public async Task Limits_the_permissions_to_the_watched_namespace_except_for_cluster_scoped_resources()
     {
         var objects = await RenderAsync("watchNamespaces={only}");
         Assert.Equal(
@@ -41,7 +41,7 @@ public sealed class OperatorChartTests(ApiServer server)
     }
 
     [Fact]
-    public async Task Each_of_several_watched_namespaces_has_its_own_operator_lease_and_roles()
+    public async Task Each_watched_namespace_has_its_own_operator_lease_and_roles()
     {
         var objects = await RenderAsync("watchNamespaces={a,b}");
         var operators = objects.OfType<V1Deployment>().ToList();
@@ -52,7 +52,7 @@ public sealed class OperatorChartTests(ApiServer server)
             var arguments = each.Spec.Template.Spec.Containers.Single().Args;
             Assert.Contains($"--namespace={watched}", arguments);
             Assert.Contains($"--lease-namespace={watched}", arguments);
-            // With equal selectors, each Deployment would count the pods of the other.
+            // The selectors must differ, or each Deployment would match the other's pods.
             Assert.Equal(watched, each.Spec.Selector.MatchLabels["raft.io/watched-namespace"]);
             Assert.All(each.Spec.Selector.MatchLabels, label => Assert.Equal(label.Value, each.Spec.Template.Metadata.Labels[label.Key]));
         });
@@ -72,7 +72,7 @@ public sealed class OperatorChartTests(ApiServer server)
     }
 
     [Fact]
-    public async Task Omits_validation_rules_for_Kubernetes_versions_without_them()
+    public async Task Omits_validation_rules_for_Kubernetes_versions_that_do_not_support_them()
     {
         var old = await Helm.RunAsync("template", "raft-operator", Repository.Find("charts/raft-operator"), "--kube-version", "1.24.9");
         Assert.Contains("kind: CustomResourceDefinition", old, StringComparison.Ordinal);
@@ -119,7 +119,7 @@ public sealed class OperatorChartTests(ApiServer server)
     [Fact]
     public async Task The_notes_contain_a_valid_example()
     {
-        // The definition on this server belongs to another release.
+        // Skip the CRD, because another release already owns it on this server.
         var notes = await Helm.NotesAsync(server, "charts/raft-operator", "--set", "crds.install=false");
         var example = string.Join(
             '\n', notes.Split("<<EOF\n")[1].Split("EOF")[0].Split('\n').Select(line => line.Length > 2 ? line[2..] : line));
@@ -142,7 +142,7 @@ public sealed class OperatorChartTests(ApiServer server)
         await HelmAsync(space, "uninstall", "other");
     }
 
-    /// <summary>Helm rejects an installation with objects that belong to others.</summary>
+    /// <summary>The chart must skip a CRD that the release does not own, because Helm would otherwise reject the installation.</summary>
     [Fact]
     public async Task Updates_only_its_own_definition_and_never_deletes_it()
     {
@@ -157,7 +157,7 @@ public sealed class OperatorChartTests(ApiServer server)
             new V1Patch(unowned, V1Patch.PatchType.MergePatch), Definition, cancellationToken: TestContext.Current.CancellationToken);
         await VerifyAsync("belongs to no release, as after kubectl apply -f crds/");
 
-        // The definition is part of the previous revision of this release, but not of the next one.
+        // This upgrade drops the CRD from the release, but must not delete it.
         await HelmAsync(ApiServer.OperatorNamespace, "upgrade", "raft-operator", Repository.Find("charts/raft-operator"));
         Assert.Null((await DefinitionAsync()).Metadata.DeletionTimestamp);
 
@@ -189,7 +189,7 @@ public sealed class OperatorChartTests(ApiServer server)
             (await server.Admin.CoreV1.ListNamespacedSecretAsync(space, cancellationToken: TestContext.Current.CancellationToken)).Items);
     }
 
-    /// <summary>Kubernetes removes beta versions after a few releases.</summary>
+    /// <summary>The chart avoids beta API versions, because Kubernetes removes them after a few releases.</summary>
     [Fact]
     public async Task Uses_stable_API_versions() =>
         Assert.All(

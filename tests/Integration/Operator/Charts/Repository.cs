@@ -2,7 +2,7 @@
 
 namespace Raft.Operator.Host.Tests;
 
-/// <summary>Finds files of the repository from the folder of the compiled tests.</summary>
+/// <summary>Locates repository files by searching upwards from the test binary's directory.</summary>
 internal static class Repository
 {
     private static readonly string Root = FindRoot();

@@ -10,9 +10,9 @@ using k8s.Models;
 namespace Raft.Operator.Host.Tests.Kubernetes;
 
 /// <summary>
-/// A complete kube-apiserver without nodes and controllers. The operator's chart is installed in it, so the operator has only the
-/// permissions that the chart grants. It is version 1.20, the latest one in Debian's source packages: see <see
-/// cref="CustomResourceServer"/>.
+/// A real kube-apiserver without nodes or controllers. The operator chart is installed, so the operator has only the permissions that the
+/// chart grants. The server is version 1.20, the latest in Debian's source packages; <see cref="CustomResourceServer"/> covers newer
+/// validation.
 /// </summary>
 public sealed class ApiServer : IAsyncLifetime
 {
@@ -28,7 +28,7 @@ public sealed class ApiServer : IAsyncLifetime
     /// <summary>A client with all permissions.</summary>
     public IKubernetes Admin { get; private set; } = null!;
 
-    /// <summary>Port on 127.0.0.1.</summary>
+    /// <summary>The API server's port on 127.0.0.1.</summary>
     public int Port => _processes.Port;
 
     /// <summary>A kubeconfig with all permissions.</summary>
@@ -39,7 +39,7 @@ public sealed class ApiServer : IAsyncLifetime
         var binaries = Environment.GetEnvironmentVariable("RAFT_KUBERNETES_BIN") ?? await BuiltProgramsAsync();
         var apiServer = ServerProcesses.Find(
             "kube-apiserver", Path.Combine(binaries, "kube-apiserver"),
-            "run tests/EndToEnd/cluster/plain/build-kubernetes.sh, or set RAFT_KUBERNETES_BIN to a folder that contains it");
+            "run tests/EndToEnd/cluster/plain/build-kubernetes.sh, or set RAFT_KUBERNETES_BIN to the directory that contains it");
         var etcd = _processes.StartEtcd();
         using (var key = RSA.Create(2048)) await File.WriteAllTextAsync(_processes.Inside("accounts.key"), key.ExportRSAPrivateKeyPem());
         await File.WriteAllTextAsync(
@@ -49,7 +49,7 @@ public sealed class ApiServer : IAsyncLifetime
             {OperatorToken},system:serviceaccount:{OperatorNamespace}:raft-operator,2,"system:serviceaccounts,system:authenticated"
 
             """);
-        // Without controllers, service accounts have no tokens.
+        // Use static tokens and disable ServiceAccount admission, because no controller is running to issue service account tokens.
         _processes.Start(
             apiServer, $"--etcd-servers={etcd}", $"--secure-port={_processes.Port}", "--bind-address=127.0.0.1",
             $"--cert-dir={_processes.Inside("certificates")}", "--service-cluster-ip-range=10.0.0.0/16", "--authorization-mode=RBAC",
@@ -81,7 +81,9 @@ public sealed class ApiServer : IAsyncLifetime
         return file;
     }
 
-    /// <summary>Permits the operator to keep its lease in a namespace, so that it does not compete with that of another test.</summary>
+    /// <summary>
+    /// Allows the operator to keep its lease in the given namespace, so that operators in different tests do not compete for one lease.
+    /// </summary>
     public async Task PermitLeasesAsync(string @namespace)
     {
         await Admin.RbacAuthorizationV1.CreateNamespacedRoleAsync(
@@ -119,7 +121,7 @@ public sealed class ApiServer : IAsyncLifetime
         await _processes.VerifyRunningAsync();
         try
         {
-            // RBAC creates its default roles after the start. Until then, it rejects even the administrator.
+            // The default RBAC roles are created shortly after startup. The server is not usable until they exist.
             await Admin.CoreV1.ReadNamespaceAsync("default");
             await Admin.RbacAuthorizationV1.ReadClusterRoleAsync("cluster-admin");
             return true;
@@ -130,7 +132,7 @@ public sealed class ApiServer : IAsyncLifetime
         }
     }
 
-    /// <summary>Reads the folder of the built Kubernetes programs from <c>settings.sh</c>.</summary>
+    /// <summary>Reads the location of the Kubernetes binaries from <c>settings.sh</c>.</summary>
     private static async Task<string> BuiltProgramsAsync()
     {
         var start = new ProcessStartInfo("bash") { RedirectStandardOutput = true };

@@ -9,8 +9,8 @@ using k8s.Autorest;
 namespace Raft.Operator.Host.Tests.Kubernetes;
 
 /// <summary>
-/// An API server for custom resources with the validation of a current Kubernetes version. The CustomResourceDefinition of this repository
-/// is applied to it.
+/// An API server that serves only custom resources and validates them as a current Kubernetes version does. The RaftCluster CRD is
+/// preinstalled.
 /// </summary>
 public sealed class CustomResourceServer : IAsyncLifetime
 {
@@ -39,14 +39,14 @@ public sealed class CustomResourceServer : IAsyncLifetime
         await KubectlAsync(["wait", "--for=condition=Established", "--timeout=60s", "-f", Repository.Find(Definition)]);
     }
 
-    /// <summary>Skips the current test if the server does not compile with the latest libraries of Debian unstable.</summary>
+    /// <summary>Skips the current test if the server does not compile with the latest libraries in Debian unstable.</summary>
     public void SkipIfUnavailable()
     {
         if (IsSkipped())
             Assert.Skip(File.ReadAllText(Path.Combine(Folder, "skip")));
     }
 
-    /// <summary>Runs kubectl and returns its output. Throws with its error output if it fails.</summary>
+    /// <summary>Runs kubectl and returns its output. On failure, throws an exception that includes stderr.</summary>
     public Task<string> KubectlAsync(IEnumerable<string> arguments, string? input = null) =>
         Tool.RunAsync("kubectl", ["--kubeconfig", _processes.Kubeconfig, .. arguments], input);
 

@@ -7,7 +7,7 @@ using k8s;
 
 namespace Raft.Operator.Host.Tests.Kubernetes;
 
-/// <summary>An API server and its etcd, as child processes with a temporary folder.</summary>
+/// <summary>Runs an API server and its etcd as child processes in a temporary directory.</summary>
 internal sealed class ServerProcesses : IAsyncDisposable
 {
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("raft-api-server-");
@@ -16,7 +16,7 @@ internal sealed class ServerProcesses : IAsyncDisposable
     /// <summary>Port of the API server on 127.0.0.1.</summary>
     public int Port { get; } = FreePort();
 
-    /// <summary>A kubeconfig for kubectl and helm, once <see cref="WriteKubeconfigAsync"/> has written it.</summary>
+    /// <summary>The kubeconfig path for kubectl and helm. <see cref="WriteKubeconfigAsync"/> creates the file.</summary>
     public string Kubeconfig => Inside("kubeconfig");
 
     /// <summary>Starts etcd and returns its URL.</summary>
@@ -30,10 +30,10 @@ internal sealed class ServerProcesses : IAsyncDisposable
         return client;
     }
 
-    /// <summary>Starts a program that writes its output to a log in the folder.</summary>
+    /// <summary>Starts a process and redirects its output to a log file in the temporary directory.</summary>
     public void Start(string program, params string[] arguments)
     {
-        // The shell redirects the output and then replaces itself with the program.
+        // The shell redirects the output and then replaces itself with the binary.
         var name = Path.GetFileName(program);
         var start = new ProcessStartInfo("/bin/sh") { WorkingDirectory = _folder.FullName };
         foreach (var argument in (string[])["-c", $"exec \"$0\" \"$@\" > '{name}.log' 2>&1", program, .. arguments])
@@ -41,7 +41,7 @@ internal sealed class ServerProcesses : IAsyncDisposable
         _processes.Add((name, Process.Start(start)!));
     }
 
-    /// <summary>Throws with the log of a process that has exited.</summary>
+    /// <summary>Throws if a process has exited. The exception includes the process log.</summary>
     public async Task VerifyRunningAsync()
     {
         foreach (var (name, process) in _processes)

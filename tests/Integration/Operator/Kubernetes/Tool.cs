@@ -7,12 +7,12 @@ namespace Raft.Operator.Host.Tests.Kubernetes;
 /// <summary>Runs helm and kubectl.</summary>
 internal static class Tool
 {
-    /// <summary>Folder for everything that the test scripts download or build: raft_cache in tests/prerequisites.sh.</summary>
+    /// <summary>The cache directory for test downloads and builds. It must match raft_cache in tests/prerequisites.sh.</summary>
     public static readonly string Cache = Path.Combine(
         Environment.GetEnvironmentVariable("XDG_CACHE_HOME")
         ?? Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), ".cache"), "raft");
 
-    /// <summary>Runs a command and returns its output. Throws with its error output if it fails.</summary>
+    /// <summary>Runs a command and returns its output. On failure, throws an exception that includes stderr.</summary>
     public static async Task<string> RunAsync(string name, IEnumerable<string> arguments, string? input = null)
     {
         var start = new ProcessStartInfo(Find(name))
@@ -34,7 +34,7 @@ internal static class Tool
             : throw new InvalidOperationException($"{name} {string.Join(' ', start.ArgumentList)}: {errors}");
     }
 
-    // The cache comes first: its versions are the tested ones, and kubectl 1.20 cannot find custom resources on a current server.
+    // Prefer the tested versions in the cache. PATH may have kubectl 1.20, which cannot discover custom resources on a current server.
     private static string Find(string name) =>
         (Environment.GetEnvironmentVariable("PATH") ?? string.Empty).Split(':').Prepend(Path.Combine(Cache, "tools"))
             .Select(folder => Path.Combine(folder, name)).FirstOrDefault(File.Exists)

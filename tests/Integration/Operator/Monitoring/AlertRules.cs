@@ -6,10 +6,10 @@ using k8s;
 
 namespace Raft.Operator.Host.Tests.Monitoring;
 
-/// <summary>The <c>spec</c> of a PrometheusRule, which is a rule file of Prometheus.</summary>
+/// <summary>The <c>spec</c> of a PrometheusRule, which has the same format as a Prometheus rule file.</summary>
 internal sealed class AlertRules
 {
-    /// <summary>Namespace and name of the cluster in the rules.</summary>
+    /// <summary>The namespace and cluster name that the rules are rendered for.</summary>
     public const string Namespace = "x", Cluster = "db";
 
     private static readonly JsonSerializerOptions Json = new()
@@ -39,7 +39,7 @@ internal sealed class AlertRules
         return new AlertRules { Groups = [.. ofCluster.Groups, .. ofOperator.Groups] };
     }
 
-    /// <summary>Returns the content of a rule file. JSON is valid YAML.</summary>
+    /// <summary>Serializes the rules as JSON, which Prometheus accepts because JSON is valid YAML.</summary>
     public string ToJson() => JsonSerializer.Serialize(new { Groups }, Json);
 
     public sealed class Resource

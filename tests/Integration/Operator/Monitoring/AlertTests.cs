@@ -7,7 +7,7 @@ using Raft.Operator.Host.Tests.Kubernetes;
 namespace Raft.Operator.Host.Tests.Monitoring;
 
 /// <summary>
-/// Each alert of the charts fires on series that violate its condition, and not on others. <c>promtool</c> evaluates the rules.
+/// Uses <c>promtool</c> to verify that each alert in the charts fires on unhealthy series and stays quiet on healthy series.
 /// </summary>
 public sealed partial class AlertTests
 {
@@ -18,13 +18,14 @@ public sealed partial class AlertTests
     private const string Bucket = "etcd_disk_wal_fsync_duration_seconds_bucket";
 
     /// <summary>
-    /// A series with one sample per minute, such as <c>up{pod="db-0"} 1x200</c> or, for a growing counter, <c>0+60x200</c>.
+    /// A test case for one alert. Each series has one sample per minute, such as <c>up{pod="db-0"} 1x200</c> or, for a growing counter,
+    /// <c>0+60x200</c>.
     /// </summary>
     /// <param name="Name">Name of the alert.</param>
     /// <param name="Firing">Series on which the alert fires.</param>
-    /// <param name="Quiet">Similar series on which it does not.</param>
-    /// <param name="Value">The value of the expression, as the annotations contain it.</param>
-    /// <param name="Label">A label of the alert in addition to the namespace and the cluster.</param>
+    /// <param name="Quiet">Similar series on which the alert must not fire.</param>
+    /// <param name="Value">The expression value as it is formatted in the annotations.</param>
+    /// <param name="Label">An expected alert label in addition to namespace and cluster.</param>
     private sealed record Case(string Name, string[] Firing, string[] Quiet, string Value = "", (string Name, string Value)? Label = null);
 
     private static readonly Case[] Cases =
@@ -76,7 +77,7 @@ public sealed partial class AlertTests
 
     [Theory]
     [MemberData(nameof(Names))]
-    public async Task Fires_only_if_its_condition_is_violated(string name)
+    public async Task Each_alert_fires_only_on_unhealthy_series(string name)
     {
         var rules = await AlertRules.RenderAllAsync();
         var alert = rules.Alerts.Single(each => each.Name == name);
@@ -143,7 +144,7 @@ public sealed partial class AlertTests
     }
 
     /// <summary>
-    /// A label or the value in an annotation, such as <c>{{ $labels.pod }}</c> or <c>{{ $value | humanizePercentage }}</c>.
+    /// Matches a label or value placeholder in an annotation, such as <c>{{ $labels.pod }}</c> or <c>{{ $value | humanizePercentage }}</c>.
     /// </summary>
     [GeneratedRegex(@"\{\{ \$(labels\.(?<label>\w+)|value[^}]*) \}\}")]
     private static partial Regex Placeholder();

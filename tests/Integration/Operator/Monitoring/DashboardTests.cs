@@ -4,7 +4,7 @@ using System.Text.Json;
 
 namespace Raft.Operator.Host.Tests.Monitoring;
 
-/// <summary>The dashboard of the chart raft-cluster. <see cref="PrometheusTests"/> evaluates its queries.</summary>
+/// <summary>Tests the raft-cluster chart's dashboard. <see cref="PrometheusTests"/> evaluates its queries.</summary>
 public sealed class DashboardTests
 {
     private static readonly JsonElement Dashboard =

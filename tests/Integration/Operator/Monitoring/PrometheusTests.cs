@@ -11,8 +11,8 @@ using Raft.Protocol.Etcd;
 namespace Raft.Operator.Host.Tests.Monitoring;
 
 /// <summary>
-/// A real Prometheus scrapes a real cluster and the real operator, and evaluates the alerts of the charts. Without nodes, the members run
-/// as local processes, with the labels that the PodMonitor adds.
+/// A real Prometheus scrapes a real cluster and the real operator, and evaluates the charts' alerting rules. The test has no Kubernetes
+/// nodes, so the members run as local processes, with the labels that the PodMonitor adds.
 /// </summary>
 public sealed partial class PrometheusTests(ApiServer server) : IAsyncLifetime
 {
@@ -29,7 +29,7 @@ public sealed partial class PrometheusTests(ApiServer server) : IAsyncLifetime
     public async ValueTask InitializeAsync()
     {
         _namespace = await server.NewNamespaceAsync();
-        // A low number of entries before each snapshot causes flushes, which are otherwise rare.
+        // A low snapshot count forces store flushes, so that the flush metrics have data.
         var starting = LocalCluster.StartAsync(ServerProgram.Raft.With("--quota-backend-bytes=4194304", "--snapshot-count=100"), size: 3);
         _operator = await RunningOperator.StartAsync(server, _namespace);
         await new Clusters(server, _namespace).CreateAsync(AlertRules.Cluster);
@@ -58,7 +58,7 @@ public sealed partial class PrometheusTests(ApiServer server) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Every_query_returns_data_and_the_alerts_fire_during_an_outage_and_with_a_full_quota()
+    public async Task Every_query_returns_data_and_the_alerts_fire_during_an_outage_and_when_the_quota_is_exceeded()
     {
         using (var enough = CancellationTokenSource.CreateLinkedTokenSource(Stop))
         {
@@ -89,7 +89,7 @@ public sealed partial class PrometheusTests(ApiServer server) : IAsyncLifetime
         async () => await _prometheus.CountAsync(
             $"ALERTS{{alertname=\"{alert}\", alertstate=\"firing\", namespace=\"{_namespace}\"}}") > 0 == isFiring);
 
-    /// <summary>The queries of all panels and variables, with the values that Grafana inserts.</summary>
+    /// <summary>Returns the queries of all panels, with the Grafana variables substituted.</summary>
     private IEnumerable<string> DashboardQueries()
     {
         using var dashboard = JsonDocument.Parse(File.ReadAllText(Repository.Find("charts/raft-cluster/files/dashboard.json")));
@@ -105,13 +105,15 @@ public sealed partial class PrometheusTests(ApiServer server) : IAsyncLifetime
         ];
     }
 
-    /// <summary>The selectors of all alerts. A problem that does not exist yet has no series, so the labels for it are ignored.</summary>
+    /// <summary>
+    /// Returns the series selectors of all alerts. Matchers for failure states are removed, because a healthy cluster has no such series.
+    /// </summary>
     private IEnumerable<string> AlertSelectors() =>
         from alert in _rules.Alerts
         from Match selector in Selector().Matches(alert.Expr)
         select ProblemLabel().Replace(selector.Value, "");
 
-    /// <summary>Writes, reads and fails until it is cancelled.</summary>
+    /// <summary>Sends writes, reads and invalid requests until cancelled.</summary>
     private async Task SendRequestsAsync(CancellationToken enough)
     {
         var kv = new KV.KVClient(_cluster.GetChannel(_cluster.Members[0]));
@@ -129,7 +131,7 @@ public sealed partial class PrometheusTests(ApiServer server) : IAsyncLifetime
         var value = new byte[1024 * 1024];
         while (true)
         {
-            Random.Shared.NextBytes(value); // the store compresses values
+            Random.Shared.NextBytes(value); // random data, because the store compresses values
             try
             {
                 await kv.PutAsync(new() { Key = Key, Value = ByteString.CopyFrom(value) }, cancellationToken: Stop);
@@ -141,7 +143,7 @@ public sealed partial class PrometheusTests(ApiServer server) : IAsyncLifetime
         }
     }
 
-    /// <summary>The steps of <c>docs/runbooks/RaftNoSpace.md</c>.</summary>
+    /// <summary>Frees space by following <c>docs/runbooks/RaftNoSpace.md</c>.</summary>
     private async Task FreeSpaceAsync()
     {
         var channel = _cluster.GetChannel(await _cluster.WaitForLeaderAsync());
@@ -151,7 +153,7 @@ public sealed partial class PrometheusTests(ApiServer server) : IAsyncLifetime
         foreach (var member in _cluster.Members)
             await new Maintenance.MaintenanceClient(_cluster.GetChannel(member)).DefragmentAsync(new(), cancellationToken: Stop);
 
-        // Each member has raised an alarm of its own.
+        // Each member has raised its own alarm, so disarm all of them.
         var raised = await maintenance.AlarmAsync(new() { Action = AlarmRequest.Types.AlarmAction.Get }, cancellationToken: Stop);
         foreach (var alarm in raised.Alarms)
         {
@@ -160,7 +162,7 @@ public sealed partial class PrometheusTests(ApiServer server) : IAsyncLifetime
         }
     }
 
-    /// <summary>The name of a metric and its labels.</summary>
+    /// <summary>Matches a metric name followed by its label matchers.</summary>
     [GeneratedRegex(@"\w+\{[^}]*\}")]
     private static partial Regex Selector();
 

@@ -8,8 +8,8 @@ using System.Text.Json;
 namespace Raft.Operator.Host.Tests.Scale;
 
 /// <summary>
-/// Injects faults between the operator and the API server: delayed watch events, 410 Gone, and outages. It also records successful writes, to
-/// find steps that were executed twice.
+/// Injects faults between the operator and the API server: delayed watch events, 410 Gone, and outages. It also records successful writes,
+/// to find steps that were executed twice.
 /// </summary>
 internal sealed class ApiFaults : DelegatingHandler
 {
@@ -18,22 +18,23 @@ internal sealed class ApiFaults : DelegatingHandler
     private volatile bool _isDown;
     private int _gone;
 
-    /// <summary>Delay of all watch events.</summary>
+    /// <summary>The delay that is added to every watch event.</summary>
     public TimeSpan WatchDelay { get; set; }
 
     /// <summary>
-    /// Writes with the same content that succeeded more than once. Budgets are excluded, because their limit changes with each membership change.
+    /// Identical writes that succeeded more than once. PodDisruptionBudgets are excluded, because their limit changes with each membership
+    /// change.
     /// </summary>
     public IEnumerable<string> RepeatedWrites => _writes.Where(write => write.Value > 1).Select(write => write.Key);
 
-    /// <summary>Ends all watches, and rejects the next ones because the server no longer has their version.</summary>
+    /// <summary>Closes all watches and fails the given number of subsequent watch requests with 410 Gone.</summary>
     public void Expire(int watches)
     {
         Interlocked.Exchange(ref _gone, watches);
         EndConnections();
     }
 
-    /// <summary>Interrupts all connections, as a restart of the API server does.</summary>
+    /// <summary>Simulates an API server restart by closing all connections and failing requests for the given duration.</summary>
     public async Task RestartAsync(TimeSpan duration, CancellationToken cancellationToken)
     {
         _isDown = true;
@@ -52,7 +53,7 @@ internal sealed class ApiFaults : DelegatingHandler
             return new HttpResponseMessage(HttpStatusCode.Gone) { Content = new StringContent("{}") };
         var write = await DescribeAsync(request);
         var response = await base.SendAsync(request, cancellationToken);
-        // If a response is lost, the operator has to repeat the request.
+        // Do not count a write whose response was lost, because the operator has to retry it.
         if (connection.IsCancellationRequested)
             throw new HttpRequestException("the API server has closed the connection");
         if (write is not null && response.IsSuccessStatusCode)
@@ -70,7 +71,7 @@ internal sealed class ApiFaults : DelegatingHandler
 
     private void EndConnections() => Interlocked.Exchange(ref _connections, new CancellationTokenSource()).Cancel();
 
-    /// <summary>Returns null for reads, and for writes that can be repeated.</summary>
+    /// <summary>Returns a key for detecting duplicate writes, or null for reads and for writes that may legitimately be repeated.</summary>
     private static async Task<string?> DescribeAsync(HttpRequestMessage request)
     {
         var path = request.RequestUri!.AbsolutePath;
@@ -82,12 +83,12 @@ internal sealed class ApiFaults : DelegatingHandler
         var body = await request.Content.ReadAsStringAsync();
         if (!path.Contains("/secrets", StringComparison.Ordinal))
             return $"{request.Method} {path} {body}";
-        // Each certificate is different.
+        // Identify Secrets by name, because a repeated write would contain a different certificate.
         using var secret = JsonDocument.Parse(body);
         return $"{request.Method} {path} {secret.RootElement.GetProperty("metadata").GetProperty("name")}";
     }
 
-    /// <summary>Delivers each line of a watch after the delay.</summary>
+    /// <summary>Wraps a watch response so that each event is delivered with the configured delay.</summary>
     private StreamContent Delay(HttpContent content, CancellationToken connection)
     {
         var pipe = new Pipe(new PipeOptions(pauseWriterThreshold: 0));

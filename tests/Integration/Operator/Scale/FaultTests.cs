@@ -9,8 +9,8 @@ using Raft.Operator.Host.Tests.Kubernetes;
 namespace Raft.Operator.Host.Tests.Scale;
 
 /// <summary>
-/// The operator creates and updates clusters while its caches are outdated, watches expire, the API server restarts and the lease is lost. No
-/// step may be executed twice, and no step may be unsafe. FAULT_DELAY sets the delay of the caches in seconds.
+/// The operator creates and updates clusters while its caches are stale, watches expire, the API server restarts and the lease is lost. No
+/// step may be executed twice, and no step may be unsafe. FAULT_DELAY sets the cache lag in seconds.
 /// </summary>
 [Collection(nameof(SimulatedMembers))]
 public sealed class FaultTests(ApiServer server)
@@ -24,7 +24,7 @@ public sealed class FaultTests(ApiServer server)
     private static CancellationToken Stop => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task Executes_no_step_twice_and_no_unsafe_step_with_outdated_caches()
+    public async Task Stale_caches_cause_no_duplicate_or_unsafe_steps()
     {
         var @namespace = await server.NewNamespaceAsync();
         await server.PermitLeasesAsync(@namespace);
@@ -72,7 +72,7 @@ public sealed class FaultTests(ApiServer server)
         }
     }
 
-    /// <summary>Another holder keeps the lease until the operator has given up, and then releases it.</summary>
+    /// <summary>Assigns the lease to another holder until the operator stops leading, and then releases it.</summary>
     private async Task StealLeaseAsync(string @namespace, CancellationToken cancellationToken)
     {
         await SetHolderAsync("thief", 15);

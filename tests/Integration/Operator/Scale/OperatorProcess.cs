@@ -8,7 +8,7 @@ using Raft.Operator.Host.Tests.Kubernetes;
 
 namespace Raft.Operator.Host.Tests.Scale;
 
-/// <summary>The operator as a process of its own, whose memory and requests can be measured.</summary>
+/// <summary>Runs the operator in a separate process, so that its memory use and API requests can be measured.</summary>
 internal sealed class OperatorProcess : IAsyncDisposable
 {
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("raft-operator-");
@@ -69,7 +69,7 @@ internal sealed class OperatorProcess : IAsyncDisposable
         return process;
     }
 
-    /// <summary>Returns the number of requests to the API server since the start.</summary>
+    /// <summary>Returns the number of API requests since the operator started.</summary>
     public async Task<double> CountRequestsAsync()
     {
         var metrics = await _http.GetStringAsync(new Uri("/metrics", UriKind.Relative));

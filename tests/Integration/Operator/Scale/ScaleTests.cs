@@ -8,16 +8,16 @@ using Raft.Operator.Host.Tests.Kubernetes;
 namespace Raft.Operator.Host.Tests.Scale;
 
 /// <summary>
-/// One operator manages many clusters on a real API server. Their pods and members are simulated. SCALE_CLUSTERS sets the number of clusters;
-/// <c>make scale</c> runs 1,000.
+/// One operator manages many clusters on a real API server. Their pods and members are simulated. SCALE_CLUSTERS sets the number of
+/// clusters; <c>make scale</c> runs 1,000.
 /// </summary>
 [Collection(nameof(SimulatedMembers))]
 public sealed class ScaleTests(ApiServer server)
 {
-    /// <summary>API requests per second while idle, for 1,000 clusters.</summary>
+    /// <summary>Maximum API requests per second for 1,000 idle clusters.</summary>
     private const double RequestsMax = 50;
 
-    /// <summary>API requests per second that do not depend on the number of clusters: the renewal of the lease, and the watches.</summary>
+    /// <summary>Allowance for lease renewals and watches, in requests per second. It is independent of the number of clusters.</summary>
     private const double ConstantRequestsMax = 2;
 
     private const double MemoryMax = 300;
@@ -53,7 +53,7 @@ public sealed class ScaleTests(ApiServer server)
         var settled = clock.Elapsed;
         var (requestsForCreation, processorForCreation) = (await process.CountRequestsAsync(), process.ProcessorTime);
 
-        // The last events of the creation still cause some reconciliations.
+        // Let the remaining reconciliations from cluster creation finish before measuring the idle load.
         await Task.Delay(TimeSpan.FromSeconds(Count >= 1000 ? 60 : 5), Stop);
         var (before, started) = (await process.CountRequestsAsync(), clock.Elapsed);
         await Task.Delay(TimeSpan.FromSeconds(Count >= 1000 ? 120 : 10), Stop);

@@ -7,14 +7,14 @@ using Raft.Protocol.V1;
 namespace Raft.Operator.Host.Tests.Scale;
 
 /// <summary>
-/// A Raft cluster that exists only as the responses to the operator. It records requests that would be unsafe for a real cluster, and steps
+/// A fake Raft cluster that responds to the operator's requests. It records requests that would be unsafe for a real cluster, and steps
 /// that were executed more than once.
 /// </summary>
 internal sealed class SimulatedCluster(string name, Action changed)
 {
     private readonly Lock _lock = new();
 
-    /// <summary>The members by the name of their pod. Like volumes, they outlive the pods.</summary>
+    /// <summary>The members, keyed by pod name. Like volumes, the entries survive pod restarts.</summary>
     private readonly Dictionary<string, Member> _members = [];
     private readonly HashSet<string> _initialized = [];
     private readonly HashSet<string> _running = [];
@@ -56,8 +56,8 @@ internal sealed class SimulatedCluster(string name, Action changed)
         var voters = Voters.Count();
         if (voters > 2 && RunningVoters.Contains(pod) && RunningVoters.Count() >= QuorumSize)
         {
-            Require(RunningVoters.Count() - 1 >= QuorumSize, $"the restart of {pod} causes the loss of the quorum");
-            Require(_leader != pod, $"{pod} is restarted while it leads");
+            Require(RunningVoters.Count() - 1 >= QuorumSize, $"the restart of {pod} causes quorum loss");
+            Require(_leader != pod, $"{pod} is restarted while it is the leader");
         }
 
         _running.Remove(pod);
@@ -125,7 +125,7 @@ internal sealed class SimulatedCluster(string name, Action changed)
         _term++;
     });
 
-    /// <summary>Returns the status of a member, and a task that completes when it has changed.</summary>
+    /// <summary>Returns a member's status and a task that completes on the next change.</summary>
     public (WatchStatusResponse Status, Task Change) GetStatus(string pod)
     {
         lock (_lock)

@@ -20,12 +20,12 @@ using Raft.Protocol.V1;
 namespace Raft.Operator.Host.Tests.Scale;
 
 /// <summary>
-/// Serves the client port and the peer port of all simulated members on one address. The host name of a request selects the member, and its
-/// certificate comes from the Secret that the operator has issued.
+/// Serves the client port and the peer port of all simulated members on one address. The host name of a request selects the member, and the
+/// member's certificate comes from the Secret that the operator has issued.
 /// </summary>
 internal sealed class SimulatedMembers(IKubernetes kubernetes) : IAsyncDisposable
 {
-    /// <summary>IP address of all pods.</summary>
+    /// <summary>The IP address that all simulated pods share.</summary>
     public static readonly IPAddress Address = IPAddress.Parse("127.0.0.90");
 
     private readonly ConcurrentDictionary<ObjectKey, SimulatedCluster> _clusters = new();
@@ -96,7 +96,7 @@ internal sealed class SimulatedMembers(IKubernetes kubernetes) : IAsyncDisposabl
         return SslStreamCertificateContext.Create(certificate, null, offline: true);
     }
 
-    /// <summary>Returns the pod and the cluster in a host name such as <c>db-0.db-peers.space.svc</c>.</summary>
+    /// <summary>Extracts the pod and the cluster from a host name such as <c>db-0.db-peers.space.svc</c>.</summary>
     private static (string Pod, ObjectKey Cluster) Parse(string host)
     {
         var parts = host.Split('.', ':');

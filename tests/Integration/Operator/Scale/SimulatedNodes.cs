@@ -29,10 +29,10 @@ internal sealed class SimulatedNodes : IAsyncDisposable
     private readonly Informer<V1Pod> _pods;
     private readonly Informer<RaftCluster> _clusters;
 
-    /// <summary>The pods of each cluster, with their UIDs and whether they are ready. The caches can lag behind.</summary>
+    /// <summary>The UID and readiness of each cluster's pods. They are tracked here because the caches can be stale.</summary>
     private readonly ConcurrentDictionary<ObjectKey, Dictionary<string, (string Uid, bool Ready)>> _created = new();
 
-    /// <summary>Each cluster belongs to one worker, which processes its changes in order.</summary>
+    /// <summary>One queue per worker. A cluster always maps to the same queue, so its changes are processed in order.</summary>
     private readonly Channel<ObjectKey>[] _queues = [.. Enumerable.Range(0, Workers).Select(_ => Channel.CreateUnbounded<ObjectKey>())];
     private Task _running = Task.CompletedTask;
 
@@ -47,7 +47,7 @@ internal sealed class SimulatedNodes : IAsyncDisposable
 
     public SimulatedMembers Members { get; }
 
-    /// <summary>The RaftClusters, as a user watches them.</summary>
+    /// <summary>The RaftClusters as seen through a watch.</summary>
     public IEnumerable<RaftCluster> Clusters => _clusters.Cache.ListAll();
 
     public static async Task<SimulatedNodes> StartAsync(ApiServer server, string @namespace)
@@ -145,7 +145,7 @@ internal sealed class SimulatedNodes : IAsyncDisposable
         }
         catch (HttpOperationException error) when (error.Response.StatusCode == HttpStatusCode.Conflict)
         {
-            // The claim remains from the previous pod.
+            // Reuse the previous pod's PVC.
         }
 
         template.Spec.NodeName = "node";

@@ -9,7 +9,7 @@ using Raft.Operator.Extensions.Caching;
 
 namespace Raft.Operator.Extensions.Tests.Caching;
 
-/// <summary>The operator must not plan with a cache that lacks its own writes.</summary>
+/// <summary>Tests the expectations that keep the operator from planning until the caches reflect its own writes.</summary>
 public sealed class ExpectationsTests : IDisposable
 {
     private static readonly ObjectKey Owner = new("space", "owner");
@@ -57,7 +57,7 @@ public sealed class ExpectationsTests : IDisposable
     }
 
     [Fact]
-    public async Task After_a_timeout_the_objects_are_listed_again()
+    public async Task An_expired_expectation_triggers_a_relist()
     {
         _expectations.AddWritten(Owner, ObjectCacheTests.Object("a", "2"));
         _time.Advance(Expectations.Timeout);

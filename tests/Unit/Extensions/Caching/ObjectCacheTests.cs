@@ -38,20 +38,20 @@ public sealed class ObjectCacheTests
     }
 
     [Fact]
-    public void An_object_with_a_new_label_belongs_to_another_owner()
+    public void Changing_the_owner_label_moves_an_object_to_the_new_owner()
     {
         _cache.Replace([Object("a", version: "1")]);
 
         Assert.Equal([Owner, new("space", "other")], _cache.Apply(WatchEventType.Modified, Object("a", version: "2", owner: "other")));
         Assert.Empty(_cache.List(Owner));
 
-        // If an object loses the label, the API server reports its deletion, possibly without the label.
+        // When an object's label is removed, a filtered watch reports a deletion, and the object in that event may lack the label.
         Assert.Equal([new("space", "other")], _cache.Apply(WatchEventType.Deleted, Object("a", version: "3", owner: null)));
         Assert.Empty(_cache.ListAll());
     }
 
     [Fact]
-    public void Recognizes_a_version_that_a_later_one_has_replaced()
+    public void Recognizes_a_superseded_resource_version()
     {
         _cache.Replace([Object("a", version: "x")]);
         Assert.False(_cache.HasSeen(Owner, "a", "y"));
@@ -82,7 +82,7 @@ public sealed class ObjectCacheTests
 
     private static ObjectCache<V1ConfigMap> NewCache(TimeProvider time) => new(target => target.GetLabel("owner"), time);
 
-    /// <summary>Equal versions mean equal objects, so the owner depends on the version.</summary>
+    /// <summary>Returns the sorted names and resource versions, which are sufficient to compare two sets of objects.</summary>
     private static IEnumerable<string> Describe(IEnumerable<V1ConfigMap> objects) =>
         objects.Select(each => $"{each.Metadata.Name}@{each.Metadata.ResourceVersion}").Order(StringComparer.Ordinal);
 

@@ -52,7 +52,7 @@ public sealed class CustomResourceDefinitionTests
         Assert.Equal("Cluster", (string?)Definition["spec"]!["scope"]);
     }
 
-    /// <summary>Kubernetes 1.25 and later reject such a rule with "no such key" if the default of the object lacks the field.</summary>
+    /// <summary>Kubernetes 1.25 and later reject such a rule with "no such key" if the object's default lacks the field.</summary>
     [Theory]
     [InlineData(typeof(UncheckedField), "can be absent")]
     [InlineData(typeof(UncheckedOldField), "can be absent")]

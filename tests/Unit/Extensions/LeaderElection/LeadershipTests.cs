@@ -13,7 +13,7 @@ public sealed class LeadershipTests
     private static CancellationToken Stop => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task Without_the_lease_no_reconciliation_starts()
+    public async Task No_reconciliation_starts_without_the_lease()
     {
         var result = await _leadership.RunAsync<V1ConfigMap>(new(), (_, _) => throw new InvalidOperationException("started"), Stop);
 
@@ -22,7 +22,7 @@ public sealed class LeadershipTests
     }
 
     [Fact]
-    public async Task The_loss_of_the_lease_cancels_running_reconciliations()
+    public async Task Losing_the_lease_cancels_running_reconciliations()
     {
         _leadership.Acquire();
         var running = _leadership.RunAsync<V1ConfigMap>(
@@ -44,7 +44,7 @@ public sealed class LeadershipTests
     }
 
     [Fact]
-    public async Task A_reconciliation_after_the_lease_was_acquired_again_is_not_cancelled()
+    public async Task Reconciliations_resume_after_the_lease_is_reacquired()
     {
         _leadership.Acquire();
         _leadership.Lose();

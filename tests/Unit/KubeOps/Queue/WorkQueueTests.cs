@@ -28,7 +28,7 @@ public sealed class WorkQueueTests
     }
 
     [Fact]
-    public async Task Returns_a_key_again_only_after_its_previous_reconciliation()
+    public async Task Returns_a_key_again_only_after_its_previous_reconciliation_completes()
     {
         _queue.Enqueue("a");
         await _queue.DequeueAsync(Stop);
@@ -83,7 +83,7 @@ public sealed class WorkQueueTests
     }
 
     [Fact]
-    public async Task Is_idle_after_the_last_running_reconciliation()
+    public async Task Becomes_idle_when_the_last_reconciliation_completes()
     {
         _queue.Enqueue("a");
         _queue.Enqueue("b");

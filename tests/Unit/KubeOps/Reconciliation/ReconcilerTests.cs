@@ -55,7 +55,7 @@ public sealed class ReconcilerTests : IDisposable
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task Uses_the_delay_of_the_controller(bool success)
+    public async Task Uses_the_delay_that_the_controller_returns(bool success)
     {
         Exists();
         var delay = TimeSpan.FromSeconds(17);
@@ -88,7 +88,7 @@ public sealed class ReconcilerTests : IDisposable
     }
 
     [Fact]
-    public async Task Attaches_finalizers_before_the_first_reconciliation_and_keeps_those_of_others()
+    public async Task Attaches_finalizers_before_the_first_reconciliation_and_keeps_existing_finalizers()
     {
         var entity = Object();
         entity.Metadata.Finalizers = ["other/finalizer"];
@@ -157,7 +157,7 @@ public sealed class ReconcilerTests : IDisposable
             Task.FromResult(ReconciliationResult<V1ConfigMap>.Success(entity));
     }
 
-    /// <summary>A client for a single object. It records the updates.</summary>
+    /// <summary>A fake client that serves a single object and records updates.</summary>
     private sealed class OneObjectClient : IKubernetesClient
     {
         public V1ConfigMap? Entity { get; set; }

@@ -4,7 +4,7 @@ using System.Collections.Immutable;
 
 namespace Raft.Operator.Planning.Tests.Simulated;
 
-/// <summary>Simulates a cache that lags behind by a random time, but never returns to an earlier state.</summary>
+/// <summary>Simulates a cache that lags by a random amount but never goes back in time.</summary>
 internal sealed class CacheHistory<T>(Random random, Func<ImmutableArray<T>> read)
 {
     private readonly List<ImmutableArray<T>> _states = [];
@@ -13,7 +13,7 @@ internal sealed class CacheHistory<T>(Random random, Func<ImmutableArray<T>> rea
 
     public void Record() => _states.Add(read());
 
-    /// <summary>Removes all earlier states.</summary>
+    /// <summary>Brings the cache up to date.</summary>
     public void Update() => _states.Clear();
 
     public ImmutableArray<T> Read()

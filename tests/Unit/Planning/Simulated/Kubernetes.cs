@@ -14,7 +14,7 @@ internal sealed class Disk
     public MemberId? Member { get; set; }
     public ulong Applied { get; set; }
 
-    /// <summary>Exit code of a server that starts with this volume, or 0 if it can run.</summary>
+    /// <summary>The code that a server exits with when it starts on this volume, or 0 if it starts successfully.</summary>
     public int ExitCode { get; set; }
 }
 
@@ -30,13 +30,13 @@ internal sealed class Claim(int ordinal, string uid, ResourceQuantity size)
 
     public bool Retained { get; set; }
 
-    /// <summary>The annotation <see cref="Labels.ClusterId"/>.</summary>
+    /// <summary>The <see cref="Labels.ClusterId"/> annotation.</summary>
     public ClusterId? ClusterId { get; set; }
 
-    /// <summary>The annotation <see cref="Labels.MemberId"/>.</summary>
+    /// <summary>The <see cref="Labels.MemberId"/> annotation.</summary>
     public MemberId? MemberId { get; set; }
 
-    /// <summary>The annotation <see cref="Labels.Joining"/>.</summary>
+    /// <summary>The <see cref="Labels.Joining"/> annotation.</summary>
     public bool Joining { get; set; }
 }
 
@@ -62,7 +62,7 @@ internal sealed class Pod(int ordinal, string uid, V1PodTemplateSpec template, D
     public bool Running => Scheduled && CanStart && ExitCode == 0 && StartsInTicks <= 0 && DeletionTimestamp is null && !NodeLost;
 }
 
-/// <summary>Simulates the StatefulSet controller, the protection of claims in use, and kubelets.</summary>
+/// <summary>Simulates the StatefulSet controller, PVC protection and the kubelets.</summary>
 internal sealed class Kubernetes(Random random, ClusterNames names)
 {
     private int _uids;
@@ -73,7 +73,7 @@ internal sealed class Kubernetes(Random random, ClusterNames names)
     public SortedDictionary<int, Claim> Claims { get; } = [];
     public List<IKubernetesObject<V1ObjectMeta>> Objects { get; } = [];
 
-    /// <summary>Removes the objects that belong to others.</summary>
+    /// <summary>Removes the objects that the cluster does not own.</summary>
     public void RemoveForeignObjects() => Objects.RemoveAll(existing => existing.Metadata.OwnerReferences is null);
 
     public int Replicas => StatefulSet?.Spec.Replicas ?? Pods.Count;
@@ -98,7 +98,7 @@ internal sealed class Kubernetes(Random random, ClusterNames names)
             RunController(statefulSet);
         foreach (var pod in Pods.Values)
         {
-            // A pod whose claim was deleted remains pending. The controller creates a new claim only with a new pod.
+            // A pod whose PVC was deleted remains pending. The controller creates a new PVC only with a new pod.
             if (pod.Claim is null && Claims.TryGetValue(pod.Ordinal, out var claim) && !claim.Terminating)
                 pod.Claim = claim;
             if (pod.Scheduled && pod.StartsInTicks > 0)

@@ -11,7 +11,7 @@ using Raft.Operator.Planning.Reporting;
 namespace Raft.Operator.Planning.Tests.Simulated;
 
 /// <summary>
-/// Simulates Kubernetes, a Raft cluster, and an operator that plans and executes steps. The execution has the same preconditions as that of
+/// Simulates Kubernetes, a Raft cluster, and an operator that plans and executes steps. Steps are subject to the same preconditions as in
 /// the real operator.
 /// </summary>
 internal sealed class OperatorSimulation
@@ -63,7 +63,7 @@ internal sealed class OperatorSimulation
         Log($"spec: replicas={spec.Replicas} version={spec.Version} hold={spec.Updates.Hold} whenScaled={spec.Storage.Retention.WhenScaled}");
     }
 
-    /// <summary>Replaces existing objects by equal desired ones, because the planner compares identical references much faster.</summary>
+    /// <summary>Replaces existing objects with equal desired objects, so that the planner can skip the slow deep comparison.</summary>
     private void ReuseEqualObjects()
     {
         if (Kubernetes.StatefulSet is { } set && TemplateHash.Of(set.Spec.Template) == TemplateHash.Of(Desired.Template))
@@ -117,7 +117,7 @@ internal sealed class OperatorSimulation
     }
 
     /// <summary>Observes the cluster and plans the next step.</summary>
-    /// <param name="staleStatus">An earlier status, as a cache could return it. In this case, the new status is not written.</param>
+    /// <param name="staleStatus">An earlier status that simulates a stale cache. If it is set, the new status is not written.</param>
     public Plan Plan(RaftClusterStatus? staleStatus = null)
     {
         Plans++;
@@ -126,7 +126,7 @@ internal sealed class OperatorSimulation
         if (staleStatus is not null)
             desired = new DesiredState(new RaftCluster { Metadata = Cluster.Metadata, Spec = Cluster.Spec, Status = staleStatus });
         var plan = Planner.Plan(desired, Observe(live: !HasOutdatedCaches), Kubernetes.Now);
-        // The real controller does the same.
+        // Like the real controller, replan a destructive step against the live state.
         if (HasOutdatedCaches && plan.Step.IsDestructive)
             plan = Planner.Plan(desired, Observe(), Kubernetes.Now);
         if (staleStatus is null)
@@ -149,7 +149,7 @@ internal sealed class OperatorSimulation
 
     private void WriteStatus(RaftClusterStatus derived)
     {
-        // The real StatusWriter cannot change the write-once fields either.
+        // Preserve the write-once fields, as the real StatusWriter does.
         var previous = Cluster.Status;
         derived.ClusterId = previous.ClusterId;
         derived.FirstMemberId = previous.FirstMemberId;
@@ -255,7 +255,7 @@ internal sealed class OperatorSimulation
                 break;
         }
 
-        // The operator waits until its caches contain its own writes.
+        // Refresh the affected cache, because the real operator waits until its caches reflect its own writes.
         if (step is Step.DeletePod)
             _podCache.Update();
         if (step is Step.InitializeMember or Step.AddLearner or Step.ResizeVolume or Step.DeleteVolumeClaim or Step.AdoptVolumeClaim)

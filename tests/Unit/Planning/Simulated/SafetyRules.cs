@@ -2,7 +2,7 @@
 
 namespace Raft.Operator.Planning.Tests.Simulated;
 
-/// <summary>Verifies each planned step against the actual state of the cluster, of which the planner observes only a part.</summary>
+/// <summary>Verifies each planned step against the actual state of the cluster, which the planner observes only partially.</summary>
 internal sealed class SafetyRules(OperatorSimulation simulation)
 {
     private HashSet<int> _runningVoters = [];
@@ -11,7 +11,7 @@ internal sealed class SafetyRules(OperatorSimulation simulation)
     private bool _hasLearner;
     private bool _hasForeignObject;
 
-    /// <summary>Stores the state at the time of the observation. Later faults do not make a step unsafe.</summary>
+    /// <summary>Captures the state at observation time, so that later faults are not blamed on the planned step.</summary>
     public void Capture()
     {
         var raft = simulation.Raft;
@@ -22,7 +22,7 @@ internal sealed class SafetyRules(OperatorSimulation simulation)
         _hasForeignObject = simulation.Kubernetes.Objects.Exists(existing => existing.Metadata.OwnerReferences is null);
     }
 
-    /// <summary>Whether a member can still start with its data. Exit codes other than 74 have causes outside the volume.</summary>
+    /// <summary>Whether a member's data is intact and accessible. Only exit code 74 indicates damaged data.</summary>
     private bool IsIntact(Member member) =>
         !simulation.Raft.Corrupt.Contains(member.Id)
         && simulation.Kubernetes.Claims.TryGetValue(member.Ordinal, out var claim) && claim.Disk.Member == member.Id && claim.Disk.ExitCode != 74
@@ -32,7 +32,7 @@ internal sealed class SafetyRules(OperatorSimulation simulation)
     {
         var violation = plan.Step switch
         {
-            { Changes: true } when _hasForeignObject => "changes a cluster whose objects belong to others",
+            { Changes: true } when _hasForeignObject => "changes a cluster despite a name conflict",
             Step.DeletePod pod => DeletePod(pod),
             Step.RemoveMember remove => RemoveMember(remove),
             Step.AddLearner when _hasLearner => "adds a second learner",
@@ -59,7 +59,7 @@ internal sealed class SafetyRules(OperatorSimulation simulation)
         if (_hasLearner)
             return "restarts a running member during a membership change";
         if (voters > 2 && _runningVoters.Count - 1 < _quorumSize)
-            return "causes the loss of the quorum";
+            return "causes quorum loss";
         return voters > 1 && simulation.Raft.Members.First(member => member.Ordinal == ordinal).Id == simulation.Raft.LeaderId
             ? "restarts the leader"
             : null;
@@ -83,7 +83,7 @@ internal sealed class SafetyRules(OperatorSimulation simulation)
     {
         var learner = simulation.Raft.Members.First(member => member.Id == step.MemberId);
         if (!simulation.Raft.IsRunning(learner))
-            return "promotes a learner that does not run";
+            return "promotes a learner that is not running";
         var applied = simulation.Kubernetes.Pods[learner.Ordinal].Claim!.Disk.Applied;
         return applied + MemberSlot.LagMax + 1000 < simulation.Raft.Committed ? "promotes a learner that has not caught up" : null;
     }
