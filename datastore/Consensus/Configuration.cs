@@ -20,7 +20,7 @@ public sealed record Configuration(ImmutableSortedSet<MemberId> Voters, Immutabl
     /// <summary>Whether this configuration contains a member, as a voter or as a learner.</summary>
     public bool Contains(MemberId member) => Voters.Contains(member) || Learners.Contains(member);
 
-    /// <summary>Returns the configuration after a change. The result is equal if the change has no effect.</summary>
+    /// <summary>Returns the configuration that results from a change, or an equal configuration if the change has no effect.</summary>
     public Configuration Apply(ConfigurationChange change) => change.Kind switch
     {
         ConfigurationChangeKind.AddVoter or ConfigurationChangeKind.PromoteLearner =>
@@ -48,7 +48,7 @@ public enum ConfigurationChangeKind : byte
     /// <summary>Turns a learner into a voter.</summary>
     PromoteLearner = 2,
 
-    /// <summary>Adds a voter, like <c>MemberAdd</c> of etcd without <c>isLearner</c>.</summary>
+    /// <summary>Adds a voter, like etcd's <c>MemberAdd</c> without <c>isLearner</c>.</summary>
     AddVoter = 3,
 
     /// <summary>Removes a voter or learner.</summary>
@@ -56,16 +56,14 @@ public enum ConfigurationChangeKind : byte
 }
 
 /// <summary>A change that adds, promotes or removes one member (Raft thesis, §4.1).</summary>
-/// <param name="Context">
-/// Data for the state machine, such as the name and the URLs of the member. The consensus core ignores it.
-/// </param>
+/// <param name="Context">Data for the state machine, such as the member's name and URLs. The consensus core ignores it.</param>
 public sealed record ConfigurationChange(ConfigurationChangeKind Kind, MemberId Member, ReadOnlyMemory<byte> Context)
 {
     private const int HeaderBytes = 1 + sizeof(ulong);
 
     internal bool IsRemoval => Kind == ConfigurationChangeKind.RemoveMember;
 
-    /// <summary>Returns the data of a log entry: the kind, the member ID (little endian) and the context.</summary>
+    /// <summary>Encodes the change as log entry data: the kind, the member ID (little-endian) and the context.</summary>
     public byte[] Encode()
     {
         var bytes = new byte[HeaderBytes + Context.Length];

@@ -10,11 +10,11 @@ namespace Raft.Consensus;
 /// ticks, messages and proposals in, and process the <see cref="Output"/>. Not thread-safe.
 /// </summary>
 /// <remarks>
-/// This file contains the entry points. <c>State/RaftState.cs</c> contains the state, <c>ConsensusRules.cs</c> the decisions on
-/// which safety rests, and <c>Rules/</c> the algorithm, with one file for each section of the paper.
+/// This file contains the entry points. <c>State/RaftState.cs</c> contains the state, <c>ConsensusRules.cs</c> the safety-critical
+/// decisions, and <c>Rules/</c> the algorithm, with one file for each section of the paper.
 /// </remarks>
 /// <example>
-/// The loop of a caller, here for a cluster with a single member. <c>tests/Unit/Consensus/ExampleTests.cs</c> compiles and runs it.
+/// A typical caller loop, shown for a single-member cluster. <c>tests/Unit/Consensus/ExampleTests.cs</c> compiles and runs it.
 /// <code>
 /// var id = new MemberId(1);
 /// var consensus = new ConsensusModule(
@@ -80,15 +80,15 @@ public sealed class ConsensusModule
 
     public LogIndex Commit => _raft.CommitIndex;
 
-    /// <summary>The state itself, for tests.</summary>
+    /// <summary>Exposes the internal state to tests.</summary>
     internal RaftState State => _raft;
 
     /// <summary>A copy of the state for observers.</summary>
     public ConsensusStatus Status => ConsensusStatus.Create(_raft);
 
     /// <summary>
-    /// Whether a new commit index waits for the next append request or heartbeat. If false, the leader sends it immediately,
-    /// which costs one more message to each follower.
+    /// Whether the leader defers a commit-index update until the next append request or heartbeat. If false, the leader sends the update
+    /// immediately, which costs an extra message per follower.
     /// </summary>
     public bool DefersCommitUpdates
     {
@@ -96,7 +96,7 @@ public sealed class ConsensusModule
         set => _raft.DefersCommitUpdates = value;
     }
 
-    /// <summary>Whether <see cref="TakeOutput"/> would return anything to do.</summary>
+    /// <summary>Whether <see cref="TakeOutput"/> would return any work.</summary>
     public bool HasOutput =>
         !_raft.Output.IsEmpty
         || _raft.Writes.HasNewMessages
@@ -174,16 +174,16 @@ public sealed class ConsensusModule
     /// Requests a linearizable read. The context is returned in <see cref="Output.ReleasedReads"/> or
     /// <see cref="Output.DroppedReads"/>.
     /// </summary>
-    /// <returns>False if this member is not the leader. Then the context is not returned.</returns>
+    /// <returns>False if this member is not the leader, in which case the context never appears in an output.</returns>
     public bool RequestRead(ulong context) => ReadIndex.Request(_raft, context);
 
-    /// <summary>Starts to transfer the leadership to another voter.</summary>
+    /// <summary>Starts a leadership transfer to another voter.</summary>
     public TransferResult TransferLeadership(MemberId target) => LeadershipTransfer.Start(_raft, target);
 
     /// <summary>Starts a campaign without waiting for the election timeout, for example in a new cluster with a single member.</summary>
     public void Campaign() => Election.Campaign(_raft);
 
-    /// <summary>Returns the work for the caller, and removes it from this module.</summary>
+    /// <summary>Returns the pending work for the caller and clears it.</summary>
     public Output TakeOutput()
     {
         var committed = Apply.TakeCommitted(_raft);
@@ -219,6 +219,6 @@ public sealed class ConsensusModule
     /// <summary>Reports that recent messages to a member were probably lost.</summary>
     public void Unreachable(MemberId member) => Replication.HandleUnreachable(_raft, member);
 
-    /// <summary>Reports that a member's machine refused a connection, so its process has stopped.</summary>
+    /// <summary>Reports that a member's host refused a connection, which indicates that the member is not running.</summary>
     public void ConnectionRefused(MemberId member) => Election.HandleConnectionRefused(_raft, member);
 }

@@ -2,15 +2,13 @@
 
 namespace Raft.Consensus;
 
-/// <summary>
-/// Settings of the consensus core. Except for <see cref="Id"/>, all members of a cluster should use the same values.
-/// </summary>
+/// <summary>Settings for the consensus core. Except for <see cref="Id"/>, all members of a cluster should use the same values.</summary>
 public sealed record ConsensusOptions
 {
     public required MemberId Id { get; init; }
 
     /// <summary>
-    /// Returns a random number from 0 (inclusive) to the argument (exclusive). It is an input, so that a simulator can replay a
+    /// Returns a random number from 0 (inclusive) to the argument (exclusive). The generator is injected so that the simulator can replay a
     /// run.
     /// </summary>
     public required Func<int, int> Random { get; init; }
@@ -21,10 +19,10 @@ public sealed record ConsensusOptions
     /// </summary>
     public int ElectionTicks { get; init; } = 10;
 
-    /// <summary>Ticks between two heartbeats. Must be considerably less than <see cref="ElectionTicks"/>.</summary>
+    /// <summary>Ticks between heartbeats. Must be considerably less than <see cref="ElectionTicks"/>.</summary>
     public int HeartbeatTicks { get; init; } = 1;
 
-    /// <summary>Maximum size of the entries in one append request, in bytes. A request can always contain one entry.</summary>
+    /// <summary>Maximum size of the entries in one append request, in bytes. A single entry may exceed this limit.</summary>
     public int AppendBytesMax { get; init; } = 1024 * 1024;
 
     /// <summary>Maximum number of append requests in flight to one member.</summary>
@@ -33,13 +31,12 @@ public sealed record ConsensusOptions
     /// <summary>Maximum number of ReadIndex rounds in flight. Further reads wait and share the next round.</summary>
     public int ReadRoundsInFlightMax { get; init; } = 1;
 
-    /// <summary>Maximum size of the committed entries in one output, in bytes. An output can always contain one entry.</summary>
+    /// <summary>Maximum size of the committed entries in one output, in bytes. A single entry may exceed this limit.</summary>
     public int CommittedBytesMax { get; init; } = 4 * 1024 * 1024;
 
     /// <summary>
-    /// Maximum number of committed entries in one output. The state machine applies them as one batch, and each command may have
-    /// to search the changes of the commands before it. After a restart, a single batch of all entries in the log would therefore
-    /// be slow.
+    /// Maximum number of committed entries in one output. The state machine applies them as one batch, in which each command may have to
+    /// search the changes made by earlier commands. Without this limit, replaying the whole log after a restart would be slow.
     /// </summary>
     public int CommittedEntriesMax { get; init; } = 2_000;
 

@@ -3,8 +3,8 @@
 namespace Raft.Consensus;
 
 /// <summary>
-/// The decisions on which the safety of Raft rests, in the order of the paper. Each one is a pure function. They are virtual so that tests
-/// can break one rule at a time and check that the damage is detected.
+/// The safety-critical decisions of Raft, in the order in which the paper presents them. Each is a pure function. The methods are virtual
+/// so that tests can break one rule at a time and check that the violation is detected.
 /// </summary>
 internal class ConsensusRules
 {
@@ -30,7 +30,7 @@ internal class ConsensusRules
 
     /// <summary>
     /// A member votes for at most one candidate in each term, first come, first served. It repeats its vote if the same candidate asks
-    /// again, and it does not vote if it already knows the leader of the term.
+    /// again, and it does not vote if it already knows the current leader.
     /// </summary>
     public virtual bool CanVoteFor(MemberId candidate, MemberId votedFor, MemberId leader) =>
         votedFor == candidate || (votedFor == MemberId.None && leader == MemberId.None);
@@ -43,37 +43,34 @@ internal class ConsensusRules
 
     // ---- Log replication (paper, §5.3, and AppendEntries in figure 2) ----
 
-    /// <summary>
-    /// The consistency check: a follower rejects entries unless its log contains the entry before them (step 2).
-    /// </summary>
-    /// <param name="previousTerm">The term of that entry in the leader's log (prevLogTerm).</param>
+    /// <summary>The consistency check: a follower rejects entries unless its log contains the preceding entry (step 2).</summary>
+    /// <param name="previousTerm">The term of the preceding entry in the leader's log (prevLogTerm).</param>
     /// <param name="ownTerm">
     /// The term at the same index in the follower's log, or null if the log does not contain that index.
     /// </param>
     public virtual bool MatchesPrevious(Term previousTerm, Term? ownTerm) => ownTerm == previousTerm;
 
     /// <summary>
-    /// A follower only removes entries that conflict with the leader's: same index, but different terms (step 3). It keeps
-    /// matching entries and those after them, because the request may be an old one that was delayed.
+    /// A follower only removes entries that conflict with the leader's: same index, but different terms (step 3). It keeps matching entries
+    /// and those after them, because the request may be stale.
     /// </summary>
     public virtual bool Conflicts(Term newTerm, Term existingTerm) => newTerm != existingTerm;
 
     /// <summary>
-    /// A leader commits only entries of its own term by counting; earlier entries are committed with them. An entry of an earlier
-    /// term can be on a majority of the members and still be overwritten (paper, §5.4.2, figure 8).
+    /// A leader commits only entries of its own term by counting replicas; earlier entries are committed with them. An entry from an
+    /// earlier term can be stored on a majority of the members and still be overwritten (paper, §5.4.2, figure 8).
     /// </summary>
     public virtual bool CanCommit(Term entryTerm, Term currentTerm) => entryTerm == currentTerm;
 
-    /// <summary>Whether a leader may continue: it steps down if it has not heard from a quorum (thesis, §6.2).</summary>
+    /// <summary>Whether the leader is still in contact with a quorum. If not, it steps down (thesis, §6.2).</summary>
     public virtual bool HasActiveQuorum(int active, int quorum) => active >= quorum;
 
     // ---- Persistence (paper, figure 2: "updated on stable storage before responding to RPCs") ----
 
     /// <summary>
-    /// Whether a message must wait until all preceding changes are durable. This applies to granted votes and to accepted append
-    /// requests. It also applies to vote requests: a candidate that lost its term in a crash could campaign in the same term
-    /// again with a shorter log, and count the votes of its first campaign. Requests of a leader do not wait: see
-    /// <see cref="LeaderMatch"/>.
+    /// Whether a message must wait until all preceding changes are durable. This applies to granted votes and to accepted append requests.
+    /// It also applies to vote requests: a candidate that lost its term in a crash could campaign in the same term again with a shorter
+    /// log, and count the votes from its first campaign. A leader's requests do not wait; see <see cref="LeaderMatch"/>.
     /// </summary>
     public virtual bool DependsOnWrite(Message message) => message.Kind switch
     {
@@ -83,22 +80,22 @@ internal class ConsensusRules
     };
 
     /// <summary>
-    /// The match index of the leader itself. It counts its own entries once they are durable. With faster disks, a quorum of followers can
-    /// commit them earlier (thesis, §10.2.1).
+    /// The leader's own match index. The leader counts its entries only once they are durable. A quorum of followers with faster disks can
+    /// commit the entries before then (thesis, §10.2.1).
     /// </summary>
     public virtual LogIndex LeaderMatch(LogIndex durable, LogIndex last) => durable;
 
     /// <summary>
-    /// The last entry that may be applied. An entry that is committed but not durable on this member could be missing from its
-    /// log after a crash, while the state machine contains its effect.
+    /// The last entry that may be applied. An entry must be both committed and durable on this member. Otherwise, after a crash, the state
+    /// machine could contain the effect of an entry that is missing from the log.
     /// </summary>
     public virtual LogIndex ApplyLimit(LogIndex commit, LogIndex durable) => LogIndex.Min(commit, durable);
 
     // ---- Linearizable reads (thesis, §6.4) ----
 
     /// <summary>
-    /// A new leader has all committed entries, but does not know which ones are committed until it has committed an entry of its
-    /// own term (step 1).
+    /// Whether the leader may serve reads. A new leader has all committed entries, but does not know which ones are committed until it has
+    /// committed an entry of its own term (step 1).
     /// </summary>
     public virtual bool CanRead(Term committedTerm, Term currentTerm) => committedTerm == currentTerm;
 
@@ -107,17 +104,15 @@ internal class ConsensusRules
     /// </summary>
     public virtual bool NeedsReadRound(int quorum) => quorum > 1;
 
-    /// <summary>
-    /// Each round has its own number, so that a delayed response to an earlier round does not confirm a later one.
-    /// </summary>
+    /// <summary>Returns a new round number, so that a delayed response to an earlier round cannot confirm a later round.</summary>
     public virtual ulong NextReadRound(ulong round) => round + 1;
 
     // ---- Membership changes (thesis, chapter 4) ----
 
     /// <summary>
-    /// Only one change at a time: the quorums before and after a single change always overlap, but those before and after two changes may
-    /// not (thesis, §4.1). In addition, a leader must have committed an entry of its own term, because the change of an earlier leader may
-    /// still be in progress.
+    /// Only one membership change may be in progress at a time: the quorums before and after a single change always overlap, but those
+    /// before and after two changes may not (thesis, §4.1). In addition, a leader must have committed an entry of its own term, because an
+    /// earlier leader's change may still be in progress.
     /// </summary>
     public virtual bool CanChangeMembers(LogIndex lastChange, LogIndex applied, Term committedTerm, Term currentTerm) =>
         lastChange <= applied && committedTerm == currentTerm;
@@ -128,8 +123,7 @@ internal class ConsensusRules
     // ---- Snapshots (paper, §7) ----
 
     /// <summary>
-    /// A follower ignores snapshots that contain only entries which it knows to be committed: a delayed snapshot must not replace
-    /// a newer log.
+    /// A follower ignores a snapshot that does not extend beyond its commit index, because a delayed snapshot must not replace a newer log.
     /// </summary>
     public virtual bool IsNewerSnapshot(LogIndex snapshot, LogIndex commit) => snapshot > commit;
 }

@@ -16,7 +16,7 @@ public sealed record ConsensusStatus
     /// <summary>The current leader as known to this member, or <see cref="MemberId.None"/>.</summary>
     public required MemberId Leader { get; init; }
 
-    /// <summary>On a leader, the voter to which it transfers its leadership, or <see cref="MemberId.None"/>.</summary>
+    /// <summary>On a leader, the target of the leadership transfer in progress, or <see cref="MemberId.None"/>.</summary>
     public required MemberId TransferTarget { get; init; }
 
     /// <summary>The last entry of the log.</summary>
@@ -32,7 +32,7 @@ public sealed record ConsensusStatus
     /// <summary>The membership, including all changes that have taken effect on this member.</summary>
     public required Configuration Configuration { get; init; }
 
-    /// <summary>On a leader, the progress of all members, including its own. Otherwise empty.</summary>
+    /// <summary>The replication progress of all members, including this member. Empty unless this member is the leader.</summary>
     public required IReadOnlyDictionary<MemberId, MemberProgress> Progress { get; init; }
 
     internal static ConsensusStatus Create(RaftState raft) => new()
@@ -57,7 +57,7 @@ public sealed record ConsensusStatus
     };
 }
 
-/// <summary>The leader's knowledge of one member.</summary>
+/// <summary>A member's replication progress, as tracked by the leader.</summary>
 /// <param name="Match">The highest index up to which the member's durable log is known to match the leader's log.</param>
 /// <param name="Next">The index of the next entry to send.</param>
 /// <param name="RecentlyActive">Whether the member has responded within the last one or two election timeouts.</param>

@@ -33,10 +33,10 @@ public readonly record struct LogIndex(ulong Value) : IComparable<LogIndex>
     /// <summary>The position before the first entry.</summary>
     public static LogIndex Zero => default;
 
-    /// <summary>The following position.</summary>
+    /// <summary>The next index.</summary>
     public LogIndex Next => new(Value + 1);
 
-    /// <summary>The preceding position, or zero for zero.</summary>
+    /// <summary>The previous index, or zero if this index is zero.</summary>
     public LogIndex Previous => new(Value == 0 ? 0 : Value - 1);
 
     public static LogIndex Max(LogIndex left, LogIndex right) => left > right ? left : right;
@@ -70,7 +70,7 @@ public readonly record struct MemberId(ulong Value) : IComparable<MemberId>
             ? new MemberId(value)
             : null;
 
-    /// <summary>Returns the hexadecimal form, in which etcd prints member IDs.</summary>
+    /// <summary>Returns the ID in hexadecimal, as etcd prints it.</summary>
     public override string ToString() => Value.ToString("x", CultureInfo.InvariantCulture);
 }
 
@@ -92,6 +92,6 @@ public readonly record struct EntryId(Term Term, LogIndex Index)
     public bool IsAtLeastAsUpToDateAs(EntryId other) =>
         Term > other.Term || (Term == other.Term && Index >= other.Index);
 
-    /// <summary>Returns the form <c>index@term</c>.</summary>
+    /// <summary>Formats the ID as <c>index@term</c>.</summary>
     public override string ToString() => $"{Index}@{Term}";
 }

@@ -6,8 +6,8 @@ using System.Runtime.CompilerServices;
 namespace Raft.Consensus;
 
 /// <summary>
-/// Checks invariants, in release builds too. A violation means that the state of this member is corrupt, so the member must stop
-/// before it affects others. Do not use this class for failures that correct software has to expect.
+/// Checks invariants, even in release builds. A violation means that this member's state is corrupt, so the member must stop before it
+/// affects its peers. Do not use this class for expected failures, such as I/O errors.
 /// </summary>
 public static class Invariant
 {
@@ -51,7 +51,7 @@ public static class Invariant
     }
 }
 
-/// <summary>An invariant does not hold. This is a bug, or the durable state of the member is corrupt.</summary>
+/// <summary>Thrown when an invariant is violated, which indicates a bug or corrupt durable state.</summary>
 public sealed class InvariantViolationException : Exception
 {
     public InvariantViolationException()

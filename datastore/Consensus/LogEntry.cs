@@ -24,8 +24,8 @@ public sealed record LogEntry(EntryId Id, EntryKind Kind, ReadOnlyMemory<byte> D
 /// <param name="Term">The latest term that the member has seen.</param>
 /// <param name="Vote">The candidate that received the member's vote in this term, or <see cref="MemberId.None"/>.</param>
 /// <param name="Commit">
-/// The highest index known to be committed. The paper does not require it to be durable: a member learns it again from the leader. It is
-/// written together with other changes. Only a pending configuration change causes a separate write of it.
+/// The highest index known to be committed. The paper does not require it to be durable, because a member relearns it from the leader. It
+/// is normally persisted along with other changes; only a pending configuration change forces a separate write.
 /// </param>
 public readonly record struct HardState(Term Term, MemberId Vote, LogIndex Commit);
 

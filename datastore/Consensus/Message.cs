@@ -29,7 +29,9 @@ public enum MessageKind : byte
     /// <summary>Responds to <see cref="HeartbeatRequest"/> and confirms the ReadIndex round.</summary>
     HeartbeatResponse = 8,
 
-    /// <summary>Replaces a log by a snapshot (InstallSnapshot; Raft paper, §7). Its data is transferred separately.</summary>
+    /// <summary>
+    /// Replaces the receiver's log with a snapshot (InstallSnapshot; Raft paper, §7). The snapshot data is transferred separately.
+    /// </summary>
     SnapshotRequest = 9,
 
     /// <summary>Asks the receiver to campaign immediately (leadership transfer; Raft thesis, §3.10).</summary>
@@ -54,31 +56,27 @@ public sealed record Message
     /// </summary>
     public EntryId Log { get; init; }
 
-    /// <summary>
-    /// Append and heartbeat request: the leader's commit index. Their responses: the sender's durable commit index.
-    /// </summary>
+    /// <summary>In an append or heartbeat request, the leader's commit index. In a response, the sender's durable commit index.</summary>
     public LogIndex Commit { get; init; }
 
     /// <summary>Whether a vote or an append request is rejected.</summary>
     public bool Reject { get; init; }
 
     /// <summary>
-    /// Rejected append request: the last entry at which the logs may match. With it, a conflict costs one round trip for each
-    /// term instead of one for each entry (Raft paper, §5.3).
+    /// In a rejection of an append request, the last entry at which the logs may match. The hint lets the leader resolve a conflict in one
+    /// round trip per term instead of one per entry (Raft paper, §5.3).
     /// </summary>
     public EntryId Hint { get; init; }
 
     /// <summary>
-    /// Heartbeat: the number of the ReadIndex round (Raft thesis, §6.4). Vote request: 1 during a leadership transfer, in which
-    /// members vote although they know a leader.
+    /// In a heartbeat, the ReadIndex round number (Raft thesis, §6.4). In a vote request, 1 marks a leadership transfer, during which
+    /// members vote even if they have a leader.
     /// </summary>
     public ulong Context { get; init; }
 
     /// <summary>The entries to append. An append request without entries checks whether the logs match.</summary>
     public IReadOnlyList<LogEntry> Entries { get; init; } = [];
 
-    /// <summary>
-    /// The content of a snapshot. It is null in the consensus core's output; the component that sends the snapshot sets it.
-    /// </summary>
+    /// <summary>The snapshot metadata. The consensus core leaves it null, and the snapshot sender fills it in.</summary>
     public SnapshotMetadata? Snapshot { get; init; }
 }

@@ -3,20 +3,18 @@
 namespace Raft.Consensus;
 
 /// <summary>
-/// Work for the caller, returned by <see cref="ConsensusModule.TakeOutput"/> (<c>Ready</c> in etcd raft). Process the properties in the
-/// order of their declaration.
+/// Work for the caller, returned by <see cref="ConsensusModule.TakeOutput"/> (<c>Ready</c> in etcd raft). Process the properties in
+/// declaration order.
 /// </summary>
 public sealed record Output
 {
     /// <summary>
-    /// Send these messages. They need not wait for the write of this output, because the consensus core withholds each message that depends
-    /// on it.
+    /// Send these messages. They need not wait for this output to be persisted, because the consensus core holds back any message that
+    /// depends on the write.
     /// </summary>
     public IReadOnlyList<Message> Messages { get; init; } = [];
 
-    /// <summary>
-    /// If not null, replace the log and the state machine by this snapshot, whose data has already been received.
-    /// </summary>
+    /// <summary>If not null, replace the log and the state machine with this snapshot, whose data has already been received.</summary>
     public SnapshotMetadata? InstallSnapshot { get; init; }
 
     /// <summary>If not null, persist this hard state.</summary>
@@ -29,7 +27,7 @@ public sealed record Output
     public IReadOnlyList<LogEntry> Entries { get; init; } = [];
 
     /// <summary>
-    /// Number of the write, or 0 if there is nothing to persist. Pass it to <see cref="ConsensusModule.Persisted"/> once the
+    /// The write's sequence number, or 0 if there is nothing to persist. Pass it to <see cref="ConsensusModule.Persisted"/> once the
     /// snapshot, the hard state and the entries of this output are durable.
     /// </summary>
     public ulong PersistSequence { get; init; }
@@ -43,7 +41,7 @@ public sealed record Output
     /// <summary>Serve these reads as soon as their index is applied.</summary>
     public IReadOnlyList<ReleasedRead> ReleasedReads { get; init; } = [];
 
-    /// <summary>Contexts of reads that failed because this member has lost its leadership.</summary>
+    /// <summary>Contexts of reads that failed because this member has lost leadership.</summary>
     public IReadOnlyList<ulong> DroppedReads { get; init; } = [];
 }
 

@@ -3,8 +3,10 @@
 namespace Raft.Consensus;
 
 /// <summary>The result of a proposal.</summary>
-/// <param name="Outcome">Whether the leader has accepted the proposal, and otherwise the reason.</param>
-/// <param name="Entry">The entry of an accepted proposal. It is committed if this entry, with the same term, is applied.</param>
+/// <param name="Outcome">Whether the leader accepted the proposal and, if not, why.</param>
+/// <param name="Entry">
+/// The entry ID of an accepted proposal. The proposal has succeeded once an entry with this index and term is applied.
+/// </param>
 public readonly record struct ProposalResult(ProposalOutcome Outcome, EntryId Entry);
 
 /// <summary>Whether a proposal was accepted, or the reason for its rejection.</summary>
@@ -15,7 +17,7 @@ public enum ProposalOutcome
 
     NotLeader,
 
-    /// <summary>The leadership is being transferred. Retry with the next leader.</summary>
+    /// <summary>A leadership transfer is in progress. Retry with the next leader.</summary>
     TransferInProgress,
 
     /// <summary>The uncommitted entries exceed <see cref="ConsensusOptions.UncommittedBytesMax"/>.</summary>
@@ -24,6 +26,6 @@ public enum ProposalOutcome
     /// <summary>The previous configuration change has not been applied yet.</summary>
     ChangeInProgress,
 
-    /// <summary>The configuration change does not fit the current configuration.</summary>
+    /// <summary>The change is not valid for the current configuration.</summary>
     InvalidChange,
 }

@@ -11,7 +11,7 @@ public static class Quorum
     public static int Tolerance(int voters) => voters - Size(voters);
 
     /// <summary>
-    /// Returns the highest value that at least <paramref name="quorum"/> members have reached. Sorts the values.
+    /// Returns the highest value that at least <paramref name="quorum"/> members have reached. Sorts the values in place.
     /// </summary>
     internal static ulong Reached(Span<ulong> values, int quorum)
     {

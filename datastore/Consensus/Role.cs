@@ -5,13 +5,13 @@ namespace Raft.Consensus;
 /// <summary>The role of a member in its term (Raft paper, figure 4).</summary>
 public enum Role
 {
-    /// <summary>Follows the leader of the term, if there is one. Learners are always followers.</summary>
+    /// <summary>Follows the current leader, if there is one. Learners are always followers.</summary>
     Follower,
 
     /// <summary>Asks the voters whether they would elect it, without changing its term or theirs (Raft thesis, §9.6).</summary>
     PreCandidate,
 
-    /// <summary>Campaigns for its own term.</summary>
+    /// <summary>Requests votes to become the leader of the current term.</summary>
     Candidate,
 
     /// <summary>Replicates its log to the other members.</summary>

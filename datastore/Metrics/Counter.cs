@@ -2,7 +2,7 @@
 
 namespace Raft.Metrics;
 
-/// <summary>A value that only grows until the process restarts.</summary>
+/// <summary>A monotonically increasing value that resets when the process restarts.</summary>
 public sealed class Counter : ISeries
 {
     private long _value;

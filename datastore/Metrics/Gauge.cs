@@ -2,7 +2,7 @@
 
 namespace Raft.Metrics;
 
-/// <summary>A value that can grow and shrink.</summary>
+/// <summary>A value that can increase and decrease.</summary>
 public sealed class Gauge : ISeries
 {
     private long _value;

@@ -5,7 +5,7 @@ using System.Globalization;
 namespace Raft.Metrics;
 
 /// <summary>Distribution of values over buckets with fixed upper bounds.</summary>
-/// <param name="bounds">Inclusive upper bounds in ascending order; the bucket for all greater values is implied.</param>
+/// <param name="bounds">Inclusive upper bounds in ascending order; the +Inf bucket is implicit.</param>
 public sealed class Histogram(IReadOnlyList<double> bounds) : ISeries
 {
     private readonly double[] _bounds = [.. bounds];

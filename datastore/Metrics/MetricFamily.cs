@@ -7,7 +7,7 @@ namespace Raft.Metrics;
 /// <summary>The value of a metric for one combination of label values.</summary>
 public interface ISeries
 {
-    /// <summary>Type of the metric in the text format.</summary>
+    /// <summary>The metric type, as written in the TYPE line.</summary>
     static abstract string Type { get; }
 
     void Write(MetricWriter writer, string name, string labels);
@@ -36,8 +36,8 @@ public sealed class MetricFamily<T> : MetricFamily
         : base(name) => (_help, _labels, _create) = (help, labels, _ => create());
 
     /// <summary>
-    /// Returns the series with these label values and creates it with the value 0 if necessary. Hot paths keep the result. A series is
-    /// never removed, so a label must not have values that clients choose.
+    /// Returns the series with these label values, creating it with a value of 0 if necessary. Hot paths should cache the result. Series
+    /// are never removed, so label values must not be client-controlled.
     /// </summary>
     public T With(params ReadOnlySpan<string> values) => _series.GetOrAdd(LabelFormatter.Format(_labels, values), _create);
 

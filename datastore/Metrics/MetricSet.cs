@@ -17,35 +17,38 @@ public sealed class MetricSet
     /// <summary>Adds a counter without labels.</summary>
     public Counter Counter(string name, string help) => Counters(name, help).With();
 
-    /// <summary>Adds counters that differ in their labels.</summary>
+    /// <summary>Adds a counter family with the given label names.</summary>
     public MetricFamily<Counter> Counters(string name, string help, params string[] labels) =>
         Add(name, help, labels, static () => new Counter());
 
-    /// <summary>Adds gauges that differ in their labels.</summary>
+    /// <summary>Adds a gauge family with the given label names.</summary>
     public MetricFamily<Gauge> Gauges(string name, string help, params string[] labels) =>
         Add(name, help, labels, static () => new Gauge());
 
     /// <summary>Adds a histogram without labels.</summary>
     public Histogram Histogram(string name, string help, double[] bounds) => Histograms(name, help, bounds).With();
 
-    /// <summary>Adds histograms that differ in their labels.</summary>
+    /// <summary>Adds a histogram family with the given label names.</summary>
     public MetricFamily<Histogram> Histograms(string name, string help, double[] bounds, params string[] labels) =>
         Add(name, help, labels, () => new Histogram(bounds));
 
-    /// <summary>Adds a gauge whose value is read on each request. It is omitted while <paramref name="read"/> returns null.</summary>
+    /// <summary>Adds a gauge whose value is read on each scrape. It is omitted while <paramref name="read"/> returns null.</summary>
     public void ObserveGauge(string name, string help, Func<double?> read) =>
         _families.Add(new ObservedMetric(name, "gauge", help, () => Unlabeled(read)));
 
-    /// <summary>Adds a gauge with the value 1 and a text as its label. It is omitted while <paramref name="read"/> returns null.</summary>
+    /// <summary>
+    /// Adds an info metric: a gauge that is always 1 and carries a string in its label. It is omitted while <paramref name="read"/> returns
+    /// null.
+    /// </summary>
     public void ObserveInfo(string name, string help, string label, Func<string?> read) =>
         _families.Add(
             new ObservedMetric(name, "gauge", help, () => read() is { } text ? (LabelFormatter.Format([label], [text]), 1) : null));
 
-    /// <summary>Adds a counter whose value is read on each request. It is omitted while <paramref name="read"/> returns null.</summary>
+    /// <summary>Adds a counter whose value is read on each scrape. It is omitted while <paramref name="read"/> returns null.</summary>
     public void ObserveCounter(string name, string help, Func<double?> read) =>
         _families.Add(new ObservedMetric(name, "counter", help, () => Unlabeled(read)));
 
-    /// <summary>Writes the metrics of several sets in Prometheus's text format, ordered by name.</summary>
+    /// <summary>Writes the metrics of several sets in the Prometheus text format, ordered by name.</summary>
     public static void Write(IBufferWriter<byte> output, params IEnumerable<MetricSet> sets)
     {
         var writer = new MetricWriter(output);

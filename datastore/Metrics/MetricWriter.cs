@@ -6,10 +6,10 @@ using System.Text;
 
 namespace Raft.Metrics;
 
-/// <summary>Writes Prometheus's text format, version 0.0.4.</summary>
+/// <summary>Writes the Prometheus text format, version 0.0.4.</summary>
 public sealed class MetricWriter
 {
-    /// <summary>Value of the HTTP header <c>Content-Type</c> for this format.</summary>
+    /// <summary>The <c>Content-Type</c> header value for this format.</summary>
     public const string ContentType = "text/plain; version=0.0.4; charset=utf-8";
 
     private const int NumberBytesMax = 32;

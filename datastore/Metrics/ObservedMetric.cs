@@ -2,7 +2,7 @@
 
 namespace Raft.Metrics;
 
-/// <summary>A metric with one series, which is read when Prometheus requests it.</summary>
+/// <summary>A single-series metric whose value is read on each scrape.</summary>
 internal sealed class ObservedMetric(string name, string type, string help, Func<(string Labels, double Value)?> read) : MetricFamily(name)
 {
     internal override void Write(MetricWriter writer)

@@ -15,13 +15,15 @@ using Raft.Serving.Watching;
 namespace Raft.Node;
 
 /// <summary>
-/// Connects the consensus core with the log, the peers and the store. Each iteration processes the posted inputs, and then the
-/// output of the consensus core. One thread at a time runs an iteration, so the collaborators need no locks. Other threads only
-/// post inputs to the <see cref="Inbox"/>, or call asynchronous methods of the collaborators, which do the same.
+/// Connects the consensus core with the log, the peers and the store. Each iteration processes the posted inputs, and then the output of
+/// the consensus core. One thread at a time runs an iteration, so the components need no locks. Other threads only post inputs to the
+/// <see cref="Inbox"/>, either directly or through the components' asynchronous methods.
 /// </summary>
 internal sealed class EventLoop
 {
-    /// <summary>Maximum number of pending requests and of applied entries for <see cref="IsLightlyLoaded"/>.</summary>
+    /// <summary>
+    /// Threshold for <see cref="IsLightlyLoaded"/>, applied to both the pending request count and the last apply batch size.
+    /// </summary>
     private const int LightLoadMax = 2;
 
     private readonly NodePorts _ports;
@@ -43,8 +45,8 @@ internal sealed class EventLoop
     private long _lateTicks;
 
     /// <remarks>
-    /// The order matters: each component receives components that were created before it. The consensus core starts at the position in the
-    /// log that the applier has read from the store.
+    /// Construction order matters, because each component depends on earlier ones. The consensus core starts from the applied index that
+    /// the applier reads from the store.
     /// </remarks>
     public EventLoop(NodeOptions options, NodePorts ports, RecoveredLog log)
     {
@@ -80,7 +82,7 @@ internal sealed class EventLoop
 
     public Inbox Inbox { get; }
 
-    /// <summary>The consensus core. Only inputs and the event loop may use it.</summary>
+    /// <summary>The consensus core. Access it only from the event loop.</summary>
     public ConsensusModule Consensus { get; }
 
     public ConcurrentStore Store { get; }
@@ -103,7 +105,7 @@ internal sealed class EventLoop
 
     public CommitBatching CommitBatching { get; }
 
-    /// <summary>The state at the end of the last iteration. Any thread can read it.</summary>
+    /// <summary>The state at the end of the last iteration. Safe to read from any thread.</summary>
     public NodeStatus Status => Volatile.Read(ref _status);
 
     /// <inheritdoc cref="Node.IsLightlyLoaded"/>
@@ -112,7 +114,7 @@ internal sealed class EventLoop
     // ---- Iterations ----
 
     /// <summary>Runs one iteration.</summary>
-    /// <returns>False if there was nothing to do. Then the next input wakes the caller.</returns>
+    /// <returns>False if there was no work, in which case the next input wakes the caller.</returns>
     public bool RunIteration()
     {
         if (_hasFailed)
@@ -138,7 +140,7 @@ internal sealed class EventLoop
         }
     }
 
-    /// <param name="received">The data of the snapshot that the consensus core may install, if the leader has sent one.</param>
+    /// <param name="received">The snapshot data received from the leader, if any. The consensus core decides whether to install it.</param>
     private bool ProcessOutput(IReceivedSnapshot? received = null)
     {
         var hadOutput = false;
@@ -155,7 +157,7 @@ internal sealed class EventLoop
 
     private void Process(Output output, IReceivedSnapshot? received)
     {
-        _outbox.Send(output.Messages); // first, so that the network transfer overlaps with the disk write
+        _outbox.Send(output.Messages); // send first, so that the network transfer overlaps with the disk write
         if (output.InstallSnapshot is { } snapshot)
             _snapshotInstaller.Install(snapshot, received!);
 
@@ -215,7 +217,7 @@ internal sealed class EventLoop
 
     public void HandleSnapshot(ReceivedSnapshot snapshot)
     {
-        // Pending entries belong to the previous state. They must not be applied on top of the snapshot.
+        // Apply pending entries first: they precede the snapshot and must not be applied on top of it.
         _applyQueue.ApplyAllPending();
         if (_applyQueue.HasExpensiveCommand)
         {
@@ -246,26 +248,26 @@ internal sealed class EventLoop
         if (batch.MembersChanged)
         {
             Membership.HandleChange();
-            Proposals.RetryHeld(); // the next membership change may have waited for this one
+            Proposals.RetryHeld(); // the next membership change may be waiting for this change
         }
 
         _logCompactor.HandleApplied(batch.Entries);
     }
 
-    /// <summary>The log calls this from any thread.</summary>
+    /// <summary>Posts the result of a log write to the event loop. The log may call this from any thread.</summary>
     private void PostWritten(LogWrite write, Exception? error) => Inbox.Post(() =>
     {
         if (error is not null)
             throw new IOException("Failed to write to the log.", error);
         if (write.Sequence == 0)
-            return; // the reset during recovery
+            return; // the log reset during recovery needs no acknowledgement
         _applyQueue.HandleWritten(write.Sequence);
         Consensus.Persisted(write.Sequence);
     });
 
     // ---- Helpers ----
 
-    /// <summary>Whether clients or watchers may wait for the state of this member.</summary>
+    /// <summary>Whether clients or watchers may be waiting for this member to apply entries.</summary>
     private bool HasObservers => Consensus.Role == Role.Leader || _intake.Admission.PendingRequests > 0 || Watches.WatcherCount > 0;
 
     private void CompleteAppliedRequests()

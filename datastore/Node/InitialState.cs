@@ -11,8 +11,8 @@ using Raft.Serving;
 namespace Raft.Node;
 
 /// <summary>
-/// Bootstraps a cluster. All initial members start with the same state, as if the entry <see cref="Origin"/> had added them. Their
-/// logs start after this entry. Members that join later therefore need a snapshot, which contains the membership.
+/// Bootstraps a cluster. All initial members start with the same state, as if the <see cref="Origin"/> entry had added them. Their logs
+/// start after this entry. Members that join later therefore need a snapshot, which contains the membership.
 /// </summary>
 public static class InitialState
 {
@@ -30,14 +30,14 @@ public static class InitialState
     }
 
     /// <summary>
-    /// Turns the state from a backup into the initial state of a new cluster. The data remains; the previous members are removed.
-    /// Each initial member must use the same backup, members and revision bump.
+    /// Turns the state from a backup into the initial state of a new cluster. The data is kept; the previous members are removed. Each
+    /// initial member must use the same backup, members and revision bump.
     /// </summary>
     /// <param name="state">The store with the content of the backup.</param>
     /// <param name="members">The initial members.</param>
     /// <param name="revisionBump">See <see cref="StoreTransaction.ResetForRestore"/>.</param>
     /// <returns>The initial revision of the new cluster.</returns>
-    /// <exception cref="InvalidDataException">The store does not contain the state of a member.</exception>
+    /// <exception cref="InvalidDataException">The store does not contain any member state.</exception>
     public static async Task<long> RestoreAsync(IStateStore state, IReadOnlyList<Member> members, long revisionBump)
     {
         using var store = new ConcurrentStore(state);

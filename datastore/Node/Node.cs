@@ -14,8 +14,8 @@ using Message = Raft.Consensus.Message;
 namespace Raft.Node;
 
 /// <summary>
-/// One member of a cluster. It has no thread, timer or clock of its own: the owner runs <see cref="RunIteration"/> after each
-/// wake-up, and calls <see cref="Tick"/> at regular intervals. All other members of this class are thread-safe.
+/// One member of a cluster. It has no thread, timer or clock of its own: the owner runs <see cref="RunIteration"/> after each wake-up, and
+/// calls <see cref="Tick"/> at regular intervals. All other methods and properties are thread-safe.
 /// </summary>
 public sealed class Node
 {
@@ -30,7 +30,7 @@ public sealed class Node
     /// <summary>The replicated data, for reads.</summary>
     public ConcurrentStore Store => _loop.Store;
 
-    /// <summary>The watchers of the data. The owner of the node also runs the hub.</summary>
+    /// <summary>The watch hub. The node's owner is responsible for running it.</summary>
     public WatchHub Watches => _loop.Watches;
 
     /// <summary>The state at the end of the last iteration.</summary>
@@ -70,7 +70,7 @@ public sealed class Node
     public void SendDeferredCommit() => _loop.Inbox.Post(_loop.CommitBatching.Poll);
 
     /// <summary>
-    /// Rejects all pending and future requests, and takes no further part in the cluster. Reads of <see cref="Store"/> still work.
+    /// Rejects all pending and future requests, and stops participating in the cluster. Reads from <see cref="Store"/> still work.
     /// </summary>
     public void Stop() => _loop.Inbox.Post(_loop.RejectAll);
 
@@ -79,14 +79,16 @@ public sealed class Node
     /// <summary>Processes a message from another member.</summary>
     public void Receive(Message message) => _loop.Inbox.Post(new ReceivedMessage(_loop.Consensus, message));
 
-    /// <summary>Processes a snapshot from the leader. Its data must be complete and durable. The node disposes it.</summary>
+    /// <summary>
+    /// Processes a snapshot from the leader. The data must be complete and durable. The node takes ownership of the data.
+    /// </summary>
     public void ReceiveSnapshot(Message message, IReceivedSnapshot data) =>
         _loop.Inbox.Post(new ReceivedSnapshot(message, data, _loop.HandleSnapshot));
 
     /// <summary>Reports that recent messages to a member were probably lost.</summary>
     public void Unreachable(MemberId member) => _loop.Inbox.Post(() => _loop.Consensus.Unreachable(member));
 
-    /// <summary>Reports that a member's machine refused a connection, so its process has stopped.</summary>
+    /// <summary>Reports that a member's host refused a connection, which indicates that the member is not running.</summary>
     public void ConnectionRefused(MemberId member) => _loop.Inbox.Post(() => _loop.Consensus.ConnectionRefused(member));
 
     /// <summary>Processes a request that a follower has forwarded to this member as the leader.</summary>
@@ -103,31 +105,30 @@ public sealed class Node
 
     // ---- Client requests ----
 
-    /// <summary>Replicates and applies a command. The result may be an error of the state machine.</summary>
+    /// <summary>Replicates and applies a command. The result may be a state machine error.</summary>
     /// <exception cref="RequestRejectedException">The command was rejected or has expired.</exception>
     public Task<CommandResult> ProposeAsync(Command command) => _loop.Proposals.ProposeAsync(command);
 
     /// <summary>
-    /// Completes when this member has applied all writes that were acknowledged before the call. A read after that is linearizable.
+    /// Completes when this member has applied all writes that were acknowledged before the call. A subsequent read is linearizable.
     /// </summary>
     /// <returns>The log index that was applied.</returns>
     /// <exception cref="RequestRejectedException">No leader confirmed the read in time.</exception>
     public Task<LogIndex> ReadBarrierAsync() => _loop.Reads.WaitAsync(isFromPeer: false);
 
-    /// <summary>Renews a lease. The response contains the time to live of the lease in seconds, or 0 if it does not exist.</summary>
+    /// <summary>Renews a lease. The response contains the TTL in seconds, or 0 if the lease does not exist.</summary>
     /// <exception cref="RequestRejectedException">No leader responded in time.</exception>
     public async Task<LeaseKeepAliveResponse> RenewLeaseAsync(LeaseKeepAliveRequest request) =>
         (await _loop.Leases.SendAsync(new() { LeaseKeepAlive = request }).ConfigureAwait(false)).LeaseKeepAlive;
 
     /// <summary>
-    /// Returns the state of a lease. The response contains the remaining time of the lease in seconds, or -1 if it does not exist, and
-    /// its keys on request.
+    /// Returns the remaining lease TTL in seconds, or -1 if the lease does not exist. The response includes the attached keys if requested.
     /// </summary>
     /// <exception cref="RequestRejectedException">No leader responded in time.</exception>
     public async Task<LeaseTimeToLiveResponse> LeaseTimeToLiveAsync(LeaseTimeToLiveRequest request) =>
         (await _loop.Leases.SendAsync(new() { LeaseTimeToLive = request }).ConfigureAwait(false)).LeaseTimeToLive;
 
-    /// <summary>Adds a member. The leader selects its ID.</summary>
+    /// <summary>Adds a member. The leader assigns the member ID.</summary>
     /// <exception cref="RequestRejectedException">The change was rejected or has expired.</exception>
     public Task<MemberAddResponse> AddMemberAsync(MemberAddRequest request) =>
         ChangeAsync<MemberAddResponse>(new() { MemberAdd = request });
@@ -154,17 +155,15 @@ public sealed class Node
     /// </summary>
     public void Campaign() => _loop.Inbox.Post(_loop.Consensus.Campaign);
 
-    /// <summary>
-    /// Transfers the leadership from this member to another voter. Completes when the other member is the leader.
-    /// </summary>
+    /// <summary>Transfers leadership from this member to another voter. Completes when the target is the leader.</summary>
     /// <exception cref="RequestRejectedException">
     /// This member is not the leader, the target is not a voter, or the transfer has timed out.
     /// </exception>
     public Task TransferLeadershipAsync(MemberId target) => _loop.Transfers.TransferAsync(target);
 
     /// <summary>
-    /// Prepares a graceful shutdown: transfers the leadership if this member has it, and then rejects new requests. Completes
-    /// within four election timeouts, even if no other member can become the leader.
+    /// Prepares a graceful shutdown: transfers leadership if this member is the leader, and then rejects new requests. Completes within
+    /// four election timeouts, even if no other member can become the leader.
     /// </summary>
     public Task PrepareShutdownAsync() => _loop.Transfers.PrepareShutdownAsync();
 

@@ -18,14 +18,14 @@ public enum NodeErrorKind
     ResourceExhausted,
 }
 
-/// <summary>The reason for a rejection. Clients match the messages of etcd, so they must not change.</summary>
+/// <summary>The reason for a rejection. Clients match on etcd's error messages, so the messages must not change.</summary>
 /// <param name="Message">The error message, with its prefix.</param>
 public sealed record NodeError(NodeErrorKind Kind, string Message)
 {
     /// <summary>The request expired while there was no leader. It has not taken effect.</summary>
     public static readonly NodeError NoLeader = Unavailable("no leader");
 
-    /// <summary>A new leader has replaced the entry of the request.</summary>
+    /// <summary>A new leader has overwritten the request's log entry.</summary>
     public static readonly NodeError LeaderChanged = Unavailable("leader changed");
 
     /// <summary>The request has expired. It may still take effect.</summary>
@@ -45,7 +45,7 @@ public sealed record NodeError(NodeErrorKind Kind, string Message)
     /// <summary>Too few voters are active for a membership change.</summary>
     public static readonly NodeError Unhealthy = Unavailable("unhealthy cluster");
 
-    /// <summary>The limit of pending requests is exceeded.</summary>
+    /// <summary>There are too many pending requests.</summary>
     public static readonly NodeError TooManyRequests = new(NodeErrorKind.ResourceExhausted, "etcdserver: too many requests");
 
     /// <summary>Only the leader can process the request.</summary>
@@ -56,7 +56,7 @@ public sealed record NodeError(NodeErrorKind Kind, string Message)
 
     public static readonly NodeError MemberNotFound = new(NodeErrorKind.NotFound, "etcdserver: member not found");
 
-    /// <summary>Another member has one of the peer URLs.</summary>
+    /// <summary>Another member already uses one of the peer URLs.</summary>
     public static readonly NodeError PeerUrlExists = Precondition("Peer URLs already exists");
 
     /// <summary>After the change, the started voters would not form a quorum.</summary>
@@ -76,7 +76,7 @@ public sealed record NodeError(NodeErrorKind Kind, string Message)
     /// <summary>Learners do not serve clients. The status code makes clients try another member, as in etcd 3.5.</summary>
     public static readonly NodeError NotForLearner = Unavailable("rpc not supported for learner");
 
-    /// <summary>A newer member has forwarded a request that the leader does not support.</summary>
+    /// <summary>A member running a newer version has forwarded a request that the leader does not support.</summary>
     public static readonly NodeError UnknownRequest = new(
         NodeErrorKind.FailedPrecondition, "raftserver: the leader runs an older version that does not support this request");
 

@@ -8,12 +8,12 @@ namespace Raft.Node;
 
 public sealed record NodeOptions
 {
-    /// <summary>Settings of the consensus core, including the ID of this member.</summary>
+    /// <summary>Settings for the consensus core, including the ID of this member.</summary>
     public required ConsensusOptions Consensus { get; init; }
 
     /// <summary>
-    /// The members as the cluster listed them when this member joined. They replace the replicated member list until the
-    /// leader's first snapshot arrives.
+    /// The member list that the cluster returned when this member joined. It is used in place of the replicated member list until the first
+    /// snapshot arrives.
     /// </summary>
     public IReadOnlyList<Member> JoinedMembers { get; init; } = [];
 
@@ -26,12 +26,12 @@ public sealed record NodeOptions
     /// </summary>
     public Func<long>? UnixTimeMs { get; init; }
 
-    /// <summary>Duration of a tick in milliseconds. It converts the time to live of leases into ticks.</summary>
+    /// <summary>Duration of a tick in milliseconds. Used to convert lease TTLs to ticks.</summary>
     public long TickMs { get; init; } = 100;
 
     // ---- Requests ----
 
-    /// <summary>Timeout of requests in ticks. etcd waits for 5 s and two election timeouts.</summary>
+    /// <summary>Request timeout in ticks. The default matches etcd: 5 s plus two election timeouts.</summary>
     public int RequestTicks { get; init; } = 70;
 
     /// <summary>Maximum number of pending requests. Beyond this limit, requests are rejected.</summary>
@@ -41,8 +41,8 @@ public sealed record NodeOptions
     public long PendingBytesMax { get; init; } = 128L * 1024 * 1024;
 
     /// <summary>
-    /// Whether the event loop runs the continuations of completed requests. A simulator needs this to replay runs. A server must
-    /// not use it, because its callers would block the event loop.
+    /// Whether the event loop runs the continuations of completed requests. The simulator needs this to replay runs. A server must not
+    /// enable it, because request handlers would block the event loop.
     /// </summary>
     public bool RunsContinuationsInline { get; init; }
 
@@ -57,7 +57,7 @@ public sealed record NodeOptions
     /// <summary>Number of compacted changes that one iteration of the event loop removes from the store.</summary>
     public int CompactionBatchSize { get; init; } = 1_000;
 
-    /// <summary>Maximum number of expired leases that are revoked in one tick. The next ticks revoke the remaining ones.</summary>
+    /// <summary>Maximum number of expired leases revoked per tick. The rest are revoked in later ticks.</summary>
     public int LeasesRevokedPerTick { get; init; } = 200;
 
     /// <summary>Size of the cache for recently used values, in bytes.</summary>
@@ -70,7 +70,9 @@ public sealed record NodeOptions
     /// <summary>Number of applied entries after which the log is compacted (<c>--snapshot-count</c> in etcd).</summary>
     public int SnapshotEntries { get; init; } = 10_000;
 
-    /// <summary>Size of the applied entries after which the log is compacted, in bytes, if this is reached first.</summary>
+    /// <summary>
+    /// Total size of applied entries, in bytes, that triggers a log compaction even if the entry count has not been reached.
+    /// </summary>
     public long SnapshotBytes { get; init; } = 16L * 1024 * 1024;
 
     /// <summary>
@@ -87,10 +89,10 @@ public sealed record NodeOptions
 
     // ---- Membership ----
 
-    /// <summary>Maximum number of learners. The default is that of etcd.</summary>
+    /// <summary>Maximum number of learners. The default matches etcd.</summary>
     public int LearnersMax { get; init; } = 1;
 
-    /// <summary>The rules of lease expiry. Only tests replace them.</summary>
+    /// <summary>The lease expiry rules. Only tests replace them.</summary>
     internal LeaseRules LeaseRules { get; init; } = LeaseRules.Standard;
 
     internal TaskCreationOptions CompletionOptions =>

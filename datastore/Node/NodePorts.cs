@@ -4,16 +4,16 @@ using Raft.Node.Ports;
 
 namespace Raft.Node;
 
-/// <summary>The environment of a node.</summary>
+/// <summary>The external dependencies of a node.</summary>
 /// <param name="Log">The durable log.</param>
-/// <param name="State">The store of the replicated data.</param>
+/// <param name="State">The store that holds the replicated data.</param>
 /// <param name="Peers">Sends messages to the other members.</param>
 /// <param name="Forwarder">Forwards requests to the leader.</param>
-/// <param name="Wake">Called from any thread when the node has new input. Then call <see cref="Node.RunIteration"/>.</param>
+/// <param name="Wake">Called from any thread when the node has new input. The owner must then call <see cref="Node.RunIteration"/>.</param>
 /// <param name="RunInBackground">
-/// Runs an expensive command outside the event loop. Close the store only after the command has ended.
+/// Runs an expensive command outside the event loop. Close the store only after the command has completed.
 /// </param>
-/// <param name="Failed">Called once by the event loop after an unrecoverable error. Stop the process.</param>
+/// <param name="Failed">Called once by the event loop after an unrecoverable error. The owner must stop the process.</param>
 public sealed record NodePorts(
     IWriteAheadLog Log,
     IStateStore State,
@@ -24,8 +24,8 @@ public sealed record NodePorts(
     Action<Exception> Failed)
 {
     /// <summary>
-    /// Called by the event loop after this member has applied its own removal from the cluster, possibly more than once. If it was
-    /// removed before the start, the constructor of <see cref="Node"/> calls it.
+    /// Called by the event loop after this member has applied its own removal from the cluster, possibly more than once. If the removal was
+    /// applied before startup, the <see cref="Node"/> constructor invokes this callback.
     /// </summary>
     public Action Removed { get; init; } = static () => { };
 }

@@ -4,21 +4,21 @@ using Raft.Consensus;
 
 namespace Raft.Node;
 
-/// <summary>An immutable copy of a node's state, created at the end of an iteration of the event loop.</summary>
+/// <summary>An immutable copy of a node's state, created at the end of an event loop iteration.</summary>
 public sealed record NodeStatus
 {
     /// <summary>The state of the consensus core.</summary>
     public required ConsensusStatus Consensus { get; init; }
 
-    /// <summary>Counters since the start.</summary>
+    /// <summary>Counters since startup.</summary>
     public required NodeCounters Counters { get; init; }
 
-    /// <summary>Number of proposals in the log whose caller waits for the result.</summary>
+    /// <summary>Number of proposals in the log whose callers are waiting for the result.</summary>
     public required int PendingProposals { get; init; }
 
     /// <summary>
-    /// Whether this member has applied its own removal from the cluster. A member that was down at the time does not know about
-    /// it; the other members reject its messages.
+    /// Whether this member has applied its own removal from the cluster. A member that was down at the time does not learn of its removal
+    /// from the log; the other members reject its messages.
     /// </summary>
     public required bool IsRemoved { get; init; }
 
@@ -27,13 +27,13 @@ public sealed record NodeStatus
     public bool IsLeader => Consensus.Role == Role.Leader;
 }
 
-/// <summary>Counters since the start of the process.</summary>
+/// <summary>Cumulative counters since the process started.</summary>
 public readonly record struct NodeCounters
 {
-    /// <summary>Changes of the leader that this member has noticed.</summary>
+    /// <summary>Leader changes that this member has observed.</summary>
     public long LeaderChanges { get; init; }
 
-    /// <summary>Proposals that failed because another entry or a snapshot replaced theirs.</summary>
+    /// <summary>Proposals that failed because their log entry was superseded by another entry or a snapshot.</summary>
     public long ProposalsFailed { get; init; }
 
     public long RequestsExpired { get; init; }
@@ -51,6 +51,6 @@ public readonly record struct NodeCounters
     /// <summary>Apply batches that took more than 100 ms.</summary>
     public long SlowApplies { get; init; }
 
-    /// <summary>Ticks that were processed together with the previous tick. They delay heartbeats.</summary>
+    /// <summary>Ticks that were processed in the same iteration as the previous tick. Late ticks delay heartbeats.</summary>
     public long LateTicks { get; init; }
 }

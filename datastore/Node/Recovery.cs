@@ -7,9 +7,9 @@ using Raft.Node.Ports;
 namespace Raft.Node;
 
 /// <summary>
-/// Combines the log and the store after a restart. Three rules determine what a crash can leave behind: the store is flushed before
-/// the log is compacted, entries are durable in the log before they are applied, and a snapshot is durable in the store before the
-/// log is reset. Exactly one of the following cases matches.
+/// Reconciles the log and the store after a restart. Three rules determine what a crash can leave behind: the store is flushed before the
+/// log is compacted, entries are durable in the log before they are applied, and a snapshot is durable in the store before the log is
+/// reset. Exactly one of the following cases matches.
 /// </summary>
 internal static class Recovery
 {
@@ -65,7 +65,7 @@ internal static class Recovery
 
     private static RecoveredState CreateStateWithoutLog(HardState hardState, AppliedRecord applied)
     {
-        // The vote is valid only in its term. If the snapshot has a later one, this member has not voted in it.
+        // A vote is valid only in its term. If the snapshot has a later term, adopt that term and clear the vote.
         var current = hardState.Term >= applied.Last.Term ? hardState : new HardState(applied.Last.Term, MemberId.None, default);
         return new(current with { Commit = applied.Last.Index }, applied.Last, [], applied.Last.Index, applied.Configuration);
     }
@@ -79,7 +79,7 @@ internal static class Recovery
     }
 
     /// <param name="State">The state from which the consensus core starts.</param>
-    /// <param name="MustResetLog">Whether the log must first be replaced by an empty one that starts after the store.</param>
+    /// <param name="MustResetLog">Whether the log must first be reset to start after the store's last applied entry.</param>
     internal sealed record Result(RecoveredState State, bool MustResetLog);
 
     /// <param name="Base">The entry before the first one in the log.</param>
@@ -95,10 +95,9 @@ internal static class Recovery
         internal bool HasLog => Last != EntryId.Zero;
     }
 
-    /// <param name="Name">The name of the case.</param>
-    /// <param name="Matches">Whether this is the case.</param>
+    /// <param name="Matches">Whether this case applies to the recovered log and store.</param>
     /// <param name="Outcome">How the member starts.</param>
-    /// <param name="Explanation">The events that lead to this case. The error message contains them if the start fails.</param>
+    /// <param name="Explanation">How this case arises. Included in the error message if startup fails.</param>
     internal sealed record Case(string Name, Func<Found, bool> Matches, Outcome Outcome, string Explanation);
 
     internal enum Outcome

@@ -14,7 +14,7 @@ public sealed class RequestRejectedException(NodeError error, bool isDefiniteFai
     public bool IsDefiniteFailure => isDefiniteFailure;
 }
 
-/// <summary>The state machine of the leader has rejected a forwarded command.</summary>
+/// <summary>The leader's state machine has rejected a forwarded command.</summary>
 public sealed class CommandRejectedException(StoreError error) : Exception(error.Message)
 {
     public StoreError Error => error;

@@ -11,8 +11,8 @@ using Raft.Storage.Disk;
 namespace Raft.Storage;
 
 /// <summary>
-/// Reads and writes small files with IDs of members. The first line is a JSON object with a version; the second line contains the CRC-32C
-/// of the first, because a member with a wrong ID could vote twice.
+/// Reads and writes the small files that hold member IDs. The first line is a versioned JSON object, and the second line is its CRC-32C.
+/// The checksum matters because a member with a corrupted ID could vote twice.
 /// </summary>
 internal static class ChecksummedFile
 {
@@ -50,7 +50,7 @@ internal static class ChecksummedFile
                 throw new DataDirectoryException(
                     DataDirectoryProblem.NewerVersion,
                     $"'{path}' has format {version}, but this version supports only formats up to {supportedVersion}. Start the version "
-                    + "that has written the data directory, or a later one. Nothing was changed.");
+                    + "that wrote the data directory, or a later one. Nothing was changed.");
             }
 
             var document = json.RootElement.Deserialize(type)!;

@@ -9,8 +9,8 @@ namespace Raft.Storage;
 public static class DataDamage
 {
     /// <summary>
-    /// Whether an error, or one of its causes, reports damaged or missing data. A restart cannot repair such a member: it has to be
-    /// replaced.
+    /// Whether an error, or one of its causes, reports damaged or missing data. A restart cannot repair this kind of error; the member must
+    /// be replaced.
     /// </summary>
     public static bool IsReportedBy(Exception error) => error switch
     {

@@ -21,7 +21,7 @@ namespace Raft.Storage;
 /// staging/      snapshots that are being sent or received; emptied at each start
 /// initializing  exists during the initialization
 /// </code>
-/// Initialization writes the identity file last. If a crash interrupts it, the directory has the file <c>initializing</c> but no identity,
+/// Initialization writes the identity file last. If a crash interrupts it, the directory has an <c>initializing</c> file but no identity,
 /// and the next initialization replaces everything in it.
 /// </remarks>
 public sealed class DataDirectory : IDisposable
@@ -55,8 +55,8 @@ public sealed class DataDirectory : IDisposable
     public MemberIdentity? Identity { get; private set; }
 
     /// <summary>
-    /// The permissions of the directory in octal notation, if they give access to other users of the machine, as those of an older
-    /// directory or of a volume may do; null otherwise.
+    /// The directory's permissions in octal if they grant access to other users; otherwise null. Pre-existing directories and mounted
+    /// volumes may have such permissions.
     /// </summary>
     public string? ExposedMode =>
         !OperatingSystem.IsWindows() && File.GetUnixFileMode(Path) is var mode && (mode & Others) != 0
@@ -64,8 +64,8 @@ public sealed class DataDirectory : IDisposable
             : null;
 
     /// <summary>
-    /// Opens a data directory, or creates it if it does not exist, and reads its identity. All files that this process creates from then
-    /// on have the mode 0600 and all directories 0700, as in etcd. RocksDB has no option for this, so the umask of the process ensures it.
+    /// Opens a data directory, or creates it if it does not exist, and reads its identity. All files that this process creates from then on
+    /// have mode 0600 and all directories 0700, as in etcd. RocksDB has no option for this, so the method sets the process umask.
     /// </summary>
     /// <exception cref="DataDirectoryException">The directory cannot be used. Nothing was changed.</exception>
     public static DataDirectory Open(string path)
@@ -183,7 +183,7 @@ public sealed class DataDirectory : IDisposable
         {
             throw new DataDirectoryException(
                 DataDirectoryProblem.UnknownContent,
-                $"The data directory '{Path}' has no identity file, but {unknown.Count} other entries, for example '{first}'. Set "
+                $"The data directory '{Path}' has no identity file, but contains {unknown.Count} other entries, such as '{first}'. Set "
                 + "--data-dir to another directory, or delete the content if it is no longer needed. Nothing was changed.");
         }
     }

@@ -8,10 +8,10 @@ public enum DataDirectoryProblem
     /// <summary>The directory cannot be created, read or written.</summary>
     Inaccessible,
 
-    /// <summary>Another process uses the directory.</summary>
+    /// <summary>Another process is using the directory.</summary>
     InUse,
 
-    /// <summary>The directory contains files, but none of a member.</summary>
+    /// <summary>The directory is not empty, but contains no member identity.</summary>
     UnknownContent,
 
     /// <summary>Files are damaged or missing.</summary>

@@ -7,33 +7,36 @@ namespace Raft.Storage;
 /// <summary>The identity of a member. It is written once and never changes.</summary>
 public sealed record MemberIdentity
 {
-    /// <summary>ID of the cluster. Never 0.</summary>
+    /// <summary>The cluster ID. Never 0.</summary>
     public required ulong ClusterId { get; init; }
 
-    /// <summary>ID of the member. Never 0, and never reused after the member has been removed.</summary>
+    /// <summary>The member ID. Never 0, and never reused after the member has been removed.</summary>
     public required ulong MemberId { get; init; }
 
     /// <summary>
-    /// Random ID of the data directory, which <see cref="DataDirectory.Initialize"/> sets. The other members use it to detect that this one
-    /// has lost its data.
+    /// Random ID of the data directory, which <see cref="DataDirectory.Initialize"/> sets. Peers use it to detect that this member has lost
+    /// its data.
     /// </summary>
     public ulong DirectoryId { get; init; }
 
     /// <summary>Name of the member at its first start.</summary>
     public required string Name { get; init; }
 
-    /// <summary>Whether the member was one of the first members of a new cluster. Otherwise, it joined an existing cluster.</summary>
+    /// <summary>Whether this member bootstrapped a new cluster rather than joining an existing one.</summary>
     public required bool FormedCluster { get; init; }
 
-    /// <summary>The members at the time of the initialization. This member connects to them until it has received the log.</summary>
+    /// <summary>
+    /// The cluster members at initialization time. This member uses them to reach its peers until it has received the replicated
+    /// membership.
+    /// </summary>
     public required IReadOnlyList<InitialMember> InitialMembers { get; init; }
 }
 
-/// <summary>A member of the cluster at the time of the initialization.</summary>
-/// <param name="Id">ID of the member.</param>
+/// <summary>A cluster member as recorded at initialization time.</summary>
+/// <param name="Id">The member ID.</param>
 /// <param name="Name">Name of the member; empty if it had not been started.</param>
-/// <param name="PeerUrls">The URLs at which it accepts peers.</param>
-/// <param name="IsLearner">Whether it was a learner.</param>
+/// <param name="PeerUrls">The member's peer URLs.</param>
+/// <param name="IsLearner">Whether the member was a learner.</param>
 public sealed record InitialMember(ulong Id, string Name, IReadOnlyList<string> PeerUrls, bool IsLearner);
 
 /// <summary>The identity file. It is written once.</summary>
@@ -49,7 +52,7 @@ internal static class IdentityFile
     public static MemberIdentity Read(IDisk disk) =>
         ChecksummedFile.Read(disk, Name, Version, StateJson.Default.IdentityDocument, static document => IsComplete(document.Identity)).Identity;
 
-    /// <summary>Whether no value is missing, which the deserializer permits regardless of the types.</summary>
+    /// <summary>Whether all required values are present. The deserializer does not enforce nullability annotations.</summary>
     private static bool IsComplete(MemberIdentity? identity) =>
         identity is { DirectoryId: not 0, Name: not null, InitialMembers: { } members }
         && members.All(static member => member is { Name: not null, PeerUrls: { } urls } && urls.All(static url => url is not null));

@@ -4,9 +4,7 @@ using Raft.Storage.Disk;
 
 namespace Raft.Storage;
 
-/// <summary>
-/// The file with the IDs of the other members' data directories, by member ID. It does not exist before the first contact.
-/// </summary>
+/// <summary>The file that maps each peer's member ID to its data directory ID. It is created on first contact with a peer.</summary>
 internal static class PeersFile
 {
     public const string Name = "peers";

@@ -4,10 +4,10 @@ using Raft.Metrics;
 
 namespace Raft.Storage;
 
-/// <summary>Metrics of the write-ahead log and the store. They have etcd's names where etcd has the same metric.</summary>
+/// <summary>Write-ahead log and store metrics. Metrics that also exist in etcd use etcd's names.</summary>
 public static class StorageMetrics
 {
-    /// <summary>All metrics of this project.</summary>
+    /// <summary>All storage metrics.</summary>
     public static MetricSet All { get; } = new();
 
     internal static readonly Histogram LogSyncSeconds = All.Histogram(
@@ -16,11 +16,11 @@ public static class StorageMetrics
     internal static readonly Counter LogSyncs = All.Counter("raft_disk_wal_syncs_total", "Syncs of the write-ahead log.");
 
     internal static readonly Counter LogWrites = All.Counter(
-        "raft_disk_wal_writes_total", "Writes that the syncs of the write-ahead log made durable.");
+        "raft_disk_wal_writes_total", "Writes persisted to the write-ahead log.");
 
     internal static readonly Histogram StoreFlushSeconds = All.Histogram(
         "etcd_disk_backend_commit_duration_seconds", "Duration of a flush of the ordered store.", Histogram.Doubling(0.001, 14));
 
     internal static readonly Histogram SnapshotSeconds = All.Histogram(
-        "etcd_disk_backend_snapshot_duration_seconds", "Duration of creating a snapshot.", Histogram.Doubling(0.01, 17));
+        "etcd_disk_backend_snapshot_duration_seconds", "Time taken to create a snapshot.", Histogram.Doubling(0.01, 17));
 }

@@ -10,7 +10,7 @@ namespace Raft.Transport;
 /// <summary>Receives messages, requests and notifications for a member. All methods are thread-safe and must not block.</summary>
 public interface IPeerInbox
 {
-    /// <summary>Receives a message. It can be dropped.</summary>
+    /// <summary>Receives a Raft message. The implementation may drop it.</summary>
     void Receive(Message message);
 
     /// <summary>
@@ -25,15 +25,17 @@ public interface IPeerInbox
     /// <summary>Reports that messages to a member were probably lost.</summary>
     void Unreachable(MemberId member);
 
-    /// <summary>Reports that no process listens at any peer URL of a member, although its machine responds.</summary>
+    /// <summary>
+    /// Reports that connections to all of a member's peer URLs were refused, which indicates that the member is not running.
+    /// </summary>
     void ConnectionRefused(MemberId member);
 
-    /// <summary>Reports that this member has been removed from the cluster, according to another member.</summary>
+    /// <summary>Called when a peer reports that this member has been removed from the cluster.</summary>
     void RemovalReported(MemberId by);
 
     /// <summary>
-    /// Reports that this member took part in the cluster with another data directory before, according to another member. It must not
-    /// continue under its ID.
+    /// Called when a peer reports that this member previously used a different data directory. This member must not continue under its
+    /// current ID.
     /// </summary>
     void DataLossReported(MemberId by);
 
@@ -52,6 +54,6 @@ public interface IPeerInbox
     /// <summary>Returns a hash of this member's data. This can take minutes.</summary>
     Task<StateHashResponse> StateHashAsync(StateHashRequest request, CancellationToken cancellation);
 
-    /// <summary>Returns the cluster ID and the members of the cluster, as known to this member.</summary>
+    /// <summary>Returns the cluster ID and the member list, as known to this member.</summary>
     ClusterMembers GetMembers();
 }

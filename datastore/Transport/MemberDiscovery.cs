@@ -5,11 +5,11 @@ using Raft.Transport.Connections;
 
 namespace Raft.Transport;
 
-/// <summary>Asks running members for the members of their cluster, on behalf of a member that does not belong to a cluster yet.</summary>
+/// <summary>Fetches the member list from running members. Used by a member that does not belong to a cluster yet.</summary>
 public static class MemberDiscovery
 {
-    /// <summary>Returns the response of the first URL that responds.</summary>
-    /// <exception cref="IOException">No URL has responded. The message contains the error of the last one.</exception>
+    /// <summary>Queries the URLs in order and returns the first successful response.</summary>
+    /// <exception cref="IOException">All URLs failed. The message contains the last error.</exception>
     public static async Task<ClusterMembers> QueryFirstAsync(
         IReadOnlyList<string> urls, PeerOptions options, CancellationToken cancellation)
     {
@@ -29,7 +29,7 @@ public static class MemberDiscovery
         throw last;
     }
 
-    /// <summary>Queries all URLs concurrently, and returns the responses of those that respond.</summary>
+    /// <summary>Queries all URLs concurrently and returns the successful responses.</summary>
     public static async Task<IReadOnlyList<(string Url, ClusterMembers Members)>> QueryAllAsync(
         IReadOnlyList<string> urls, PeerOptions options, CancellationToken cancellation)
     {

@@ -11,10 +11,10 @@ namespace Raft.Transport;
 /// Passes messages, requests and notifications to a node. The node depends on the transport, and the transport on this inbox, so the inbox
 /// is created first. It drops messages until <see cref="Attach"/> is called.
 /// </summary>
-/// <param name="clusterId">The cluster.</param>
+/// <param name="clusterId">The cluster ID.</param>
 /// <param name="snapshots">Stores snapshots while they are being received.</param>
-/// <param name="removalReported">Called once, when another member reports that this one has been removed from the cluster.</param>
-/// <param name="dataLossReported">Called once, when another member reports that this one has lost its data.</param>
+/// <param name="removalReported">Called once, when a peer reports that this member has been removed from the cluster.</param>
+/// <param name="dataLossReported">Called once, when a peer reports that this member has lost its data.</param>
 public sealed class NodeInbox(
     ulong clusterId, ISnapshotReceiver snapshots, Action<MemberId> removalReported, Action<MemberId> dataLossReported) : IPeerInbox
 {
@@ -24,10 +24,10 @@ public sealed class NodeInbox(
 
     public ISnapshotReceiver Snapshots => snapshots;
 
-    /// <summary>Computes the hash of this member's data for other members.</summary>
+    /// <summary>Computes the hash of this member's data when a peer runs a corruption check.</summary>
     public Func<StateHashRequest, CancellationToken, Task<StateHashResponse>>? Hash { get; set; }
 
-    /// <summary>Starts to pass messages to the node.</summary>
+    /// <summary>Starts passing messages to the node.</summary>
     public void Attach(Node.Node node) => _node = node;
 
     public void Receive(Message message) => _node?.Receive(message);
@@ -50,7 +50,7 @@ public sealed class NodeInbox(
 
     public void RemovalReported(MemberId by)
     {
-        // All members report the removal, with each new connection.
+        // Invoke the callback only once, because every peer reports the removal on every connection attempt.
         if (Interlocked.Exchange(ref _isRemovalReported, 1) == 0)
         {
             removalReported(by);

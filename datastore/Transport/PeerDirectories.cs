@@ -6,24 +6,23 @@ using Raft.Consensus;
 namespace Raft.Transport;
 
 /// <summary>
-/// The data directories with which the other members take part in the cluster. A member that returns with another directory has forgotten
-/// its votes and the entries that it has acknowledged. If it took part again under the same ID, the cluster could lose committed entries.
-/// Thread-safe.
+/// Records each peer's data directory ID. A member that reconnects with a different directory has lost its votes and acknowledged entries.
+/// If it rejoined under the same member ID, the cluster could lose committed entries. Thread-safe.
 /// </summary>
 /// <remarks>
-/// A starting member cannot detect this itself: its peers may be slow or down at that time. Therefore, each peer checks it whenever a
-/// connection is established, which precedes every vote and every acknowledgement. Members also exchange their records, because two members
-/// may never have run at the same time.
+/// A member cannot reliably detect its own data loss at startup, because its peers may be slow or down. Instead, each peer checks the
+/// directory ID during the handshake, before it accepts any vote or acknowledgement. Members also exchange their records, because two
+/// members may never have run at the same time.
 /// </remarks>
 /// <param name="known">The recorded directory IDs, by member ID.</param>
-/// <param name="save">Replaces the durable record. It returns when the new one is durable.</param>
+/// <param name="save">Persists the directory IDs, and returns once they are durable.</param>
 public sealed class PeerDirectories(IReadOnlyDictionary<ulong, ulong> known, Action<IReadOnlyDictionary<ulong, ulong>> save)
 {
     private readonly Lock _saving = new();
     private volatile ImmutableDictionary<ulong, ulong> _known = known.ToImmutableDictionary();
 
     /// <summary>
-    /// Records the directory of a member at the first contact. Returns false if the member has used another directory before.
+    /// Records a member's directory ID on first contact. Returns false if a different ID is already recorded for the member.
     /// </summary>
     /// <exception cref="IOException">The record cannot be written.</exception>
     public bool TryAccept(MemberId member, ulong directoryId)
@@ -46,8 +45,8 @@ public sealed class PeerDirectories(IReadOnlyDictionary<ulong, ulong> known, Act
     }
 
     /// <summary>
-    /// Records the directories that another member knows. Without them, this member would accept one that lost its data before the first
-    /// contact between the two.
+    /// Records the directory IDs reported by a peer. Without them, this member could not detect data loss on a member that it has never
+    /// connected to.
     /// </summary>
     /// <exception cref="IOException">The record cannot be written.</exception>
     public void Learn(IEnumerable<KeyValuePair<ulong, ulong>> directories)
@@ -58,7 +57,7 @@ public sealed class PeerDirectories(IReadOnlyDictionary<ulong, ulong> known, Act
         }
     }
 
-    /// <summary>Returns the recorded directories of the given members, by member ID.</summary>
+    /// <summary>Returns the recorded directory IDs of the given members, by member ID.</summary>
     public Dictionary<ulong, ulong> Of(IEnumerable<MemberId> members)
     {
         var known = _known;

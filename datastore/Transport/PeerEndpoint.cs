@@ -2,7 +2,7 @@
 
 namespace Raft.Transport;
 
-/// <summary>The member that this process serves to other members. It rejects their connections while no member is running.</summary>
+/// <summary>Exposes the local member to its peers. Peer connections are rejected while no member is running.</summary>
 public sealed class PeerEndpoint : IDisposable
 {
     private readonly CancellationTokenSource _closed = new();
@@ -11,12 +11,12 @@ public sealed class PeerEndpoint : IDisposable
     public void Serve(PeerOptions options, IPeerInbox inbox, PeerTransport transport) => _member = new(options, inbox, transport);
 
     /// <summary>
-    /// Stops serving the member, which has been removed from the cluster: its member list is outdated. The port stays open for other
+    /// Stops serving the member after its removal from the cluster, because its member list is stale. The port stays open for other
     /// services.
     /// </summary>
     public void Withdraw() => _member = null;
 
-    /// <summary>Stops serving the member and closes its connections, which would delay the shutdown of the server.</summary>
+    /// <summary>Stops serving the member and closes its connections, which would otherwise delay server shutdown.</summary>
     public void Close()
     {
         _member = null;

@@ -8,10 +8,10 @@ using Raft.Transport.Listening;
 
 namespace Raft.Transport;
 
-/// <summary>Serves the protocol between members on the ports of an ASP.NET Core application.</summary>
+/// <summary>Hosts the peer protocol in an ASP.NET Core application.</summary>
 public static class PeerHosting
 {
-    /// <summary>Registers the services, among them the <see cref="PeerEndpoint"/> that determines the served member.</summary>
+    /// <summary>Registers the peer protocol services, including the <see cref="PeerEndpoint"/>.</summary>
     public static IServiceCollection AddPeerEndpoint(this IServiceCollection services)
     {
         services.TryAddSingleton<PeerEndpoint>();
@@ -22,8 +22,8 @@ public static class PeerHosting
     }
 
     /// <summary>
-    /// Serves members on a port, in addition to HTTP/2. Members are fully trusted, so the port must only be accessible to them, or require
-    /// client certificates. Call this method after <c>UseHttps</c>.
+    /// Serves the peer protocol on a port, in addition to HTTP/2. Peers are fully trusted, so the port must either be reachable only by
+    /// members or require client certificates. Call this method after <c>UseHttps</c>.
     /// </summary>
     /// <param name="isTls">Whether the port uses TLS.</param>
     public static ListenOptions UsePeerProtocol(this ListenOptions listen, bool isTls)

@@ -5,10 +5,10 @@ using Raft.Consensus;
 
 namespace Raft.Transport;
 
-/// <summary>Settings of the connections between members.</summary>
+/// <summary>Settings for peer connections.</summary>
 public sealed record PeerOptions
 {
-    /// <summary>The cluster of this member. Members of other clusters are rejected.</summary>
+    /// <summary>This member's cluster ID. Members of other clusters are rejected.</summary>
     public required ulong ClusterId { get; init; }
 
     public required MemberId Self { get; init; }
@@ -16,10 +16,10 @@ public sealed record PeerOptions
     /// <summary>Random ID of this member's data directory.</summary>
     public ulong DirectoryId { get; init; }
 
-    /// <summary>The data directories of the other members. By default, they are recorded in memory only.</summary>
+    /// <summary>The peers' data directory IDs. By default, they are recorded in memory only.</summary>
     public PeerDirectories Directories { get; init; } = new(new Dictionary<ulong, ulong>(), static _ => { });
 
-    /// <summary>The peer URLs of the other members, for a new member that has not received the state of the cluster yet.</summary>
+    /// <summary>The peer URLs that a new member uses until it has received the cluster state.</summary>
     public IReadOnlyDictionary<MemberId, IReadOnlyList<string>> InitialPeers { get; init; } =
         new Dictionary<MemberId, IReadOnlyList<string>>();
 
@@ -35,42 +35,42 @@ public sealed record PeerOptions
     /// <summary>Maximum size of the queued messages for one member, in bytes. Further messages are dropped.</summary>
     public long QueuedBytesMax { get; init; } = 64L * 1024 * 1024;
 
-    /// <summary>Size at which a frame receives no further messages, in bytes. A frame with a single message can be larger.</summary>
+    /// <summary>Size at which no more messages are added to a frame, in bytes. A frame with a single message can be larger.</summary>
     public int FrameBytesMax { get; init; } = 1024 * 1024;
 
-    /// <summary>Maximum size of a received frame, in bytes. It must exceed the maximum size of a client's request.</summary>
+    /// <summary>Maximum size of a received frame, in bytes. It must exceed the maximum client request size.</summary>
     public int ReceivedFrameBytesMax { get; init; } = 256 * 1024 * 1024;
 
     /// <summary>
-    /// Maximum size of the unsent responses to one member, in bytes. Further responses are replaced by errors, unless no other response is
-    /// unsent.
+    /// Maximum size of the unsent responses to one member, in bytes. A response that would exceed the limit is replaced with an error,
+    /// unless the queue is empty.
     /// </summary>
     public long UnsentResponseBytesMax { get; init; } = 64L * 1024 * 1024;
 
-    /// <summary>Maximum number of unsent responses to one member, including errors. Beyond it, the connection is closed.</summary>
+    /// <summary>Maximum number of unsent responses to one member, including errors. Beyond this limit, the connection is closed.</summary>
     public int UnsentResponsesMax { get; init; } = 100_000;
 
     /// <summary>Size of a snapshot chunk in bytes. The sender and the receiver hold a few chunks in memory.</summary>
     public int SnapshotChunkBytes { get; init; } = 256 * 1024;
 
-    /// <summary>Maximum time to establish a connection. The handshake can take twice as long.</summary>
+    /// <summary>Maximum time to establish a connection. The handshake timeout is twice this value.</summary>
     public TimeSpan ConnectTimeout { get; init; } = TimeSpan.FromSeconds(2);
 
-    /// <summary>Delay after the first failed connection. Each failure doubles it, up to <see cref="BackoffMax"/>.</summary>
+    /// <summary>Delay after the first failed connection attempt. Each failure doubles it, up to <see cref="BackoffMax"/>.</summary>
     public TimeSpan BackoffMin { get; init; } = TimeSpan.FromMilliseconds(50);
 
-    /// <summary>Maximum delay between two attempts to connect. The delay ends early if the member connects to this one.</summary>
+    /// <summary>Maximum delay between connection attempts. An incoming connection from the peer cancels the delay.</summary>
     public TimeSpan BackoffMax { get; init; } = TimeSpan.FromSeconds(1);
 
     /// <summary>Interval at which a member sends empty frames on an idle connection.</summary>
     public TimeSpan KeepAliveInterval { get; init; } = TimeSpan.FromSeconds(2);
 
-    /// <summary>Time without received data after which a connection is closed.</summary>
+    /// <summary>A connection is closed if no data is received for this long.</summary>
     public TimeSpan KeepAliveTimeout { get; init; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>Maximum duration of a ReadIndex request to the leader.</summary>
+    /// <summary>Timeout for a ReadIndex request to the leader.</summary>
     public TimeSpan CallTimeout { get; init; } = TimeSpan.FromSeconds(7);
 
-    /// <summary>Time without progress after which the sender cancels a snapshot.</summary>
+    /// <summary>The sender cancels a snapshot transfer that makes no progress for this long.</summary>
     public TimeSpan SnapshotIdleTimeout { get; init; } = TimeSpan.FromSeconds(30);
 }

@@ -15,8 +15,8 @@ using Raft.Transport.Snapshots;
 namespace Raft.Transport;
 
 /// <summary>
-/// Connects this member to its peers. For each peer, it keeps two connections open for Raft messages, and opens one for requests when it is
-/// needed. Each snapshot has a connection of its own. Thread-safe.
+/// Connects this member to its peers. For each peer, it keeps two connections open for Raft messages, and opens a third on demand for
+/// requests. Each snapshot uses a dedicated connection. Thread-safe.
 /// </summary>
 public sealed class PeerTransport : IPeers, IForwarder, IAsyncDisposable
 {
@@ -28,12 +28,12 @@ public sealed class PeerTransport : IPeers, IForwarder, IAsyncDisposable
     private readonly Lock _updating = new();
     private readonly ConcurrentDictionary<Task, byte> _backgroundTasks = new();
 
-    /// <summary>Time of the first heartbeat without a response, by member.</summary>
+    /// <summary>When the oldest unacknowledged heartbeat was sent, by member.</summary>
     private readonly ConcurrentDictionary<MemberId, long> _heartbeats = new();
     private volatile ImmutableDictionary<MemberId, Peer> _peers = ImmutableDictionary<MemberId, Peer>.Empty;
     private int _isDisposed;
 
-    /// <summary>Connects to the initial peers in the options.</summary>
+    /// <summary>Creates the transport and starts connecting to the initial peers.</summary>
     public PeerTransport(PeerOptions options, IPeerInbox inbox, ILogger<PeerTransport> logger)
     {
         (_options, _inbox, _logger) = (options, inbox, logger);
@@ -42,8 +42,8 @@ public sealed class PeerTransport : IPeers, IForwarder, IAsyncDisposable
     }
 
     /// <remarks>
-    /// An empty list selects the initial peers in the options: a new member knows no others until it has received a snapshot from the leader,
-    /// but must respond to the leader before.
+    /// If the list is empty, the initial peers from the options are used. A new member has no member list until it receives a snapshot, but
+    /// must be able to respond to the leader before then.
     /// </remarks>
     public void Update(IReadOnlyDictionary<MemberId, IReadOnlyList<string>> peerUrls) =>
         ReplacePeers(peerUrls.Count > 0 ? peerUrls : _options.InitialPeers);
@@ -100,12 +100,12 @@ public sealed class PeerTransport : IPeers, IForwarder, IAsyncDisposable
         }
         catch (Exception error) when (error is not ForwardingException { IsDefiniteFailure: true } and not OperationCanceledException)
         {
-            throw new ForwardingException(true, error.Message, error); // the request changes nothing, so it can always be repeated
+            throw new ForwardingException(true, error.Message, error); // the request is read-only, so it is always safe to retry
         }
     }
 
     /// <summary>Asks a member for the hash of its data.</summary>
-    /// <returns>The response, or null and the reason.</returns>
+    /// <returns>The response, or a null response and an error message.</returns>
     public async Task<(StateHashResponse? Response, string Error)> StateHashAsync(
         MemberId member, StateHashRequest request, TimeSpan timeout, CancellationToken cancellation)
     {
@@ -114,7 +114,7 @@ public sealed class PeerTransport : IPeers, IForwarder, IAsyncDisposable
             return (null, "the member has no known peer URL");
         }
 
-        // Hashing can take minutes. As the request has a connection of its own, closing the connection cancels it.
+        // Hashing can take minutes. Use a dedicated connection, so that closing it cancels the request.
         using var link = new RequestLink(member, peer.Urls[0], _options);
         try
         {
@@ -141,14 +141,14 @@ public sealed class PeerTransport : IPeers, IForwarder, IAsyncDisposable
         _stop.Dispose();
     }
 
-    /// <summary>The data directories of the other members, by member ID. Members that are not known to have been started are missing.</summary>
+    /// <summary>The peers' data directory IDs, by member ID. Includes only peers that are known to have started.</summary>
     internal Dictionary<ulong, ulong> KnownDirectories => _options.Directories.Of(_peers.Keys);
 
-    /// <summary>Whether both connections for messages to the member are established.</summary>
+    /// <summary>Whether both Raft message connections to the member are established.</summary>
     internal bool IsConnected(MemberId member) =>
         _peers.TryGetValue(member, out var peer) && peer.Messages.IsConnected && peer.Appends.IsConnected;
 
-    /// <summary>Reconnects without a delay to a member that has connected to this one.</summary>
+    /// <summary>Reconnects immediately to a peer that has just connected to this member.</summary>
     internal void NotifyConnected(MemberId member)
     {
         if (_peers.TryGetValue(member, out var peer))
@@ -158,7 +158,7 @@ public sealed class PeerTransport : IPeers, IForwarder, IAsyncDisposable
         }
     }
 
-    /// <summary>Measures the time between the first heartbeat without a response and the response that has arrived now.</summary>
+    /// <summary>Records the round-trip time when a heartbeat response arrives, measured from the oldest unacknowledged heartbeat.</summary>
     internal void RecordRoundTrip(MemberId member)
     {
         if (_heartbeats.TryRemove(member, out var sent))
@@ -208,7 +208,7 @@ public sealed class PeerTransport : IPeers, IForwarder, IAsyncDisposable
         }
     }
 
-    /// <summary>Requests use only the first URL.</summary>
+    /// <summary>Creates the request link for a peer. Requests use only the first peer URL.</summary>
     private static RequestLink RequestLinkTo(MemberId id, IReadOnlyList<string> urls, PeerOptions options) =>
         new(id, urls.Count > 0 ? urls[0] : "", options);
 

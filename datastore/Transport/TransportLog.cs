@@ -5,7 +5,7 @@ using Raft.Consensus;
 
 namespace Raft.Transport;
 
-/// <summary>The log messages of this project. Their IDs are stable.</summary>
+/// <summary>Transport log messages. The event IDs are stable.</summary>
 internal static partial class TransportLog
 {
     [LoggerMessage(3001, LogLevel.Information, "Connected to peer {Peer} at {Url} for {Purpose}")]
@@ -26,7 +26,7 @@ internal static partial class TransportLog
     [LoggerMessage(3006, LogLevel.Information, "Received a snapshot of {Bytes} bytes from peer {Peer}")]
     public static partial void SnapshotReceived(ILogger logger, MemberId peer, long bytes);
 
-    [LoggerMessage(3007, LogLevel.Warning, "Deleted an incomplete snapshot from peer {Peer}, of which {Bytes} bytes had arrived")]
+    [LoggerMessage(3007, LogLevel.Warning, "Deleted an incomplete snapshot from peer {Peer} after receiving {Bytes} bytes")]
     public static partial void SnapshotIncomplete(ILogger logger, MemberId peer, long bytes);
 
     [LoggerMessage(3008, LogLevel.Warning, "Rejected a connection from {Address}: {Reason}")]

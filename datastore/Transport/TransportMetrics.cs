@@ -5,10 +5,10 @@ using Raft.Metrics;
 
 namespace Raft.Transport;
 
-/// <summary>Metrics of the connections between members, with etcd's names and labels.</summary>
+/// <summary>Peer connection metrics, with etcd's names and labels.</summary>
 public static class TransportMetrics
 {
-    /// <summary>All metrics of this project.</summary>
+    /// <summary>All transport metrics.</summary>
     public static MetricSet All { get; } = new();
 
     internal static readonly MetricFamily<Counter> SentBytes = All.Counters(
@@ -21,7 +21,7 @@ public static class TransportMetrics
         "etcd_network_peer_sent_failures_total", "Messages to peers that were dropped or could not be sent.", "To");
 
     internal static readonly MetricFamily<Counter> ReceiveFailures = All.Counters(
-        "etcd_network_peer_received_failures_total", "Streams and calls of peers that were rejected or failed.", "From");
+        "etcd_network_peer_received_failures_total", "Incoming peer connections that were rejected.", "From");
 
     internal static readonly MetricFamily<Gauge> ActivePeers = All.Gauges(
         "etcd_network_active_peers", "Open connections to peers.", "Local", "Remote");
@@ -38,7 +38,7 @@ public static class TransportMetrics
     internal static readonly MetricFamily<Histogram> RoundTripSeconds = All.Histograms(
         "etcd_network_peer_round_trip_time_seconds", "Time from a heartbeat to its response.", Histogram.Doubling(0.0001, 16), "To");
 
-    /// <summary>Creates the series of a peer with the value 0, because <c>rate()</c> misses an event that creates its series.</summary>
+    /// <summary>Initializes a peer's series to 0, because <c>rate()</c> would otherwise miss the first increment.</summary>
     internal static void AddPeer(MemberId peer)
     {
         _ = SentBytes.With(peer);

@@ -4,7 +4,7 @@ using Raft.Consensus.State;
 
 namespace Raft.Consensus.Rules;
 
-/// <summary>How a follower processes append requests (AppendEntries in figure 2 of the Raft paper).</summary>
+/// <summary>Handles append requests on a follower (AppendEntries in figure 2 of the Raft paper).</summary>
 internal static class AppendEntries
 {
     public static void HandleAppendRequest(RaftState raft, Message request)
@@ -16,7 +16,7 @@ internal static class AppendEntries
         var previous = request.Log;
         if (previous.Index < raft.CommitIndex)
         {
-            // A delayed request. Up to the commit index, the logs of the leader and of this follower are identical.
+            // The request is stale. This log already matches the leader's up to the commit index, so acknowledge that index.
             Accept(raft, request.From, raft.CommitIndex);
             return;
         }
@@ -29,14 +29,16 @@ internal static class AppendEntries
 
         Append(raft, request.Entries);
 
-        // Entries after the last new one may still differ from the leader's log (step 5).
+        // Commit no further than the last entry in the request, because later entries may differ from the leader's log (step 5).
         var last = new LogIndex(previous.Index.Value + (ulong)request.Entries.Count);
         if (request.Commit > raft.CommitIndex)
             CommitRule.FollowLeaderCommit(raft, LogIndex.Max(raft.CommitIndex, LogIndex.Min(request.Commit, last)));
         Accept(raft, request.From, last);
     }
 
-    /// <summary>Confirms that the log matches the leader's up to an index, once it is durable up to there.</summary>
+    /// <summary>
+    /// Acknowledges that the log matches the leader's up to an index. The response is sent once those entries are durable.
+    /// </summary>
     public static void Accept(RaftState raft, MemberId leader, LogIndex upTo) => raft.Send(new Message
     {
         Kind = MessageKind.AppendResponse,
@@ -77,7 +79,7 @@ internal static class AppendEntries
     }
 
     /// <summary>
-    /// Whether the indexes of the entries are consecutive and their terms do not decrease, as in every request of a correct leader.
+    /// Whether the entries have consecutive indexes and non-decreasing terms, as they do in every request from a correct leader.
     /// </summary>
     private static bool IsContiguous(Message request)
     {

@@ -4,7 +4,7 @@ using Raft.Consensus.State;
 
 namespace Raft.Consensus.Rules;
 
-/// <summary>Which committed entries the state machine may apply, and when configuration changes take effect.</summary>
+/// <summary>Determines which committed entries the state machine may apply, and when configuration changes take effect.</summary>
 internal static class Apply
 {
     public static bool HasCommitted(RaftState raft) =>

@@ -4,10 +4,10 @@ using Raft.Consensus.State;
 
 namespace Raft.Consensus.Rules;
 
-/// <summary>When an entry is committed (Raft paper, §5.3 and §5.4.2).</summary>
+/// <summary>Determines when an entry is committed (Raft paper, §5.3 and §5.4.2).</summary>
 internal static class CommitRule
 {
-    /// <summary>Counts the leader's own entries that have become durable.</summary>
+    /// <summary>Counts the leader's own durable entries towards the quorum.</summary>
     public static void AcknowledgeOwnLog(RaftState raft)
     {
         var match = raft.Rules.LeaderMatch(raft.Writes.DurableIndex, raft.Log.Last.Index);
@@ -32,7 +32,7 @@ internal static class CommitRule
             raft.CommitTo(reached);
     }
 
-    /// <summary>Adopts the commit index of the leader, unless it is lower than this follower's.</summary>
+    /// <summary>Adopts the leader's commit index, unless it is lower than this follower's.</summary>
     public static void FollowLeaderCommit(RaftState raft, LogIndex index)
     {
         if (index > raft.Log.Last.Index)

@@ -5,7 +5,7 @@ using Raft.Consensus.State;
 namespace Raft.Consensus.Rules;
 
 /// <summary>
-/// How a member becomes the leader: it wins a pre-vote, then a vote, and appends an entry of its term (Raft paper, §5.2).
+/// Implements leader election: a member wins a pre-vote, wins the election, and appends an entry in its new term (Raft paper, §5.2).
 /// </summary>
 internal static class Election
 {
@@ -22,9 +22,9 @@ internal static class Election
     }
 
     /// <summary>
-    /// Only voters campaign, and only if they know all other voters. A configuration change that is committed but has not taken effect is
-    /// missing from this member's configuration. The removal of this member is an exception: it takes effect only when a leader confirms
-    /// it, and this member may have to become that leader (see <see cref="Membership"/>).
+    /// Whether this member may campaign. It must be a voter, and all committed configuration changes must have taken effect, so that it
+    /// knows the other voters. Its own removal is an exception: that change takes effect only when a leader confirms it, and this member
+    /// may have to become that leader (see <see cref="Membership"/>).
     /// </summary>
     public static bool CanCampaign(RaftState raft) =>
         raft.Rules.CountsInQuorum(raft.Configuration, raft.Id) && !Membership.HasPendingChange(raft);
@@ -35,8 +35,8 @@ internal static class Election
         raft.BecomeCandidate();
         SendVoteRequests(raft, MessageKind.VoteRequest, raft.CurrentTerm, isTransfer ? TransferContext : 0);
 
-        // Like any other vote, the candidate's own vote counts only once it is durable, so the candidate sends its vote to
-        // itself as a message, which is held until the write is durable.
+        // Like any other vote, the candidate's own vote counts only once it is durable. The candidate therefore sends itself a vote
+        // response, which is held until the write completes.
         Voting.Respond(raft, MessageKind.VoteResponse, raft.Id, raft.CurrentTerm, isGranted: true);
     }
 
@@ -48,14 +48,14 @@ internal static class Election
 
     public static void HandlePreVoteResponse(RaftState raft, Message response)
     {
-        // A response with another term belongs to an earlier pre-vote.
+        // Ignore a granted pre-vote for a different term, because it belongs to an earlier campaign.
         if (raft.Role == Role.PreCandidate && (response.Reject || response.Term == raft.CurrentTerm.Next))
             RecordVote(raft, response.From, isGranted: !response.Reject);
     }
 
     /// <summary>
-    /// Campaigns soon, because the leader's process has stopped: its machine refuses connections. The election timeout exists to
-    /// distinguish a slow leader from a stopped one, which is not necessary here. If the report is wrong, the other members still hear from
+    /// Shortens the election timeout if the leader's host refuses connections, which indicates that the leader is not running. The full
+    /// timeout is needed only to distinguish a slow leader from a stopped one. If the report is wrong, the other members still hear from
     /// the leader and ignore the pre-vote, and this member follows the leader again after the next heartbeat.
     /// </summary>
     public static void HandleConnectionRefused(RaftState raft, MemberId member)
@@ -113,8 +113,8 @@ internal static class Election
     }
 
     /// <summary>
-    /// A new leader appends an empty entry. Once this entry is committed, so are all earlier ones, which the leader cannot commit
-    /// by counting (Raft paper, §5.4.2 and §8).
+    /// Becomes the leader and appends an empty entry. Once this entry is committed, so are all earlier ones, which the leader cannot commit
+    /// by counting replicas (Raft paper, §5.4.2 and §8).
     /// </summary>
     private static void StartLeading(RaftState raft)
     {

@@ -5,8 +5,8 @@ using Raft.Consensus.State;
 namespace Raft.Consensus.Rules;
 
 /// <summary>
-/// The periodic tasks of a leader: it sends heartbeats, and steps down if it has not heard from a quorum for an election
-/// timeout ("check quorum"; Raft thesis, §6.2). Otherwise its clients would wait for it instead of looking for another leader.
+/// Runs the leader's periodic tasks. The leader sends heartbeats, and steps down if it has not heard from a quorum for an election timeout
+/// ("check quorum"; Raft thesis, §6.2). Otherwise, clients would keep waiting for an isolated leader.
 /// </summary>
 internal static class Heartbeats
 {
@@ -47,7 +47,7 @@ internal static class Heartbeats
                 To = member.Id,
                 Term = raft.CurrentTerm,
 
-                // The member may lack later entries, or have others at these indexes.
+                // Cap the commit index at the match index, because the member's later entries may be missing or conflicting.
                 Commit = LogIndex.Min(member.Match, Membership.CommitIndexFor(raft, member)),
                 Context = raft.ReadRound,
             });

@@ -4,7 +4,7 @@ using Raft.Consensus.State;
 
 namespace Raft.Consensus.Rules;
 
-/// <summary>How commands enter the leader's log (Raft paper, §5.3).</summary>
+/// <summary>Appends proposals to the leader's log (Raft paper, §5.3).</summary>
 internal static class LeaderLog
 {
     public static ProposalResult Propose(RaftState raft, ReadOnlyMemory<byte> command)

@@ -5,8 +5,8 @@ using Raft.Consensus.State;
 namespace Raft.Consensus.Rules;
 
 /// <summary>
-/// How the leader transfers its leadership to another voter (Raft thesis, §3.10): it rejects new proposals, waits until the
-/// target has its whole log, and asks the target to campaign. It gives up after an election timeout.
+/// Transfers leadership to another voter (Raft thesis, §3.10). The leader rejects new proposals, waits until the target has the whole log,
+/// and asks the target to campaign. The transfer is aborted after an election timeout.
 /// </summary>
 internal static class LeadershipTransfer
 {
@@ -29,8 +29,7 @@ internal static class LeadershipTransfer
     }
 
     /// <summary>
-    /// Asks the target to campaign if it has the whole log. The leader calls this for each response, so a lost request is
-    /// repeated.
+    /// Asks the target to campaign if it has the whole log. The leader calls this for each response, so a lost request is resent.
     /// </summary>
     public static void TryFinish(RaftState raft, Progress member)
     {
@@ -54,8 +53,9 @@ internal static class LeadershipTransfer
     }
 
     /// <summary>
-    /// Campaigns without a pre-vote, because the leader has requested it. If a committed configuration change has not taken effect yet, the
-    /// campaign waits for it: a leader that has removed itself sends its last commit index and this request in quick succession.
+    /// Campaigns without a pre-vote if the leader has requested it. The campaign is delayed until all committed configuration changes have
+    /// taken effect. This delay occurs when a leader removes itself, because it sends its final commit index and TimeoutNow in quick
+    /// succession.
     /// </summary>
     public static void CampaignIfRequested(RaftState raft)
     {

@@ -4,19 +4,19 @@ using Raft.Consensus.State;
 
 namespace Raft.Consensus.Rules;
 
-/// <summary>How members are added, promoted and removed: one at a time, through the log (Raft thesis, chapter 4).</summary>
+/// <summary>Adds, promotes and removes members, one at a time, through the log (Raft thesis, chapter 4).</summary>
 /// <remarks>
 /// <para>
-/// A change takes effect on each member when the member applies it. The thesis uses a new configuration as soon as it is in the
-/// log; etcd raft applies it first, as this module does. This is as safe, because a leader proposes a change only after it has
-/// applied the previous one. A candidate with an old configuration therefore lacks only the latest change, and then its quorums
-/// overlap with the new ones; or it lacks an entry that a voter in each quorum has, and then it cannot win.
+/// As in etcd raft, a change takes effect on a member when that member applies it, whereas the thesis uses a new configuration as soon as
+/// it is in the log. This is equally safe, because a leader proposes a change only after it has applied the previous one. If a candidate
+/// lacks only the latest change, its quorums overlap with the new quorums. If it is further behind, it lacks an entry that at least one
+/// voter in every quorum has, so it cannot win.
 /// </para>
 /// <para>
-/// Removals need more care, because an operator may stop a removed member as soon as the removal is reported. The remaining
-/// members must then be able to elect a leader without it, even after all of them restart. Hence two rules: a leader applies a
-/// removal only after a quorum of the remaining voters has persisted its commit index, and a follower applies its own removal
-/// only after a leader has confirmed it. Until then, the cluster may need its vote, or need it as the leader.
+/// Removals need more care, because an operator may stop a removed member as soon as the removal is reported. The remaining members must
+/// then be able to elect a leader without it, even after all of them restart. Two rules ensure this. First, a leader applies a removal only
+/// after a quorum of the remaining voters has persisted a commit index that covers it. Second, a follower applies its own removal only
+/// after a leader has confirmed it, because until then the cluster may need that follower to vote or to lead.
 /// </para>
 /// </remarks>
 internal static class Membership
@@ -56,9 +56,9 @@ internal static class Membership
     /// <summary>Whether a committed change may take effect on this member.</summary>
     public static bool CanTakeEffect(RaftState raft, LogEntry entry)
     {
-        // All earlier entries must be applied, so that the state machine is never behind the configuration that it stores. The
-        // commit index must be durable: otherwise, this member could forget the change in a crash, and wait for the vote of a
-        // member that no longer exists.
+        // A change takes effect only after all earlier entries are applied, so that the state machine never lags behind the configuration.
+        // The commit index must also be durable. Otherwise, this member could revert to the old configuration after a crash and wait for a
+        // vote from a member that no longer exists.
         var index = entry.Id.Index;
         if (index > raft.LastApplied.Next || index > raft.Writes.DurableCommit)
             return false;
@@ -78,7 +78,7 @@ internal static class Membership
         raft.Configure(raft.Configuration.Apply(change));
         if (raft.LeaderState is not { } leader)
         {
-            // The leader may be waiting for this member's durable commit index. Round 0 confirms no reads.
+            // Report the durable commit index, because the leader may be waiting for it. Round 0 confirms no reads.
             if (raft.LeaderId != MemberId.None)
                 Heartbeats.Respond(raft, raft.LeaderId, readRound: 0);
             return;
@@ -98,13 +98,13 @@ internal static class Membership
         if (leader.Find(leader.TransferTarget) is not { IsVoter: true })
             leader.TransferTarget = MemberId.None;
 
-        // The new quorum may be smaller than the previous one.
+        // The quorum may have shrunk, so check again for committed entries and confirmed reads.
         CommitRule.CommitByCounting(raft);
         ReadIndex.ReleaseConfirmed(raft, leader);
     }
 
     /// <summary>
-    /// The commit index to send to a member. It excludes the member's own removal until that has taken effect on the leader.
+    /// Returns the commit index to send to a member. It excludes the member's own removal until the removal has taken effect on the leader.
     /// </summary>
     public static LogIndex CommitIndexFor(RaftState raft, Progress member)
     {
@@ -112,7 +112,7 @@ internal static class Membership
         return member.Id == removal.Member ? LogIndex.Min(raft.CommitIndex, removal.Index.Previous) : raft.CommitIndex;
     }
 
-    /// <summary>Returns the latest removal in the log of a new leader that has not taken effect.</summary>
+    /// <summary>Searches a new leader's log for the latest removal that has not taken effect.</summary>
     public static (MemberId Member, LogIndex Index) FindPendingRemoval(RaftState raft)
     {
         var found = default((MemberId, LogIndex));
@@ -165,7 +165,7 @@ internal static class Membership
     private static ConfigurationChange? DecodeChange(LogEntry entry) =>
         entry.Kind == EntryKind.ConfigurationChange ? ConfigurationChange.Decode(entry.Data) : null;
 
-    /// <summary>Sends the commit index to a removed member for the last time, so that it stops campaigning.</summary>
+    /// <summary>Sends a final commit-index update to a removed member, so that it learns of its removal and does not campaign.</summary>
     private static void NotifyRemoved(RaftState raft, LeaderState leader, MemberId removed)
     {
         if (removed != raft.Id && leader.Find(removed) is { State: ReplicationState.Replicate } member && member.Next > raft.Log.Base.Index)
@@ -176,8 +176,8 @@ internal static class Membership
     }
 
     /// <summary>
-    /// Ends the leadership of a removed leader. It asks the most up-to-date voter to campaign, so that the others do not wait for
-    /// an election timeout.
+    /// Steps down after the leader has been removed. Asks the most up-to-date voter to campaign, so that the cluster does not have to wait
+    /// for an election timeout.
     /// </summary>
     private static void StepDown(RaftState raft, LeaderState leader)
     {

@@ -5,13 +5,13 @@ using Raft.Consensus.State;
 namespace Raft.Consensus.Rules;
 
 /// <summary>
-/// Writes to the disk, and the messages that depend on them (Raft paper, figure 2: "updated on stable storage before responding to RPCs").
-/// Writes are asynchronous: the member continues to work, and only the messages that depend on a write are held back.
+/// Coordinates disk writes with the messages that depend on them (Raft paper, figure 2: "updated on stable storage before responding to
+/// RPCs"). Writes are asynchronous: the member continues to work, and only the messages that depend on a write are held back.
 /// </summary>
 internal static class Persistence
 {
     /// <summary>
-    /// Whether there is anything to write. A new commit index alone is not worth a write, unless a configuration change waits for
+    /// Whether there is anything to write. A new commit index alone does not trigger a write, unless a configuration change is waiting for
     /// it to become durable (see <see cref="Membership"/>).
     /// </summary>
     public static bool HasWrite(RaftState raft) =>
@@ -21,7 +21,7 @@ internal static class Persistence
         || raft.Writes.SubmittedState.Vote != raft.VotedFor
         || (Membership.IsChangeNext(raft) && raft.Writes.SubmittedState.Commit <= raft.LastApplying);
 
-    /// <summary>Starts the write of everything that has changed since the last one.</summary>
+    /// <summary>Starts a write containing all changes since the previous write.</summary>
     /// <returns>The content of the write. Its sequence number is 0 if there is nothing to write.</returns>
     public static (ulong Sequence, SnapshotMetadata? Snapshot, HardState? HardState, LogEntry[] Entries) StartWrite(RaftState raft)
     {
@@ -40,18 +40,14 @@ internal static class Persistence
         ReleaseMessages(raft);
     }
 
-    /// <summary>
-    /// Makes the messages of this output depend on its write, and sends those whose writes are already durable.
-    /// </summary>
+    /// <summary>Assigns newly held messages to the latest write, and sends any messages whose writes are already durable.</summary>
     public static void HoldMessages(RaftState raft)
     {
         raft.Writes.AssignHeldMessages();
         ReleaseMessages(raft);
     }
 
-    /// <summary>
-    /// Sends the messages whose writes are durable. The vote of a candidate for itself is counted at this point.
-    /// </summary>
+    /// <summary>Sends the messages whose writes are durable. A candidate's vote for itself is counted at this point.</summary>
     private static void ReleaseMessages(RaftState raft)
     {
         while (raft.Writes.TryRelease(out var message))

@@ -5,13 +5,13 @@ using Raft.Consensus.State;
 namespace Raft.Consensus.Rules;
 
 /// <summary>
-/// Linearizable reads without writes to the log (ReadIndex; Raft thesis, §6.4). The leader notes its commit index, confirms with
-/// a round of heartbeats that it is still the leader, and serves the read once that index is applied.
+/// Implements linearizable reads that bypass the log (ReadIndex; Raft thesis, §6.4). The leader records its commit index, confirms with a
+/// round of heartbeats that it is still the leader, and serves the read once that index is applied.
 /// </summary>
 /// <remarks>
-/// All reads that are pending when the caller takes the output share a round. The number of rounds in flight is limited, so a
-/// busy leader serves more reads with each round instead of sending more heartbeats. If the messages of a round are lost, the
-/// responses to the next regular heartbeats confirm it.
+/// All reads that are pending when the caller takes the output share a round. The number of rounds in flight is limited, so a busy leader
+/// serves more reads per round instead of sending more heartbeats. If a round's heartbeats are lost, the responses to the next regular
+/// heartbeats confirm the round.
 /// </remarks>
 internal static class ReadIndex
 {
@@ -48,8 +48,8 @@ internal static class ReadIndex
     }
 
     /// <summary>
-    /// Records the response to a round. It also confirms all earlier rounds, because the member followed this leader after they
-    /// had started.
+    /// Records a member's response to a round. The response also confirms all earlier rounds, because it proves that the member still
+    /// followed this leader after those rounds had started.
     /// </summary>
     public static void Confirm(RaftState raft, Progress member, ulong round)
     {

@@ -5,8 +5,8 @@ using Raft.Consensus.State;
 namespace Raft.Consensus.Rules;
 
 /// <summary>
-/// How the leader replicates its log (Raft paper, §5.3). It sends append requests when the caller takes the output, not for each
-/// proposal, so that all proposals since the last output share a request.
+/// Replicates the leader's log (Raft paper, §5.3). Append requests are sent when the caller takes the output, not for each proposal, so
+/// that all proposals since the last output share a request.
 /// </summary>
 internal static class Replication
 {
@@ -43,8 +43,6 @@ internal static class Replication
     }
 
     /// <summary>Sends one append request, even if there are no new entries.</summary>
-    /// <param name="raft">The state of the leader.</param>
-    /// <param name="member">The receiver.</param>
     /// <param name="entries">The entries of the previous request. They are reused if they start at the same index.</param>
     public static void SendAppend(RaftState raft, Progress member, ref LogEntry[] entries)
     {
@@ -76,7 +74,7 @@ internal static class Replication
             Acknowledge(raft, member, response.Log.Index);
     }
 
-    /// <summary>Requests to a member were probably lost: sends the next ones one at a time.</summary>
+    /// <summary>Falls back to probing, one request at a time, because recent requests to the member were probably lost.</summary>
     public static void HandleUnreachable(RaftState raft, MemberId id)
     {
         if (raft.LeaderState?.Find(id) is { State: ReplicationState.Replicate } member)
@@ -90,7 +88,8 @@ internal static class Replication
         if (!member.CanSend(raft.Options.AppendsInFlightMax))
             return false;
 
-        // The next entry has been compacted. A snapshot is expensive, so the member must be running.
+        // The member needs a snapshot because its next entry has been compacted. Snapshots are expensive, so send one only to an active
+        // member.
         if (member.Next <= raft.Log.Base.Index)
             return member.RecentlyActive;
         return member.State == ReplicationState.Probe
@@ -125,14 +124,15 @@ internal static class Replication
     }
 
     /// <summary>
-    /// Searches backwards for the last matching entry. The follower's hint skips all entries of a conflicting term at once (Raft
-    /// paper, §5.3; etcd raft does the same).
+    /// Searches backwards for the last matching entry. The follower's hint skips all entries of a conflicting term in one step (Raft paper,
+    /// §5.3; etcd raft does the same).
     /// </summary>
     private static void ResolveLogConflict(RaftState raft, Progress member, Message response)
     {
         if (!member.IsVoter && member.State != ReplicationState.Snapshot && response.Hint.Index < member.Match)
         {
-            // The disk of a learner was replaced. This is safe, because its acknowledgements have not committed anything.
+            // The learner has lost entries, for example after a disk replacement. Resetting its progress is safe, because a learner's
+            // acknowledgements never commit entries.
             member.Reset(response.Hint.Index.Next);
             return;
         }
@@ -146,13 +146,13 @@ internal static class Replication
                 var match = raft.Log.LastWithTermAtMost(response.Hint.Term, response.Hint.Index);
                 member.BecomeProbe(LogIndex.Min(match.Index, response.Log.Index.Previous).Next);
 
-                // A voter that rejects an entry that it has acknowledged has lost it. It will stop at the next
-                // heartbeat, so faster probing would achieve nothing.
+                // The voter has lost an entry that it previously acknowledged. It will stop at the next heartbeat, so avoid
+                // probing again before then.
                 if (response.Log.Index <= member.Match)
                     member.PauseProbing();
                 break;
             default:
-                // The response belongs to an earlier request.
+                // Ignore a stale response to an earlier request.
                 break;
         }
     }

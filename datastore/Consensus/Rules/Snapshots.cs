@@ -5,12 +5,12 @@ using Raft.Consensus.State;
 namespace Raft.Consensus.Rules;
 
 /// <summary>
-/// How a member catches up if the leader has already compacted the entries that it needs (Raft paper, §7). The consensus core
-/// decides when a snapshot is sent and installed. The caller transfers its data.
+/// Uses a snapshot to catch up a member that needs compacted entries (Raft paper, §7). The consensus core decides when a snapshot is sent
+/// and installed; the caller transfers the data.
 /// </summary>
 internal static class Snapshots
 {
-    /// <summary>Requests the transfer of a snapshot. The caller adds the metadata and the data.</summary>
+    /// <summary>Requests a snapshot transfer. The caller adds the metadata and the data.</summary>
     public static void Send(RaftState raft, Progress member)
     {
         member.BecomeSnapshot();
@@ -30,7 +30,7 @@ internal static class Snapshots
             return;
         if (isDelivered)
         {
-            // The member responds once it has installed the snapshot; see Tick for the case that it does not.
+            // The member responds once it has installed the snapshot. Tick handles the case where no response arrives.
             member.TicksSinceSnapshot = 0;
         }
         else
@@ -62,7 +62,7 @@ internal static class Snapshots
             return;
         if (raft.Rules.IsNewerSnapshot(snapshot.Last.Index, raft.CommitIndex))
         {
-            // If the log contains the last entry of the snapshot, it contains all of them, and they are committed.
+            // If the log already contains the snapshot's last entry, it also contains all earlier entries, so committing them is enough.
             if (raft.Log.Contains(snapshot.Last))
                 raft.CommitTo(snapshot.Last.Index);
             else

@@ -4,10 +4,10 @@ using Raft.Consensus.State;
 
 namespace Raft.Consensus.Rules;
 
-/// <summary>Members adopt the latest term that they receive, and reject requests of earlier terms (Raft paper, §5.1).</summary>
+/// <summary>Enforces the term rules: members adopt any higher term and reject requests from earlier terms (Raft paper, §5.1).</summary>
 internal static class Terms
 {
-    /// <summary>Adopts the term of a newer message, and rejects the requests of an older term.</summary>
+    /// <summary>Adopts the message's term if it is higher than the current term. Rejects requests from earlier terms.</summary>
     /// <returns>Whether the message should be processed.</returns>
     public static bool Admit(RaftState raft, Message message)
     {
@@ -19,7 +19,7 @@ internal static class Terms
         return false;
     }
 
-    /// <summary>Follows the sender of a request that only the leader of the current term sends.</summary>
+    /// <summary>Recognizes the sender of an append, heartbeat or snapshot request as the leader of the current term.</summary>
     public static void FollowLeader(RaftState raft, MemberId leader)
     {
         // Election Safety (Raft paper, figure 3).
@@ -40,7 +40,8 @@ internal static class Terms
                 return false;
             case MessageKind.PreVoteRequest:
             case MessageKind.PreVoteResponse when !message.Reject:
-                // The sender has not entered this term. It is the one in which the pre-candidate would campaign.
+                // Do not adopt the term: a pre-vote carries the term in which the pre-candidate would campaign, not the sender's current
+                // term.
                 return true;
             case MessageKind.AppendRequest or MessageKind.HeartbeatRequest or MessageKind.SnapshotRequest:
                 raft.BecomeFollower(message.Term, message.From);
@@ -51,7 +52,10 @@ internal static class Terms
         }
     }
 
-    /// <summary>The rejection contains the current term, so that a former leader steps down and a candidate catches up.</summary>
+    /// <summary>
+    /// Rejects a request from an earlier term. The rejection contains the current term, so that a former leader steps down and a candidate
+    /// updates its term.
+    /// </summary>
     private static void RejectOldTerm(RaftState raft, Message message)
     {
         switch (message.Kind)

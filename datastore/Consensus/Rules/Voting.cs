@@ -5,8 +5,8 @@ using Raft.Consensus.State;
 namespace Raft.Consensus.Rules;
 
 /// <summary>
-/// How a member responds to vote requests (RequestVote in figure 2 of the Raft paper). It does not check whether it is a voter
-/// itself, nor whether the candidate is: the candidate may know a newer configuration (Raft thesis, §4.2.2).
+/// Handles vote requests (RequestVote in figure 2 of the Raft paper). The receiver does not check whether it or the candidate is a voter,
+/// because the candidate may have a newer configuration (Raft thesis, §4.2.2).
 /// </summary>
 /// <remarks>
 /// A granted vote is sent only after it is durable: <see cref="ConsensusRules.DependsOnWrite"/> selects such responses, and
@@ -27,22 +27,20 @@ internal static class Voting
         Respond(raft, MessageKind.VoteResponse, request.From, raft.CurrentTerm, isGranted);
     }
 
-    /// <summary>
-    /// Responds whether this member would vote for the sender. It changes neither its term nor its vote (Raft thesis, §9.6).
-    /// </summary>
+    /// <summary>Reports whether this member would vote for the sender, without changing its own term or vote (Raft thesis, §9.6).</summary>
     public static void HandlePreVoteRequest(RaftState raft, Message request)
     {
-        // Two pre-candidates with equal logs could both win the pre-vote and then split the vote. Therefore, the one with the higher ID
-        // does not grant the other's request.
+        // Two pre-candidates with equal logs could both win the pre-vote and then split the vote. To break the tie, a pre-candidate rejects
+        // a rival with a lower ID.
         var isOutranked = raft.Role == Role.PreCandidate && request.Log == raft.Log.Last && request.From.CompareTo(raft.Id) < 0;
         var isGranted = request.Term > raft.CurrentTerm && raft.Rules.IsUpToDate(request.Log, raft.Log.Last) && !isOutranked;
         Respond(raft, MessageKind.PreVoteResponse, request.From, isGranted ? request.Term : raft.CurrentTerm, isGranted);
     }
 
     /// <summary>
-    /// Whether to ignore a vote request because this member has heard from the leader within the minimum election timeout.
-    /// Members that were removed, or that cannot reach the leader, must not depose it (Raft thesis, §4.2.3). Requests of a
-    /// leadership transfer are exempt: the leader has asked for this election (§3.10).
+    /// Whether to ignore a vote request because this member has heard from the leader within the minimum election timeout. Members that
+    /// were removed, or that cannot reach the leader, must not depose it (Raft thesis, §4.2.3). Leadership transfers are exempt, because
+    /// the leader itself requested the election (§3.10).
     /// </summary>
     public static bool IgnoresRequest(RaftState raft, Message request) =>
         request.Context != Election.TransferContext && raft.LeaderId != MemberId.None && raft.ElectionElapsed < raft.Options.ElectionTicks;

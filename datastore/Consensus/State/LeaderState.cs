@@ -9,7 +9,7 @@ internal sealed class LeaderState
     {
         Configure(raft);
 
-        // A new leader does not know the logs of the other members, but assumes that they are running.
+        // A new leader assumes that all members are active until the first quorum check.
         foreach (var member in Members)
             member.RecentlyActive = true;
         for (var index = raft.CommitIndex.Next; index <= raft.Log.Last.Index; index = index.Next)
@@ -18,8 +18,8 @@ internal sealed class LeaderState
     }
 
     /// <summary>
-    /// The progress of each voter and learner, including the leader itself, ordered by ID. An array, because a linear search
-    /// through a few members is faster than a dictionary.
+    /// The progress of each voter and learner, including the leader itself, ordered by ID. An array is used because a linear search through
+    /// a few members is faster than a dictionary lookup.
     /// </summary>
     public Progress[] Members { get; private set; } = [];
 
@@ -29,15 +29,15 @@ internal sealed class LeaderState
     public long UncommittedBytes { get; private set; }
 
     /// <summary>
-    /// Index that has to be applied before the next configuration change: that of the latest change, or, for a new leader, of the
-    /// last entry in its log, which may be a change.
+    /// The index that must be applied before the next configuration change is accepted. This is the index of the latest change. A new
+    /// leader starts with its last log index, because any inherited entry may be a change.
     /// </summary>
     public LogIndex LastChange { get; set; }
 
     /// <summary>The removal that has not taken effect yet, if there is one.</summary>
     public (MemberId Member, LogIndex Index) PendingRemoval { get; set; }
 
-    /// <summary>The voter that is to become the next leader, or <see cref="MemberId.None"/>.</summary>
+    /// <summary>The target of the leadership transfer in progress, or <see cref="MemberId.None"/>.</summary>
     public MemberId TransferTarget { get; set; }
 
     /// <summary>Ticks since the leadership transfer was requested.</summary>
@@ -56,7 +56,7 @@ internal sealed class LeaderState
         return null;
     }
 
-    /// <summary>Adopts the current configuration. The progress of members that remain is kept.</summary>
+    /// <summary>Adopts the current configuration, preserving the progress of existing members.</summary>
     public void Configure(RaftState raft)
     {
         var ids = raft.Configuration.Members.Order().ToArray();

@@ -3,8 +3,8 @@
 namespace Raft.Consensus.State;
 
 /// <summary>
-/// Tracks which part of the log and of the hard state is durable while any number of writes is in flight, and holds back the
-/// messages that depend on them. Writes complete in the order in which they were started.
+/// Tracks how much of the log and hard state is durable while writes are in flight, and holds back the messages that depend on those
+/// writes. Writes complete in the order in which they were started.
 /// </summary>
 internal sealed class PendingWrites(LogIndex last, HardState state)
 {
@@ -20,13 +20,13 @@ internal sealed class PendingWrites(LogIndex last, HardState state)
     /// <summary>The lowest commit index that this member can have after a restart.</summary>
     public LogIndex DurableCommit { get; private set; } = state.Commit;
 
-    /// <summary>Index of the last entry of the current log that the latest write contains.</summary>
+    /// <summary>Index of the last entry that has been submitted for writing and is still in the log.</summary>
     public LogIndex SubmittedIndex { get; private set; } = last;
 
     /// <summary>The hard state in the latest write.</summary>
     public HardState SubmittedState { get; private set; } = state;
 
-    /// <summary>Whether messages wait to be assigned to a write; see <see cref="AssignHeldMessages"/>.</summary>
+    /// <summary>Whether any messages are waiting to be assigned to a write; see <see cref="AssignHeldMessages"/>.</summary>
     public bool HasNewMessages => _newMessages.Count > 0;
 
     /// <summary>Starts a write of the log up to an index.</summary>
@@ -52,9 +52,7 @@ internal sealed class PendingWrites(LogIndex last, HardState state)
         }
     }
 
-    /// <summary>
-    /// Holds a message back until the changes that preceded it are durable. Their write may not have started yet.
-    /// </summary>
+    /// <summary>Holds a message back until all preceding changes are durable, including changes that have not been submitted yet.</summary>
     public void Hold(Message message) => _newMessages.Add(message);
 
     /// <summary>
@@ -81,8 +79,8 @@ internal sealed class PendingWrites(LogIndex last, HardState state)
     }
 
     /// <summary>
-    /// Follows a truncation of the log. Writes in flight contain the removed entries, so their completion must not make the new
-    /// entries at the same indexes durable.
+    /// Accounts for a log truncation. In-flight writes still contain the removed entries, so their completion must not mark new entries at
+    /// the same indexes as durable.
     /// </summary>
     public void Truncate(LogIndex from)
     {
@@ -93,8 +91,8 @@ internal sealed class PendingWrites(LogIndex last, HardState state)
     }
 
     /// <summary>
-    /// Follows the replacement of the log by a snapshot. The snapshot itself becomes durable with the next write, on which the
-    /// acknowledgement depends.
+    /// Accounts for a snapshot that has replaced the log. The snapshot becomes durable with the next write, and the acknowledgement is held
+    /// until then.
     /// </summary>
     public void Reset(LogIndex snapshot)
     {
@@ -115,7 +113,7 @@ internal sealed class PendingWrites(LogIndex last, HardState state)
 
         public required LogIndex Commit { get; init; }
 
-        /// <summary>Index of the last entry of the current log that this write makes durable.</summary>
+        /// <summary>The last index that this write makes durable. A log truncation can lower it.</summary>
         public required LogIndex UpTo { get; set; }
     }
 }

@@ -13,13 +13,13 @@ internal enum ReplicationState
     /// </summary>
     Replicate,
 
-    /// <summary>The leader sends a snapshot. Until the member has installed it, it receives only heartbeats.</summary>
+    /// <summary>The leader is sending a snapshot. The member receives only heartbeats until it has installed the snapshot.</summary>
     Snapshot,
 }
 
 /// <summary>
-/// The leader's knowledge of one member (nextIndex and matchIndex in the Raft paper, figure 2), and the flow control of its
-/// append requests. Follows <c>tracker/progress.go</c> of etcd raft.
+/// Tracks one member's replication progress on the leader (nextIndex and matchIndex in the Raft paper, figure 2) and provides flow control
+/// for append requests. Modeled on <c>tracker/progress.go</c> in etcd raft.
 /// </summary>
 internal sealed class Progress(MemberId id, LogIndex next)
 {
@@ -28,10 +28,10 @@ internal sealed class Progress(MemberId id, LogIndex next)
     private int _oldest;
     private int _inFlightCount;
 
-    // In state Probe: a request is in flight, or probing is paused.
+    // In the Probe state, whether a request is in flight or probing is paused.
     private bool _isProbeSent;
 
-    // Values of the previous heartbeat interval; see DetectLosses.
+    // State that DetectLosses carries from one heartbeat interval to the next.
     private bool _hasRespondedToHeartbeat;
     private LogIndex _previousMatch;
 
@@ -56,22 +56,23 @@ internal sealed class Progress(MemberId id, LogIndex next)
     public bool RecentlyActive { get; set; }
 
     /// <summary>
-    /// Whether the member has responded in the current or the previous period between quorum checks. Unlike
-    /// <see cref="RecentlyActive"/>, this does not become false for all members at each check.
+    /// Whether the member has responded in the current or previous check-quorum interval. Unlike <see cref="RecentlyActive"/>, this value
+    /// is not cleared at each check.
     /// </summary>
     public bool IsActive => RecentlyActive || _wasActive;
 
-    /// <summary>Number of the latest ReadIndex round to which the member has responded.</summary>
+    /// <summary>The latest ReadIndex round that the member has confirmed.</summary>
     public ulong ReadRound { get; set; }
 
-    /// <summary>Highest commit index that was sent to the member together with the entries up to it.</summary>
+    /// <summary>Highest commit index sent to the member, capped at the last entry sent.</summary>
     public LogIndex SentCommit { get; private set; }
 
     /// <summary>Highest commit index that the member has reported as durable.</summary>
     public LogIndex DurableCommit { get; private set; }
 
     /// <summary>
-    /// An append request may have been lost. An empty request is due: the member rejects it if it lacks the entries before it.
+    /// Whether an append request may have been lost. If so, the leader sends another request, even an empty one, which the member rejects
+    /// if it is missing earlier entries.
     /// </summary>
     public bool NeedsLossCheck { get; private set; }
 
@@ -127,7 +128,7 @@ internal sealed class Progress(MemberId id, LogIndex next)
         Next = Match.Next;
     }
 
-    /// <summary>Starts to search for the last matching entry, from <paramref name="next"/> downwards.</summary>
+    /// <summary>Starts probing backwards from <paramref name="next"/> for the last matching entry.</summary>
     public void BecomeProbe(LogIndex next)
     {
         Enter(ReplicationState.Probe);
@@ -145,8 +146,8 @@ internal sealed class Progress(MemberId id, LogIndex next)
     public void PauseProbing() => _isProbeSent = true;
 
     /// <summary>
-    /// Starts again from an empty log, for a learner whose disk was replaced. This is unsafe for a voter: its acknowledgements
-    /// may have committed entries.
+    /// Resets the progress of a learner whose disk was replaced. This is unsafe for a voter: its acknowledgements may have committed
+    /// entries.
     /// </summary>
     public void Reset(LogIndex next)
     {
@@ -162,8 +163,8 @@ internal sealed class Progress(MemberId id, LogIndex next)
     }
 
     /// <summary>
-    /// Finds requests that were probably lost. Call this once per heartbeat interval. A probe may be lost if the member has
-    /// responded to a heartbeat, but not to the probe; append requests may be lost if <see cref="Match"/> has not changed for an
+    /// Detects requests that were probably lost. Call this once per heartbeat interval. A probe may have been lost if the member has
+    /// responded to a heartbeat, but not to the probe; append requests may have been lost if <see cref="Match"/> has not changed for an
     /// interval.
     /// </summary>
     public void DetectLosses(LogIndex last)
@@ -175,7 +176,7 @@ internal sealed class Progress(MemberId id, LogIndex next)
         _previousMatch = Match;
     }
 
-    /// <summary>Starts a new period between two quorum checks.</summary>
+    /// <summary>Starts a new check-quorum interval.</summary>
     public void StartActivityPeriod()
     {
         _wasActive = RecentlyActive;

@@ -5,15 +5,13 @@ using System.Diagnostics.CodeAnalysis;
 namespace Raft.Consensus.State;
 
 /// <summary>
-/// The log in memory, without its compacted part. Its indexes are consecutive and its terms never decrease.
-/// <see cref="PendingWrites"/> tracks which entries are durable.
+/// The in-memory log, excluding compacted entries. Its indexes are consecutive and its terms never decrease. <see cref="PendingWrites"/>
+/// tracks which entries are durable.
 /// </summary>
 [SuppressMessage("Naming", "CA1711", Justification = "The Raft paper calls it the log.")]
 internal sealed class RaftLog
 {
-    /// <summary>
-    /// Size of an entry in a message in addition to its data. It makes size limits effective for empty entries, too.
-    /// </summary>
+    /// <summary>Per-entry overhead in a message, in bytes. Counting it ensures that size limits also apply to empty entries.</summary>
     private const int EntryOverheadBytes = 24;
 
     // The entries are _slots[_first .. _first + _count - 1]. Compaction only increases _first. The array is shifted when more
@@ -48,12 +46,10 @@ internal sealed class RaftLog
     /// <summary>Whether the log contains an entry with this index and term, and thus all entries before it (Log Matching).</summary>
     public bool Contains(EntryId id) => FindTerm(id.Index) == id.Term;
 
-    /// <summary>
-    /// Returns the term of the entry at an index, or null if there is none or it is compacted. The term of the base is known.
-    /// </summary>
+    /// <summary>Returns the term at an index, or null if the index is before the base or after the last entry.</summary>
     public Term? FindTerm(LogIndex index) => index >= Base.Index && index <= Last.Index ? TermAt(index) : null;
 
-    /// <summary>Returns the term of an entry that exists, or of the base.</summary>
+    /// <summary>Returns the term at an index, which must refer to the base or to an existing entry.</summary>
     public Term TermAt(LogIndex index) => index == Base.Index ? Base.Term : this[index].Id.Term;
 
     public void Append(LogEntry entry)
@@ -89,7 +85,7 @@ internal sealed class RaftLog
         Base = id;
     }
 
-    /// <summary>Replaces the log by an empty one after the last entry of a snapshot.</summary>
+    /// <summary>Discards all entries and restarts the log after a snapshot's last entry.</summary>
     public void ResetTo(EntryId @base)
     {
         Array.Clear(_slots);
@@ -108,8 +104,8 @@ internal sealed class RaftLog
     }
 
     /// <summary>
-    /// Returns the greatest index, at most <paramref name="to"/>, so that the entries do not exceed a size. A single entry may
-    /// exceed it.
+    /// Returns the highest index, at most <paramref name="to"/>, up to which the entries fit within a size limit. The first entry is always
+    /// included.
     /// </summary>
     public LogIndex LimitBytes(LogIndex from, LogIndex to, long bytesMax)
     {
@@ -125,9 +121,9 @@ internal sealed class RaftLog
     }
 
     /// <summary>
-    /// Returns the last entry at which this log may match another one that has <paramref name="term"/> at
-    /// <paramref name="index"/>: the last one, up to that index, whose term is not later (<c>findConflictByTerm</c> in etcd
-    /// raft). Terms never decrease along a log, so this is a binary search.
+    /// Returns the last entry at which this log may match another log that has <paramref name="term"/> at <paramref name="index"/>. This is
+    /// the last entry at or before that index whose term is not higher (<c>findConflictByTerm</c> in etcd raft). Terms never decrease along
+    /// a log, which permits a binary search.
     /// </summary>
     public EntryId LastWithTermAtMost(Term term, LogIndex index)
     {

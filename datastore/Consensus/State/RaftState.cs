@@ -8,7 +8,7 @@ namespace Raft.Consensus.State;
 /// </summary>
 internal sealed class RaftState
 {
-    /// <summary>Restores the state of a member at startup. It is a follower in its last known term.</summary>
+    /// <summary>Restores a member's state at startup. The member starts as a follower in its last known term.</summary>
     public RaftState(ConsensusOptions options, RecoveredState recovered)
     {
         Options = options;
@@ -37,7 +37,7 @@ internal sealed class RaftState
 
     public MemberId Id => Options.Id;
 
-    // ---- Persistent state on all members. Writes tracks which part of it is durable. ----
+    // ---- Persistent state on all members. The Writes property tracks how much of it is durable. ----
 
     /// <summary>Latest term that this member has seen. Never decreases.</summary>
     public Term CurrentTerm { get; private set; }
@@ -59,7 +59,7 @@ internal sealed class RaftState
     public LogIndex LastApplied { get; private set; }
 
     /// <summary>
-    /// Highest commit index received from a leader since this member started. It excludes the recovered one: see
+    /// Highest commit index received from a leader since this member started. The commit index recovered from disk does not count; see
     /// <c>Rules/Membership.cs</c> for the reason.
     /// </summary>
     public LogIndex LeaderCommit { get; private set; }
@@ -82,7 +82,7 @@ internal sealed class RaftState
     public int ElectionTimeout { get; private set; }
 
     /// <summary>
-    /// The leader has asked this member to campaign, but it cannot do so yet; see <c>Rules/LeadershipTransfer.cs</c>.
+    /// Whether the leader has requested a campaign that this member has not been able to start yet; see <c>Rules/LeadershipTransfer.cs</c>.
     /// </summary>
     public bool IsCampaignRequested { get; set; }
 
@@ -93,12 +93,10 @@ internal sealed class RaftState
 
     // ---- Volatile state on leaders ----
 
-    /// <summary>Null unless this member is the leader. Created by each election.</summary>
+    /// <summary>The leader-only state, or null if this member is not the leader. Recreated each time this member is elected.</summary>
     public LeaderState? LeaderState { get; private set; }
 
-    /// <summary>
-    /// Number of the latest ReadIndex round. It is not reset by elections, so that each round has its own number.
-    /// </summary>
+    /// <summary>The latest ReadIndex round number. Elections do not reset it, so round numbers are not reused.</summary>
     public ulong ReadRound { get; set; }
 
     /// <inheritdoc cref="ConsensusModule.DefersCommitUpdates"/>
@@ -142,7 +140,7 @@ internal sealed class RaftState
         RestartElectionTimer();
     }
 
-    /// <summary>A pre-candidate keeps its term and its vote (Raft thesis, §9.6).</summary>
+    /// <summary>Becomes a pre-candidate without changing the term or the vote (Raft thesis, §9.6).</summary>
     public void BecomePreCandidate()
     {
         Role = Role.PreCandidate;
@@ -191,9 +189,8 @@ internal sealed class RaftState
     }
 
     /// <summary>
-    /// The first timeout is shorter, because a member that has just started does not follow a leader that it could depose by mistake. It
-    /// waits for a fifth of the election timeout, in which an existing leader sends a heartbeat, and for a random time. etcd advances its
-    /// first timeout as well (<c>--initial-election-tick-advance</c>).
+    /// Starts the election timer with a shortened first timeout: a fifth of the election timeout, which gives an existing leader time to
+    /// send a heartbeat, plus a random delay. etcd also shortens its first timeout (<c>--initial-election-tick-advance</c>).
     /// </summary>
     private void StartElectionTimer() =>
         ElectionTimeout = Math.Max(1, Options.ElectionTicks / 5) + Options.Random(Options.ElectionTicks);
@@ -233,7 +230,7 @@ internal sealed class RaftState
         Writes.Truncate(from);
     }
 
-    /// <summary>Replaces the log and the state by a snapshot.</summary>
+    /// <summary>Replaces the log and the state with a snapshot.</summary>
     public void InstallSnapshot(SnapshotMetadata snapshot)
     {
         Log.ResetTo(snapshot.Last);

@@ -2,7 +2,7 @@
 
 namespace Raft.Consensus.State;
 
-/// <summary>The linearizable reads of a leader: those that wait for the next ReadIndex round, and the rounds in flight.</summary>
+/// <summary>Tracks a leader's linearizable reads, both those waiting for the next ReadIndex round and those in rounds in flight.</summary>
 internal sealed class ReadQueue
 {
     private readonly Queue<ReadRound> _rounds = new();
@@ -40,7 +40,7 @@ internal sealed class ReadQueue
     }
 }
 
-/// <param name="Number">Unique among the rounds of this member.</param>
+/// <param name="Number">The round number, unique on this member.</param>
 /// <param name="ReadIndex">The commit index when the round started (Raft thesis, §6.4, step 2).</param>
 /// <param name="Reads">Contexts of the reads that share the round.</param>
 internal readonly record struct ReadRound(ulong Number, LogIndex ReadIndex, IReadOnlyList<ulong> Reads);

@@ -11,8 +11,8 @@ using WireConfiguration = Raft.Protocol.V1.ConfigurationRecord;
 namespace Raft.Node.Applying;
 
 /// <summary>
-/// The log position of the data in the store. It is written in the same atomic batch as the data, so that both match after every
-/// crash.
+/// Records how much of the log has been applied to the store. The record is written in the same atomic batch as the data, so they are
+/// consistent after any crash.
 /// </summary>
 /// <param name="Last">The last applied entry.</param>
 /// <param name="Configuration">The configuration as of this entry.</param>
@@ -33,7 +33,7 @@ internal sealed record AppliedRecord(EntryId Last, Configuration Configuration)
 
     public void Write(StoreTransaction transaction) => transaction.PutNodeValue(Key, Encode());
 
-    /// <summary>Returns the record after the next entry.</summary>
+    /// <summary>Returns a copy of the record, advanced to the next entry.</summary>
     public AppliedRecord Advance(EntryId entry)
     {
         Invariant.Holds(entry.Index == Last.Index.Next, $"entries must be applied in order, but {entry} follows {Last}");

@@ -14,8 +14,8 @@ using Raft.Serving.Watching;
 namespace Raft.Node.Applying;
 
 /// <summary>
-/// Applies committed entries to the store. All entries of a call, the applied record and the member directory are written in one
-/// atomic batch. Proposals are completed after that, so that their callers can read the result.
+/// Applies committed entries to the store. The effects of the entries, the applied record and the member directory are written in one
+/// atomic batch. Proposals are completed afterwards, so that their callers can read the result.
 /// </summary>
 internal sealed class Applier
 {
@@ -35,10 +35,10 @@ internal sealed class Applier
         directory.Load(store);
     }
 
-    /// <summary>The position of the store in the log.</summary>
+    /// <summary>The last applied entry and the configuration as of that entry.</summary>
     public AppliedRecord Record { get; private set; }
 
-    /// <summary>Reads the state again after a snapshot has replaced the content of the store.</summary>
+    /// <summary>Reloads the state after a snapshot has replaced the store's contents.</summary>
     public void Reload()
     {
         _store.Reload();
@@ -98,8 +98,8 @@ internal sealed class Applier
     }
 
     /// <summary>
-    /// Applies an expensive command in a background thread. In the meantime, the event loop must not start another transaction,
-    /// and it must not use <see cref="Record"/> until <see cref="Complete"/>, because the store is ahead of it.
+    /// Applies an expensive command on a background thread. In the meantime, the event loop must not start another transaction, and it must
+    /// not use <see cref="Record"/> until <see cref="Complete"/> is called, because the store is ahead of the record.
     /// </summary>
     public (CommandResult Result, IReadOnlyList<LeaseChange> LeaseChanges) Run(ExpensiveCommand expensive)
     {
@@ -109,7 +109,7 @@ internal sealed class Applier
         return (result, transaction.LeaseChanges);
     }
 
-    /// <summary>Completes an expensive command in the event loop.</summary>
+    /// <summary>Records the result of an expensive command and completes its proposal. Runs in the event loop.</summary>
     public AppliedBatch Complete(ExpensiveCommand expensive, CommandResult result, IReadOnlyList<LeaseChange> leaseChanges)
     {
         Record = Record.Advance(expensive.Entry.Id);
@@ -144,7 +144,9 @@ internal sealed class Applier
         return hasForwarded;
     }
 
-    /// <summary>Applies a command that changes the description of a member. The store does not support these commands.</summary>
+    /// <summary>
+    /// Applies a command that changes a member's name or URLs. The key-value state machine does not handle these commands.
+    /// </summary>
     private IMessage ApplyMemberCommand(Command command)
     {
         switch (command.OperationCase)
@@ -185,6 +187,5 @@ internal sealed class Applier
 }
 
 /// <summary>A command that accesses too many keys to be applied in the event loop.</summary>
-/// <param name="Entry">The entry with the command.</param>
-/// <param name="Proposal">The proposal that waits for the result, if it was made on this member.</param>
+/// <param name="Proposal">The proposal waiting for the result, if it was made on this member.</param>
 internal sealed record ExpensiveCommand(LogEntry Entry, Command Command, PendingProposal? Proposal);

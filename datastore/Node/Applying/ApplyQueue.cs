@@ -7,12 +7,11 @@ using Raft.Node.Inputs;
 namespace Raft.Node.Applying;
 
 /// <summary>
-/// Determines when committed entries are applied. Usually the event loop applies them as soon as the consensus core returns them.
-/// There are two exceptions. An expensive command runs in the background, so that heartbeats and the replication of the log
-/// continue; the entries after it wait for it. And an idle follower writes new entries to its log first: see <see cref="Add"/>.
+/// Determines when committed entries are applied. Usually the event loop applies them as soon as the consensus core returns them. There are
+/// two exceptions. An expensive command runs in the background, so that heartbeats and log replication continue; later entries wait until
+/// it completes. An idle follower writes new entries to its log before it applies committed ones; see <see cref="Add"/>.
 /// </summary>
 /// <param name="ports">Runs the expensive commands.</param>
-/// <param name="applier">Applies the entries.</param>
 /// <param name="onApplied">Called after each batch.</param>
 internal sealed class ApplyQueue(NodeOptions options, NodePorts ports, Inbox inbox, Applier applier, Action<AppliedBatch> onApplied)
 {
@@ -30,7 +29,9 @@ internal sealed class ApplyQueue(NodeOptions options, NodePorts ports, Inbox inb
     /// </summary>
     public bool HasExpensiveCommand { get; private set; }
 
-    /// <summary>Size of the most recent batch, or 0 if there was none since the last tick. Any thread can read it.</summary>
+    /// <summary>
+    /// Size of the most recent batch, or 0 if nothing has been applied since the last tick. Safe to read from any thread.
+    /// </summary>
     public int LastBatchSize => _lastBatchSize;
 
     /// <summary>The number of batches that took more than 100 ms.</summary>
@@ -45,8 +46,8 @@ internal sealed class ApplyQueue(NodeOptions options, NodePorts ports, Inbox inb
 
     /// <summary>Applies committed entries now, or adds them to the queue.</summary>
     /// <param name="afterWrite">
-    /// If not 0, the entries are applied after this write to the log. An idle follower does this, because the leader waits for its
-    /// log, but no client waits for its state.
+    /// The sequence number of a log write to wait for, or 0. An idle follower writes first, because the leader is waiting for the
+    /// acknowledgement, whereas no client is waiting for the entries to be applied.
     /// </param>
     public void Add(IReadOnlyList<LogEntry> committed, ulong afterWrite)
     {
@@ -63,8 +64,8 @@ internal sealed class ApplyQueue(NodeOptions options, NodePorts ports, Inbox inb
     }
 
     /// <summary>
-    /// Applies pending entries. To keep iterations short, this happens only once in each, with the limits that also apply to
-    /// the output of the consensus core.
+    /// Applies one batch of pending entries. To keep iterations short, at most one such batch is applied per iteration, with the same size
+    /// limits as the consensus core's output.
     /// </summary>
     /// <returns>Whether entries were applied. The consensus core may then have new output.</returns>
     public bool ApplyPending()
@@ -79,14 +80,14 @@ internal sealed class ApplyQueue(NodeOptions options, NodePorts ports, Inbox inb
         return true;
     }
 
-    /// <summary>Applies all pending entries up to the next expensive command, before a snapshot replaces the state.</summary>
+    /// <summary>Applies all pending entries up to the next expensive command. Called before a snapshot replaces the state.</summary>
     public void ApplyAllPending()
     {
         while (_pending.Count > 0 && !HasExpensiveCommand)
             Apply(TakeBatch());
     }
 
-    /// <summary>Calls an action in the event loop after the current expensive command.</summary>
+    /// <summary>Schedules an action to run in the event loop after the current expensive command completes.</summary>
     public void PostponeUntilCompleted(Action action) => _afterExpensive.Add(action);
 
     private LogEntry[] TakeBatch()
@@ -135,7 +136,7 @@ internal sealed class ApplyQueue(NodeOptions options, NodePorts ports, Inbox inb
             }
             catch (Exception error)
             {
-                // Every error stops the member, as it would in the event loop.
+                // Rethrow in the event loop, so that the error stops the member.
                 inbox.Post(ExceptionDispatchInfo.Capture(error).Throw);
             }
         });

@@ -6,8 +6,8 @@ using Raft.Serving;
 namespace Raft.Node.Applying;
 
 /// <summary>
-/// Removes compacted revisions from the store (etcd's <c>Compact</c>). Each iteration of the event loop removes a limited number,
-/// so that writes continue.
+/// Removes compacted revisions from the store (etcd's <c>Compact</c>). Each iteration of the event loop removes a limited number, so that
+/// writes are not blocked.
 /// </summary>
 internal sealed class HistoryCompaction(NodeOptions options, ConcurrentStore store, Inbox inbox)
 {
@@ -16,7 +16,7 @@ internal sealed class HistoryCompaction(NodeOptions options, ConcurrentStore sto
     /// <summary>Completes when this member has removed all compacted revisions.</summary>
     public Task WaitAsync() => inbox.CallAsync<bool>(_waiters.Add);
 
-    /// <summary>Removes the next revisions. Do not call this while an expensive command runs.</summary>
+    /// <summary>Removes the next batch of compacted revisions. Do not call this while an expensive command is running.</summary>
     public void RunStep()
     {
         if (store.HasCompactionWork)

@@ -5,14 +5,14 @@ using System.Collections.Concurrent;
 namespace Raft.Node.Inputs;
 
 /// <summary>
-/// The inputs of the event loop, in the order of their arrival. Any thread can post; only the event loop processes them. A post
-/// wakes the event loop only if it may be idle, so a burst of inputs causes one wake-up.
+/// The event loop's FIFO input queue. Any thread can post inputs; only the event loop processes them. A post wakes the event loop only if
+/// it may be idle, so a burst of inputs causes one wake-up.
 /// </summary>
 /// <param name="wake">Called when the event loop has to run.</param>
 internal sealed class Inbox(NodeOptions options, Action wake)
 {
-    // These limits end an iteration under constant load. They also bound the size of its append to the log, so that neither the
-    // disk nor the connections to the followers need large buffers.
+    // These limits ensure that an iteration finishes even under constant load. They also bound the size of each log append, so that neither
+    // disk writes nor follower connections need large buffers.
     private const int InputsPerIterationMax = 10_000;
     private const int BytesPerIterationMax = 4 * 1024 * 1024;
 
@@ -32,7 +32,7 @@ internal sealed class Inbox(NodeOptions options, Action wake)
         if (Volatile.Read(ref _isAwake) == 0 && Interlocked.Exchange(ref _isAwake, 1) == 0)
             wake();
 
-        // Close may have emptied the queue before this input was added.
+        // Check again, because a concurrent Close may have drained the queue before this input was added.
         if (_closedWith is not null)
             RejectAll();
     }
@@ -47,7 +47,7 @@ internal sealed class Inbox(NodeOptions options, Action wake)
         return call.Response;
     }
 
-    /// <summary>Continues in the event loop after a task has ended, with its error or null.</summary>
+    /// <summary>Runs a callback in the event loop when a task completes, passing the task's exception or null.</summary>
     public void PostWhenCompleted(Task task, Action<Exception?> process) => task.ContinueWith(
         completed => Post(() => process(completed.Exception?.InnerException)),
         CancellationToken.None,
@@ -55,12 +55,12 @@ internal sealed class Inbox(NodeOptions options, Action wake)
         TaskScheduler.Default);
 
     /// <summary>Processes the posted inputs, up to the limits of one iteration.</summary>
-    /// <returns>False if there were none. Then the next post wakes the event loop.</returns>
+    /// <returns>False if there were no inputs, in which case the next post wakes the event loop.</returns>
     public bool ProcessInputs()
     {
         if (_inputs.IsEmpty)
         {
-            // An input that is posted after this line wakes the event loop. The second check finds those posted before it.
+            // Inputs posted after the flag is cleared wake the event loop. The second check catches inputs posted just before.
             Interlocked.Exchange(ref _isAwake, 0);
             if (_inputs.IsEmpty)
                 return false;

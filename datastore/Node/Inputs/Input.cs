@@ -2,9 +2,7 @@
 
 namespace Raft.Node.Inputs;
 
-/// <summary>
-/// An input of the event loop, such as a message or a request. Any thread can post it to the <see cref="Inbox"/>.
-/// </summary>
+/// <summary>An input to the event loop, such as a message or a request. Any thread can post it to the <see cref="Inbox"/>.</summary>
 internal abstract class Input
 {
     /// <summary>Maximum size of the entries that this input can append to the log, in bytes.</summary>

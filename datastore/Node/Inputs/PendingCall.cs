@@ -3,7 +3,8 @@
 namespace Raft.Node.Inputs;
 
 /// <summary>
-/// A call into the event loop: see <see cref="Inbox.CallAsync"/>. It has no deadline; the called function limits its duration.
+/// A call into the event loop; see <see cref="Inbox.CallAsync"/>. The call has no deadline, so the called function must enforce any
+/// timeout.
 /// </summary>
 internal sealed class PendingCall<T>(TaskCreationOptions completionOptions, Action<PendingCall<T>> start) : Input
 {

@@ -6,8 +6,8 @@ using Raft.Node.Ports;
 namespace Raft.Node.Inputs;
 
 /// <summary>A snapshot from the leader.</summary>
-/// <param name="message">The message that describes it.</param>
-/// <param name="data">The data of the snapshot, which is complete and durable. It is deleted unless it is installed.</param>
+/// <param name="message">The message that describes the snapshot.</param>
+/// <param name="data">The snapshot data, which is complete and durable. It is deleted unless it is installed.</param>
 /// <param name="process">Called by the event loop.</param>
 internal sealed class ReceivedSnapshot(Message message, IReceivedSnapshot data, Action<ReceivedSnapshot> process) : Input
 {

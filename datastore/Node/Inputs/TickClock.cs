@@ -7,7 +7,7 @@ internal sealed class TickClock
 {
     private long _now;
 
-    /// <summary>The number of ticks since the start.</summary>
+    /// <summary>The number of ticks since startup.</summary>
     public long Now => Volatile.Read(ref _now);
 
     public void Advance() => Volatile.Write(ref _now, _now + 1);

@@ -7,18 +7,18 @@ using Raft.Node.Requests;
 namespace Raft.Node.Leadership;
 
 /// <summary>
-/// Transfers the leadership to another voter (Raft thesis, §3.10), on request or before this member shuts down. The consensus core
-/// performs the transfer; this class selects the target and waits for the result.
+/// Transfers leadership to another voter (Raft thesis, §3.10), on request or before this member shuts down. The consensus core performs the
+/// transfer; this class selects the target and waits for the result.
 /// </summary>
 internal sealed class LeadershipTransfers(
     NodeOptions options, ConsensusModule consensus, TickClock clock, Inbox inbox, RequestIntake intake)
 {
-    /// <summary>Maximum number of voters to which a leader tries to transfer its leadership before it shuts down.</summary>
+    /// <summary>Maximum number of transfer targets that a leader tries before it shuts down.</summary>
     private const int TargetsMax = 2;
 
     private readonly List<Transfer> _transfers = [];
 
-    /// <summary>Transfers the leadership. Completes when the target is the leader.</summary>
+    /// <summary>Transfers leadership. Completes when the target is the leader.</summary>
     public Task TransferAsync(MemberId target) => inbox.CallAsync<bool>(call => Start(target, error =>
     {
         if (error is null)
@@ -28,7 +28,7 @@ internal sealed class LeadershipTransfers(
     }));
 
     /// <summary>
-    /// Transfers the leadership if this member has it, and then rejects new requests. Until then, requests are accepted and reach
+    /// Transfers leadership if this member is the leader, and then rejects new requests. Until then, requests are accepted and forwarded to
     /// the next leader.
     /// </summary>
     public Task PrepareShutdownAsync() => inbox.CallAsync<bool>(call => TryTransferLeadership([], () =>
@@ -90,14 +90,13 @@ internal sealed class LeadershipTransfers(
             .FirstOrDefault();
     }
 
-    /// <param name="target">The next leader.</param>
-    /// <param name="done">Called with the error, or null after success.</param>
+    /// <param name="done">Called with the error, or null on success.</param>
     private void Start(MemberId target, Action<NodeError?> done)
     {
         switch (consensus.TransferLeadership(target))
         {
             case TransferResult.Started:
-                // The consensus core gives up after one election timeout. The second one allows for the election itself.
+                // Allow two election timeouts: one for the transfer, after which the consensus core gives up, and one for the election.
                 _transfers.Add(new Transfer(target, clock.Now + (2 * options.Consensus.ElectionTicks), done));
                 break;
             case TransferResult.AlreadyLeader:

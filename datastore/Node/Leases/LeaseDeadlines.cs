@@ -5,8 +5,8 @@ using Raft.KeyValue.Leases;
 namespace Raft.Node.Leases;
 
 /// <summary>
-/// The deadlines of the leases, in ticks. All members know the leases from the log, but only the leader measures their time. The
-/// deadlines are not replicated: a new leader restarts them, so that a change of the leader never expires a lease.
+/// Tracks lease deadlines, in ticks. All members learn about leases from the log, but only the leader tracks their expiry. Deadlines are
+/// not replicated: a new leader resets them, so a leader change never causes a lease to expire.
 /// </summary>
 /// <param name="tickMs">Duration of a tick, in milliseconds.</param>
 /// <param name="rules">The rules for expiry and renewal.</param>
@@ -14,19 +14,19 @@ internal sealed class LeaseDeadlines(long tickMs, LeaseRules rules)
 {
     private const long MsPerSecond = 1000;
 
-    /// <summary>Maximum number of outdated items in the schedule, in addition to the number of leases.</summary>
+    /// <summary>How far the number of stale schedule items may exceed the number of leases before the schedule is rebuilt.</summary>
     private const int OutdatedMax = 1000;
 
     private readonly Dictionary<long, Lease> _leases = [];
 
-    // Contains each lease with a tick that is not later than its deadline. A renewal only changes the deadline: TakeExpired
-    // schedules the lease again when it finds that the deadline has moved.
+    // Each lease is scheduled at or before its deadline. A renewal updates only the deadline; TakeExpired reschedules the lease when it
+    // finds that the deadline has moved.
     private readonly PriorityQueue<long, long> _schedule = new();
 
-    /// <summary>Whether this member measures the time, because it is the leader.</summary>
+    /// <summary>Whether lease expiry is running, which is the case only on the leader.</summary>
     public bool IsRunning { get; private set; }
 
-    /// <summary>The number of scheduled items, including outdated ones.</summary>
+    /// <summary>The number of scheduled items, including stale ones.</summary>
     public int Scheduled => _schedule.Count;
 
     public void Load(IReadOnlyList<GrantedLease> leases)
@@ -52,7 +52,7 @@ internal sealed class LeaseDeadlines(long tickMs, LeaseRules rules)
             Start(change.Lease.Id, lease, now);
     }
 
-    /// <summary>Starts to measure the time of all leases, because this member has become the leader.</summary>
+    /// <summary>Starts lease expiry after this member has become the leader.</summary>
     public void Start(long now)
     {
         Stop();
@@ -61,15 +61,15 @@ internal sealed class LeaseDeadlines(long tickMs, LeaseRules rules)
             Start(id, lease, now);
     }
 
-    /// <summary>Stops lease expiry after this member has lost its leadership.</summary>
+    /// <summary>Stops lease expiry after this member has lost leadership.</summary>
     public void Stop()
     {
         IsRunning = false;
         _schedule.Clear();
     }
 
-    /// <summary>Restarts the time to live of a lease.</summary>
-    /// <returns>The time to live in seconds, or null if the lease does not exist or has expired.</returns>
+    /// <summary>Resets a lease to its full TTL.</summary>
+    /// <returns>The TTL in seconds, or null if the lease does not exist or has expired.</returns>
     public long? Renew(long id, long now)
     {
         if (!_leases.TryGetValue(id, out var lease) || (!rules.CanRenewExpired && (lease.IsExpired || lease.Deadline <= now)))
@@ -78,14 +78,14 @@ internal sealed class LeaseDeadlines(long tickMs, LeaseRules rules)
         return lease.TtlSeconds;
     }
 
-    /// <summary>Returns the remaining and the granted time in seconds, or null if the lease does not exist.</summary>
+    /// <summary>Returns the remaining and granted TTL in seconds, or null if the lease does not exist.</summary>
     public (long Remaining, long Granted)? GetTimeToLive(long id, long now) => _leases.TryGetValue(id, out var lease)
         ? (Math.Max(0, lease.Deadline - now) * tickMs / MsPerSecond, lease.TtlSeconds)
         : null;
 
     /// <summary>
-    /// Returns the expired leases. If their number exceeds the limit, the next calls return the others. A lease that still exists
-    /// after <paramref name="retryTicks"/> is returned again, because its revocation may have been lost.
+    /// Returns expired leases, up to a limit; later calls return the rest. A lease that still exists after <paramref name="retryTicks"/> is
+    /// returned again, because its revocation may have been lost.
     /// </summary>
     public List<long> TakeExpired(long now, int max, long retryTicks)
     {
@@ -94,7 +94,7 @@ internal sealed class LeaseDeadlines(long tickMs, LeaseRules rules)
         {
             _schedule.Dequeue();
             if (!_leases.TryGetValue(id, out var lease) || lease.Scheduled != scheduled)
-                continue; // outdated: the lease was revoked, and possibly granted again
+                continue; // stale item: the lease was revoked, and possibly granted again
 
             if (lease.Deadline > now)
             {
@@ -131,8 +131,8 @@ internal sealed class LeaseDeadlines(long tickMs, LeaseRules rules)
     }
 
     /// <summary>
-    /// Removes the items of revoked leases when they outnumber the others. They would otherwise stay until the deadlines of their
-    /// leases, and clients that create and revoke long leases would exhaust the memory.
+    /// Rebuilds the schedule when most of its items belong to revoked leases. Those items would otherwise remain until their deadlines, and
+    /// a client that repeatedly grants and revokes long-lived leases could exhaust memory.
     /// </summary>
     private void RemoveOutdated()
     {
@@ -151,10 +151,10 @@ internal sealed class LeaseDeadlines(long tickMs, LeaseRules rules)
         /// <summary>The tick at which the lease expires unless it is renewed.</summary>
         public long Deadline { get; set; }
 
-        /// <summary>The tick of the current item in the schedule. Items with other ticks are outdated.</summary>
+        /// <summary>The tick for which the lease is currently scheduled. Schedule items with any other tick are stale.</summary>
         public long Scheduled { get; set; }
 
-        /// <summary>Whether the revocation was proposed. The lease can no longer be renewed.</summary>
+        /// <summary>Whether the lease has expired and is being revoked. If so, it can no longer be renewed.</summary>
         public bool IsExpired { get; set; }
 
         public long Ticks(long tickMs) => ((Math.Max(1, ttlSeconds) * MsPerSecond) + tickMs - 1) / tickMs;

@@ -13,8 +13,8 @@ using Raft.Serving;
 namespace Raft.Node.Leases;
 
 /// <summary>
-/// Measures the time of the leases on the leader, and revokes the expired ones. Revocations are commands in the log, so a deposed
-/// leader cannot revoke a lease.
+/// Tracks lease deadlines on the leader and revokes expired leases. Revocations are commands in the log, so a deposed leader cannot revoke
+/// a lease.
 /// </summary>
 internal sealed class LeaseExpiry
 {
@@ -28,7 +28,8 @@ internal sealed class LeaseExpiry
     private readonly LeaseDeadlines _deadlines;
 
     /// <summary>
-    /// The index of the last command that deleted some of a lease's keys. The next one is proposed after it has been applied.
+    /// Log index of the last command that deleted a batch of a lease's keys. The next batch is proposed only after that command has been
+    /// applied.
     /// </summary>
     private LogIndex _lastBatch;
 
@@ -39,10 +40,10 @@ internal sealed class LeaseExpiry
         Load();
     }
 
-    /// <summary>Whether this member measures the time, because it is the leader.</summary>
+    /// <summary>Whether lease expiry is running, which is the case only on the leader.</summary>
     public bool IsRunning => _deadlines.IsRunning;
 
-    /// <summary>Reads the leases from the store, at the start and after a snapshot.</summary>
+    /// <summary>Loads the leases from the store, at startup and after a snapshot is installed.</summary>
     public void Load()
     {
         using var view = _store.OpenView();
@@ -56,8 +57,8 @@ internal sealed class LeaseExpiry
     }
 
     /// <summary>
-    /// Starts or stops the measurement after a change of the role. A new leader starts when it has applied an entry of its own
-    /// term, because it then knows all leases that earlier leaders have granted.
+    /// Starts or stops lease expiry after a role change. A new leader waits until it has applied an entry from its own term, because only
+    /// then does it know all leases granted by earlier leaders.
     /// </summary>
     public void UpdateRole(EntryId applied)
     {
@@ -73,8 +74,8 @@ internal sealed class LeaseExpiry
     }
 
     /// <summary>
-    /// Proposes the revocation of expired leases. A revocation deletes the keys of the lease and blocks other writes in the
-    /// meantime, so their number is limited for each tick. A lease with more keys expires in several commands.
+    /// Proposes the revocation of expired leases. Deleting a lease's keys blocks other writes, so the number of keys deleted per tick is
+    /// limited. A lease that exceeds the limit is revoked in several commands.
     /// </summary>
     public void RevokeExpired(EntryId applied)
     {
@@ -105,13 +106,11 @@ internal sealed class LeaseExpiry
         }
     }
 
-    /// <summary>
-    /// Renews a lease. The response contains its time to live in seconds, or 0 if it does not exist or has expired.
-    /// </summary>
+    /// <summary>Renews a lease. The response contains the TTL in seconds, or 0 if the lease does not exist or has expired.</summary>
     public LeaseKeepAliveResponse Renew(LeaseKeepAliveRequest request) =>
         new() { ID = request.ID, TTL = _deadlines.Renew(request.ID, _clock.Now) ?? 0 };
 
-    /// <summary>Returns the remaining time of a lease in seconds, or -1 if it does not exist.</summary>
+    /// <summary>Returns the remaining TTL in seconds, or -1 if the lease does not exist.</summary>
     public LeaseTimeToLiveResponse GetTimeToLive(LeaseTimeToLiveRequest request) =>
         _deadlines.GetTimeToLive(request.ID, _clock.Now) is { } time
         ? new() { ID = request.ID, TTL = time.Remaining, GrantedTTL = time.Granted }

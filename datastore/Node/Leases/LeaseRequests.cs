@@ -11,13 +11,13 @@ using Raft.Serving;
 namespace Raft.Node.Leases;
 
 /// <summary>
-/// Renewals, and requests for the remaining time of a lease. The leader responds after a ReadIndex round, so that a deposed leader
-/// does not extend leases. Other members forward the requests to the leader.
+/// Handles lease renewals and TTL queries. The leader responds after a ReadIndex round, so that a deposed leader does not extend leases.
+/// Other members forward the requests to the leader.
 /// </summary>
 /// <param name="forwarder">Sends requests to the leader.</param>
-/// <param name="reads">Confirms the leadership.</param>
-/// <param name="expiry">Knows the deadlines.</param>
-/// <param name="store">Knows the keys of the leases.</param>
+/// <param name="reads">Confirms leadership.</param>
+/// <param name="expiry">Provides the lease deadlines.</param>
+/// <param name="store">Provides the keys attached to each lease.</param>
 /// <param name="getLeader">Returns the current leader. Thread-safe.</param>
 internal sealed class LeaseRequests(
     NodeOptions options, IForwarder forwarder, Inbox inbox, ReadBarrier reads, LeaseExpiry expiry, ConcurrentStore store,
@@ -26,7 +26,7 @@ internal sealed class LeaseRequests(
     /// <summary>Maximum number of attempts to reach a leader.</summary>
     private const int AttemptsMax = 5;
 
-    /// <summary>Whether a forwarded request is one that this class handles.</summary>
+    /// <summary>Whether a forwarded request is a lease renewal or a TTL query.</summary>
     public static bool IsLeaseRequest(ForwardRequest request) => request.RequestCase
         is ForwardRequest.RequestOneofCase.LeaseKeepAlive or ForwardRequest.RequestOneofCase.LeaseTimeToLive;
 
@@ -40,7 +40,7 @@ internal sealed class LeaseRequests(
             {
                 if (attempt > 0 || leader == MemberId.None)
                 {
-                    // Completes when a quorum has confirmed a leader.
+                    // Wait until a quorum has confirmed a leader.
                     await reads.WaitAsync(isFromPeer: false).ConfigureAwait(false);
                     leader = getLeader();
                 }
@@ -51,7 +51,7 @@ internal sealed class LeaseRequests(
             }
             catch (ForwardingException) when (attempt < AttemptsMax)
             {
-                // Retry, because both requests are idempotent.
+                // Retrying is safe, because renewals and TTL queries are idempotent.
             }
             catch (RequestRejectedException rejection) when (rejection.Error == NodeError.NotLeader && attempt < AttemptsMax)
             {
@@ -64,7 +64,7 @@ internal sealed class LeaseRequests(
         }
     }
 
-    /// <summary>Responds as the leader.</summary>
+    /// <summary>Handles a lease request on the leader.</summary>
     public async Task<ForwardResponse> HandleAsync(ForwardRequest request)
     {
         if (options.LeaseRules.ConfirmsLeadership)
@@ -72,7 +72,7 @@ internal sealed class LeaseRequests(
 
         var response = await inbox.CallAsync<ForwardResponse>(call =>
         {
-            // This member may have lost its leadership since the round.
+            // This member may have lost leadership since the ReadIndex round.
             if (!expiry.IsRunning)
                 call.Reject(NodeError.NotLeader, isDefiniteFailure: true);
             else if (request.LeaseKeepAlive is { } renewal)
@@ -83,7 +83,7 @@ internal sealed class LeaseRequests(
 
         if (request.LeaseTimeToLive is { Keys: true } && response.LeaseTimeToLive.TTL >= 0)
         {
-            // Outside the event loop, because a lease can have very many keys.
+            // Read the keys outside the event loop, because a lease can have a large number of them.
             using var view = store.OpenView();
             response.LeaseTimeToLive.Keys.AddRange(view.LeaseKeys(request.LeaseTimeToLive.ID).Select(ByteString.CopyFrom));
         }

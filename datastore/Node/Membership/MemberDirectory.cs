@@ -33,9 +33,7 @@ internal sealed class MemberDirectory
 
     = ImmutableSortedDictionary<ulong, Member>.Empty;
 
-    /// <summary>
-    /// The IDs of the removed members. They are kept so that removed members can be rejected, and are never reused.
-    /// </summary>
+    /// <summary>The IDs of removed members. They are kept so that removed members can be rejected and their IDs are never reused.</summary>
     public ImmutableHashSet<ulong> Removed { get; private set; } = [];
 
     /// <summary>The members, ordered by ID.</summary>
@@ -60,12 +58,11 @@ internal sealed class MemberDirectory
         transaction.PutNodeValue(RemovedKey, Encoding.ASCII.GetBytes(string.Join(',', Removed.Order().Select(FormatId))));
     }
 
-    /// <summary>Replaces all members, for a new cluster.</summary>
+    /// <summary>Sets the initial members of a new cluster.</summary>
     public void Set(IEnumerable<Member> members) =>
         Members = members.ToImmutableSortedDictionary(member => member.ID, member => member);
 
-    /// <param name="change">The configuration change.</param>
-    /// <param name="description">The name and the URLs of an added member.</param>
+    /// <param name="description">The name and URLs of an added member.</param>
     public void Apply(ConfigurationChange change, Member description)
     {
         var id = change.Member.Value;
@@ -87,7 +84,7 @@ internal sealed class MemberDirectory
         }
     }
 
-    /// <summary>Changes the description of a member, unless it has been removed.</summary>
+    /// <summary>Updates a member's attributes. Does nothing if the member has been removed.</summary>
     public void Update(ulong id, Action<Member> change)
     {
         if (!Members.TryGetValue(id, out var member))

@@ -8,16 +8,17 @@ using Raft.Protocol.V1;
 namespace Raft.Node.Membership;
 
 /// <summary>
-/// Whether the leader accepts a membership change. The rules are those of etcd with <c>--strict-reconfig-check</c>, its default.
+/// Decides whether the leader accepts a membership change. The rules match etcd's <c>--strict-reconfig-check</c>, which is enabled by
+/// default.
 /// </summary>
 internal sealed class MembershipRules(NodeOptions options, MemberDirectory directory)
 {
-    /// <summary>A learner can be promoted when it has at least this share of the leader's log, in percent.</summary>
+    /// <summary>The percentage of the leader's log that a learner must have replicated before it can be promoted.</summary>
     private const ulong ReadyPercent = 90;
 
     /// <summary>The result for one request. Exactly one property is not null.</summary>
     /// <param name="Change">The configuration change to propose.</param>
-    /// <param name="Command">The command to propose if only the description of a member changes.</param>
+    /// <param name="Command">The command to propose if only a member's peer URLs change.</param>
     /// <param name="Error">The reason for a rejection.</param>
     internal readonly record struct Decision(ConfigurationChange? Change, Command? Command, NodeError? Error)
     {
@@ -42,8 +43,8 @@ internal sealed class MembershipRules(NodeOptions options, MemberDirectory direc
         if (request.IsLearner && status.Configuration.Learners.Count >= options.LearnersMax)
             return NodeError.TooManyLearners;
 
-        // A new voter counts towards the quorum before it has started, so the others must form a quorum without it. A cluster with
-        // one member is the exception, because it could not grow otherwise.
+        // A new voter counts towards the quorum before it has started, so the existing voters must form a quorum without it. A
+        // single-member cluster is the exception, because it could not grow otherwise.
         var voters = status.Configuration.Voters;
         var isOnlyMember = voters.Count == 1 && IsStarted(voters.Min);
         if (!request.IsLearner && !isOnlyMember && CheckQuorum(voters, voters.Count + 1, status) is { } error)
@@ -96,19 +97,18 @@ internal sealed class MembershipRules(NodeOptions options, MemberDirectory direc
         : new Decision(null, new Command { MemberUpdate = request }, null);
 
     /// <summary>Returns an error unless enough of the given voters have started and are active to form a quorum.</summary>
-    /// <param name="voters">The voters that would remain or that exist already.</param>
+    /// <param name="voters">The existing voters that remain after the change.</param>
     /// <param name="count">The number of voters after the change.</param>
-    /// <param name="status">The state of the leader.</param>
     private NodeError? CheckQuorum(IReadOnlyCollection<MemberId> voters, int count, ConsensusStatus status) =>
         !IsQuorum(voters.Count(IsStarted), count) ? NodeError.NotEnoughStarted
         : !IsQuorum(voters.Count(voter => IsActive(voter, status)), count) ? NodeError.Unhealthy
         : null;
 
-    /// <summary>Whether another member has one of the URLs.</summary>
+    /// <summary>Whether another member already uses one of the URLs.</summary>
     private bool IsUsed(IReadOnlyCollection<string> peerUrls, ulong exceptBy) =>
         directory.Members.Values.Any(member => member.ID != exceptBy && member.PeerURLs.Intersect(peerUrls).Any());
 
-    /// <summary>Returns an ID that no present or removed member has.</summary>
+    /// <summary>Returns an ID that is not used by any current or removed member.</summary>
     private ulong NewId()
     {
         ulong id;
@@ -120,7 +120,7 @@ internal sealed class MembershipRules(NodeOptions options, MemberDirectory direc
         return id;
     }
 
-    /// <summary>A member publishes its name after its first start.</summary>
+    /// <summary>Whether a member has ever started. A member has no name until it publishes one at its first start.</summary>
     private bool IsStarted(MemberId member) => directory.Members.TryGetValue(member.Value, out var known) && known.Name.Length > 0;
 
     private static bool IsActive(MemberId member, ConsensusStatus status) =>

@@ -5,12 +5,12 @@ using Raft.Protocol.Etcd;
 
 namespace Raft.Node.Membership;
 
-/// <summary>The membership from the point of view of this member.</summary>
+/// <summary>This member's view of the cluster membership.</summary>
 internal sealed class MembershipView(NodeOptions options, NodePorts ports)
 {
     private readonly MemberId _self = options.Consensus.Id;
 
-    /// <summary>The members as of the applied index. Empty until the first snapshot of the leader arrives.</summary>
+    /// <summary>The members as of the applied index. On a joining member, it is empty until the first snapshot arrives.</summary>
     public MemberDirectory Directory { get; } = new();
 
     /// <summary>The members in the directory or, while it is empty, the members that the cluster listed when this member joined.</summary>
@@ -26,7 +26,7 @@ internal sealed class MembershipView(NodeOptions options, NodePorts ports)
     /// <summary>Whether a member was removed from the cluster. IDs are never reused.</summary>
     public bool IsRemoved(MemberId member) => Directory.Removed.Contains(member.Value);
 
-    /// <summary>Updates the connections to the peers after a change, and reports this member's own removal.</summary>
+    /// <summary>Updates the peer connections after a membership change, and reports this member's own removal.</summary>
     public void HandleChange()
     {
         ports.Peers.Update(Directory.PeerUrls);

@@ -5,8 +5,8 @@ using Raft.Consensus;
 namespace Raft.Node.Ports;
 
 /// <summary>
-/// Sends messages to the other members. The methods return immediately and do not throw. Messages may be lost, because Raft
-/// repeats them.
+/// Sends messages to the other members. The methods return immediately and do not throw. Delivery is best-effort, because Raft tolerates
+/// message loss.
 /// </summary>
 public interface IPeers
 {
@@ -20,6 +20,6 @@ public interface IPeers
 
     /// <summary>Sends a snapshot and disposes it.</summary>
     /// <param name="message">The message that describes the snapshot.</param>
-    /// <param name="completed">Called once, from any thread, with whether the receiver has the complete snapshot.</param>
+    /// <param name="completed">Called once, from any thread. The argument is true if the receiver has stored the complete snapshot.</param>
     void SendSnapshot(Message message, IStateSnapshot snapshot, Action<bool> completed);
 }

@@ -5,8 +5,8 @@ using Raft.KeyValue.Ports;
 namespace Raft.Node.Ports;
 
 /// <summary>
-/// The ordered store with the replicated data. Writes are visible immediately, but durable only after <see cref="FlushAsync"/>.
-/// Until then, the log can restore them.
+/// The ordered store that holds the replicated data. Writes are visible immediately, but durable only after <see cref="FlushAsync"/>. Until
+/// then, the log can restore them.
 /// </summary>
 public interface IStateStore : IOrderedStore
 {
@@ -14,13 +14,13 @@ public interface IStateStore : IOrderedStore
     Task FlushAsync();
 
     /// <summary>
-    /// Creates a consistent copy of the current content. It consists of hard links, so this takes little time and space. Disposing
-    /// the copy deletes it.
+    /// Creates a consistent copy of the current content. The copy consists of hard links, so it takes little time and space. Disposing the
+    /// copy deletes it.
     /// </summary>
     IStateSnapshot TakeSnapshot();
 
     /// <summary>
-    /// Replaces the content by a received snapshot, atomically and durably. Existing views remain readable until they are disposed.
+    /// Atomically and durably replaces the contents with a received snapshot. Existing views remain readable until they are disposed.
     /// </summary>
     void Install(IReceivedSnapshot snapshot);
 
@@ -33,7 +33,7 @@ public interface IStateStore : IOrderedStore
 
 public interface IStateSnapshot : IDisposable
 {
-    /// <summary>The files of the copy: the path relative to the copy, and the length in bytes.</summary>
+    /// <summary>The snapshot's files, each with its relative path and its length in bytes.</summary>
     IReadOnlyList<(string Path, long LengthBytes)> Files { get; }
 
     Stream OpenFile(string path);
@@ -42,15 +42,15 @@ public interface IStateSnapshot : IDisposable
 /// <summary>Receives snapshots from other members. The current data remains in use until the snapshot is installed.</summary>
 public interface ISnapshotReceiver
 {
-    /// <summary>Starts to receive a snapshot. Deletes the remains of an earlier attempt.</summary>
+    /// <summary>Starts receiving a snapshot into a new staging area.</summary>
     IReceivedSnapshot Begin();
 }
 
 /// <summary>A snapshot that is being received. Disposing it deletes its files unless it has been installed.</summary>
 public interface IReceivedSnapshot : IDisposable
 {
-    /// <summary>Appends data to a file of the snapshot.</summary>
-    /// <exception cref="InvalidDataException">The path is outside the directory of the snapshot.</exception>
+    /// <summary>Appends data to a snapshot file.</summary>
+    /// <exception cref="InvalidDataException">The path is outside the snapshot directory.</exception>
     ValueTask WriteAsync(string path, ReadOnlyMemory<byte> data, CancellationToken cancellation);
 
     /// <summary>Makes the files durable after all data has been received.</summary>

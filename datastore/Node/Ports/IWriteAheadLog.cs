@@ -8,8 +8,7 @@ namespace Raft.Node.Ports;
 public interface IWriteAheadLog
 {
     /// <summary>
-    /// Starts a write and returns immediately. Writes become durable in the order of the calls, and pending writes share one sync
-    /// (group commit).
+    /// Starts a write and returns immediately. Writes become durable in call order, and pending writes share one sync (group commit).
     /// </summary>
     /// <param name="write">The data to write.</param>
     /// <param name="completed">
@@ -18,13 +17,13 @@ public interface IWriteAheadLog
     void Append(LogWrite write, Action<LogWrite, Exception?> completed);
 
     /// <summary>
-    /// Allows the log to delete the entries up to this one at any time, because their effect is durable in the store.
+    /// Allows the log to delete all entries up to and including the given entry. Their effects must already be durable in the store.
     /// </summary>
     void CompactUpTo(EntryId last);
 }
 
 /// <summary>An atomic write to the log.</summary>
-/// <param name="Sequence">Number of the write: see <see cref="Output.PersistSequence"/>.</param>
+/// <param name="Sequence">The write's sequence number; see <see cref="Output.PersistSequence"/>.</param>
 /// <param name="HardState">The new hard state, or null if it has not changed.</param>
 /// <param name="Entries">
 /// Consecutive entries to append. If the log already has an entry at the first index, they replace it and all later ones.
@@ -35,5 +34,5 @@ public sealed record LogWrite(ulong Sequence, HardState? HardState, IReadOnlyLis
 /// <summary>The content of a log when it is opened.</summary>
 /// <param name="HardState">The last hard state, or the default value if there is none.</param>
 /// <param name="Base">The entry before the first one in the log.</param>
-/// <param name="Entries">All entries, consecutive.</param>
+/// <param name="Entries">All entries, in index order and without gaps.</param>
 public sealed record RecoveredLog(HardState HardState, EntryId Base, IReadOnlyList<LogEntry> Entries);

@@ -3,8 +3,8 @@
 namespace Raft.Node.Requests;
 
 /// <summary>
-/// Limits the number and the total size of the pending requests, so that overload causes rejections instead of running out of
-/// memory. Thread-safe.
+/// Limits the number and the total size of the pending requests, so that overload causes rejections instead of memory exhaustion.
+/// Thread-safe.
 /// </summary>
 internal sealed class AdmissionControl(int requestsMax, long bytesMax)
 {
@@ -13,7 +13,9 @@ internal sealed class AdmissionControl(int requestsMax, long bytesMax)
 
     public long PendingRequests => Volatile.Read(ref _requests);
 
-    /// <summary>Returns false if a limit is exceeded. A single request is admitted regardless of its size.</summary>
+    /// <summary>
+    /// Admits a request, or returns false if it would exceed a limit. The size limit does not apply if no other request is pending.
+    /// </summary>
     public bool TryAdmit(int bytes)
     {
         var requests = Interlocked.Increment(ref _requests);

@@ -7,9 +7,8 @@ using Raft.Protocol.V1;
 namespace Raft.Node.Requests;
 
 /// <summary>
-/// Decodes commands. For puts, by far the most frequent command, the key and the value are slices of the encoded data; the
-/// decoder of protobuf would copy them. All commands that do not have the expected form are left to protobuf, so the result is
-/// always the same.
+/// Decodes commands. For puts, by far the most frequent command, the key and the value are slices of the encoded data; the generated
+/// protobuf parser would copy them. Any other input falls back to the generated parser, so the result is the same either way.
 /// </summary>
 internal static class CommandReader
 {
@@ -25,7 +24,7 @@ internal static class CommandReader
     private const int IgnoreValueTag = (PutRequest.IgnoreValueFieldNumber << 3) | (int)WireFormat.WireType.Varint;
     private const int IgnoreLeaseTag = (PutRequest.IgnoreLeaseFieldNumber << 3) | (int)WireFormat.WireType.Varint;
 
-    /// <summary>Decodes a command. It may reference the data, which must not change afterwards.</summary>
+    /// <summary>Decodes a command. The result may reference the data, which must not change afterwards.</summary>
     /// <exception cref="InvalidProtocolBufferException">The data is not a command.</exception>
     public static Command Read(ReadOnlyMemory<byte> data) => ReadWithPut(data) ?? Command.Parser.ParseFrom(data.Span);
 
@@ -92,26 +91,26 @@ internal static class CommandReader
         return fields.IsValid ? put : null;
     }
 
-    /// <summary>Reads the fields of a message. Supports the wire types varint and length-delimited.</summary>
+    /// <summary>Reads the fields of a protobuf message. Supports the varint and length-delimited wire types.</summary>
     private struct FieldReader(ReadOnlyMemory<byte> data)
     {
         private const int VarintBytesMax = 10;
 
         private ReadOnlyMemory<byte> _rest = data;
 
-        /// <summary>Number and wire type of the current field.</summary>
+        /// <summary>The field number and wire type of the current field.</summary>
         public uint Tag { get; private set; }
 
-        /// <summary>Value of a varint field. For other fields, their length in bytes.</summary>
+        /// <summary>The value of a varint field, or the length in bytes of a length-delimited field.</summary>
         public ulong Number { get; private set; }
 
         /// <summary>Value of a length-delimited field.</summary>
         public ReadOnlyMemory<byte> Bytes { get; private set; }
 
-        /// <summary>False if the data is malformed or contains a field of another wire type.</summary>
+        /// <summary>False if the data is malformed or contains a field with an unsupported wire type.</summary>
         public bool IsValid { get; private set; } = true;
 
-        /// <summary>Reads the next field. Returns false at the end of the data and if it is not valid.</summary>
+        /// <summary>Reads the next field. Returns false at the end of the data or if the data is invalid.</summary>
         public bool MoveNext()
         {
             if (_rest.IsEmpty)

@@ -5,15 +5,15 @@ using Raft.Consensus;
 namespace Raft.Node.Requests;
 
 /// <summary>
-/// The pending requests, ordered by deadline. All requests have the same timeout, so this is the order of their arrival, and a
-/// linked list suffices. The requests themselves are its nodes, which saves an allocation for each.
+/// The pending requests, ordered by deadline. All requests have the same timeout, so deadline order equals arrival order, and a linked list
+/// suffices. The list is intrusive, which saves an allocation per request.
 /// </summary>
 internal sealed class Deadlines
 {
     private PendingResponse? _first;
     private PendingResponse? _last;
 
-    /// <summary>The number of requests that have expired since the start.</summary>
+    /// <summary>The number of requests that have expired since startup.</summary>
     public long Expired { get; private set; }
 
     public void Add(PendingResponse request)
@@ -43,7 +43,7 @@ internal sealed class Deadlines
     }
 
     /// <summary>Rejects the requests whose deadline has passed.</summary>
-    /// <returns>Whether there were any.</returns>
+    /// <returns>Whether any requests expired.</returns>
     public bool RejectExpired(long tick, Term term)
     {
         var expired = Expired;

@@ -8,8 +8,8 @@ using Raft.Protocol.V1;
 namespace Raft.Node.Requests;
 
 /// <summary>
-/// The proposals that this follower forwards to the leader. A proposal is sent again only after a definite failure. Otherwise it
-/// could take effect twice.
+/// Tracks the proposals that this follower forwards to the leader. A proposal is retried only after a definite error, because it could
+/// otherwise take effect twice.
 /// </summary>
 internal sealed class ForwardedProposals(IForwarder forwarder, Inbox inbox, ProposalQueue queue)
 {
@@ -22,8 +22,8 @@ internal sealed class ForwardedProposals(IForwarder forwarder, Inbox inbox, Prop
     }
 
     /// <summary>
-    /// Completes the proposals that this member has applied as well. The caller may read from this member next, and must then see
-    /// its own write.
+    /// Completes the proposals whose entries this member has applied. Waiting until then ensures that a client sees its own write when it
+    /// next reads from this member.
     /// </summary>
     public void CompleteApplied(LogIndex applied)
     {

@@ -7,13 +7,10 @@ using Raft.Protocol.V1;
 
 namespace Raft.Node.Requests;
 
-/// <summary>
-/// Wraps the response of the state machine in the message that the leader returns to the follower that forwarded the proposal.
-/// </summary>
+/// <summary>Converts between state machine responses and the message that the leader returns for a forwarded proposal.</summary>
 internal static class ForwardedResponse
 {
-    /// <param name="response">The response of the state machine.</param>
-    /// <param name="index">The log index of the command. The follower applies it before it completes the proposal.</param>
+    /// <param name="index">The command's log index. The follower completes the proposal only after it has applied this index.</param>
     public static ForwardResponse Wrap(IMessage response, LogIndex index) => response switch
     {
         PutResponse put => new() { Index = index.Value, Put = put },
@@ -43,7 +40,7 @@ internal static class ForwardedResponse
         AuthRoleDeleteResponse delete => new() { Index = index.Value, AuthRoleDelete = delete },
         AuthRoleGrantPermissionResponse permission => new() { Index = index.Value, AuthRoleGrantPermission = permission },
         AuthRoleRevokePermissionResponse permission => new() { Index = index.Value, AuthRoleRevokePermission = permission },
-        MemberListResponse => new() { Index = index.Value }, // of MemberAttributes, whose caller ignores the response
+        MemberListResponse => new() { Index = index.Value }, // the proposer of MemberAttributes ignores the response
         _ => throw new InvariantViolationException($"{response.Descriptor.Name} is not the response of a command"),
     };
 

@@ -7,7 +7,7 @@ using Raft.Protocol.V1;
 
 namespace Raft.Node.Requests;
 
-/// <summary>A command or a membership change whose caller waits for the result.</summary>
+/// <summary>A command or a membership change whose caller is waiting for the result.</summary>
 internal sealed class PendingProposal(
     Action<PendingProposal> process, TaskCreationOptions completionOptions, AdmissionControl admission, long deadline, int bytes)
     : PendingResponse<CommandResult>(completionOptions, admission, bytes, deadline)
@@ -15,15 +15,13 @@ internal sealed class PendingProposal(
     /// <summary>The encoded command, which becomes the data of the log entry.</summary>
     public ReadOnlyMemory<byte> Data { get; set; }
 
-    /// <summary>
-    /// The command, or null for a membership change. The leader applies this object and does not decode the entry again.
-    /// </summary>
+    /// <summary>The command, or null for a membership change. The leader applies this object instead of decoding the entry again.</summary>
     public Command? Command { get; init; }
 
     /// <summary>The membership change, or null for a command.</summary>
     public ForwardRequest? MembershipRequest { get; init; }
 
-    /// <summary>Whether a follower has forwarded the proposal to this member. It is not forwarded a second time.</summary>
+    /// <summary>Whether a follower has forwarded the proposal to this member. Such a proposal is never forwarded again.</summary>
     public bool IsFromPeer { get; init; }
 
     /// <summary>Whether the proposal was forwarded to the leader, which may have appended it.</summary>
@@ -32,15 +30,15 @@ internal sealed class PendingProposal(
     /// <summary>The entry in this member's log, or <see cref="EntryId.Zero"/> if it has not been appended here.</summary>
     public EntryId Entry { get; set; }
 
-    /// <summary>An older proposal whose entry had the same index in an earlier term: see <see cref="ProposalQueue"/>.</summary>
+    /// <summary>An older proposal whose entry had the same index in an earlier term; see <see cref="ProposalQueue"/>.</summary>
     public PendingProposal? OlderAtIndex { get; set; }
 
-    /// <summary>The error if the proposal expires before it has been appended or forwarded.</summary>
+    /// <summary>The error to report if the proposal expires before it has been appended or forwarded.</summary>
     public NodeError HoldReason { get; set; } = NodeError.NoLeader;
 
     private bool MayTakeEffect => IsSentToLeader || Entry != EntryId.Zero;
 
-    /// <summary>Encodes the command in the caller's thread, which keeps this work out of the event loop.</summary>
+    /// <summary>Encodes the command on the caller's thread, which keeps this work out of the event loop.</summary>
     public override void OnAdmitted()
     {
         if (Data.IsEmpty && Command is not null)

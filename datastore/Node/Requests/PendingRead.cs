@@ -9,7 +9,7 @@ internal sealed class PendingRead(
     Action<PendingRead> process, TaskCreationOptions completionOptions, AdmissionControl admission, long deadline)
     : PendingResponse<LogIndex>(completionOptions, admission, bytes: 0, deadline)
 {
-    /// <summary>Whether a follower has sent the request. The follower itself waits until it has applied the index.</summary>
+    /// <summary>Whether the request came from a follower. If so, the follower waits for the index to be applied, not this member.</summary>
     public bool IsFromPeer { get; init; }
 
     public override void Process() => process(this);

@@ -6,10 +6,10 @@ using Raft.Node.Inputs;
 namespace Raft.Node.Requests;
 
 /// <summary>
-/// A request whose caller waits for the response. It counts towards the limits of <see cref="AdmissionControl"/> until it is completed,
-/// which happens at its deadline at the latest.
+/// A request whose caller is waiting for the response. It counts towards the limits of <see cref="AdmissionControl"/> until it is
+/// completed, which happens no later than its deadline.
 /// </summary>
-/// <param name="bytes">The size of the request.</param>
+/// <param name="bytes">The request size in bytes.</param>
 /// <param name="deadline">The tick at which the request expires.</param>
 internal abstract class PendingResponse(AdmissionControl admission, int bytes, long deadline) : Input
 {
@@ -21,7 +21,9 @@ internal abstract class PendingResponse(AdmissionControl admission, int bytes, l
 
     public bool IsCompleted { get; private set; }
 
-    /// <summary>The list that contains this request, or null. The list sets this property and the next two.</summary>
+    /// <summary>
+    /// The list that contains this request, or null. The list maintains this property, <see cref="Previous"/> and <see cref="Next"/>.
+    /// </summary>
     public Deadlines? List { get; set; }
 
     public PendingResponse? Previous { get; set; }
@@ -32,8 +34,7 @@ internal abstract class PendingResponse(AdmissionControl admission, int bytes, l
     public abstract void Expire(Term term);
 
     /// <summary>
-    /// Called by the caller's thread after the request has been admitted. Work that needs memory belongs here, so that rejected
-    /// requests cost little.
+    /// Called on the caller's thread after the request has been admitted. Allocate memory here, so that rejected requests remain cheap.
     /// </summary>
     public virtual void OnAdmitted()
     {
@@ -46,7 +47,7 @@ internal abstract class PendingResponse(AdmissionControl admission, int bytes, l
         Reject(error);
     }
 
-    /// <summary>Returns false if the request is already completed: only the first response counts.</summary>
+    /// <summary>Marks the request as completed and releases its admission budget. Returns false if it was already completed.</summary>
     protected bool TryComplete()
     {
         if (IsCompleted)
@@ -59,8 +60,8 @@ internal abstract class PendingResponse(AdmissionControl admission, int bytes, l
     }
 }
 
-/// <param name="completionOptions">Where the continuations of the caller run.</param>
-/// <param name="bytes">The size of the request.</param>
+/// <param name="completionOptions">Determines where the caller's continuations run.</param>
+/// <param name="bytes">The request size in bytes.</param>
 /// <param name="deadline">The tick at which the request expires.</param>
 internal abstract class PendingResponse<T>(TaskCreationOptions completionOptions, AdmissionControl admission, int bytes, long deadline)
     : PendingResponse(admission, bytes, deadline)

@@ -5,8 +5,8 @@ using Raft.Consensus;
 namespace Raft.Node.Requests;
 
 /// <summary>
-/// The proposals that are held until they can be appended, and those in this member's log. An entry ID (term and index) is unique
-/// in the history of a cluster. When an entry is applied, its ID therefore identifies the proposal that it completes.
+/// Tracks proposals that are waiting to be appended and proposals that are already in this member's log. An entry ID (term and index) is
+/// unique in the history of a cluster. When an entry is applied, its ID therefore identifies the proposal that it completes.
 /// </summary>
 internal sealed class ProposalQueue
 {
@@ -16,11 +16,11 @@ internal sealed class ProposalQueue
     /// <summary>The number of indexes in the log with a pending proposal.</summary>
     public int InLog => _inLog.Count;
 
-    /// <summary>The number of proposals that failed because another entry or a snapshot replaced theirs.</summary>
+    /// <summary>The number of proposals that failed because their log entry was superseded by another entry or a snapshot.</summary>
     public long Failed { get; private set; }
 
     /// <summary>Holds a proposal that cannot be appended now. No log contains it yet.</summary>
-    /// <param name="reason">The error if the proposal expires in the meantime.</param>
+    /// <param name="reason">The error to report if the proposal expires in the meantime.</param>
     public void Hold(PendingProposal proposal, NodeError reason)
     {
         proposal.HoldReason = reason;
@@ -38,8 +38,8 @@ internal sealed class ProposalQueue
     }
 
     /// <summary>
-    /// Adds a proposal that was appended to the log. It may replace an older one at the same index. The outcome of the older one
-    /// is still open: another member may have its entry, become the leader and commit it (Raft paper, figure 8).
+    /// Adds a proposal that was appended to the log. An older proposal at the same index is kept, because its outcome is still undecided:
+    /// another member may have its entry, become the leader and commit it (Raft paper, figure 8).
     /// </summary>
     public void Add(PendingProposal proposal, EntryId entry)
     {
@@ -50,8 +50,8 @@ internal sealed class ProposalQueue
     }
 
     /// <summary>
-    /// Removes the proposals at the index of an entry that is applied. Returns the one that the entry completes, if any, and
-    /// rejects the others, which can no longer be committed.
+    /// Removes all proposals at an applied entry's index. Returns the proposal that matches the entry, if any, and rejects the rest,
+    /// because they can no longer be committed.
     /// </summary>
     public PendingProposal? Take(EntryId applied)
     {

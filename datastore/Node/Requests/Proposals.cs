@@ -11,8 +11,8 @@ using Raft.Protocol.V1;
 namespace Raft.Node.Requests;
 
 /// <summary>
-/// The path of a command or membership change into the log. The caller's thread encodes it and posts it to the event loop, where
-/// the leader appends it and a follower forwards it to the leader. Without a leader, it is held until there is one.
+/// Routes commands and membership changes into the log. The caller's thread encodes a proposal and posts it to the event loop. A leader
+/// then appends the proposal, whereas a follower forwards it. Without a leader, the proposal is held until one is elected.
 /// </summary>
 internal sealed class Proposals
 {
@@ -32,7 +32,7 @@ internal sealed class Proposals
         (_options, _consensus, _inbox, _intake, _queue) = (options, consensus, inbox, intake, queue);
         _membershipRules = new MembershipRules(options, directory);
         _forwarded = new ForwardedProposals(forwarder, inbox, queue);
-        _process = Process; // one delegate for all proposals
+        _process = Process; // cached to avoid a delegate allocation per proposal
     }
 
     public Task<CommandResult> ProposeAsync(Command command)
@@ -67,12 +67,12 @@ internal sealed class Proposals
         var command = isCommand ? CommandReader.Read(request.Command.Memory) : null;
         if (request.RequestCase == ForwardRequest.RequestOneofCase.None || command is { OperationCase: Command.OperationOneofCase.None })
         {
-            // A newer member has sent it. A committed command that a member does not know stops that member, so this command
-            // must not reach the log.
+            // The request comes from a member running a newer version. Keep it out of the log, because a member stops when it has to apply
+            // an unknown command.
             throw new RequestRejectedException(NodeError.UnknownRequest, isDefiniteFailure: true);
         }
 
-        // The continuation only passes the response to the transport, so the event loop runs it. This costs less than waking another
+        // Run the continuation inline in the event loop. It only passes the response to the transport, which is cheaper than waking another
         // thread.
         var proposal = new PendingProposal(
             _process, TaskCreationOptions.None, _intake.Admission, _intake.NextDeadline, isCommand ? request.Command.Length : 0)
@@ -89,8 +89,8 @@ internal sealed class Proposals
     }
 
     /// <summary>
-    /// Retries the held proposals, because there is a new leader or the previous membership change has been applied. They pass
-    /// through the inbox, which limits how many of them one iteration processes.
+    /// Retries the held proposals, for example after a leader change or a membership change. They pass through the inbox, which limits how
+    /// many of them one iteration processes.
     /// </summary>
     public void RetryHeld()
     {

@@ -7,9 +7,9 @@ using Raft.Node.Ports;
 namespace Raft.Node.Requests;
 
 /// <summary>
-/// Linearizable reads (Raft thesis, §6.4). A read first obtains a read index: the leader confirms its leadership with a ReadIndex
-/// round, and a follower requests the index from the leader. The read then waits until this member has applied that index. All
-/// reads of one iteration of the event loop share one round or one request.
+/// Implements linearizable reads (Raft thesis, §6.4). A read first obtains a read index: the leader confirms its leadership with a
+/// ReadIndex round, and a follower requests the index from the leader. The read then waits until this member has applied that index. All
+/// reads that arrive in the same event loop iteration share one round or one request.
 /// </summary>
 internal sealed class ReadBarrier
 {
@@ -23,15 +23,16 @@ internal sealed class ReadBarrier
     /// <summary>The leader's ReadIndex rounds in flight.</summary>
     private readonly Dictionary<ulong, List<PendingRead>> _rounds = [];
 
-    /// <summary>Reads with a read index, ordered by it.</summary>
+    /// <summary>Reads that are waiting for their read index to be applied, ordered by that index.</summary>
     private readonly PriorityQueue<(List<PendingRead> Reads, LogIndex Index), ulong> _awaitingApply = new();
 
-    /// <summary>Reads that do not belong to a round or a request yet.</summary>
+    /// <summary>Reads that have not been assigned to a ReadIndex round or request yet.</summary>
     private List<PendingRead> _pending = [];
 
     private ulong _lastRound;
 
-    // A follower has one request in flight. After a change of the leader it does not wait for the response of the previous one.
+    // A follower keeps one ReadIndex request in flight. After a leader change, it sends a new request without waiting for the previous
+    // leader's response.
     private MemberId _requestedLeader;
     private ulong _lastRequest;
     private bool _isBackingOff;
@@ -39,16 +40,16 @@ internal sealed class ReadBarrier
     public ReadBarrier(NodeOptions options, ConsensusModule consensus, IForwarder forwarder, Inbox inbox, RequestIntake intake)
     {
         (_options, _consensus, _forwarder, _inbox, _intake) = (options, consensus, forwarder, inbox, intake);
-        _process = Process; // one delegate for all reads
+        _process = Process; // cached to avoid a delegate allocation per read
     }
 
-    /// <summary>The number of reads since the start.</summary>
+    /// <summary>The number of reads since startup.</summary>
     public long Count { get; private set; }
 
-    /// <summary>Requests a read index and waits until it is applied. Called by the caller's thread.</summary>
+    /// <summary>Requests a read index and waits until it is applied. Called on the caller's thread.</summary>
     /// <param name="isFromPeer">
-    /// Whether a follower has sent the request. It is rejected unless this member is the leader, and does not wait for the index
-    /// to be applied here.
+    /// Whether the request came from a follower. Such a request is rejected unless this member is the leader, and does not wait for the
+    /// index to be applied here.
     /// </param>
     public Task<LogIndex> WaitAsync(bool isFromPeer)
     {
@@ -59,14 +60,16 @@ internal sealed class ReadBarrier
         return _intake.Submit(read).Response;
     }
 
-    /// <summary>Allows another request to the leader after a failed one, and removes expired reads.</summary>
+    /// <summary>Clears the backoff that follows a failed ReadIndex request, and removes expired reads.</summary>
     public void Tick()
     {
         _isBackingOff = false;
         _pending.RemoveAll(static read => read.IsCompleted);
     }
 
-    /// <summary>Starts a round or a request for all pending reads, if there is a leader.</summary>
+    /// <summary>
+    /// Obtains a read index for all pending reads: a leader starts a ReadIndex round, and a follower sends a request to the leader.
+    /// </summary>
     public void StartRound()
     {
         if (_pending.Count == 0)
@@ -84,7 +87,7 @@ internal sealed class ReadBarrier
         }
     }
 
-    /// <summary>A quorum has confirmed a round of this leader.</summary>
+    /// <summary>Handles a round that a quorum has confirmed.</summary>
     public void CompleteRound(ReleasedRead round)
     {
         if (!_rounds.Remove(round.Context, out var reads))
@@ -94,7 +97,7 @@ internal sealed class ReadBarrier
         _awaitingApply.Enqueue((reads, round.Index), round.Index.Value);
     }
 
-    /// <summary>This member lost its leadership during the round. The next leader has to confirm the reads.</summary>
+    /// <summary>Handles a round that failed because this member lost leadership. The reads are retried with the next leader.</summary>
     public void DropRound(ulong context)
     {
         if (_rounds.Remove(context, out var reads))
@@ -132,13 +135,13 @@ internal sealed class ReadBarrier
         }
         finally
         {
-            // Reads are idempotent, so every error leads to a retry.
+            // Reads are idempotent, so they are retried after any error.
             _inbox.Post(() => HandleIndex(request, reads, index));
         }
     }
 
-    /// <param name="request">The number of the request.</param>
-    /// <param name="reads">The reads that share it.</param>
+    /// <param name="request">The request's sequence number.</param>
+    /// <param name="reads">The reads that share the request.</param>
     /// <param name="index">The read index, or null if the request failed.</param>
     private void HandleIndex(ulong request, List<PendingRead> reads, LogIndex? index)
     {

@@ -8,8 +8,8 @@ using Raft.Protocol.V1;
 namespace Raft.Node.Requests;
 
 /// <summary>
-/// The common part of all client requests: <see cref="Submit"/> admits a request and passes it to the event loop, where
-/// <see cref="TryAccept"/> checks whether this member can serve it and starts its timeout.
+/// The common entry point for client requests. <see cref="Submit"/> admits a request and passes it to the event loop, where
+/// <see cref="TryAccept"/> checks whether this member can serve the request and starts its timeout.
 /// </summary>
 internal sealed class RequestIntake(NodeOptions options, Inbox inbox, TickClock clock, MembershipView membership)
 {
@@ -20,13 +20,15 @@ internal sealed class RequestIntake(NodeOptions options, Inbox inbox, TickClock 
     /// <summary>The deadline of a request that arrives now.</summary>
     public long NextDeadline => clock.Now + options.RequestTicks;
 
-    /// <summary>The number of requests that have expired since the start.</summary>
+    /// <summary>The number of requests that have expired since startup.</summary>
     public long Expired => _deadlines.Expired;
 
     /// <summary>Whether this member is shutting down and rejects new requests.</summary>
     public bool IsClosed { get; private set; }
 
-    /// <summary>Passes a request to the event loop, or rejects it if there are too many. Called by the caller's thread.</summary>
+    /// <summary>
+    /// Passes a request to the event loop, or rejects it if too many requests are pending. Called on the caller's thread.
+    /// </summary>
     public T Submit<T>(T request)
         where T : PendingResponse
     {
@@ -58,7 +60,7 @@ internal sealed class RequestIntake(NodeOptions options, Inbox inbox, TickClock 
     }
 
     /// <summary>Rejects the requests whose deadline has passed.</summary>
-    /// <returns>Whether there were any.</returns>
+    /// <returns>Whether any requests expired.</returns>
     public bool RejectExpired(Term term) => _deadlines.RejectExpired(clock.Now, term);
 
     /// <summary>Rejects new requests. Pending requests continue.</summary>
@@ -67,8 +69,9 @@ internal sealed class RequestIntake(NodeOptions options, Inbox inbox, TickClock 
     public void RejectAll(NodeError error) => _deadlines.RejectAll(error);
 
     /// <summary>
-    /// A member that shuts down or was removed rejects requests immediately, so that clients try another member. Waiting would not help:
-    /// the leader no longer knows a removed member. Learners serve no clients, as in etcd, but they publish their name and raise alarms.
+    /// Returns the reason why this member cannot serve a request, or null. A member that is shutting down or has been removed rejects
+    /// requests immediately, so that clients try another member. As in etcd, learners do not serve clients, but they can publish their name
+    /// and raise alarms.
     /// </summary>
     private NodeError? GetRejection(Command? command)
     {

@@ -11,13 +11,13 @@ namespace Raft.Node.Snapshots;
 /// </summary>
 internal sealed class LogCompactionPolicy(NodeOptions options)
 {
-    /// <summary>The applied entries in the log, as the last index, the number and the size of each applied batch.</summary>
+    /// <summary>The applied batches that are still in the log, each with its last index, entry count and size.</summary>
     private readonly List<(LogIndex Last, int Entries, long Bytes)> _batches = [];
 
     private long _entriesSinceFlush;
     private long _bytesSinceFlush;
 
-    /// <summary>Whether enough entries were applied since the last flush.</summary>
+    /// <summary>Whether enough entries have been applied since the last flush to trigger a compaction.</summary>
     public bool IsDue => _entriesSinceFlush >= options.SnapshotEntries || _bytesSinceFlush >= options.SnapshotBytes;
 
     public void AddApplied(IReadOnlyList<LogEntry> entries)
@@ -35,7 +35,7 @@ internal sealed class LogCompactionPolicy(NodeOptions options)
     /// <summary>Reports that the log no longer contains the entries up to an index.</summary>
     public void HandleCompacted(LogIndex upTo) => _batches.RemoveAll(batch => batch.Last <= upTo);
 
-    /// <summary>Returns the last entry to remove.</summary>
+    /// <summary>Returns the index up to which the log should be compacted.</summary>
     /// <param name="flushed">The last entry whose effect is durable in the store.</param>
     /// <param name="lowestMatch">The lowest match index of the active followers, or null if there are none.</param>
     public LogIndex GetCompactionIndex(LogIndex flushed, LogIndex? lowestMatch)
@@ -46,7 +46,7 @@ internal sealed class LogCompactionPolicy(NodeOptions options)
         return LogIndex.Max(limit, lowestMatch is { } match ? LogIndex.Min(regular, match) : regular);
     }
 
-    /// <summary>Returns the index before the latest entries that fit into both limits.</summary>
+    /// <summary>Returns the compaction index that retains as many recent entries as the count and size limits allow.</summary>
     private LogIndex GetIndexBefore(LogIndex upTo, long entriesMax, long bytesMax)
     {
         var index = upTo;

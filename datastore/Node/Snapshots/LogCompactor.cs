@@ -6,21 +6,21 @@ using Raft.Node.Inputs;
 namespace Raft.Node.Snapshots;
 
 /// <summary>
-/// Removes old entries from the log (Raft paper, §7). The store replaces them: it is flushed first, in the background, because
-/// until then the log is needed to restore it after a crash.
+/// Removes old entries from the log (Raft paper, §7). The store is flushed first, in the background, because the entries are needed for
+/// crash recovery until their effects are durable.
 /// </summary>
 internal sealed class LogCompactor(NodeOptions options, ConsensusModule consensus, NodePorts ports, Inbox inbox, SnapshotSender snapshots)
 {
     private readonly LogCompactionPolicy _policy = new(options);
     private bool _isFlushing;
 
-    /// <summary>The number of log compactions since the start.</summary>
+    /// <summary>The number of log compactions since startup.</summary>
     public long Compactions { get; private set; }
 
-    /// <summary>Counts the entries that were applied before the start.</summary>
+    /// <summary>Counts the entries that were applied before the last restart.</summary>
     public void Recover(IReadOnlyList<LogEntry> applied) => _policy.AddApplied(applied);
 
-    /// <summary>Counts applied entries, and compacts the log when there are enough.</summary>
+    /// <summary>Counts applied entries, and compacts the log when a threshold is reached.</summary>
     public void HandleApplied(IReadOnlyList<LogEntry> entries)
     {
         _policy.AddApplied(entries);
@@ -56,8 +56,8 @@ internal sealed class LogCompactor(NodeOptions options, ConsensusModule consensu
     }
 
     /// <summary>
-    /// Returns the lowest index that an active follower has reached or will reach with the snapshot that it is receiving. It needs
-    /// the entries after that. Returns null if there are no active followers.
+    /// Returns the lowest match index among active followers, or null if there are none. For a follower that is receiving a snapshot, the
+    /// snapshot's last index is used, because the follower needs only the entries after it.
     /// </summary>
     private LogIndex? GetLowestMatch(ConsensusStatus status)
     {

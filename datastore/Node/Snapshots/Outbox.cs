@@ -5,9 +5,7 @@ using Raft.Node.Ports;
 
 namespace Raft.Node.Snapshots;
 
-/// <summary>
-/// Sends the messages of the consensus core. Those that announce a snapshot are sent later, together with its data.
-/// </summary>
+/// <summary>Sends the consensus core's messages. Snapshot requests are sent later, together with the snapshot data.</summary>
 internal sealed class Outbox(IPeers peers, SnapshotSender snapshots)
 {
     public void Send(IReadOnlyList<Message> messages)

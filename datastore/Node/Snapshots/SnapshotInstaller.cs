@@ -10,13 +10,13 @@ using Raft.Node.Requests;
 namespace Raft.Node.Snapshots;
 
 /// <summary>
-/// Replaces the state of this member by a snapshot from the leader (Raft paper, §7). The snapshot is durable in the store before
-/// the log is reset; <see cref="Recovery"/> handles a crash between the two.
+/// Replaces this member's state with a snapshot from the leader (Raft paper, §7). The snapshot is durable in the store before the log is
+/// reset; <see cref="Recovery"/> handles a crash between these steps.
 /// </summary>
 internal sealed class SnapshotInstaller(
     IStateStore state, Applier applier, LeaseExpiry leases, ProposalQueue proposals, LogCompactor logCompactor, MembershipView membership)
 {
-    /// <summary>The number of snapshots that were installed since the start.</summary>
+    /// <summary>The number of snapshots installed since startup.</summary>
     public long Installed { get; private set; }
 
     public void Install(SnapshotMetadata metadata, IReceivedSnapshot data)

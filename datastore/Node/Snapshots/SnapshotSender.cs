@@ -12,7 +12,7 @@ internal sealed class SnapshotSender(ConsensusModule consensus, NodePorts ports,
 {
     private readonly Dictionary<MemberId, LogIndex> _sentIndexes = [];
 
-    /// <summary>The number of snapshots that were sent to other members since the start.</summary>
+    /// <summary>The number of snapshots sent to other members since startup.</summary>
     public long Sent { get; private set; }
 
     /// <summary>Returns a copy of the current state. The caller disposes it.</summary>
@@ -24,7 +24,7 @@ internal sealed class SnapshotSender(ConsensusModule consensus, NodePorts ports,
             call.Fail(error);
     }));
 
-    /// <summary>Creates the snapshot that a message of the consensus core requires, and sends both.</summary>
+    /// <summary>Creates a snapshot for a snapshot request from the consensus core, and sends it along with the request.</summary>
     public void Send(Message message) => Prepare(error =>
     {
         if (error is not null)
@@ -32,7 +32,7 @@ internal sealed class SnapshotSender(ConsensusModule consensus, NodePorts ports,
         if (consensus.Role != Role.Leader || consensus.Term != message.Term)
             return;
 
-        // The snapshot describes the store, which may be behind the entries that the consensus core has returned.
+        // Take the metadata from the applied record, because the store may lag behind the entries that the consensus core has returned.
         var record = applier.Record;
         _sentIndexes[message.To] = record.Last.Index;
         Sent++;
@@ -46,8 +46,8 @@ internal sealed class SnapshotSender(ConsensusModule consensus, NodePorts ports,
     public LogIndex? GetSentIndex(MemberId member) => _sentIndexes.TryGetValue(member, out var index) ? index : null;
 
     /// <summary>
-    /// Flushes the store first, so that the copy itself takes only milliseconds in the event loop. If an expensive command runs
-    /// after that, the store is ahead of the applied record, and the snapshot has to wait.
+    /// Flushes the store and then invokes the callback, so that taking the snapshot blocks the event loop for only milliseconds. If an
+    /// expensive command is running, the snapshot is postponed, because the store may be ahead of the applied record.
     /// </summary>
     private void Prepare(Action<Exception?> copy) => inbox.PostWhenCompleted(ports.State.FlushAsync(), error =>
     {

@@ -5,7 +5,7 @@ using Microsoft.Win32.SafeHandles;
 
 namespace Raft.Storage.Disk;
 
-/// <summary>Linux system calls for files that .NET does not provide.</summary>
+/// <summary>Linux file system calls that .NET does not expose.</summary>
 internal static partial class NativeFile
 {
     private const int NoSpace = 28;
@@ -51,8 +51,8 @@ internal static partial class NativeFile
     }
 
     /// <summary>
-    /// Reserves disk space, so that later writes cannot fail because the disk is full. On file systems without support for this, it only
-    /// sets the length.
+    /// Reserves disk space, so that later writes cannot fail because the disk is full. On file systems that do not support fallocate, only
+    /// sets the file length.
     /// </summary>
     public static void Reserve(SafeFileHandle file, long lengthBytes, string path)
     {
@@ -73,7 +73,7 @@ internal static partial class NativeFile
         }
     }
 
-    /// <summary>Sets the umask, so that only the user of this process can access the files and directories that it creates.</summary>
+    /// <summary>Sets the umask so that new files and directories are accessible only to their owner.</summary>
     public static void RestrictNewFiles() => _ = UMask(GroupAndOthers);
 
     /// <summary>Opens or creates a file and locks it until the handle is closed. Returns null if another process holds the lock.</summary>
@@ -111,7 +111,7 @@ internal static partial class NativeFile
 
     private static IOException Error(string call, string path, int error) =>
         new(
-            $"{call} of '{path}' failed: {Marshal.GetPInvokeErrorMessage(error)}{(error == NoSpace ? "; free space on the volume" : "")}.",
+            $"{call} of '{path}' failed: {Marshal.GetPInvokeErrorMessage(error)}{(error == NoSpace ? "; free up disk space" : "")}.",
             error);
 
     [LibraryImport("libc", EntryPoint = "fdatasync", SetLastError = true)]

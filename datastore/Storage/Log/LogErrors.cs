@@ -19,13 +19,13 @@ public sealed class CorruptLogException(string file, long offset, string finding
 }
 
 /// <summary>The log belongs to another cluster or member, or has a newer format than this version supports.</summary>
-/// <param name="message">The conflict.</param>
+/// <param name="message">A description of the mismatch.</param>
 public sealed class ForeignLogException(string message) : IOException(message);
 
 /// <summary>
 /// A write or sync failed. The log rejects all later writes until the process restarts, because the state of the disk is unknown: after a
-/// failed sync, Linux discards the unwritten pages, so a second sync can succeed although data is missing.
+/// failed sync, Linux discards the unwritten pages, so a second sync can succeed even though data is missing.
 /// </summary>
-/// <param name="cause">The error.</param>
+/// <param name="cause">The underlying error.</param>
 public sealed class LogFailedException(Exception cause) : IOException(
     $"The write-ahead log failed and accepts no more writes: {cause.Message} Check the disk, then restart the member.", cause);

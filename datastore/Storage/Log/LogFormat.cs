@@ -6,7 +6,7 @@ using Raft.Storage.Disk;
 
 namespace Raft.Storage.Log;
 
-/// <summary>Constants and checksums of the log format, which <c>datastore/Storage/README.md</c> describes.</summary>
+/// <summary>Constants and checksums for the log format; see <c>docs/explanation/formats.md</c>.</summary>
 internal static class LogFormat
 {
     public const uint Version = 1;
@@ -22,15 +22,15 @@ internal static class LogFormat
 
     public const string SegmentSuffix = ".log";
 
-    /// <summary>Name of the next segment while it is filled with zeros in the background.</summary>
+    /// <summary>Temporary name of the next segment while it is being zero-filled in the background.</summary>
     public const string PreparedName = "prepared" + AtomicFile.TemporarySuffix;
 
-    /// <summary>Name of a new segment that was created on demand, until its header is durable.</summary>
+    /// <summary>Temporary name of a segment that is created on demand. The file is renamed once its header is durable.</summary>
     public const string UnpreparedName = "next" + AtomicFile.TemporarySuffix;
 
     public static string SegmentName(ulong number) => $"{number:x16}{SegmentSuffix}";
 
-    /// <summary>Returns the number of a segment, or null if the file is not a segment.</summary>
+    /// <summary>Parses the segment number from a file name. Returns null if the file is not a segment.</summary>
     public static ulong? SegmentNumber(string name) =>
         name.Length == 16 + SegmentSuffix.Length
         && name.EndsWith(SegmentSuffix, StringComparison.Ordinal)

@@ -4,7 +4,7 @@ using Raft.Consensus;
 
 namespace Raft.Storage.Log;
 
-/// <summary>The owner of a log. Each segment contains it, so that a member cannot open the log of another one.</summary>
-/// <param name="ClusterId">ID of the cluster.</param>
-/// <param name="Member">ID of the member.</param>
+/// <summary>Identifies the owner of a log. It is stored in every segment, so that a member cannot open another member's log.</summary>
+/// <param name="ClusterId">The cluster ID.</param>
+/// <param name="Member">The member ID.</param>
 public readonly record struct LogIdentity(ulong ClusterId, MemberId Member);

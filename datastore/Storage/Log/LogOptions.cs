@@ -2,24 +2,24 @@
 
 namespace Raft.Storage.Log;
 
-/// <summary>Settings of the write-ahead log. They can change with each start.</summary>
+/// <summary>Write-ahead log settings. They can be changed between restarts.</summary>
 public sealed record LogOptions
 {
     /// <summary>
-    /// Size that is reserved for a segment, in bytes. Starting a segment takes time, but only whole segments can be deleted after a log
-    /// compaction.
+    /// Preallocated segment size, in bytes. Larger segments roll over less often but free disk space later, because log compaction deletes
+    /// only whole segments.
     /// </summary>
     public long SegmentBytes { get; init; } = 64L * 1024 * 1024;
 
     /// <summary>
-    /// Size at which a frame is complete although more writes are pending, in bytes, so that the first write in it need not wait for all of
-    /// them. A frame with a single write can be larger.
+    /// Size at which a frame is closed even if more writes are pending, in bytes. This bounds the latency of the first write in the frame.
+    /// A single write may exceed the limit.
     /// </summary>
     public int FrameBytesMax { get; init; } = 4 * 1024 * 1024;
 
     /// <summary>
-    /// Whether to fill the next segment with zeros in the background. A sync of space that was written before needs no journal commit: on
-    /// ext4, it takes half the time at the median, and a tenth at the 99th percentile. On the other hand, all log data is written twice.
+    /// Whether to zero-fill the next segment in the background. Syncing previously written blocks requires no journal commit, which on ext4
+    /// halves the median sync latency and cuts the 99th percentile to a tenth. The cost is that every log block is written twice.
     /// </summary>
     public bool ZeroAhead { get; init; } = true;
 }

@@ -6,8 +6,8 @@ using Raft.Storage.Disk;
 namespace Raft.Storage.Log;
 
 /// <summary>
-/// Opens a log. It reads and verifies all segments before it changes anything; then it removes a torn frame and files of segments that were
-/// never started.
+/// Opens a log. Reads and verifies all segments before changing anything, and then removes any torn frame and unused temporary segment
+/// files.
 /// </summary>
 internal static class LogRecovery
 {
@@ -146,7 +146,7 @@ internal static class LogRecovery
         return buffer.AsSpan(0, file.Read(0, buffer.AsSpan(0, (int)length)));
     }
 
-    /// <summary>Replaces the rest of a segment by zeros.</summary>
+    /// <summary>Zeroes a segment from the given position onwards.</summary>
     private static void ClearFrom(IDiskFile file, long position, long segmentBytes)
     {
         file.SetLength(position);

@@ -6,17 +6,19 @@ using Raft.Node.Ports;
 
 namespace Raft.Storage.Log;
 
-/// <summary>Executes the records of a log in order, to restore its content.</summary>
+/// <summary>Rebuilds the log contents by replaying the records in order.</summary>
 internal sealed class LogReplay
 {
     private readonly List<LogEntry> _entries = [];
 
-    /// <summary>Number of compacted entries at the start of <see cref="_entries"/>. They are null until the replay is complete.</summary>
+    /// <summary>
+    /// Number of compacted entries at the start of <see cref="_entries"/>. Their slots hold null until the replay is complete.
+    /// </summary>
     private int _compacted;
 
     public HardState HardState { get; private set; }
 
-    /// <summary>The entry before the first one of the log.</summary>
+    /// <summary>The last compacted entry, which immediately precedes the first entry in the log.</summary>
     public EntryId Base { get; private set; }
 
     /// <summary>The header of the latest segment.</summary>
@@ -25,11 +27,13 @@ internal sealed class LogReplay
     /// <summary>Index of the last entry.</summary>
     public LogIndex Last => _entries.Count > _compacted ? _entries[^1].Id.Index : Base.Index;
 
-    /// <summary>Executes the records of a frame.</summary>
+    /// <summary>Replays the records in a frame.</summary>
     /// <param name="body">The verified body of the frame.</param>
     /// <param name="records">Number of records in the body.</param>
     /// <param name="segments">The segments up to the one that contains the frame. Their <see cref="LogSegment.Last"/> is updated.</param>
-    /// <exception cref="InvalidDataException">The records are invalid. As their checksum is correct, the writer has a bug.</exception>
+    /// <exception cref="InvalidDataException">
+    /// The records are invalid despite a correct checksum, which indicates a bug in the writer.
+    /// </exception>
     public void Read(ReadOnlySpan<byte> body, uint records, List<LogSegment> segments)
     {
         for (; records > 0; records--)
@@ -45,7 +49,7 @@ internal sealed class LogReplay
                         BinaryPrimitives.ReadUInt32LittleEndian(record[21..]));
                     if (Header.Version > LogFormat.Version)
                     {
-                        return; // the caller rejects the file; the following records can be of an unknown kind
+                        return; // the caller rejects the file; later records may be of an unknown kind
                     }
 
                     break;
@@ -78,7 +82,7 @@ internal sealed class LogReplay
         }
     }
 
-    /// <summary>Returns the content of the log after the last record.</summary>
+    /// <summary>Returns the log contents after all records have been replayed.</summary>
     /// <exception cref="InvalidDataException">Entries are missing.</exception>
     public RecoveredLog Complete()
     {
@@ -93,7 +97,7 @@ internal sealed class LogReplay
 
     /// <summary>
     /// Appends an entry and removes the entries that it replaces. The first entry need not follow <see cref="Base"/>: if segments were
-    /// deleted, the compaction record that permitted this comes later. <see cref="Complete"/> checks that it exists.
+    /// deleted, the compaction record that covers them appears later in the log. <see cref="Complete"/> checks that no gap remains.
     /// </summary>
     private void Append(LogEntry entry)
     {

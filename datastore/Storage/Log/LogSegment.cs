@@ -4,7 +4,7 @@ using Raft.Consensus;
 
 namespace Raft.Storage.Log;
 
-/// <summary>A segment of the log, with the information that decides when it can be deleted.</summary>
+/// <summary>Tracks the state that determines when a log segment can be deleted.</summary>
 internal sealed class LogSegment(ulong number)
 {
     public ulong Number { get; } = number;

@@ -2,21 +2,19 @@
 
 namespace Raft.Storage.Log;
 
-/// <summary>The last frame of the log. The next frame refers to it, so that a missing or foreign frame is detected.</summary>
-/// <param name="Number">Number of the frame.</param>
-/// <param name="Checksum">Checksum of the frame.</param>
+/// <summary>Identifies the last frame in the log. The next frame refers to it, so that a missing or foreign frame is detected.</summary>
 internal readonly record struct FrameChain(ulong Number, uint Checksum);
 
 /// <summary>
 /// Reads the frames of one segment and verifies them. A crash can tear only the last frame of the last segment, because the next frame is
-/// written after the sync of the previous one. Every other invalid frame is damage.
+/// written only after the previous one has been synced. Any other invalid frame indicates corruption.
 /// </summary>
 /// <param name="file">Path of the segment for error messages.</param>
 /// <param name="content">The complete segment.</param>
-/// <param name="isLast">Whether it is the last segment of the log.</param>
+/// <param name="isLast">Whether this is the last segment in the log.</param>
 internal ref struct SegmentReader(string file, ReadOnlySpan<byte> content, bool isLast)
 {
-    /// <summary>Unit that a disk writes atomically.</summary>
+    /// <summary>The sector size, which is the unit that a disk writes atomically.</summary>
     private const int SectorBytes = 512;
 
     private readonly ReadOnlySpan<byte> _content = content;
@@ -24,10 +22,10 @@ internal ref struct SegmentReader(string file, ReadOnlySpan<byte> content, bool 
     /// <summary>Path of the segment for error messages.</summary>
     public readonly string File => file;
 
-    /// <summary>Position of the next frame, and at the end of the segment the end of the valid frames.</summary>
+    /// <summary>Offset of the next frame. After the last read, this is the end of the valid frames.</summary>
     public int Position { get; private set; }
 
-    /// <summary>Salt of the following frames.</summary>
+    /// <summary>The checksum salt for subsequent frames.</summary>
     public uint Salt { get; set; }
 
     /// <summary>Whether the valid frames are followed by a torn frame, which must be removed.</summary>
@@ -81,7 +79,7 @@ internal ref struct SegmentReader(string file, ReadOnlySpan<byte> content, bool 
     /// <summary>Creates the exception for damage at the current position.</summary>
     public readonly CorruptLogException Corrupt(string finding) => new(file, Position, finding);
 
-    /// <summary>Attributes an invalid frame to a crash, unless the frame must have been durable.</summary>
+    /// <summary>Treats an invalid frame as torn by a crash. Throws if there is evidence that the frame was already durable.</summary>
     private void AcceptTornFrame(ulong number, string finding)
     {
         if (Position == 0)
@@ -114,9 +112,9 @@ internal ref struct SegmentReader(string file, ReadOnlySpan<byte> content, bool 
     }
 
     /// <summary>
-    /// Whether the disk has written all sectors of the frame, so that a wrong checksum is damage. The space contained zeros before, so a
-    /// missing sector still does, and the end mark is missing if the last sector is. A sector that legitimately contains only zeros makes
-    /// the frame count as torn.
+    /// Whether all sectors of the frame reached the disk, in which case a checksum mismatch indicates corruption. Segments start out
+    /// zero-filled, so an all-zero sector or a missing end mark indicates a torn write. A frame that legitimately contains an all-zero
+    /// sector is also treated as torn.
     /// </summary>
     private static bool IsComplete(ReadOnlySpan<byte> frame, int position)
     {

@@ -9,9 +9,9 @@ using Raft.Storage.Disk;
 namespace Raft.Storage.Log;
 
 /// <summary>
-/// The write-ahead log as a synchronous class without threads: when a method returns, its changes are durable. The simulator uses it
-/// directly; <see cref="WriteAheadLog"/> adds a thread and group commit. Not thread-safe, except for <see cref="PrepareNextSegment"/>. Do
-/// not use the log after a method has thrown an exception.
+/// The synchronous core of the write-ahead log: when a method returns, its changes are durable. The simulator uses it directly;
+/// <see cref="WriteAheadLog"/> adds a thread and group commit. Not thread-safe, except for <see cref="PrepareNextSegment"/>. Do not use the
+/// log after a method has thrown an exception.
 /// </summary>
 public sealed class SegmentedLog : IDisposable
 {
@@ -20,7 +20,7 @@ public sealed class SegmentedLog : IDisposable
     private readonly LogIdentity _identity;
     private readonly FrameWriter _frame = new();
 
-    // The segments, oldest first. The next frame is written to the last one, at _position of _file.
+    // The segments, oldest first. The next frame is written to the last segment, at _position in _file.
     private readonly List<LogSegment> _segments;
     private SegmentFile? _file;
     private SegmentFile? _prepared;
@@ -38,7 +38,9 @@ public sealed class SegmentedLog : IDisposable
 
     public int SegmentCount => _segments.Count;
 
-    /// <summary>Whether to call <see cref="PrepareNextSegment"/>, because the current segment is half full.</summary>
+    /// <summary>
+    /// Whether <see cref="PrepareNextSegment"/> should be called, which is the case once the current segment is half full.
+    /// </summary>
     public bool NeedsNextSegment =>
         _options.ZeroAhead && _position > _options.SegmentBytes / 2 && Volatile.Read(ref _prepared) is null;
 
@@ -54,7 +56,7 @@ public sealed class SegmentedLog : IDisposable
         log.BeginSegment();
     }
 
-    /// <summary>Opens a log, and removes a frame that a crash has torn.</summary>
+    /// <summary>Opens a log and removes the last frame if it was torn by a crash.</summary>
     /// <exception cref="CorruptLogException">The log is damaged. Nothing was changed.</exception>
     /// <exception cref="ForeignLogException">The log belongs to another member or has a newer format. Nothing was changed.</exception>
     public static (SegmentedLog Log, RecoveredLog Recovered) Open(IDisk disk, LogOptions options, LogIdentity identity)
@@ -63,10 +65,10 @@ public sealed class SegmentedLog : IDisposable
         return (new(disk, options, identity, end), recovered);
     }
 
-    /// <summary>Appends the writes in order, with one sync for each frame.</summary>
-    /// <returns>The number of frames.</returns>
+    /// <summary>Appends the writes in order, with one sync per frame.</summary>
+    /// <returns>The number of frames written.</returns>
     /// <exception cref="IOException">A write or sync failed. Any of the writes may be durable.</exception>
-    /// <exception cref="InvalidOperationException">An entry does not continue the log.</exception>
+    /// <exception cref="InvalidOperationException">An entry is not contiguous with the log.</exception>
     public int Append(IReadOnlyList<LogWrite> writes)
     {
         var syncs = 0;
@@ -96,7 +98,7 @@ public sealed class SegmentedLog : IDisposable
         return syncs;
     }
 
-    /// <summary>Deletes the segments that contain no entries after this one.</summary>
+    /// <summary>Deletes the segments that contain no entries after the given entry.</summary>
     /// <exception cref="IOException">The segments could not be deleted.</exception>
     public void CompactUpTo(EntryId last)
     {
@@ -116,7 +118,7 @@ public sealed class SegmentedLog : IDisposable
             return;
         }
 
-        // The start of the log must be durable first. Otherwise, recovery would report the deleted entries as missing.
+        // Persist the compaction record before deleting segments. Otherwise, recovery would report the deleted entries as missing.
         _frame.Begin();
         _frame.AddCompaction(_tail.Base);
         WriteFrame();
@@ -131,7 +133,7 @@ public sealed class SegmentedLog : IDisposable
     }
 
     /// <summary>
-    /// Creates the file of the next segment and fills it with zeros. Can run concurrently with the other methods, but not with itself.
+    /// Creates the next segment file and fills it with zeros. Can run concurrently with the other methods, but not with itself.
     /// </summary>
     public void PrepareNextSegment()
     {
@@ -161,7 +163,7 @@ public sealed class SegmentedLog : IDisposable
         Interlocked.Exchange(ref _prepared, null)?.File.Dispose();
     }
 
-    /// <summary>Adds a write to the frame and returns the content of the log after it.</summary>
+    /// <summary>Adds a write to the frame and returns the resulting log state.</summary>
     private LogTail Encode(LogWrite write, LogTail tail)
     {
         if (write.Snapshot is { } snapshot)
@@ -214,8 +216,8 @@ public sealed class SegmentedLog : IDisposable
     }
 
     /// <summary>
-    /// Starts a segment. Its first frame is durable before the file gets the name of a segment, so an invalid first frame is always damage.
-    /// The frame repeats the hard state and the start of the log, because the segments that contain them can be deleted.
+    /// Starts a segment. The first frame is synced before the file is renamed into place, so an invalid first frame always indicates
+    /// corruption. That frame repeats the hard state and the log base, because earlier segments may be deleted.
     /// </summary>
     private void BeginSegment()
     {
@@ -254,8 +256,8 @@ public sealed class SegmentedLog : IDisposable
     }
 
     /// <summary>
-    /// Returns a salt that clients cannot predict, so that the value of a key cannot contain a valid frame, which recovery would find in a
-    /// torn frame.
+    /// Returns a salt that clients cannot predict. Without it, a client could embed a valid frame in a value, and recovery could then
+    /// mistake a torn write for corruption.
     /// </summary>
     private uint CreateSalt(ulong segment)
     {

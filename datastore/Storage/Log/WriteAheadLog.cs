@@ -9,15 +9,15 @@ namespace Raft.Storage.Log;
 
 /// <summary>
 /// The write-ahead log with group commit: while the disk syncs one batch, new writes are queued, and the next sync makes all of them
-/// durable. The throughput therefore grows with the load, and a write usually waits for at most two syncs.
+/// durable. Throughput therefore increases with load, and a write usually waits for at most two syncs.
 /// </summary>
 /// <remarks>
-/// A dedicated thread writes the batches. Under low load, another thread can write its own batch instead, which saves two thread switches;
+/// A dedicated thread writes the batches. Under low load, another thread can write its own batch instead, which saves two context switches;
 /// see <see cref="TryWriteInline"/>.
 /// </remarks>
 public sealed class WriteAheadLog : IWriteAheadLog, IDisposable
 {
-    /// <summary>Maximum duration of the last write for which <see cref="TryWriteInline"/> permits another thread to write (2 ms).</summary>
+    /// <summary><see cref="TryWriteInline"/> permits an inline write only if the previous write took at most this long (2 ms).</summary>
     private static readonly long FastWriteTicksMax = Stopwatch.Frequency / 500;
 
     private readonly SegmentedLog _log;
@@ -41,7 +41,7 @@ public sealed class WriteAheadLog : IWriteAheadLog, IDisposable
     private Task _preparation = Task.CompletedTask;
 
     /// <summary>Starts the writer thread.</summary>
-    /// <param name="log">The log. This object disposes it.</param>
+    /// <param name="log">The underlying log. This instance takes ownership of it.</param>
     public WriteAheadLog(SegmentedLog log)
     {
         _log = log;
@@ -107,9 +107,9 @@ public sealed class WriteAheadLog : IWriteAheadLog, IDisposable
     }
 
     /// <summary>
-    /// Lets the calling thread write the batch that it appends next. If this method returns true, the following calls of
-    /// <see cref="Append"/> do not wake the writer thread, and the caller must call <see cref="WritePending"/> after them. Returns false if
-    /// the last write was slow, because the caller should not wait for a slow disk.
+    /// Lets the calling thread write the batch that it appends next. If this method returns true, subsequent calls to <see cref="Append"/>
+    /// do not wake the writer thread, and the caller must call <see cref="WritePending"/> afterwards. Returns false if the last write was
+    /// slow, because the caller should not wait for a slow disk.
     /// </summary>
     public bool TryWriteInline()
     {
@@ -127,8 +127,8 @@ public sealed class WriteAheadLog : IWriteAheadLog, IDisposable
     }
 
     /// <summary>
-    /// Writes the pending writes and calls their callbacks. Returns immediately if another thread is writing; that thread also handles the
-    /// pending writes.
+    /// Persists the pending writes and invokes their callbacks. Returns immediately if another thread is writing; that thread also handles
+    /// the pending writes.
     /// </summary>
     public void WritePending()
     {
@@ -204,7 +204,7 @@ public sealed class WriteAheadLog : IWriteAheadLog, IDisposable
         }
     }
 
-    /// <summary>Only the writer thread deletes segments, because a deletion can block for seconds.</summary>
+    /// <summary>Deletes compacted segments. Only the writer thread calls this, because a deletion can block for seconds.</summary>
     private void Compact(EntryId last)
     {
         try
@@ -221,7 +221,7 @@ public sealed class WriteAheadLog : IWriteAheadLog, IDisposable
         }
     }
 
-    /// <summary>Permits the next write, and wakes the writer thread if there is more work.</summary>
+    /// <summary>Marks the current write as finished, and wakes the writer thread if there is more work.</summary>
     private void EndWrite()
     {
         if (_log.NeedsNextSegment && _preparation.IsCompleted)
@@ -278,7 +278,7 @@ public sealed class WriteAheadLog : IWriteAheadLog, IDisposable
         }
         catch (IOException)
         {
-            // A persistent error fails the log when the next segment begins.
+            // Ignore the error. If it persists, the log fails when it starts the next segment.
         }
     }
 

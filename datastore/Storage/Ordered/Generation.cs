@@ -5,8 +5,8 @@ using Raft.Storage.Rocks;
 namespace Raft.Storage.Ordered;
 
 /// <summary>
-/// One RocksDB database of the store. Installing a snapshot replaces it by the next generation. Readers can use the old one until they have
-/// finished: a reference count determines when it is closed and, if it was replaced, deleted.
+/// One generation of the store's RocksDB database. Installing a snapshot creates the next generation. Generations are reference-counted, so
+/// a replaced generation is closed and deleted only after its last reader has finished.
 /// </summary>
 internal sealed class Generation
 {
@@ -61,7 +61,7 @@ internal sealed class Generation
         return false;
     }
 
-    /// <summary>Removes a reference and closes the database if it was the last one.</summary>
+    /// <summary>Releases a reference, and closes the database when no references remain.</summary>
     public void Release()
     {
         if (Interlocked.Decrement(ref _references) > 0)
@@ -76,12 +76,12 @@ internal sealed class Generation
         }
     }
 
-    /// <summary>Deletes the files when the database is closed. Call this before the store releases its own reference.</summary>
+    /// <summary>Marks the files for deletion when the database is closed. Call this before the store releases its own reference.</summary>
     public void MarkObsolete() => _isObsolete = true;
 
     /// <summary>
-    /// Measures the current files. Files that only open views still need do not count: they are deleted with the last view, so they must
-    /// not raise the NOSPACE alarm after a defragmentation.
+    /// Measures the database size. Obsolete files that are pinned by open views are excluded: they are deleted when the last view closes,
+    /// and counting them could raise the NOSPACE alarm after defragmentation.
     /// </summary>
     public StoreBytes Measure()
     {
@@ -91,7 +91,7 @@ internal sealed class Generation
         return new(files + buffers, Math.Min(files, live) + buffers);
     }
 
-    /// <summary>Returns the value of a key, or null if it does not exist, in the latest state or in a snapshot.</summary>
+    /// <summary>Reads a key from a snapshot or from the latest state. Returns null if the key does not exist.</summary>
     /// <exception cref="StoreException">The store cannot be read.</exception>
     public byte[]? Get(RocksSnapshot? snapshot, ReadOnlySpan<byte> key)
     {

@@ -44,7 +44,7 @@ internal sealed class RocksView : IOrderedReader
 }
 
 /// <summary>
-/// A RocksDB iterator. <see cref="Key"/> and <see cref="Value"/> refer to memory of RocksDB, which is valid until the cursor moves.
+/// A RocksDB iterator. <see cref="Key"/> and <see cref="Value"/> point to memory owned by RocksDB, which is valid until the cursor moves.
 /// </summary>
 internal sealed unsafe class RocksCursor : IOrderedCursor
 {
@@ -129,7 +129,9 @@ internal sealed unsafe class RocksCursor : IOrderedCursor
         return _handle;
     }
 
-    /// <summary>Returns the handle if the cursor is positioned on a key. RocksDB does not check this and would crash.</summary>
+    /// <summary>
+    /// Returns the handle, or throws if the cursor is not positioned on a key. RocksDB does not check this and would crash.
+    /// </summary>
     private nint ValidHandle() =>
         _isValid ? Handle() : throw new InvalidOperationException("The cursor is not positioned on a key.");
 
@@ -138,7 +140,7 @@ internal sealed unsafe class RocksCursor : IOrderedCursor
         _isValid = NativeRocks.IsValid(_handle) != 0;
         if (!_isValid)
         {
-            // The cursor is also invalid after an error.
+            // An iterator also becomes invalid after a read error, so check its status.
             var message = nint.Zero;
             NativeRocks.GetError(_handle, ref message);
             try

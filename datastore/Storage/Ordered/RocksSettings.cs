@@ -4,26 +4,26 @@ using Raft.Storage.Rocks;
 
 namespace Raft.Storage.Ordered;
 
-/// <summary>The RocksDB options of the store, with the reasons for their values.</summary>
+/// <summary>The RocksDB options for the store.</summary>
 internal sealed class RocksSettings : IDisposable
 {
     private const byte On = 1;
     private const int Warnings = 2;
-    private const int BinaryAndHash = 1; // a hash index in each block accelerates the lookup of single keys
+    private const int BinaryAndHash = 1; // a hash index in each block speeds up point lookups
     private const int Uncompressed = 0;
     private const int Lz4 = 4;
-    private const double FilterBitsPerKey = 10; // 1 % of the lookups of missing keys read a block
+    private const double FilterBitsPerKey = 10; // gives a Bloom filter false-positive rate of about 1%
     private const int TableFormat = 5;
 
     private const int BlockBytes = 8 * 1024;
     private const int MaxWriteBuffers = 3;
     private const int TargetFileBytes = 64 * 1024 * 1024;
 
-    // Number of files in level 0 that start a compaction, which rewrites the next level. The default is 4. With 16 files, a put takes a
-    // quarter less CPU time than with 8. Range reads are not slower, although they merge all files of level 0.
+    // Number of level-0 files that triggers a compaction into the next level. RocksDB's default is 4. With 16 files, a put uses 25% less
+    // CPU time than with 8. Range reads are no slower, even though they merge all level-0 files.
     private const int Level0FilesMin = 16;
 
-    // Number of files in level 0 at which RocksDB slows down writes, and at which it stops them until a compaction has completed.
+    // Level-0 file counts at which RocksDB throttles writes and stops writes, respectively, until compaction catches up.
     private const int Level0SlowdownFiles = 40;
     private const int Level0StopFiles = 60;
 
@@ -34,10 +34,10 @@ internal sealed class RocksSettings : IDisposable
     private const int InfoLogBytes = 1024 * 1024;
     private const int ManifestBytes = 16 * 1024 * 1024;
 
-    // Syncs files while they are written, because a large sync at the end would delay the syncs of the Raft log.
+    // Sync files incrementally as they are written, because one large sync at the end would delay Raft log syncs.
     private const int BytesPerSync = 1024 * 1024;
 
-    /// <param name="cache">The block cache. All generations share it, so that installing a snapshot does not double the memory.</param>
+    /// <param name="cache">The block cache. All generations share it, so that installing a snapshot does not double memory usage.</param>
     /// <param name="create">Whether to create the database if it does not exist.</param>
     public RocksSettings(StoreOptions options, BlockCache cache, bool create)
     {
@@ -58,13 +58,13 @@ internal sealed class RocksSettings : IDisposable
         NativeRocks.SetLevel0SlowdownFiles(Options, Level0SlowdownFiles);
         NativeRocks.SetLevel0StopFiles(Options, Level0StopFiles);
         NativeRocks.SetLevelBaseBytes(Options, LevelBaseBytes);
-        NativeRocks.SetDynamicLevelBytes(Options, On); // limits the space of overwritten data to about 10 %
+        NativeRocks.SetDynamicLevelBytes(Options, On); // limits space amplification to about 10%
         NativeRocks.CompactOnDeletion(Options, DeletionWindow, DeletionsMax);
         SetCompression();
         SetTables(cache);
     }
 
-    /// <summary>Handle of the options.</summary>
+    /// <summary>The native options handle.</summary>
     public nint Options { get; }
 
     /// <summary>Frees the options. A database that was opened with them has its own copy.</summary>
@@ -89,7 +89,7 @@ internal sealed class RocksSettings : IDisposable
         NativeRocks.SetFormatVersion(tables, TableFormat);
         NativeRocks.SetFilterPolicy(tables, NativeRocks.CreateBloomFilter(FilterBitsPerKey));
         NativeRocks.SetWholeKeyFiltering(tables, On);
-        NativeRocks.SetCacheIndexAndFilter(tables, On); // limits their memory to the size of the cache
+        NativeRocks.SetCacheIndexAndFilter(tables, On); // counts index and filter blocks towards the cache size
         NativeRocks.SetPinLevel0IndexAndFilter(tables, On);
         NativeRocks.SetBlockBasedTables(Options, tables);
         NativeRocks.DestroyTableOptions(tables);

@@ -9,20 +9,22 @@ using Raft.Storage.Rocks;
 namespace Raft.Storage.Ordered;
 
 /// <summary>
-/// The store of a member, based on RocksDB. Its directory contains one database and a file with the name of that database:
+/// A member's RocksDB-backed store. Its directory contains one database and a file with the name of that database:
 /// <code>
 /// CURRENT                      name of the current generation
 /// generation-0000000000000001  a RocksDB database
 /// </code>
-/// A snapshot is installed as the next generation. The file CURRENT is then replaced atomically, so that a crash cannot leave a mixture of
-/// both.
+/// A snapshot is installed as the next generation. The CURRENT file is then replaced atomically, so that a crash cannot leave a mixture of
+/// two generations.
 /// </summary>
 public sealed class RocksStore : IStateStore, ISnapshotReceiver
 {
     private const string CurrentName = "CURRENT";
     private const string GenerationPrefix = "generation-";
 
-    /// <summary>Each scan skips deleted entries until they have been flushed and merged, so a large number is flushed early.</summary>
+    /// <summary>
+    /// Number of deletions that triggers an early flush. Scans must skip deleted entries until they are flushed and compacted.
+    /// </summary>
     private const int UnflushedDeletionsMax = 50_000;
 
     private readonly string _path;
@@ -59,7 +61,9 @@ public sealed class RocksStore : IStateStore, ISnapshotReceiver
         }
     }
 
-    /// <summary>Opens the store, or creates it if the directory is empty. Deletes the files of interrupted installations.</summary>
+    /// <summary>
+    /// Opens the store, or creates it if the directory is empty. Deletes files left by interrupted snapshot installations.
+    /// </summary>
     /// <param name="path">An existing directory for the databases.</param>
     /// <param name="staging">An existing directory on the same volume, for snapshots that are being sent or received.</param>
     /// <exception cref="StoreException">The store is damaged or cannot be opened.</exception>
@@ -143,8 +147,7 @@ public sealed class RocksStore : IStateStore, ISnapshotReceiver
     });
 
     /// <remarks>
-    /// Flushes the writes in memory on the calling thread. This takes a few milliseconds if <see cref="FlushAsync"/> has completed shortly
-    /// before.
+    /// Flushes the memtables on the calling thread. This takes a few milliseconds if <see cref="FlushAsync"/> has just completed.
     /// </remarks>
     public IStateSnapshot TakeSnapshot()
     {
@@ -180,7 +183,7 @@ public sealed class RocksStore : IStateStore, ISnapshotReceiver
         var disk = new RealDisk(_path);
         disk.SyncDirectory();
 
-        // Opens the database first, so that a damaged snapshot does not replace the current one.
+        // Open the new database before switching to it, so that a damaged snapshot cannot replace the current database.
         Generation next;
         try
         {
@@ -245,7 +248,7 @@ public sealed class RocksStore : IStateStore, ISnapshotReceiver
         StorageMetrics.StoreFlushSeconds.Record(Stopwatch.GetElapsedTime(started).TotalSeconds);
     }
 
-    /// <summary>Runs a long operation on a thread of its own.</summary>
+    /// <summary>Runs a long-running operation on a dedicated thread.</summary>
     private Task RunInBackground(Action<Generation> operation)
     {
         var generation = Acquire();

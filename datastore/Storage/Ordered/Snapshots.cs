@@ -41,7 +41,7 @@ internal sealed class CheckpointSnapshot : IStateSnapshot
 /// <summary>A snapshot that is being received into a staging directory.</summary>
 internal sealed class StagedSnapshot : IReceivedSnapshot
 {
-    // The characters of RocksDB file names. Without path separators, a name cannot refer to another directory.
+    // The characters allowed in RocksDB file names. Path separators are excluded to prevent path traversal.
     private static readonly SearchValues<char> AllowedInNames =
         SearchValues.Create("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_.");
 
@@ -123,7 +123,7 @@ internal sealed class StagedSnapshot : IReceivedSnapshot
 
         if (!_names.Add(name) || _names.Count > FilesMax)
         {
-            throw new InvalidDataException($"The snapshot continues the completed file '{name}', or has too many files.");
+            throw new InvalidDataException($"The snapshot contains the file '{name}' twice, or has too many files.");
         }
 
         return new(Path.Combine(_path!, name), FileMode.CreateNew, FileAccess.Write, FileShare.None, 0, useAsync: true);

@@ -2,10 +2,10 @@
 
 namespace Raft.Storage.Ordered;
 
-/// <summary>Settings of the store. They can change with each start.</summary>
+/// <summary>Store settings. They can be changed between restarts.</summary>
 public sealed record StoreOptions
 {
-    /// <summary>Size of the cache for data that was read from disk, including indexes and filters, in bytes of native memory.</summary>
+    /// <summary>Size of the block cache in bytes. The cache uses native memory and also holds indexes and filters.</summary>
     public long BlockCacheBytes { get; init; } = 64L * 1024 * 1024;
 
     /// <summary>

@@ -2,10 +2,12 @@
 
 namespace Raft.Storage.Ordered;
 
-/// <summary>Size of a store in bytes: the size of its files and buffers, and the part of it that is live data.</summary>
+/// <summary>The total size of a store's files and buffers, and the size of its live data, in bytes.</summary>
 internal readonly record struct StoreBytes(long Total, long InUse);
 
-/// <summary>Caches the size of the store for half a second, because RocksDB takes its lock and visits all files to determine it.</summary>
+/// <summary>
+/// Caches the store size for half a second, because measuring it makes RocksDB take its mutex and iterate over all files.
+/// </summary>
 internal sealed class StoreSize
 {
     private const long MaxAgeMilliseconds = 500;
@@ -20,7 +22,7 @@ internal sealed class StoreSize
         if (last?.Size is { } size && now - last.At <= MaxAgeMilliseconds) return size;
         size = measure();
 
-        // Discards the measurement if the store was compacted in the meantime: the old size would raise the NOSPACE alarm again.
+        // Do not cache the measurement if the cache was invalidated in the meantime: a stale size could raise the NOSPACE alarm again.
         Interlocked.CompareExchange(ref _last, new(now, size), last);
         return size;
     }

@@ -5,12 +5,12 @@ using System.Runtime.InteropServices;
 namespace Raft.Storage.Rocks;
 
 /// <summary>
-/// The functions of RocksDB's C API (rocksdb/c.h) that the store uses. The .NET wrapper of RocksDB generates code at run time, which native
-/// AOT compilation does not support. Initialize <c>error</c> parameters with zero; see <see cref="RocksException.ThrowIf"/>.
+/// Bindings for the RocksDB C API (rocksdb/c.h). The RocksDB .NET wrapper is not used because it generates code at run time, which native
+/// AOT compilation does not support. Initialize <c>error</c> parameters to zero; see <see cref="RocksException.ThrowIf"/>.
 /// </summary>
 /// <remarks>
-/// Functions that only access memory have the attribute <see cref="SuppressGCTransitionAttribute"/>, which makes the call cheaper. A scan
-/// calls three of them for each key.
+/// Functions that only access memory are marked with <see cref="SuppressGCTransitionAttribute"/>, which makes the call cheaper. A scan
+/// calls three of them per key.
 /// </remarks>
 internal static unsafe partial class NativeRocks
 {
@@ -191,7 +191,7 @@ internal static unsafe partial class NativeRocks
     [SuppressGCTransition]
     internal static partial void BatchDeleteRange(nint batch, byte* from, nuint fromBytes, byte* until, nuint untilBytes);
 
-    // Counters of the current thread
+    // Per-thread counters
     [LibraryImport(Library, EntryPoint = "rocksdb_perfcontext_create")]
     internal static partial nint CreatePerformanceContext();
 

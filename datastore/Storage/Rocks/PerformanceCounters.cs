@@ -7,11 +7,13 @@ internal static class PerformanceCounters
 {
     private const int DeletedEntriesSkipped = 11; // rocksdb_internal_delete_skipped_count in rocksdb/c.h
 
-    /// <summary>A pointer to the counters of the current thread. It is valid until the thread ends, and a few bytes large.</summary>
+    /// <summary>
+    /// A handle to the current thread's counters, valid until the thread exits. It is never freed, but occupies only a few bytes.
+    /// </summary>
     [ThreadStatic]
     private static nint _context;
 
-    /// <summary>The number of deleted entries that iterators of the current thread have skipped.</summary>
+    /// <summary>The number of deleted entries that iterators on the current thread have skipped.</summary>
     public static long SkippedEntries
     {
         get

@@ -2,10 +2,10 @@
 
 namespace Raft.Storage.Rocks;
 
-/// <summary>An open RocksDB database. The owner must dispose it after the last use and after all snapshots and iterators.</summary>
+/// <summary>An open RocksDB database. The owner must dispose all snapshots and iterators before disposing the database.</summary>
 internal sealed unsafe class RocksDatabase : IDisposable
 {
-    // Immutable, so all threads can share them.
+    // These options never change, so all threads can share them.
     private static readonly nint WriteOptions = CreateWriteOptions();
     private static readonly nint FlushOptions = CreateFlushOptions(waits: true);
     private static readonly nint BackgroundFlushOptions = CreateFlushOptions(waits: false);
@@ -25,8 +25,9 @@ internal sealed unsafe class RocksDatabase : IDisposable
     }
 
     /// <summary>
-    /// Writes a batch to memory. RocksDB's own write-ahead log is disabled, because the Raft log can replay the writes. RocksDB flushes
-    /// complete buffers in order and does not split a batch, so after a crash, the database contains a prefix of the batches.
+    /// Writes a batch to the memtable. RocksDB's own write-ahead log is disabled, because the writes can be replayed from the Raft log.
+    /// RocksDB flushes complete buffers in order and does not split a batch, so after a crash, the database contains a prefix of the
+    /// batches.
     /// </summary>
     /// <exception cref="RocksException">The disk is full or has failed.</exception>
     public void Write(WriteBatch batch)
@@ -45,7 +46,7 @@ internal sealed unsafe class RocksDatabase : IDisposable
         RocksException.ThrowIf(error);
     }
 
-    /// <summary>Starts to flush all previous writes, and returns immediately.</summary>
+    /// <summary>Starts flushing all previous writes, and returns immediately.</summary>
     /// <exception cref="RocksException">The disk is full or has failed.</exception>
     public void StartFlush()
     {
@@ -54,11 +55,11 @@ internal sealed unsafe class RocksDatabase : IDisposable
         RocksException.ThrowIf(error);
     }
 
-    /// <summary>Rewrites all files without overwritten and deleted data.</summary>
+    /// <summary>Rewrites all files, dropping overwritten and deleted data.</summary>
     public void CompactAll() => NativeRocks.CompactRange(_handle, null, 0, null, 0);
 
     /// <summary>
-    /// Creates a copy of the database in a new directory. It consists mostly of hard links, so it must be on the same volume.
+    /// Creates a copy of the database in a new directory. The copy consists mostly of hard links, so it must be on the same volume.
     /// </summary>
     /// <exception cref="RocksException">The disk is full or has failed.</exception>
     public void SaveCheckpoint(string path)
@@ -74,7 +75,7 @@ internal sealed unsafe class RocksDatabase : IDisposable
     /// <summary>Returns a numeric property of the database, or 0 if it does not exist.</summary>
     public long GetProperty(string name) => NativeRocks.GetProperty(_handle, name, out var value) == 0 ? (long)value : 0;
 
-    /// <summary>Returns the value of a key, or null if it does not exist, in the latest state or in a snapshot.</summary>
+    /// <summary>Reads a key from a snapshot or from the latest state. Returns null if the key does not exist.</summary>
     /// <exception cref="RocksException">A file is damaged or cannot be read.</exception>
     public byte[]? Get(RocksSnapshot? snapshot, ReadOnlySpan<byte> key)
     {
@@ -118,7 +119,7 @@ internal sealed unsafe class RocksDatabase : IDisposable
         var options = NativeRocks.CreateFlushOptions();
         NativeRocks.SetWaitForFlush(options, waits ? (byte)1 : (byte)0);
 
-        // Without allow_write_stall, even a flush in the background blocks its caller until it can start without stalling writes.
+        // Without allow_write_stall, even a background flush blocks its caller until it can start without stalling writes.
         NativeRocks.SetAllowWriteStall(options, waits ? (byte)0 : (byte)1);
         return options;
     }

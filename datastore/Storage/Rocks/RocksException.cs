@@ -4,7 +4,7 @@ using System.Runtime.InteropServices;
 
 namespace Raft.Storage.Rocks;
 
-/// <summary>An error that RocksDB has returned.</summary>
+/// <summary>An error returned by RocksDB.</summary>
 internal sealed class RocksException(string message) : IOException(message)
 {
     /// <summary>Whether the database is open elsewhere, in this or another process. RocksDB has no error code for this.</summary>
@@ -12,7 +12,8 @@ internal sealed class RocksException(string message) : IOException(message)
         Message.Contains("While lock file", StringComparison.Ordinal) || Message.Contains("lock hold by", StringComparison.Ordinal);
 
     /// <summary>
-    /// Whether files are damaged or missing. RocksDB also reports a newer file format as corruption, but such files are intact.
+    /// Whether files are damaged or missing. Excludes files in a newer format, which RocksDB reports as corrupt even though they are
+    /// intact.
     /// </summary>
     public bool IsCorruption =>
         Message.StartsWith("Corruption", StringComparison.Ordinal) && !Message.Contains("newer version", StringComparison.Ordinal);

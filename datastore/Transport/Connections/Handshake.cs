@@ -7,16 +7,18 @@ using Reason = Raft.Protocol.V1.Rejection.Types.Reason;
 namespace Raft.Transport.Connections;
 
 /// <summary>
-/// Checks the first frame in each direction. Both members identify themselves and verify the other one, because an address can be reused
-/// by another member or cluster.
+/// Checks the first frame in each direction. Both members identify themselves and verify each other's identity, because an address can be
+/// reused by another member or cluster.
 /// </summary>
 internal static class Handshake
 {
-    /// <summary>Maximum size of the first frame, in bytes. It limits the memory that an unidentified peer can allocate.</summary>
+    /// <summary>
+    /// Maximum size of the first frame, in bytes. It limits the memory that an unidentified peer can make this member allocate.
+    /// </summary>
     public const int FrameBytesMax = 4 * 1024;
 
-    /// <summary>Checks the reply of a member that has accepted a connection.</summary>
-    /// <exception cref="InvalidDataException">Another member has replied.</exception>
+    /// <summary>Checks the reply from a member that has accepted a connection.</summary>
+    /// <exception cref="InvalidDataException">The reply is not from the expected member, or that member has lost its data.</exception>
     /// <exception cref="PeerRejectedException">The member has rejected the connection.</exception>
     public static void CheckReply(PeerReply? reply, MemberId expected, PeerOptions options)
     {
@@ -48,7 +50,7 @@ internal static class Handshake
     /// <summary>Throws an exception if the reply is a rejection.</summary>
     /// <exception cref="PeerRejectedException">
     /// The reply is a rejection. The reason is <see cref="Reason.Removed"/> or <see cref="Reason.DataLost"/> only if the expected member of
-    /// this cluster reports it, because a member then stops.
+    /// this cluster reports it, because these reasons stop this member.
     /// </exception>
     public static void ThrowIfRejected(PeerReply? reply, MemberId expected, PeerOptions options)
     {
@@ -60,11 +62,11 @@ internal static class Handshake
         }
     }
 
-    /// <summary>Checks the first frame of a caller.</summary>
+    /// <summary>Checks the caller's first frame.</summary>
     /// <exception cref="PeerRejectedException">
     /// The caller expects another member or cluster, has been removed from the cluster, or has lost its data.
     /// </exception>
-    /// <exception cref="IOException">The data directory of the caller cannot be recorded.</exception>
+    /// <exception cref="IOException">The caller's data directory ID cannot be recorded.</exception>
     public static void CheckCaller(PeerFrame hello, PeerOptions options, IPeerInbox inbox)
     {
         if (hello.ClusterId != options.ClusterId)
@@ -97,5 +99,5 @@ internal static class Handshake
     }
 
     private static string DescribeDataLoss(MemberId member) =>
-        $"member {member} has lost its data: it took part in the cluster with another data directory before. Remove it and add it again";
+        $"member {member} has lost its data: it previously used a different data directory. Remove it and add it again";
 }

@@ -13,18 +13,18 @@ namespace Raft.Transport.Connections;
 /// by a protobuf message of that length.
 /// </summary>
 /// <remarks>
-/// A side that has nothing to send sends an empty frame every <see cref="PeerOptions.KeepAliveInterval"/>. A side that waits for a frame
-/// and receives no data for <see cref="PeerOptions.KeepAliveTimeout"/> closes the connection.
+/// An idle side sends an empty frame every <see cref="PeerOptions.KeepAliveInterval"/>. A side that is waiting for a frame and receives no
+/// data for <see cref="PeerOptions.KeepAliveTimeout"/> closes the connection.
 /// </remarks>
 internal sealed class PeerConnection : IDisposable
 {
-    /// <summary>The first bytes of a connection: the name and the version of the protocol.</summary>
+    /// <summary>The first bytes of a connection: the protocol name and version.</summary>
     public const string PrefaceText = "RAFT/1\r\n";
 
     private const int LengthBytes = 4;
     private const int ReadBufferBytes = 64 * 1024;
 
-    /// <summary>Time to receive the reason why the peer has closed the connection.</summary>
+    /// <summary>How long to wait for the peer's rejection reason after a write has failed.</summary>
     private static readonly TimeSpan RejectionTimeout = TimeSpan.FromSeconds(1);
 
     private readonly PipeReader _input;
@@ -41,7 +41,7 @@ internal sealed class PeerConnection : IDisposable
     private long _waitingSince;
 
     /// <param name="input">The received data, after the preface.</param>
-    /// <param name="output">The data to send.</param>
+    /// <param name="output">The writer for outgoing data.</param>
     /// <param name="abort">Cancels the current read and write.</param>
     /// <param name="socket">The underlying socket, if frames are read by a dedicated thread.</param>
     public PeerConnection(PipeReader input, PipeWriter output, Action abort, PeerOptions options, PeerSocketStream? socket = null) =>
@@ -50,13 +50,13 @@ internal sealed class PeerConnection : IDisposable
     /// <summary>The bytes of <see cref="PrefaceText"/>.</summary>
     public static ReadOnlySpan<byte> Preface => "RAFT/1\r\n"u8;
 
-    /// <summary>Canceled when the connection ends.</summary>
+    /// <summary>Canceled when the connection closes.</summary>
     public CancellationToken Ended { get; }
 
     /// <summary>Size of the last received frame, in bytes.</summary>
     public int ReadBytes { get; private set; }
 
-    /// <summary>Creates a connection that uses a stream.</summary>
+    /// <summary>Creates a connection over a stream.</summary>
     public static PeerConnection Over(Stream stream, PeerOptions options)
     {
         var socket = stream as PeerSocketStream;
@@ -66,9 +66,9 @@ internal sealed class PeerConnection : IDisposable
             options, socket);
     }
 
-    /// <summary>Reads the next frame that is not empty. Returns null if the peer has closed the connection.</summary>
+    /// <summary>Reads the next non-empty frame. Returns null if the peer has closed the connection.</summary>
     /// <param name="parser">Parses the content of the frame.</param>
-    /// <param name="bytesMax">Maximum size of the frame, if it is lower than the one in the options.</param>
+    /// <param name="bytesMax">Maximum frame size in bytes. The limit in the options applies if it is lower.</param>
     /// <exception cref="InvalidDataException">The frame is too large or incomplete.</exception>
     /// <exception cref="InvalidProtocolBufferException">The frame does not contain the expected message.</exception>
     /// <exception cref="IOException">The connection has failed.</exception>
@@ -118,8 +118,7 @@ internal sealed class PeerConnection : IDisposable
     }
 
     /// <summary>
-    /// Discards all data until the peer closes the connection. If this side closed it earlier, the peer could lose the last frame that this
-    /// side has sent.
+    /// Discards incoming data until the peer closes the connection. Closing first could cause the peer to lose the last frame sent to it.
     /// </summary>
     public async Task DiscardAsync()
     {
@@ -164,7 +163,7 @@ internal sealed class PeerConnection : IDisposable
     /// <summary>
     /// Sends and receives until <paramref name="receive"/> completes or the connection fails, and then closes the connection.
     /// </summary>
-    /// <param name="send">Sends frames. Its token is canceled when the connection ends.</param>
+    /// <param name="send">Sends frames. Its token is canceled when the connection closes.</param>
     /// <param name="receive">Reads frames.</param>
     public async Task RunAsync(Func<CancellationToken, Task> send, Func<Task> receive)
     {
@@ -173,7 +172,7 @@ internal sealed class PeerConnection : IDisposable
         var first = await Task.WhenAny(sending, receiving, keepingAlive).ConfigureAwait(false);
         if (first == sending)
         {
-            // A write fails if the peer has closed the connection. Its last frame, which may not have been read yet, contains the reason.
+            // A write fails if the peer has closed the connection. Wait briefly for the peer's last frame, which contains the reason.
             var others = Task.WhenAny(receiving, keepingAlive);
             var hasOther = sending.IsCompletedSuccessfully
                 || await Task.WhenAny(others, Task.Delay(RejectionTimeout, Ended)).ConfigureAwait(false) == others;
@@ -195,7 +194,7 @@ internal sealed class PeerConnection : IDisposable
         }
     }
 
-    /// <remarks>Does not dispose the semaphore and the token source, because an empty frame may still be in progress.</remarks>
+    /// <remarks>Does not dispose the semaphore or the token source, because a keepalive write may still be in progress.</remarks>
     public void Dispose() => Abort();
 
     /// <summary>Sends empty frames while the connection is idle, and throws an exception if the peer no longer responds.</summary>
@@ -205,15 +204,16 @@ internal sealed class PeerConnection : IDisposable
         {
             await Task.Delay(_options.KeepAliveInterval / 2, Ended).ConfigureAwait(false);
 
-            // A member that processes a frame, for example one that writes a snapshot to a slow disk, cannot detect whether the peer
-            // responds.
+            // The timeout applies only while a read is pending. No data is read while a frame is being processed, for example while a
+            // snapshot chunk is written to a slow disk.
             var waitingSince = Volatile.Read(ref _waitingSince);
             if (waitingSince != 0 && Stopwatch.GetElapsedTime(waitingSince) >= _options.KeepAliveTimeout)
             {
                 throw new TimeoutException($"received nothing for {_options.KeepAliveTimeout.TotalSeconds} s");
             }
 
-            // An unfinished write is a sign of life too. Not awaited: if the peer does not read, the write may never complete.
+            // Skip the keepalive if a write is already in progress. Do not await it: if the peer stops reading, the write may never
+            // complete.
             if (Stopwatch.GetElapsedTime(Volatile.Read(ref _lastSent)) >= _options.KeepAliveInterval / 2 && _writing.CurrentCount > 0)
             {
                 _ = SendEmptyFrameAsync();
@@ -229,7 +229,7 @@ internal sealed class PeerConnection : IDisposable
         }
         catch (Exception)
         {
-            // The connection has ended, which RunAsync reports.
+            // The connection has closed; RunAsync reports the error.
         }
     }
 
@@ -244,7 +244,7 @@ internal sealed class PeerConnection : IDisposable
         }
     }
 
-    /// <summary>Returns the length of the first frame, or 0 if its length has not been received completely.</summary>
+    /// <summary>Returns the length of the first frame, or 0 if the length prefix is still incomplete.</summary>
     private static long ReadLength(ReadOnlySequence<byte> buffer)
     {
         if (buffer.Length < LengthBytes)

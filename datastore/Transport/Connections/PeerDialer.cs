@@ -8,16 +8,16 @@ using Raft.Protocol.V1;
 
 namespace Raft.Transport.Connections;
 
-/// <summary>Opens connections to the peer URLs of members, with TLS if the scheme is https.</summary>
+/// <summary>Opens connections to peer URLs, using TLS if the scheme is https.</summary>
 internal static class PeerDialer
 {
-    /// <summary>Maximum size of the list of members, in bytes.</summary>
+    /// <summary>Maximum size of a discovery response, in bytes.</summary>
     private const int DiscoveryBytesMax = 1024 * 1024;
 
     /// <summary>Connects to a member and completes the handshake.</summary>
-    /// <exception cref="PeerRejectedException">The member has rejected this one.</exception>
+    /// <exception cref="PeerRejectedException">The peer rejected the connection.</exception>
     /// <exception cref="InvalidDataException">
-    /// Another member, or another service, has accepted the connection, or the member has lost its data.
+    /// A different member or service accepted the connection, or the peer has lost its data.
     /// </exception>
     public static async Task<PeerConnection> OpenAsync(string url, MemberId expected, PeerOptions options, CancellationToken cancellation)
     {
@@ -41,9 +41,9 @@ internal static class PeerDialer
         }
     }
 
-    /// <summary>Asks the member at a URL for the members of its cluster. This member need not belong to the cluster.</summary>
+    /// <summary>Requests the member list from the member at a URL. The caller need not belong to the cluster.</summary>
     /// <exception cref="PeerRejectedException">The member does not belong to a cluster.</exception>
-    /// <exception cref="InvalidDataException">Another service has accepted the connection.</exception>
+    /// <exception cref="InvalidDataException">The service at the URL does not use the peer protocol.</exception>
     public static async Task<ClusterMembers> DiscoverAsync(string url, PeerOptions options, CancellationToken cancellation)
     {
         var request = new PeerFrame { Discovery = new() };
@@ -55,7 +55,9 @@ internal static class PeerDialer
         }
     }
 
-    /// <summary>Whether no process listens at the URL, although the machine has responded.</summary>
+    /// <summary>
+    /// Whether the connection was refused, which means that the host is reachable but no process is listening on the port.
+    /// </summary>
     public static bool IsConnectionRefused(Exception error) => error is SocketException { SocketErrorCode: SocketError.ConnectionRefused };
 
     /// <summary>Connects, and exchanges the first frame in each direction.</summary>
@@ -80,7 +82,7 @@ internal static class PeerDialer
                 throw new TimeoutException("the peer accepted the connection but did not respond", error);
             }
 
-            // A service with another protocol sends data that looks like a large frame, or that is not a protobuf message.
+            // Data from a different protocol shows up as an oversized frame or an invalid protobuf message.
             if (error is InvalidDataException or InvalidProtocolBufferException)
             {
                 throw new InvalidDataException("the peer does not use the protocol of this member", error);

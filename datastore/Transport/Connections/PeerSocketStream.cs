@@ -5,8 +5,8 @@ using System.Net.Sockets;
 namespace Raft.Transport.Connections;
 
 /// <summary>
-/// A socket whose data is read by a dedicated thread, which the kernel wakes when data arrives. An asynchronous read passes each message
-/// through up to three threads, which takes more time than the message itself while the load is low.
+/// A socket stream that is read by a dedicated thread, which the kernel wakes when data arrives. An asynchronous read would pass each
+/// message through up to three threads; under low load, those handoffs cost more than processing the message.
 /// </summary>
 internal sealed class PeerSocketStream(Socket socket) : NetworkStream(socket, ownsSocket: true)
 {
@@ -16,7 +16,9 @@ internal sealed class PeerSocketStream(Socket socket) : NetworkStream(socket, ow
     private volatile int _readerThread;
     private volatile bool _isClosing;
 
-    /// <summary>Runs a method that reads from this stream on a new thread, until the method awaits something else.</summary>
+    /// <summary>
+    /// Runs a read loop on a new thread. The loop stays on that thread until it awaits something other than a read from this stream.
+    /// </summary>
     public Task ReadOnDedicatedThreadAsync(Func<Task> read)
     {
         var reading = new TaskCompletionSource<Task>(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -41,8 +43,8 @@ internal sealed class PeerSocketStream(Socket socket) : NetworkStream(socket, ow
 
         try
         {
-            // Socket.Receive alone would not block in the kernel: .NET makes the socket non-blocking and signals the thread from another
-            // one.
+            // Poll first in order to block in the kernel. With Socket.Receive alone, .NET would emulate blocking on a non-blocking socket
+            // and wake this thread from another thread.
             int received;
             do
             {
@@ -63,8 +65,8 @@ internal sealed class PeerSocketStream(Socket socket) : NetworkStream(socket, ow
     }
 
     /// <summary>
-    /// Closes this side of the connection, and discards what arrives until the other side is closed too. Linux would reset the
-    /// connection if data were left unread.
+    /// Closes this side of the connection, and discards incoming data until the peer closes its side. Linux would reset the connection if
+    /// data were left unread.
     /// </summary>
     public void Abort()
     {
@@ -87,7 +89,7 @@ internal sealed class PeerSocketStream(Socket socket) : NetworkStream(socket, ow
         }
         catch (Exception error) when (error is SocketException or ObjectDisposedException)
         {
-            // The connection has ended.
+            // The connection is already closed.
         }
     }
 }

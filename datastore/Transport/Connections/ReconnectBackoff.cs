@@ -3,7 +3,7 @@
 namespace Raft.Transport.Connections;
 
 /// <summary>
-/// Exponential backoff with jitter between attempts to connect. <see cref="Skip"/> ends the current delay when the peer is known to be
+/// Exponential backoff with jitter between connection attempts. <see cref="Skip"/> cancels the current delay when the peer is known to be
 /// available.
 /// </summary>
 internal sealed class ReconnectBackoff(TimeSpan min, TimeSpan max) : IDisposable
@@ -11,10 +11,10 @@ internal sealed class ReconnectBackoff(TimeSpan min, TimeSpan max) : IDisposable
     private readonly SemaphoreSlim _skipped = new(0, 1);
     private int _failures;
 
-    /// <summary>Starts again with the shortest delay.</summary>
+    /// <summary>Resets the delay to its minimum.</summary>
     public void Reset() => _failures = 0;
 
-    /// <summary>Ends the current delay, or the next one if there is none.</summary>
+    /// <summary>Cancels the current delay, or skips the next delay if none is in progress.</summary>
     public void Skip()
     {
         try
@@ -23,7 +23,7 @@ internal sealed class ReconnectBackoff(TimeSpan min, TimeSpan max) : IDisposable
         }
         catch (Exception error) when (error is SemaphoreFullException or ObjectDisposedException)
         {
-            // The next delay is already skipped, or there will be none.
+            // A skip is already pending, or this instance has been disposed.
         }
     }
 

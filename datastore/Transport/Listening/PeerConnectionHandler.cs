@@ -11,12 +11,12 @@ using Raft.Transport.Connections;
 namespace Raft.Transport.Listening;
 
 /// <summary>
-/// Serves the connections of other members. They use the port of the gRPC service that initializes members, so the first bytes determine
-/// the protocol: connections without the preface of <see cref="PeerConnection"/> are passed to Kestrel's HTTP/2 implementation.
+/// Serves incoming peer connections. They share a port with the Bootstrap gRPC service, so the first bytes determine the protocol:
+/// connections without the <see cref="PeerConnection"/> preface are passed to Kestrel's HTTP/2 implementation.
 /// </summary>
 internal sealed class PeerConnectionHandler(PeerEndpoint endpoint, ILogger<PeerConnectionHandler> logger)
 {
-    /// <summary>Settings for the rejection of connections while no member is running.</summary>
+    /// <summary>Options used to reject connections while no member is running.</summary>
     private static readonly PeerOptions DefaultOptions = new() { ClusterId = 0, Self = default };
 
     /// <summary>The part of the preface that is the same in all versions.</summary>
@@ -49,7 +49,7 @@ internal sealed class PeerConnectionHandler(PeerEndpoint endpoint, ILogger<PeerC
         var (input, output) = (connection.Transport.Input, connection.Transport.Output);
         await ServeAsync(address, preface, options => new(input, output, CancelPending, options)).ConfigureAwait(false);
 
-        // Kestrel closes the connection when this method returns.
+        // Canceling pending I/O is enough, because Kestrel closes the connection when ServeAsync returns.
         void CancelPending()
         {
             input.CancelPendingRead();
@@ -57,7 +57,7 @@ internal sealed class PeerConnectionHandler(PeerEndpoint endpoint, ILogger<PeerC
         }
     }
 
-    /// <summary>Serves a connection that <see cref="PeerListener"/> has accepted, and whose preface it has read.</summary>
+    /// <summary>Serves a connection accepted by <see cref="PeerListener"/>, which has already consumed the preface.</summary>
     public async Task ServeAsync(Socket socket)
     {
         var address = socket.RemoteEndPoint?.ToString() ?? "";
@@ -74,7 +74,9 @@ internal sealed class PeerConnectionHandler(PeerEndpoint endpoint, ILogger<PeerC
         await session.RunAsync(preface).ConfigureAwait(false);
     }
 
-    /// <summary>Reads the preface of any version. Returns null and consumes nothing if the connection uses another protocol.</summary>
+    /// <summary>
+    /// Reads the preface, regardless of its version. Returns null and consumes nothing if the connection uses another protocol.
+    /// </summary>
     private static async Task<string?> ReadPrefaceAsync(PipeReader input, CancellationToken cancellation)
     {
         while (true)
@@ -98,7 +100,7 @@ internal sealed class PeerConnectionHandler(PeerEndpoint endpoint, ILogger<PeerC
         }
     }
 
-    /// <summary>Whether the data received so far matches the name of the protocol.</summary>
+    /// <summary>Whether the data received so far matches the protocol name.</summary>
     private static bool StartsWithProtocolName(ReadOnlySequence<byte> buffer)
     {
         Span<byte> first = stackalloc byte[ProtocolName.Length];

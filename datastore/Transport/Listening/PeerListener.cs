@@ -11,7 +11,7 @@ using Raft.Transport.Connections;
 
 namespace Raft.Transport.Listening;
 
-/// <summary>Creates the listeners of peer endpoints without TLS. Kestrel creates all others.</summary>
+/// <summary>Creates listeners for plaintext peer endpoints. Kestrel creates the listeners for all other endpoints.</summary>
 internal sealed class PeerListenerFactory(PeerConnectionHandler handler, IOptions<SocketTransportOptions> options, ILoggerFactory loggers)
     : IConnectionListenerFactory, IConnectionListenerFactorySelector
 {
@@ -40,14 +40,14 @@ internal sealed class PeerListenerFactory(PeerConnectionHandler handler, IOption
 }
 
 /// <summary>
-/// Accepts the connections of a peer endpoint without TLS. Connections of members get a dedicated thread each, which reduces the latency
-/// (see <see cref="PeerSocketStream"/>). All other connections, and those beyond <see cref="ThreadsMax"/>, are passed to Kestrel.
+/// Accepts connections on a plaintext peer endpoint. Each peer connection gets a dedicated thread, which reduces latency (see
+/// <see cref="PeerSocketStream"/>). All other connections, and those beyond <see cref="ThreadsMax"/>, are passed to Kestrel.
 /// </summary>
 internal sealed class PeerListener : IConnectionListener
 {
     private const int ThreadsMax = 64;
 
-    /// <summary>Time for the preface to arrive. Members send it immediately.</summary>
+    /// <summary>How long to wait for the preface. Peers send it immediately after connecting.</summary>
     private static readonly TimeSpan PrefaceTimeout = TimeSpan.FromSeconds(1);
 
     private readonly Socket _socket;
@@ -100,7 +100,7 @@ internal sealed class PeerListener : IConnectionListener
             }
             catch (SocketException)
             {
-                // The caller has disconnected already, or this process has too many open files.
+                // The caller has already disconnected, or this process has too many open files.
                 await Task.Delay(10).ConfigureAwait(false);
             }
         }
@@ -138,7 +138,7 @@ internal sealed class PeerListener : IConnectionListener
         Interlocked.Decrement(ref _threads);
     }
 
-    /// <summary>Reads the preface of a member. Returns false and reads nothing if the connection starts with other data.</summary>
+    /// <summary>Reads the peer protocol preface. Returns false and consumes nothing if the connection starts with other data.</summary>
     private static bool TryReadPreface(Socket socket)
     {
         Span<byte> first = stackalloc byte[PeerConnection.Preface.Length];

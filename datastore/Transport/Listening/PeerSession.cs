@@ -12,18 +12,19 @@ using Reason = Raft.Protocol.V1.Rejection.Types.Reason;
 
 namespace Raft.Transport.Listening;
 
-/// <summary>Serves one connection of another member: checks the caller and distributes its frames.</summary>
-/// <param name="connection">The connection, after its preface.</param>
+/// <summary>Serves one incoming peer connection: verifies the caller and dispatches its frames.</summary>
+/// <param name="connection">The connection, with its preface already consumed.</param>
 /// <param name="member">The member in this process, or null if none is running.</param>
-/// <param name="address">The address of the caller.</param>
-/// <param name="timeout">Maximum duration of the handshake, and for the caller to close a rejected connection.</param>
+/// <param name="timeout">How long to wait for the handshake, and for the caller to close a rejected connection.</param>
 internal sealed class PeerSession(PeerConnection connection, PeerEndpoint.ServedMember? member, string address, TimeSpan timeout, ILogger logger)
 {
     private readonly RequestHandler? _requests = member is null ? null : new(connection, member.Options, member.Inbox);
     private MemberId _from = MemberId.None;
     private bool _isVerified;
 
-    /// <summary>Receives frames until the connection ends. Invalid data closes the connection, but does not affect the member.</summary>
+    /// <summary>
+    /// Receives frames until the connection is closed. Invalid data closes the connection, but does not affect the member.
+    /// </summary>
     /// <param name="preface">The preface that the caller has sent.</param>
     public async Task RunAsync(string preface)
     {
@@ -124,7 +125,7 @@ internal sealed class PeerSession(PeerConnection connection, PeerEndpoint.Served
 
         if (message.Kind == MessageKind.SnapshotRequest)
         {
-            // The consensus core would replace its log by a snapshot whose data has not been received.
+            // Reject the message. Otherwise, the consensus core would replace its log with a snapshot whose data has not been received.
             throw new InvalidDataException($"member {_from} sent a snapshot request without a snapshot");
         }
 
@@ -152,7 +153,7 @@ internal sealed class PeerSession(PeerConnection connection, PeerEndpoint.Served
         await SendLastAsync(CreateReply(new() { Reason = reason, Message = message })).ConfigureAwait(false);
     }
 
-    /// <summary>Sends a reply and waits until the caller closes the connection, so that it receives the reply.</summary>
+    /// <summary>Sends a final reply and waits for the caller to close the connection, so that the reply is not lost.</summary>
     private async Task SendLastAsync(PeerReply reply)
     {
         using var closing = CloseAfterTimeout();

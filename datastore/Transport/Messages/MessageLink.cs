@@ -10,11 +10,11 @@ using Raft.Transport.Connections;
 namespace Raft.Transport.Messages;
 
 /// <summary>
-/// Sends Raft messages to one member. It keeps a connection open, reconnects with a backoff, and sends all queued messages in one frame.
+/// Sends Raft messages to one member. The link keeps a connection open, reconnects with backoff, and batches queued messages into frames.
 /// </summary>
 /// <remarks>
-/// Each member has two links: one for large append requests, and one for all other messages, so that heartbeats and votes do not wait for
-/// entries.
+/// There are two links per peer: one for large append requests, and one for all other messages, so that heartbeats and votes are not queued
+/// behind entries.
 /// </remarks>
 internal sealed class MessageLink : IAsyncDisposable
 {
@@ -36,8 +36,8 @@ internal sealed class MessageLink : IAsyncDisposable
     private string? _lastError;
     private int _refusedConnections;
 
-    /// <param name="purpose">The kind of messages, for the log.</param>
-    /// <param name="inbox">Receives notifications about the state of the member.</param>
+    /// <param name="purpose">The kind of traffic that the link carries, used in log messages.</param>
+    /// <param name="inbox">Receives notifications about the peer's state.</param>
     public MessageLink(MemberId peer, string purpose, IReadOnlyList<string> urls, PeerOptions options, IPeerInbox inbox, ILogger logger)
     {
         (_peer, _purpose, _options, _inbox, _logger) = (peer, purpose, options, inbox, logger);
@@ -59,7 +59,7 @@ internal sealed class MessageLink : IAsyncDisposable
         _backoff.Skip();
     }
 
-    /// <summary>Reconnects without a delay, because the member is known to be available.</summary>
+    /// <summary>Reconnects immediately. Called when the peer is known to be available.</summary>
     public void SkipBackoff()
     {
         if (!_isConnected)
@@ -99,7 +99,7 @@ internal sealed class MessageLink : IAsyncDisposable
                 return;
             }
 
-            // The queued messages are outdated by the time of the next connection. Raft repeats them if necessary.
+            // Drop the queued messages, which would be stale by the time the link reconnects. Raft resends them if necessary.
             _sendFailures.Add(_queue.Clear());
             _inbox.Unreachable(_peer);
             if (_refusedConnections >= urls.Length && urls.Length > 0)
@@ -142,7 +142,8 @@ internal sealed class MessageLink : IAsyncDisposable
             {
                 SetDisconnected();
 
-                // A member that rejects this one may accept the connection first, which must not reset the backoff.
+                // Reset the backoff only after a long-lived connection, because a peer may accept a connection and then reject it
+                // immediately.
                 if (Stopwatch.GetElapsedTime(connectedAt) > _options.BackoffMax)
                 {
                     _backoff.Reset();
@@ -151,7 +152,7 @@ internal sealed class MessageLink : IAsyncDisposable
         }
         catch (Exception error)
         {
-            // Every error leads to another attempt, because this member cannot communicate with the peer without the link.
+            // Retry after any error, because this member cannot communicate with the peer without the link.
             if (error is PeerRejectedException { Reason: var reason } && !_stop.IsCancellationRequested)
             {
                 NotifyInbox(reason);
@@ -182,7 +183,7 @@ internal sealed class MessageLink : IAsyncDisposable
         }
     }
 
-    /// <summary>Waits until the peer closes the connection. It sends nothing except the reason.</summary>
+    /// <summary>Waits for the peer to close the connection. The only reply expected on this link is a rejection.</summary>
     private async Task ReceiveAsync(PeerConnection connection)
     {
         while (await connection.ReadAsync(PeerReply.Parser).ConfigureAwait(false) is { } reply)

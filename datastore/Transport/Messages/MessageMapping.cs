@@ -7,7 +7,7 @@ using Raft.Protocol.V1;
 
 namespace Raft.Transport.Messages;
 
-/// <summary>Converts messages of the consensus core to protobuf messages and back. Both share the immutable data of the entries.</summary>
+/// <summary>Converts between consensus messages and protobuf messages. Entry data is immutable, so it is shared without copying.</summary>
 internal static class MessageMapping
 {
     /// <summary>Approximate size of an entry without its data.</summary>
@@ -57,9 +57,7 @@ internal static class MessageMapping
         return wire;
     }
 
-    /// <exception cref="InvalidDataException">
-    /// The message is invalid, or it or an entry is of a kind that this version does not know.
-    /// </exception>
+    /// <exception cref="InvalidDataException">The message is invalid, or contains an unknown message kind or entry kind.</exception>
     public static Message FromWire(RaftMessage wire)
     {
         if (wire.Kind > byte.MaxValue || !Enum.IsDefined((MessageKind)wire.Kind))
@@ -117,7 +115,8 @@ internal static class MessageMapping
 
             if (entry.Kind == (uint)EntryKind.ConfigurationChange)
             {
-                // The consensus core decodes the change when it is in the log. An invalid one would then stop the member.
+                // Validate the change now. Once it is in the log, an invalid change would stop the member when the consensus core decodes
+                // it.
                 ConfigurationChange.Decode(entry.Data.Memory);
             }
 

@@ -5,11 +5,11 @@ using Raft.Consensus;
 
 namespace Raft.Transport.Messages;
 
-/// <summary>The queue of messages to one member, limited in number and size. Messages beyond the limits are dropped.</summary>
+/// <summary>The send queue for one peer, bounded by message count and total size. Messages beyond either limit are dropped.</summary>
 internal sealed class MessageQueue(int messagesMax, long bytesMax)
 {
-    // The thread that adds a message also runs the waiting sender. The sender's socket write does not block and takes less time than waking
-    // another thread: for a single client, a put takes a sixth less CPU time on all members together.
+    // Synchronous continuations run the waiting sender on the thread that adds a message. The socket write does not block and is cheaper
+    // than waking another thread: with a single client, this cuts the cluster-wide CPU time per put by a sixth.
     private readonly Channel<Message> _messages = Channel.CreateBounded<Message>(new BoundedChannelOptions(messagesMax)
     {
         SingleReader = true,
@@ -25,7 +25,7 @@ internal sealed class MessageQueue(int messagesMax, long bytesMax)
         var bytes = MessageMapping.EstimateBytes(message);
         var before = Interlocked.Add(ref _bytes, bytes) - bytes;
 
-        // An empty queue accepts a message of any size, because it could otherwise never be sent.
+        // An empty queue accepts a message of any size, because an oversized message could otherwise never be sent.
         if ((before > 0 && before + bytes > bytesMax) || !_messages.Writer.TryWrite(message))
         {
             Interlocked.Add(ref _bytes, -bytes);
@@ -52,7 +52,7 @@ internal sealed class MessageQueue(int messagesMax, long bytesMax)
     /// <summary>Waits until the queue contains a message.</summary>
     public ValueTask<bool> WaitAsync(CancellationToken cancellation) => _messages.Reader.WaitToReadAsync(cancellation);
 
-    /// <summary>Drops all messages and returns their number.</summary>
+    /// <summary>Drops all messages and returns the number dropped.</summary>
     public int Clear()
     {
         var count = 0;

@@ -9,7 +9,8 @@ using Raft.Transport.Connections;
 namespace Raft.Transport.Requests;
 
 /// <summary>
-/// One connection for requests, from its opening to its end. All queued requests are sent in one frame. Responses arrive in any order.
+/// A single request connection, which is not reused after it closes. Queued requests are batched into frames. Responses can arrive in any
+/// order.
 /// </summary>
 internal sealed class RequestConnection
 {
@@ -17,7 +18,9 @@ internal sealed class RequestConnection
 
     private readonly Channel<PeerRequest> _queue = Channel.CreateUnbounded<PeerRequest>(new() { SingleReader = true });
 
-    /// <summary>The requests without a response, by ID. Also protects <see cref="_lastId"/> and <see cref="HasEnded"/>.</summary>
+    /// <summary>
+    /// The requests awaiting a response, by ID. Also serves as the lock for <see cref="_lastId"/> and <see cref="HasEnded"/>.
+    /// </summary>
     private readonly Dictionary<ulong, TaskCompletionSource<PeerResponse>> _pending = [];
 
     private readonly string _url;
@@ -31,13 +34,13 @@ internal sealed class RequestConnection
         _ = Task.Run(() => RunAsync(peer, stop), CancellationToken.None);
     }
 
-    /// <summary>Whether the connection accepts no more requests.</summary>
+    /// <summary>Whether the connection has closed and no longer accepts requests.</summary>
     public bool HasEnded { get; private set; }
 
-    /// <summary>Queues a request and sets its ID. Returns null if the connection has ended.</summary>
+    /// <summary>Queues a request and sets its ID. Returns null if the connection has closed.</summary>
     public Task<PeerResponse>? TrySend(PeerRequest request)
     {
-        // The continuation runs on the thread that reads the response. It only adds an input to the node, which takes little time.
+        // Let the continuation run inline on the thread that reads the response. It only posts an input to the node, which is cheap.
         var response = new TaskCompletionSource<PeerResponse>();
         lock (_pending)
         {
@@ -121,7 +124,7 @@ internal sealed class RequestConnection
         }
     }
 
-    /// <summary>Fails the remaining requests. The error is definite for those that were not sent.</summary>
+    /// <summary>Fails all pending requests. Requests that were never sent fail with a definite error.</summary>
     private void FailPending(Exception? error)
     {
         KeyValuePair<ulong, TaskCompletionSource<PeerResponse>>[] remaining;

@@ -10,11 +10,11 @@ using Origin = Raft.Protocol.V1.RequestError.Types.Origin;
 namespace Raft.Transport.Requests;
 
 /// <summary>
-/// Transfers the exception of a request from the leader to the follower, so that a client receives the same error from both.
+/// Converts request exceptions to and from their wire format, so that a client receives the same error from a follower as from the leader.
 /// </summary>
 internal static class RequestErrors
 {
-    /// <summary>Converts the exception that a request has caused.</summary>
+    /// <summary>Converts an exception to its wire format.</summary>
     public static RequestError ToWire(Exception exception) => exception switch
     {
         CommandRejectedException { Error: var error } =>
@@ -25,7 +25,7 @@ internal static class RequestErrors
         _ => new() { Code = (uint)StatusCode.Unknown, Message = exception.Message },
     };
 
-    /// <summary>Creates the exception for the follower.</summary>
+    /// <summary>Recreates the exception on the follower.</summary>
     public static Exception FromWire(RequestError error, string url)
     {
         var code = ((StatusCode)error.Code).ToString();
@@ -34,7 +34,7 @@ internal static class RequestErrors
             return new CommandRejectedException(new(storeKind, error.Message));
         }
 
-        // After a change of leadership, the node forwards the request to the new leader.
+        // NotLeader falls through to a ForwardingException, so that the node retries the request with the new leader.
         if (error.Origin == Origin.Node && error.Message != NodeError.NotLeader.Message
             && Enum.TryParse<NodeErrorKind>(code, out var nodeKind))
         {
@@ -44,7 +44,7 @@ internal static class RequestErrors
         return new ForwardingException(error.IsDefinite, $"{url}: {error.Message} ({code})");
     }
 
-    /// <param name="kind">The kind of the error. It has the name of the gRPC status code.</param>
+    /// <param name="kind">The error kind, which must be the name of a gRPC status code.</param>
     /// <param name="message">The message for the client.</param>
     /// <param name="origin">The component that rejected the request.</param>
     /// <param name="isDefinite">Whether the request has not been executed and never will be.</param>

@@ -7,16 +7,16 @@ using Raft.Transport.Connections;
 
 namespace Raft.Transport.Requests;
 
-/// <summary>Executes the requests that arrive on one connection, concurrently, and sends the responses.</summary>
+/// <summary>Concurrently executes the requests that arrive on one connection, and sends the responses.</summary>
 /// <remarks>
 /// Unsent responses are limited in number and size, because the peer can send requests faster than it reads responses. A response that
-/// exceeds the size is replaced by an error. A connection that exceeds the number is closed.
+/// exceeds the size limit is replaced with an error. If the count limit is exceeded, the connection is closed.
 /// </remarks>
 internal sealed class RequestHandler(PeerConnection connection, PeerOptions options, IPeerInbox inbox)
 {
     private const int FrameResponsesMax = 1024;
 
-    /// <summary>Upper bound for the size of a frame and a response without their content.</summary>
+    /// <summary>Upper bound on the encoding overhead of a frame and a response, in bytes.</summary>
     private const int OverheadBytes = 64 * 1024;
 
     private readonly Channel<PeerResponse> _responses = Channel.CreateUnbounded<PeerResponse>(new() { SingleReader = true });
@@ -26,8 +26,8 @@ internal sealed class RequestHandler(PeerConnection connection, PeerOptions opti
     /// <summary>Maximum size of a response. It must fit into a frame that already contains other responses.</summary>
     private int ResponseBytesMax => options.ReceivedFrameBytesMax - options.FrameBytesMax - OverheadBytes;
 
-    /// <summary>Starts to execute requests. <see cref="SendResponsesAsync"/> sends the responses.</summary>
-    /// <exception cref="InvalidDataException">Too many responses are unsent.</exception>
+    /// <summary>Starts executing requests. <see cref="SendResponsesAsync"/> sends the responses.</summary>
+    /// <exception cref="InvalidDataException">Too many responses are waiting to be sent.</exception>
     public void Execute(IEnumerable<PeerRequest> requests, CancellationToken cancellation)
     {
         foreach (var request in requests)
@@ -41,7 +41,7 @@ internal sealed class RequestHandler(PeerConnection connection, PeerOptions opti
         }
     }
 
-    /// <summary>Sends responses until it is canceled. Each frame contains all responses that are ready.</summary>
+    /// <summary>Sends responses until canceled, batching those that are ready into one frame.</summary>
     public async Task SendResponsesAsync(CancellationToken cancellation)
     {
         while (await _responses.Reader.WaitToReadAsync(cancellation).ConfigureAwait(false))
@@ -93,9 +93,9 @@ internal sealed class RequestHandler(PeerConnection connection, PeerOptions opti
     private void Enqueue(PeerResponse response)
     {
         Interlocked.Increment(ref _unsentCount);
-        var bytes = (uint)response.CalculateSize(); // the result is negative if the size exceeds 2 GiB
+        var bytes = (uint)response.CalculateSize(); // cast to uint because the size overflows int above 2 GiB
         var reason = bytes > ResponseBytesMax ? $"it has {bytes} bytes, and the maximum between members is {ResponseBytesMax}"
-            : !TryReserve(bytes) ? $"{options.UnsentResponseBytesMax} bytes of other responses are unsent"
+            : !TryReserve(bytes) ? $"{options.UnsentResponseBytesMax} bytes of other responses are waiting to be sent"
             : null;
         if (reason is not null)
         {
@@ -107,8 +107,8 @@ internal sealed class RequestHandler(PeerConnection connection, PeerOptions opti
     }
 
     /// <summary>
-    /// Reserves memory for a response. If no other response is unsent, it always succeeds. It never exceeds the limit temporarily, because
-    /// a large response would then cause the rejection of small ones.
+    /// Reserves memory for a response. Always succeeds if no other response is queued. Uses compare-and-swap so that a failed reservation
+    /// never inflates the total, which could cause smaller responses to be rejected.
     /// </summary>
     private bool TryReserve(long bytes)
     {

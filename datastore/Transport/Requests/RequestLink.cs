@@ -7,10 +7,7 @@ using Raft.Protocol.V1;
 
 namespace Raft.Transport.Requests;
 
-/// <summary>
-/// Sends requests to one member. It opens a connection with the first request and another one after the connection has failed.
-/// </summary>
-/// <param name="url">Its peer URL.</param>
+/// <summary>Sends requests to one peer. Connects on the first request, and reconnects on demand after a connection failure.</summary>
 internal sealed class RequestLink(MemberId peer, string url, PeerOptions options) : IDisposable
 {
     private readonly Lock _gate = new();
@@ -22,7 +19,7 @@ internal sealed class RequestLink(MemberId peer, string url, PeerOptions options
     /// <exception cref="ForwardingException">
     /// The connection failed before the response arrived, or the member is not the leader.
     /// </exception>
-    /// <exception cref="RequestRejectedException">The node of the member rejected the request.</exception>
+    /// <exception cref="RequestRejectedException">The peer rejected the request.</exception>
     /// <exception cref="CommandRejectedException">The state machine rejected the command.</exception>
     public Task<PeerResponse> SendAsync(PeerRequest request)
     {
@@ -40,7 +37,7 @@ internal sealed class RequestLink(MemberId peer, string url, PeerOptions options
         }
     }
 
-    /// <summary>Closes the connection. Requests without a response fail; it is unknown whether they have been executed.</summary>
+    /// <summary>Closes the connection. In-flight requests fail with an ambiguous error.</summary>
     public void Dispose()
     {
         lock (_gate)

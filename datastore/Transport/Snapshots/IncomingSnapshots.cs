@@ -10,9 +10,8 @@ using Raft.Transport.Messages;
 
 namespace Raft.Transport.Snapshots;
 
-/// <summary>Receives the snapshots of one connection. The inbox only receives complete snapshots whose checksums are correct.</summary>
-/// <param name="from">The sender.</param>
-/// <param name="inbox">Stores and receives the snapshots.</param>
+/// <summary>Receives snapshots on one connection. Only complete snapshots with valid checksums are passed to the inbox.</summary>
+/// <param name="inbox">Provides the staging storage and receives completed snapshots.</param>
 internal sealed class IncomingSnapshots(MemberId from, PeerOptions options, IPeerInbox inbox, ILogger logger) : IDisposable
 {
     private Message? _message;

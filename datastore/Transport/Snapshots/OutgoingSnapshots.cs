@@ -14,8 +14,8 @@ using Raft.Transport.Messages;
 namespace Raft.Transport.Snapshots;
 
 /// <summary>
-/// Sends snapshots, each on a connection of its own, so that a snapshot does not delay other messages. The receiver reads a chunk after it
-/// has written the previous one, which limits the memory on both sides.
+/// Sends each snapshot on a dedicated connection, so that it does not delay other messages. The receiver reads a chunk only after it has
+/// written the previous one; this backpressure bounds memory usage on both sides.
 /// </summary>
 internal sealed class OutgoingSnapshots(PeerOptions options, ILogger logger)
 {
@@ -122,7 +122,8 @@ internal sealed class OutgoingSnapshots(PeerOptions options, ILogger logger)
     }
 
     /// <summary>
-    /// Creates a chunk that refers to the data. The buffer can be reused after the chunk has been written to the connection.
+    /// Creates a chunk that references the data without copying it. The buffer can be reused after the chunk has been written to the
+    /// connection.
     /// </summary>
     private static SnapshotChunk CreateChunk(string path, ReadOnlyMemory<byte> data) => new()
     {
