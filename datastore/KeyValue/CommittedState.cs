@@ -14,7 +14,7 @@ internal class CommittedState
 
     /// <param name="ordered">A view of the ordered store.</param>
     /// <param name="cache">The cache of current versions, if any.</param>
-    /// <param name="auth">The users and roles of this state, or of a different one if they have just changed.</param>
+    /// <param name="auth">The most recently loaded users and roles. They are reloaded if their version does not match this state.</param>
     public CommittedState(IOrderedReader ordered, IVersionCache? cache, AuthState auth)
     {
         (Ordered, _auth) = (ordered, auth);
@@ -29,7 +29,7 @@ internal class CommittedState
     public CommittedReader Reader { get; }
 
     /// <summary>The users and roles of this state.</summary>
-    /// <remarks>Concurrent readers can load them twice. The results are equal, so it does not matter which one is kept.</remarks>
+    /// <remarks>Concurrent readers may load the users and roles twice. The race is harmless because both results are equal.</remarks>
     public AuthState Auth => _auth.Version == State.Auth ? _auth : _auth = AuthState.Load(Reader, State.Auth);
 
     /// <summary>Called when a view is disposed of.</summary>

@@ -37,8 +37,8 @@ public sealed class KeyValueStore
     private readonly Overlay _overlay = new();
 
     /// <summary>Opens the store. An empty store is at revision 1.</summary>
-    /// <param name="ordered">The ordered store with the data. The caller disposes of it.</param>
-    /// <exception cref="InvalidDataException">The data has a different format.</exception>
+    /// <param name="ordered">The ordered store that holds the data. The caller is responsible for disposing of it.</param>
+    /// <exception cref="InvalidDataException">The data format is not supported.</exception>
     public KeyValueStore(IOrderedStore ordered)
         : this(ordered, SessionLimits.Default)
     {
@@ -68,10 +68,10 @@ public sealed class KeyValueStore
 
     private CommittedReader Reader => new(_ordered, _cache, State.Revision);
 
-    /// <summary>Starts a transaction. There can be only one at a time; starting another one discards it.</summary>
+    /// <summary>Starts a transaction. Only one transaction can be open at a time, so any uncommitted transaction is discarded.</summary>
     public StoreTransaction Begin() => new(_overlay, Reader, State, Auth, _sessionLimits);
 
-    /// <summary>Writes all changes of the transaction atomically. The transaction accepts no further commands.</summary>
+    /// <summary>Writes all of the transaction's changes atomically. The transaction accepts no further commands.</summary>
     /// <returns>Whether there were any changes.</returns>
     public bool Commit(StoreTransaction transaction)
     {
@@ -79,7 +79,7 @@ public sealed class KeyValueStore
         if (batch is null)
             return false;
 
-        // The cache comes first: a concurrent reader that already sees the new data must not find an older version in the cache.
+        // Update the cache first, so that a concurrent reader that already sees the new data cannot find a stale version in the cache.
         _cache?.Update(batch, state.Revision);
         _ordered.Write(batch);
         (State, Auth) = (state, transaction.Auth);
@@ -89,7 +89,7 @@ public sealed class KeyValueStore
     /// <summary>Opens a view of the committed data.</summary>
     public StoreView OpenView() => new(new CommittedState(_ordered.OpenView(), _cache, Auth));
 
-    /// <summary>Reads the state again after a snapshot has replaced the content of the ordered store.</summary>
+    /// <summary>Reloads the state after a snapshot has replaced the content of the ordered store.</summary>
     public void Reload()
     {
         State = StoreState.Read(_ordered);

@@ -10,8 +10,8 @@ using static Raft.Protocol.Etcd.Compare.Types;
 namespace Raft.KeyValue;
 
 /// <summary>
-/// Divides the revocation of a lease with very many keys. A single command that deletes them all would block all other writes for
-/// seconds, so most of the keys are deleted in batches first, each with a revision of its own.
+/// Splits the revocation of a lease with a very large number of keys into batches. Deleting all keys in a single command would block other
+/// writes for seconds, so most keys are deleted beforehand, one batch per revision.
 /// </summary>
 public static class LeaseRevocation
 {
@@ -21,13 +21,13 @@ public static class LeaseRevocation
     /// <summary>An auth revision that is never rejected as too old.</summary>
     private const ulong AnyRevision = ulong.MaxValue;
 
-    /// <summary>Approximate size of the keys of a batch, in bytes.</summary>
+    /// <summary>Approximate maximum total size of the keys in a batch, in bytes.</summary>
     private const int BatchBytes = 512 * 1024;
 
     /// <summary>
-    /// Returns the command that deletes the next batch of keys, or null if there are so few that the revocation can delete them. The
-    /// command does not delete keys that have been attached to another lease in the meantime. It is executed as the user root, so check the
-    /// permission of the caller first.
+    /// Returns the command that deletes the next batch of keys, or null if the revocation itself can delete the remaining keys. The command
+    /// does not delete keys that have been attached to another lease in the meantime. It is executed as the root user, so check the
+    /// caller's permissions first.
     /// </summary>
     public static Command? NextBatch(StoreView view, long lease)
     {

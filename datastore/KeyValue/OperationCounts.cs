@@ -5,7 +5,7 @@ using Raft.Protocol.Etcd;
 
 namespace Raft.KeyValue;
 
-/// <summary>Numbers of executed operations, including those inside transactions, as etcd counts them in its metrics.</summary>
+/// <summary>Counts of executed operations, including operations inside transactions. The counting rules match etcd's metrics.</summary>
 public record struct OperationCounts
 {
     public long Ranges { get; private set; }
@@ -14,10 +14,10 @@ public record struct OperationCounts
 
     public long Deletes { get; private set; }
 
-    /// <summary>Transactions with more than one operation.</summary>
+    /// <summary>The number of transactions with more than one operation.</summary>
     public long Transactions { get; private set; }
 
-    /// <summary>Counts the operations that produced a response. Null, for a rejected request, counts nothing.</summary>
+    /// <summary>Counts the operations that produced a response. A null response (a rejected request) is ignored.</summary>
     public void Add(IMessage? response)
     {
         switch (response)

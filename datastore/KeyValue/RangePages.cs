@@ -11,14 +11,14 @@ namespace Raft.KeyValue;
 
 /// <summary>
 /// Reads a range in pages of limited size (etcd 3.7: RangeStream). Together, the pages equal the response of <see cref="StoreView.Range"/>.
-/// The last page contains the header, the count and the field <c>more</c>.
+/// The last page contains the header, the count and the <c>more</c> field.
 /// </summary>
 /// <remarks>
-/// Each page can use a new view, so that a slow client does not keep a view open. All pages have the revision of the first one; if it is
-/// compacted in the meantime, the next page is rejected. Only ranges in key order are divided, because sorting and filtering need the
-/// complete range.
+/// Each page can use a new view, so that a slow client does not keep a view open. All pages are read at the revision of the first page; if
+/// that revision is compacted in the meantime, the next page is rejected. Only ranges in key order are paginated, because sorting and
+/// filtering need the complete range.
 /// </remarks>
-/// <param name="pageBytesMax">A page ends with the first pair that reaches this size, in bytes.</param>
+/// <param name="pageBytesMax">The target page size, in bytes. A page is complete as soon as it reaches this size.</param>
 public sealed class RangePages(RangeRequest request, int pageBytesMax)
 {
     private ByteString _first = request.Key;
@@ -35,7 +35,7 @@ public sealed class RangePages(RangeRequest request, int pageBytesMax)
     /// <summary>Reads the next page.</summary>
     /// <param name="view">A current view.</param>
     /// <param name="identity">The caller, as in <see cref="StoreView.Range"/>.</param>
-    /// <param name="read">As in <see cref="StoreView.Range"/>. Only used for a single page.</param>
+    /// <param name="read">As in <see cref="StoreView.Range"/>. Used only if the range is not paginated.</param>
     public StoreResult<RangeResponse> Next(StoreView view, AuthIdentity? identity = null, Action<int>? read = null)
     {
         if (IsComplete)
@@ -65,7 +65,7 @@ public sealed class RangePages(RangeRequest request, int pageBytesMax)
         {
             if (request.Limit > 0 && _count >= request.Limit)
             {
-                // The response also contains the number of pairs beyond the limit.
+                // Keep scanning, because the count includes the key-value pairs beyond the limit.
                 page.More = true;
                 continue;
             }

@@ -6,13 +6,13 @@ using System.Globalization;
 namespace Raft.KeyValue;
 
 /// <summary>
-/// The kind of a rejection. The server returns the gRPC status code with the same name. The numbers are those of gRPC, and they are
-/// stored with the responses of sessions.
+/// The category of a rejection. Each value has the name and number of the gRPC status code that the server returns. The numbers are
+/// persisted in stored session responses.
 /// </summary>
 [SuppressMessage("Design", "CA1008", Justification = "In gRPC, 0 is OK, which is not an error.")]
 public enum StoreErrorKind
 {
-    /// <summary>An error without a status code in etcd.</summary>
+    /// <summary>An error to which etcd assigns no specific status code.</summary>
     Unknown = 2,
 
     /// <summary>The request is invalid, regardless of the state.</summary>
@@ -35,21 +35,23 @@ public enum StoreErrorKind
     /// <summary>The requested revision is compacted or in the future, or the sequence number has been acknowledged.</summary>
     OutOfRange = 11,
 
-    /// <summary>The data of the members differs.</summary>
+    /// <summary>The data differs between members.</summary>
     DataLoss = 15,
 
     /// <summary>The token is invalid.</summary>
     Unauthenticated = 16,
 }
 
-/// <summary>The reason for rejecting a request. Rejections are expected results, so they are returned and not thrown.</summary>
-/// <param name="Kind">The kind of the rejection.</param>
-/// <param name="Message">etcd's text, which clients match, or a text of this project for features that etcd does not have.</param>
+/// <summary>The reason for rejecting a request. Rejections are expected results, so they are returned rather than thrown.</summary>
+/// <param name="Kind">The category, which determines the gRPC status code.</param>
+/// <param name="Message">The error message. If etcd has the same error, the text is identical, because clients depend on it.</param>
 public sealed record StoreError(StoreErrorKind Kind, string Message)
 {
     public static readonly StoreError KeyNotProvided = Invalid("key is not provided");
 
-    /// <summary>The key of a put with ignore_value or ignore_lease does not exist, or a transaction contains an empty operation.</summary>
+    /// <summary>
+    /// A put sets ignore_value or ignore_lease for a key that does not exist, or a transaction contains an empty operation.
+    /// </summary>
     public static readonly StoreError KeyNotFound = Invalid("key not found");
 
     /// <summary>A put has both ignore_value and a value.</summary>
@@ -72,7 +74,7 @@ public sealed record StoreError(StoreErrorKind Kind, string Message)
 
     public static readonly StoreError Compacted = OutOfRange("mvcc: required revision has been compacted");
 
-    /// <summary>The requested revision is greater than the current one.</summary>
+    /// <summary>The requested revision is greater than the current revision.</summary>
     public static readonly StoreError FutureRevision = OutOfRange("mvcc: required revision is a future revision");
 
     public static readonly StoreError LeaseNotFound = new(StoreErrorKind.NotFound, Prefix + "requested lease not found");
@@ -80,18 +82,18 @@ public sealed record StoreError(StoreErrorKind Kind, string Message)
     /// <summary>The requested lease ID is in use.</summary>
     public static readonly StoreError LeaseExists = new(StoreErrorKind.FailedPrecondition, Prefix + "lease already exists");
 
-    /// <summary>The time to live exceeds etcd's maximum.</summary>
+    /// <summary>The TTL exceeds etcd's maximum.</summary>
     public static readonly StoreError LeaseTtlTooLarge = OutOfRange("too large lease TTL");
 
-    /// <summary>The alarm NOSPACE is active.</summary>
+    /// <summary>The NOSPACE alarm is active.</summary>
     public static readonly StoreError NoSpace = new(StoreErrorKind.ResourceExhausted, Prefix + "mvcc: database space exceeded");
 
-    /// <summary>The alarm CORRUPT is active.</summary>
+    /// <summary>The CORRUPT alarm is active.</summary>
     public static readonly StoreError CorruptCluster = new(StoreErrorKind.DataLoss, Prefix + "corrupt cluster");
 
     public static readonly StoreError WrongDowngradeVersion = Invalid("wrong downgrade target version format");
 
-    /// <summary>The target of the downgrade is not the previous minor version.</summary>
+    /// <summary>The downgrade target is not the previous minor version.</summary>
     public static readonly StoreError InvalidDowngradeTarget = Invalid("invalid downgrade target version");
 
     /// <summary>A downgrade is already enabled.</summary>
@@ -100,11 +102,11 @@ public sealed record StoreError(StoreErrorKind Kind, string Message)
 
     public static readonly StoreError NoDowngrade = new(StoreErrorKind.FailedPrecondition, Prefix + "no inflight downgrade job");
 
-    /// <summary>The session does not exist. This attempt had no effect, but an earlier one may have had.</summary>
+    /// <summary>The session does not exist. This attempt had no effect, but an earlier attempt may have been applied.</summary>
     public static readonly StoreError SessionNotFound =
         new(StoreErrorKind.NotFound, OwnPrefix + "session not found: it has expired, was closed or never existed");
 
-    /// <summary>The client has acknowledged the response, so it was deleted. This attempt had no effect.</summary>
+    /// <summary>The client has acknowledged the response, so the response has been deleted. This attempt had no effect.</summary>
     public static readonly StoreError SequenceAcknowledged =
         new(StoreErrorKind.OutOfRange, OwnPrefix + "the response for this sequence number has been acknowledged and deleted");
 
@@ -115,14 +117,14 @@ public sealed record StoreError(StoreErrorKind Kind, string Message)
     public static readonly StoreError SequenceReused =
         new(StoreErrorKind.InvalidArgument, OwnPrefix + "the sequence number has already been used for a different request");
 
-    /// <summary>The time to live of a session is negative.</summary>
+    /// <summary>The requested session TTL is negative.</summary>
     public static readonly StoreError InvalidTtl = new(StoreErrorKind.InvalidArgument, OwnPrefix + "ttl_ms must not be negative");
 
-    /// <summary>The maximum number of sessions is open.</summary>
+    /// <summary>The limit on open sessions has been reached.</summary>
     public static readonly StoreError TooManySessions =
         new(StoreErrorKind.ResourceExhausted, OwnPrefix + "too many open sessions: close unused sessions or wait until they expire");
 
-    /// <summary>The stored responses of the session, or those of all sessions, have reached a limit. This attempt had no effect.</summary>
+    /// <summary>The per-session or total limit on stored responses has been reached. This attempt had no effect.</summary>
     public static readonly StoreError TooManyResponses = new(
         StoreErrorKind.ResourceExhausted, OwnPrefix + "too many stored responses: acknowledge received responses and retry");
 
@@ -137,7 +139,7 @@ public sealed record StoreError(StoreErrorKind Kind, string Message)
             CultureInfo.InvariantCulture,
             $"{OwnPrefix}the request was executed by revision {revision}, but its response was too large to be stored"));
 
-    /// <summary>The request is too expensive: it would delay other writes. It had no effect.</summary>
+    /// <summary>The request was rejected because it is so expensive that it would delay other writes.</summary>
     public static StoreError TooManyKeys(int max) => new(
         StoreErrorKind.ResourceExhausted,
         string.Create(

@@ -5,18 +5,20 @@ using Raft.Protocol.Etcd;
 
 namespace Raft.KeyValue;
 
-/// <summary>A change of a key. It refers to the stored bytes, because most events have no watcher.</summary>
+/// <summary>
+/// A change to a key. The event references the stored bytes instead of decoding them, because most events have no watcher.
+/// </summary>
 /// <param name="Type">Put or delete.</param>
 /// <param name="Revision">The revision of the change.</param>
 /// <param name="Sub">The position of the change within the revision, starting at 0.</param>
 /// <param name="Pair">The encoded <c>mvccpb.KeyValue</c>. For a delete, it contains only the key and the mod revision.</param>
-/// <param name="Previous">The encoded pair at the previous revision, or empty if the key did not exist.</param>
+/// <param name="Previous">The encoded key-value pair at the previous revision, or empty if the key did not exist.</param>
 public readonly record struct StoreEvent(
     Event.Types.EventType Type, long Revision, int Sub, ReadOnlyMemory<byte> Pair, ReadOnlyMemory<byte> Previous)
 {
     public ReadOnlySpan<byte> Key => new StoredPair(Pair.Span).Key;
 
-    /// <summary>Creates the message of etcd's API.</summary>
+    /// <summary>Converts the event to an etcd API message.</summary>
     public Event ToMessage(bool withPrevious)
     {
         var message = new Event { Type = Type, Kv = new StoredPair(Pair.Span).ToMessage() };

@@ -28,11 +28,11 @@ public readonly record struct StoreResult<TResponse>
     [SuppressMessage("Usage", "CA2225", Justification = "A named alternative would not be clearer.")]
     public static implicit operator StoreResult<TResponse>(StoreError error) => new(null, error);
 
-    /// <summary>Returns the result without the type of the response.</summary>
+    /// <summary>Converts the result to an untyped command result.</summary>
     public CommandResult ToCommandResult() => new(Response, Error);
 }
 
 /// <summary>The result of a replicated command. It is the same on all members.</summary>
-/// <param name="Response">etcd's response to the request in the command, or null if it was rejected.</param>
-/// <param name="Error">The error, or null. A rejected command changes no data of clients.</param>
+/// <param name="Response">The etcd API response, or null if the command was rejected.</param>
+/// <param name="Error">The error, or null. A rejected command does not change any client data.</param>
 public readonly record struct CommandResult(IMessage? Response, StoreError? Error);

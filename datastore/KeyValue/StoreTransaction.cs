@@ -15,11 +15,11 @@ using Raft.Protocol.V1;
 namespace Raft.KeyValue;
 
 /// <summary>
-/// Applies any number of commands. Each command sees the changes of the previous ones, and <see cref="KeyValueStore.Commit"/> writes
+/// Applies any number of commands. Each command sees the changes made by earlier commands, and <see cref="KeyValueStore.Commit"/> writes
 /// all changes atomically. Without a commit, the transaction has no effect.
 /// </summary>
 /// <remarks>
-/// The caller can store values of its own in the same transaction. A member stores the applied index this way, so that it always
+/// The caller can store its own values in the same transaction. A member stores the applied index this way, so that the index always
 /// matches the data.
 /// </remarks>
 public sealed class StoreTransaction
@@ -43,13 +43,13 @@ public sealed class StoreTransaction
         _auth = new AuthTable(_overlay, auth);
     }
 
-    /// <summary>The revision after the commands so far.</summary>
+    /// <summary>The revision after the commands applied so far.</summary>
     public long Revision => _state.Revision;
 
-    /// <summary>The compacted revision after the commands so far.</summary>
+    /// <summary>The compacted revision after the commands applied so far.</summary>
     public long CompactedRevision => _state.CompactedRevision;
 
-    /// <summary>The changes of keys, in order, for watchers.</summary>
+    /// <summary>The watch events produced by this transaction, in order.</summary>
     public IReadOnlyList<StoreEvent> Events => _events;
 
     /// <summary>The granted and revoked leases, in order.</summary>
@@ -58,7 +58,7 @@ public sealed class StoreTransaction
     /// <summary>The granted and revoked tokens, in order.</summary>
     public IReadOnlyList<TokenChange> TokenChanges => _auth.TokenChanges;
 
-    /// <summary>The numbers of executed operations.</summary>
+    /// <summary>The counts of executed operations.</summary>
     public OperationCounts Operations => _operations;
 
     internal AuthState Auth => _auth.State;
@@ -66,7 +66,7 @@ public sealed class StoreTransaction
     /// <inheritdoc cref="Overlay.Steps"/>
     internal long Steps => _overlay.Steps;
 
-    /// <summary>Whether <see cref="Apply"/> can execute the command. Members execute all other commands themselves.</summary>
+    /// <summary>Whether <see cref="Apply"/> can execute the command. The node handles all other commands outside the store.</summary>
     public static bool IsSupported(Command command) => command.OperationCase is
         Command.OperationOneofCase.Put or Command.OperationOneofCase.DeleteRange or Command.OperationOneofCase.Txn
         or Command.OperationOneofCase.Compact or Command.OperationOneofCase.Alarm
@@ -77,14 +77,14 @@ public sealed class StoreTransaction
         || AuthTable.IsSupported(command.OperationCase);
 
     /// <summary>
-    /// Whether applying a command costs more than reading the given number of keys (see <see cref="CostEstimate"/>). The check costs
-    /// at most as much.
+    /// Whether applying a command costs more than reading the given number of keys (see <see cref="CostEstimate"/>). The same limit bounds
+    /// the cost of the check itself.
     /// </summary>
     public bool IsExpensive(Command command, int keysMax) => CostEstimate.Exceeds(command, _overlay, CompactedRevision, keysMax);
 
     /// <summary>
-    /// Applies a command. A rejected command changes no data of clients. A command with a session stamp takes effect only once; when it
-    /// is applied again, it returns the stored response, provided that the caller still has permission.
+    /// Applies a command. A rejected command does not change any client data. A command with a session stamp takes effect only once; when
+    /// it is applied again, it returns the stored response, provided that the caller still has permission.
     /// </summary>
     /// <exception cref="NotSupportedException">
     /// The command is unknown. The member must stop, because its data would diverge if it skipped the command.
@@ -101,7 +101,7 @@ public sealed class StoreTransaction
             Command.OperationOneofCase.KeepAliveSession => _sessions.KeepAlive(command.KeepAliveSession, user).ToCommandResult(),
             Command.OperationOneofCase.CloseSession => _sessions.Close(command.CloseSession, user).ToCommandResult(),
 
-            // Ignores the session stamp: a retry can grant another token.
+            // Ignore the session stamp, because it is harmless for a retry to grant another token.
             Command.OperationOneofCase.GrantToken => _auth.Apply(command),
             _ => command.Session is null ? Execute(command) : _sessions.ExecuteOnce(command, user, Execute),
         };
@@ -123,13 +123,13 @@ public sealed class StoreTransaction
     }
 
     /// <summary>
-    /// Prepares the data of a backup for a new cluster: deletes the alarms, because the members that raised them no longer exist. Keeps
-    /// leases, sessions, users and roles.
+    /// Prepares restored data for a new cluster: deletes the alarms, because the members that raised them no longer exist. Keeps leases,
+    /// sessions, users and roles.
     /// </summary>
     /// <param name="revisionBump">
-    /// Number to add to the revision. The old cluster may have reached later revisions than the backup, and clients must not see them
-    /// again with different data. If the number is positive, all earlier revisions become compacted. A watch that resumes at one of them
-    /// is then canceled; otherwise, it would miss changes without notice.
+    /// The amount to add to the revision. The old cluster may have reached later revisions than the backup, and clients must not see those
+    /// revisions again with different data. If the amount is positive, all earlier revisions become compacted. A watch that resumes at an
+    /// earlier revision is then canceled instead of silently missing changes.
     /// </param>
     public void ResetForRestore(long revisionBump)
     {
@@ -141,16 +141,18 @@ public sealed class StoreTransaction
             _state = _state with { CompactedRevision = _state.Revision };
     }
 
-    /// <summary>Returns a value that the caller has stored, including changes in this transaction, or null.</summary>
+    /// <summary>
+    /// Returns a caller-defined value, or null if it does not exist. Uncommitted changes in this transaction are visible.
+    /// </summary>
     public byte[]? GetNodeValue(ReadOnlySpan<byte> name) =>
         _overlay.TryGet(KeyLayout.NodeKey(name), out var value) ? value.ToArray() : null;
 
-    /// <summary>Stores a value of the caller, outside the keys of clients. The memory must not change until the commit.</summary>
+    /// <summary>Stores a caller-defined value outside the client keyspace. The buffer must not be modified until the commit.</summary>
     public void PutNodeValue(ReadOnlySpan<byte> name, ReadOnlyMemory<byte> value) => _overlay.Put(KeyLayout.NodeKey(name), value);
 
     public void DeleteNodeValue(ReadOnlySpan<byte> name) => _overlay.Delete(KeyLayout.NodeKey(name));
 
-    /// <summary>Ends the transaction. Its events and other results remain available.</summary>
+    /// <summary>Completes the transaction. Its events and other results remain available.</summary>
     /// <param name="initial">The state record before the transaction.</param>
     /// <param name="state">The state record after the transaction.</param>
     /// <returns>The writes, or null if there are none.</returns>
@@ -230,8 +232,8 @@ public sealed class StoreTransaction
     }
 
     /// <summary>
-    /// As in etcd, activating an active alarm changes nothing, and deactivating an inactive one returns no alarm. Undefined actions and
-    /// alarms are ignored.
+    /// Lists, activates or deactivates alarms. As in etcd, activating an active alarm changes nothing, and deactivating an inactive one
+    /// returns no alarm. Undefined actions and alarms are ignored.
     /// </summary>
     private StoreResult<AlarmResponse> Alarm(AlarmRequest request)
     {
@@ -279,11 +281,11 @@ public sealed class StoreTransaction
         return new LeaseRevokeResponse { Header = Header() };
     }
 
-    /// <summary>As in etcd, alarms do not prevent a downgrade.</summary>
+    /// <summary>Applies a downgrade request. As in etcd, alarms do not prevent a downgrade.</summary>
     private StoreResult<DowngradeResponse> Downgrade(DowngradeRequest request) =>
         DowngradeRecord.Apply(_overlay, request) is { } error ? error : new DowngradeResponse { Header = Header() };
 
-    /// <summary>Returns the validation error, if any, or the error of an alarm that prevents the write.</summary>
+    /// <summary>Returns the validation error, if any, or an error if an active alarm blocks the write.</summary>
     private StoreError? CheckWrite(StoreError? invalid, bool needsSpace = false) =>
         invalid
         ?? (_state.Alarms.HasFlag(ActiveAlarms.Corrupt) ? StoreError.CorruptCluster

@@ -12,8 +12,8 @@ using Raft.Protocol.V1;
 namespace Raft.KeyValue;
 
 /// <summary>
-/// The committed data at the time when the view was opened. Several threads can read from one view. Dispose of it soon: until then, the
-/// ordered store cannot reclaim the space of data that the view shows.
+/// A point-in-time view of the committed data. Multiple threads can read from the same view. Dispose of the view promptly, because the
+/// ordered store cannot reclaim the space of data that is visible to an open view.
 /// </summary>
 public sealed class StoreView : IDisposable
 {
@@ -45,9 +45,10 @@ public sealed class StoreView : IDisposable
     private StoreState State => _committed.State;
 
     /// <summary>Reads a range at the current or a historical revision. As in etcd, alarms do not prevent reads.</summary>
-    /// <param name="identity">The caller, or null for an anonymous one, which is rejected while authentication is enabled.</param>
+    /// <param name="identity">The caller, or null if anonymous. Anonymous callers are rejected while authentication is enabled.</param>
     /// <param name="read">
-    /// Receives the size of each pair, in bytes, before the response includes it. An exception cancels the request.
+    /// Called with the size of each key-value pair in bytes before the pair is added to the response. The callback can throw to cancel the
+    /// request.
     /// </param>
     public StoreResult<RangeResponse> Range(RangeRequest request, AuthIdentity? identity = null, Action<int>? read = null) =>
         Check(request, identity) is { } error ? error : RangeQuery.Run(Reader, request, Revision, CompactedRevision, read);
@@ -72,8 +73,8 @@ public sealed class StoreView : IDisposable
     /// <param name="command">The command, with the identity of its caller.</param>
     /// <param name="keysMax">The limit (see <see cref="CostEstimate"/>).</param>
     /// <remarks>
-    /// Accepts commands without permission: this view may be older than the permission, so only the state machine can reject them. It
-    /// does so without executing the command.
+    /// The check is skipped if the caller appears to lack permission. The permission may have been granted after this view was opened, so
+    /// the decision is left to the state machine, which rejects an unauthorized command without executing it.
     /// </remarks>
     public StoreError? CheckCost(Command command, int keysMax) =>
         State.Auth.IsEnabled && new RequestAccess(Auth, command.Identity, Reader).Check(command) is not null ? null
@@ -81,8 +82,8 @@ public sealed class StoreView : IDisposable
         : null;
 
     /// <summary>
-    /// Returns a hash of all data that can be read from the compacted revision to the given one; 0 selects the current revision. Members
-    /// that have applied the same commands return the same hash, regardless of how much compacted data they have deleted from disk.
+    /// Returns a hash of all data that can be read from the compacted revision to the given revision; 0 selects the current revision.
+    /// Members that have applied the same commands return the same hash, regardless of how much compacted data they have deleted from disk.
     /// </summary>
     public StoreResult<HashKVResponse> HashKv(long revision)
     {
@@ -99,12 +100,14 @@ public sealed class StoreView : IDisposable
     }
 
     /// <summary>
-    /// Returns the hash of the data between two revisions. This permits a comparison of members with different applied or compacted
-    /// revisions.
+    /// Returns the hash of the data between two revisions. This allows members to be compared even if their applied or compacted revisions
+    /// differ.
     /// </summary>
     /// <param name="compacted">The first revision. It must not be less than <see cref="CompactedRevision"/>.</param>
     /// <param name="revision">The last revision. It must not exceed <see cref="Revision"/>.</param>
-    /// <param name="read">Receives the size of each pair, in bytes, so that the caller can throttle or cancel the computation.</param>
+    /// <param name="read">
+    /// Receives the size of each key-value pair, in bytes, so that the caller can throttle or cancel the computation.
+    /// </param>
     public uint HashBetween(long compacted, long revision, Action<int> read)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(compacted, CompactedRevision);
@@ -113,22 +116,22 @@ public sealed class StoreView : IDisposable
         return HistoryHash.Compute(Reader, compacted, revision, read);
     }
 
-    /// <summary>Returns the active alarms of one type, or all if the type is NONE. They are sorted by type and member.</summary>
+    /// <summary>Returns the active alarms of one type, or all alarms if the type is NONE. They are sorted by type and member.</summary>
     public IReadOnlyList<AlarmMember> Alarms(AlarmType type = AlarmType.None) => AlarmRecords.List(Reader, type);
 
     /// <summary>Returns all leases, sorted by ID.</summary>
     public IReadOnlyList<GrantedLease> Leases() => LeaseTable.List(Reader);
 
-    /// <summary>Returns the granted time to live of a lease in seconds, or null if the lease does not exist.</summary>
+    /// <summary>Returns the granted TTL of a lease in seconds, or null if the lease does not exist.</summary>
     public long? LeaseTtl(long id) => LeaseTable.Ttl(Reader, id);
 
-    /// <summary>Returns the keys of a lease, sorted.</summary>
+    /// <summary>Returns the keys attached to a lease, sorted.</summary>
     public IReadOnlyList<byte[]> LeaseKeys(long id) => LeaseTable.Keys(Reader, id);
 
-    /// <summary>Returns the number of keys of a lease, counted up to a maximum.</summary>
+    /// <summary>Counts the keys attached to a lease, stopping at the given maximum.</summary>
     public int CountLeaseKeys(long id, int max) => LeaseTable.CountKeys(Reader, id, max);
 
-    /// <summary>Checks whether the caller can revoke a lease, keep it alive and attach keys to it.</summary>
+    /// <summary>Checks whether the caller can revoke a lease and attach keys to it.</summary>
     /// <returns>The error, or null if the caller has permission or the lease does not exist.</returns>
     public StoreError? CheckLease(long id, AuthIdentity? identity) =>
         State.Auth.IsEnabled ? new RequestAccess(Auth, identity, Reader).CheckLease(id) : null;
@@ -144,7 +147,7 @@ public sealed class StoreView : IDisposable
         _committed.Release();
     }
 
-    /// <summary>Checks the validity and the permission of a range request.</summary>
+    /// <summary>Validates a range request and checks the caller's read permission.</summary>
     internal StoreError? Check(RangeRequest request, AuthIdentity? identity) =>
         RequestValidator.Validate(request)
         ?? (State.Auth.IsEnabled ? Auth.CheckRead(identity, request.Key, request.RangeEnd) : null);

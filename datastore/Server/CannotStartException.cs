@@ -2,5 +2,5 @@
 
 namespace Raft.Server;
 
-/// <summary>The member cannot start, or take part in its cluster. The message contains the reason and the remedy.</summary>
+/// <summary>The member cannot start or cannot participate in its cluster. The message contains the reason and the remedy.</summary>
 internal sealed class CannotStartException(string message) : Exception(message);

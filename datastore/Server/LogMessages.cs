@@ -2,11 +2,11 @@
 
 namespace Raft.Server;
 
-/// <summary>All log messages of the server. Their event IDs are stable.</summary>
+/// <summary>The server's log messages. Their event IDs are stable.</summary>
 internal static partial class LogMessages
 {
     [LoggerMessage(
-        1, LogLevel.Information, "Starting member {Name} (version {Version}, etcd API {ApiVersion}) with the data directory {Directory}")]
+        1, LogLevel.Information, "Starting member {Name} (version {Version}, etcd API {ApiVersion}) with data directory {Directory}")]
     public static partial void Starting(this ILogger logger, string name, string version, string apiVersion, string directory);
 
     [LoggerMessage(2, LogLevel.Information, "The data directory is empty; waiting for raft.v1.Bootstrap/Initialize")]
@@ -15,13 +15,13 @@ internal static partial class LogMessages
     [LoggerMessage(3, LogLevel.Information, "This is member {Member:x} of cluster {Cluster:x}")]
     public static partial void IdentityKnown(this ILogger logger, ulong member, ulong cluster);
 
-    [LoggerMessage(4, LogLevel.Information, "Member {Leader} is the leader of term {Term}")]
+    [LoggerMessage(4, LogLevel.Information, "Member {Leader} is the leader in term {Term}")]
     public static partial void LeaderElected(this ILogger logger, string leader, ulong term);
 
     [LoggerMessage(5, LogLevel.Warning, "Lost the leader in term {Term}; waiting for an election")]
     public static partial void LeaderLost(this ILogger logger, ulong term);
 
-    [LoggerMessage(6, LogLevel.Information, "Ready to stop; leadership has been transferred or was not held")]
+    [LoggerMessage(6, LogLevel.Information, "Ready to stop; no leadership transfer is pending")]
     public static partial void ReadyToStop(this ILogger logger);
 
     [LoggerMessage(7, LogLevel.Critical, "Stopping the member after an unrecoverable error")]
@@ -30,55 +30,57 @@ internal static partial class LogMessages
     [LoggerMessage(8, LogLevel.Critical, "Cannot start: {Problem}")]
     public static partial void CannotStart(this ILogger logger, string problem);
 
-    [LoggerMessage(9, LogLevel.Information, "Loaded the new content of certificate {File}")]
+    [LoggerMessage(9, LogLevel.Information, "Reloaded TLS certificate {File}")]
     public static partial void CertificateReloaded(this ILogger logger, string file);
 
-    [LoggerMessage(10, LogLevel.Error, "Cannot load the new content of certificate {File}; using the previous content: {Problem}")]
+    [LoggerMessage(10, LogLevel.Error, "Failed to reload TLS certificate {File}; keeping the previous certificate: {Problem}")]
     public static partial void CertificateNotReloaded(this ILogger logger, string file, string problem);
 
     [LoggerMessage(
-        11, LogLevel.Warning, "The size of the store ({Size} bytes) exceeds the quota ({Quota} bytes); raising the alarm NOSPACE")]
+        11, LogLevel.Warning, "The store size ({Size} bytes) exceeds the quota ({Quota} bytes); raising the NOSPACE alarm")]
     public static partial void QuotaExceeded(this ILogger logger, long size, long quota);
 
     [LoggerMessage(12, LogLevel.Warning, "{Task} failed; retrying in {Delay}: {Problem}")]
     public static partial void BackgroundTaskFailed(this ILogger logger, string task, TimeSpan delay, string problem);
 
     [LoggerMessage(13, LogLevel.Warning,
-        "Member {Member} has been removed from cluster {Cluster:x}, according to {Source}; {Reaction}. Delete its data directory "
-        + "{Directory} before you add a new member here.")]
+        "Member {Member} has been removed from cluster {Cluster:x}, according to {Source}; {Reaction}. Clear the data directory "
+        + "{Directory} before reusing it for a new member.")]
     public static partial void RemovedFromCluster(
         this ILogger logger, string member, ulong cluster, string source, string reaction, string directory);
 
     [LoggerMessage(14, LogLevel.Error, "{Method} failed unexpectedly")]
     public static partial void CallFailed(this ILogger logger, string method, Exception error);
 
-    [LoggerMessage(15, LogLevel.Warning, "Rejected a login of user {User} with a wrong password")]
+    [LoggerMessage(15, LogLevel.Warning, "Authentication failed for user {User}: incorrect password")]
     public static partial void WrongPassword(this ILogger logger, string user);
 
     [LoggerMessage(
-        16, LogLevel.Information, "Compared the data at revision {Revision} with {Responses} of {Peers} peers before serving clients")]
+        16, LogLevel.Information,
+        "Initial corruption check completed at revision {Revision}; compared hashes with {Responses} of {Peers} peers")]
     public static partial void CheckedAtStart(this ILogger logger, long revision, int responses, int peers);
 
-    [LoggerMessage(17, LogLevel.Critical, "The data of other members differs from that of this member and the majority: {Differences}")]
+    [LoggerMessage(17, LogLevel.Critical, "This member's data matches the majority, but some peers may be corrupt: {Differences}")]
     public static partial void PeersDiffer(this ILogger logger, string differences);
 
     [LoggerMessage(18, LogLevel.Warning, "The corruption check skipped member {Member}: {Problem}")]
     public static partial void MemberSkipped(this ILogger logger, string member, string problem);
 
-    [LoggerMessage(19, LogLevel.Warning, "Failed to compare the data of the members: {Problem}")]
+    [LoggerMessage(19, LogLevel.Warning, "Failed to complete the corruption check: {Problem}")]
     public static partial void CorruptionCheckFailed(this ILogger logger, string problem);
 
-    [LoggerMessage(20, LogLevel.Debug, "{Members} members have equal data at revision {Revision}")]
+    [LoggerMessage(20, LogLevel.Debug, "Corruption check passed: {Members} members have identical data at revision {Revision}")]
     public static partial void MembersAgree(this ILogger logger, int members, long revision);
 
     [LoggerMessage(21, LogLevel.Critical,
-        "Member {Member} reports revision {Revision}, compacted at {Compacted}. That is impossible, because this member is at revision "
-        + "{OwnRevision}, compacted at {OwnCompacted}.")]
+        "Member {Member} reports revision {Revision} (compacted at {Compacted}), which is inconsistent with the local revision "
+        + "{OwnRevision} (compacted at {OwnCompacted}); treating that member as corrupt")]
     public static partial void ImpossibleRevisions(
         this ILogger logger, string member, long revision, long compacted, long ownRevision, long ownCompacted);
 
     [LoggerMessage(
-        22, LogLevel.Critical, "The data of {Member} is corrupt; raising the alarm CORRUPT, which stops all writes. {Differences}")]
+        22, LogLevel.Critical,
+        "Detected data corruption on {Member}; raising the CORRUPT alarm, which blocks all writes. Hash mismatches: [{Differences}]")]
     public static partial void CorruptionFound(this ILogger logger, string member, string differences);
 
     [LoggerMessage(
@@ -89,10 +91,10 @@ internal static partial class LogMessages
     public static partial void AutoCompactionFailed(this ILogger logger, long revision, TimeSpan delay, string problem);
 
     [LoggerMessage(
-        25, LogLevel.Warning, "Rejected the certificate {Subject}: an authority in {File} signed it, but it has none of the allowed names")]
+        25, LogLevel.Warning, "Rejected the certificate {Subject}: it is signed by a CA in {File}, but it has none of the allowed names")]
     public static partial void CertificateNotAllowed(this ILogger logger, string subject, string file);
 
-    [LoggerMessage(26, LogLevel.Warning, "Stopping as the leader; no other member took over the leadership within {Timeout}")]
+    [LoggerMessage(26, LogLevel.Warning, "Leadership transfer did not complete within {Timeout}; shutting down anyway")]
     public static partial void StoppingAsLeader(this ILogger logger, TimeSpan timeout);
 
     [LoggerMessage(40, LogLevel.Warning,
@@ -104,6 +106,6 @@ internal static partial class LogMessages
         60, LogLevel.Warning, "Rejected the certificate {Subject} with serial number {SerialNumber}: {File} lists it as revoked")]
     public static partial void CertificateRevoked(this ILogger logger, string subject, string serialNumber, string file);
 
-    [LoggerMessage(61, LogLevel.Error, "{File} expired on {Expiry:u}: {Subject}. Renew it; connections that depend on it fail.")]
+    [LoggerMessage(61, LogLevel.Error, "{File} expired on {Expiry:u} ({Subject}); TLS connections may fail until it is renewed")]
     public static partial void CertificateExpired(this ILogger logger, string file, string subject, DateTimeOffset expiry);
 }

@@ -4,7 +4,7 @@ using Raft.Server.Options;
 
 namespace Raft.Server;
 
-/// <summary>Configures the log: one line for each message, with the time in UTC, as text or JSON.</summary>
+/// <summary>Configures logging: one line per message, with a UTC timestamp, as text or JSON.</summary>
 internal static class Logging
 {
     private const string TimestampFormat = "yyyy-MM-ddTHH:mm:ss.fffZ";
@@ -26,10 +26,10 @@ internal static class Logging
             .AddFilter("Microsoft.AspNetCore.Server.Kestrel", LogLevel.Error)
             .AddFilter("Grpc", LogLevel.Warning)
 
-            // ASP.NET Core allocates an activity for each request while this category is enabled.
+            // Disable this category, because it makes ASP.NET Core allocate an Activity for every request.
             .AddFilter("Microsoft.AspNetCore.Hosting.Diagnostics", LogLevel.None)
 
-            // gRPC logs an error when a client closes its connection. ErrorConverter logs the real errors.
+            // Suppress the error that gRPC logs whenever a client closes its connection. ErrorConverter logs the real errors.
             .AddFilter("Grpc.AspNetCore.Server.ServerCallHandler", LogLevel.None);
     }
 }

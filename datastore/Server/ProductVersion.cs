@@ -7,7 +7,7 @@ namespace Raft.Server;
 /// <summary>The versions that a member reports.</summary>
 internal static class ProductVersion
 {
-    /// <summary>Version of the etcd API that this server implements. Clients enable features depending on it.</summary>
+    /// <summary>Version of the etcd API that this server implements. Clients use it for feature detection.</summary>
     public const string EtcdApi = "3.5.21";
 
     /// <summary>Version of the etcd API that the cluster as a whole supports.</summary>

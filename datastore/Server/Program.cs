@@ -46,7 +46,7 @@ var endpoint = app.Services.GetRequiredService<PeerEndpoint>();
 var stopping = app.Lifetime.ApplicationStopping;
 stopping.Register(() =>
 {
-    // Transfers the leadership before the ports close, so that clients find the new leader immediately.
+    // Transfer leadership before the ports close, so that clients find the new leader immediately.
     if (host.Failure is null && host.Running is { } member)
     {
         member.PrepareShutdownAsync(options.ShutdownTimeout / 2).GetAwaiter().GetResult();
@@ -63,7 +63,7 @@ try
 }
 catch (OperationCanceledException) when (stopping.IsCancellationRequested)
 {
-    // The member stopped before the process started to listen.
+    // The member stopped before the process started listening.
 }
 catch (Exception error) when (error is CannotStartException or DataDirectoryException or StoreException or Raft.Consensus.InvariantViolationException
     or IOException or SocketException)

@@ -26,7 +26,7 @@ internal static class ServerApplication
     /// <exception cref="CannotStartException">The key for signed tokens cannot be used.</exception>
     public static WebApplication Build(ServerOptions options, ILogger startLogger)
     {
-        // The options contain all settings. Without this argument, the framework would watch all files below the working directory for its own.
+        // Disable configuration reloading, which would watch every file under the working directory. All settings come from ServerOptions.
         var builder = WebApplication.CreateSlimBuilder(["--hostBuilder:reloadConfigOnChange=false"]);
         builder.Logging.ClearProviders();
         Logging.Configure(builder.Logging, options);
@@ -93,7 +93,8 @@ internal static class ServerApplication
 
     private static void UseMiddleware(WebApplication app)
     {
-        // No service is scoped to a request. Creating a scope for each request would cost more than many requests themselves.
+        // Use the root service provider for all requests. There are no scoped services, and creating a scope would often cost more than
+        // serving the request.
         var requestServices = new ServiceProvidersFeature { RequestServices = app.Services };
         app.Use((context, next) =>
         {

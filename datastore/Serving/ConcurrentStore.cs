@@ -8,12 +8,13 @@ using Raft.KeyValue.Sessions;
 namespace Raft.Serving;
 
 /// <summary>
-/// A key-value store with one writer and any number of concurrent readers. Readers never wait for the writer. It wraps a
+/// A key-value store with one writer and any number of concurrent readers. Readers never wait for the writer. This class wraps a
 /// <see cref="KeyValueStore"/>, which is not thread-safe.
 /// </summary>
 /// <remarks>
-/// The members for the writer must not be called concurrently: <see cref="Begin"/>, <see cref="Commit"/>, <see cref="Reload"/>,
-/// <see cref="Revision"/>, <see cref="CompactedRevision"/> and <see cref="HasCompactionWork"/>. All others are thread-safe.
+/// The following methods and properties are reserved for the writer and must not be called concurrently: <see cref="Begin"/>,
+/// <see cref="Commit"/>, <see cref="Reload"/>, <see cref="Revision"/>, <see cref="CompactedRevision"/> and <see cref="HasCompactionWork"/>.
+/// Everything else is thread-safe.
 /// </remarks>
 public sealed class ConcurrentStore : IDisposable
 {
@@ -33,9 +34,9 @@ public sealed class ConcurrentStore : IDisposable
     private volatile bool _isDisposed;
 
     /// <summary>Opens the store. An empty store is at revision 1.</summary>
-    /// <param name="ordered">The ordered store with the data. The caller disposes of it.</param>
+    /// <param name="ordered">The ordered store that holds the data. The caller is responsible for disposing of it.</param>
     /// <param name="cacheBytes">The approximate size of the cache of current versions, in bytes.</param>
-    /// <exception cref="InvalidDataException">The data has a different format.</exception>
+    /// <exception cref="InvalidDataException">The data format is not supported.</exception>
     public ConcurrentStore(IOrderedStore ordered, long cacheBytes = DefaultCacheBytes)
     {
         _ordered = ordered;
@@ -44,10 +45,10 @@ public sealed class ConcurrentStore : IDisposable
         _auth = _store.Auth;
     }
 
-    /// <summary>The current revision. For the writer; readers use the revision of their view.</summary>
+    /// <summary>The current revision. Intended for the writer; readers use the revision of their view.</summary>
     public long Revision => _store.Revision;
 
-    /// <summary>The oldest revision that can be read, or -1 before the first compaction. For the writer.</summary>
+    /// <summary>The oldest revision that can be read, or -1 before the first compaction. Intended for the writer.</summary>
     public long CompactedRevision => _store.CompactedRevision;
 
     /// <inheritdoc cref="KeyValueStore.HasCompactionWork"/>
@@ -59,13 +60,13 @@ public sealed class ConcurrentStore : IDisposable
     /// <summary>The tokens of authenticated users.</summary>
     public TokenTable Tokens { get; } = new();
 
-    /// <summary>The numbers of executed operations, for metrics.</summary>
+    /// <summary>The counts of executed operations, for metrics.</summary>
     public OperationCounters Operations { get; } = new();
 
     /// <inheritdoc cref="KeyValueStore.Begin"/>
     public StoreTransaction Begin() => _store.Begin();
 
-    /// <summary>Writes all changes of the transaction atomically. Views that are opened afterwards contain them.</summary>
+    /// <summary>Writes all of the transaction's changes atomically. Views that are opened afterwards contain them.</summary>
     public void Commit(StoreTransaction transaction)
     {
         if (_store.Commit(transaction))
@@ -78,7 +79,8 @@ public sealed class ConcurrentStore : IDisposable
     /// <summary>Opens a view of the committed data. All readers between two commits share a view of the ordered store.</summary>
     public StoreView OpenView()
     {
-        // Reads the number of commits first. If a commit follows, the new view may lack it, so later readers must not use the view.
+        // Read the commit count before opening the view. If a commit happens concurrently, the view keeps the old count, so later readers
+        // do not reuse a view that may be stale.
         var commits = Volatile.Read(ref _commits);
         var current = Volatile.Read(ref _view);
         if (current is not null && current.Commits == commits && current.TryAcquire())
@@ -90,10 +92,10 @@ public sealed class ConcurrentStore : IDisposable
         return view;
     }
 
-    /// <summary>Reads the state again after a snapshot has replaced the content of the ordered store.</summary>
+    /// <summary>Reloads the state after a snapshot has replaced the content of the ordered store.</summary>
     /// <remarks>
-    /// Removes all tokens, because this member has not applied the commands that the snapshot includes. Some of them may have revoked
-    /// tokens.
+    /// Removes all tokens, because this member has not applied the commands that the snapshot includes. Some of those commands may have
+    /// revoked tokens.
     /// </remarks>
     public void Reload()
     {
@@ -118,7 +120,7 @@ public sealed class ConcurrentStore : IDisposable
     }
 
     /// <summary>
-    /// Offers a new view to other readers, unless another reader or a commit has replaced the current one in the meantime.
+    /// Shares a new view with other readers, unless another reader or a commit has replaced the shared view in the meantime.
     /// </summary>
     private void Share(SharedView opened, SharedView? current)
     {
@@ -129,7 +131,7 @@ public sealed class ConcurrentStore : IDisposable
         else
             current?.Release();
 
-        // Dispose may have run before the exchange.
+        // Dispose may have run before the exchange, in which case the new shared view must be released here.
         if (_isDisposed)
             Interlocked.Exchange(ref _view, null)?.Release();
     }

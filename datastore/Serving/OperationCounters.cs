@@ -5,7 +5,7 @@ using Raft.KeyValue;
 
 namespace Raft.Serving;
 
-/// <summary>Numbers of operations that this member has executed since its start, for metrics. Thread-safe.</summary>
+/// <summary>Counts the operations that this member has executed since startup, for metrics. Thread-safe.</summary>
 public sealed class OperationCounters
 {
     private long _ranges;

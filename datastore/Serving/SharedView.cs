@@ -6,7 +6,9 @@ using Raft.KeyValue.Ports;
 
 namespace Raft.Serving;
 
-/// <summary>A committed state that several views share. The last one that releases it closes the view of the ordered store.</summary>
+/// <summary>
+/// A reference-counted committed state shared by several views. Releasing the last reference closes the view of the ordered store.
+/// </summary>
 /// <param name="ordered">A view of the ordered store.</param>
 /// <param name="cache">The cache of current versions.</param>
 /// <param name="auth">The current users and roles.</param>
@@ -14,7 +16,7 @@ namespace Raft.Serving;
 internal sealed class SharedView(IOrderedReader ordered, IVersionCache cache, AuthState auth, long commits)
     : CommittedState(ordered, cache, auth)
 {
-    /// <summary>The number of references. The creator holds the first one.</summary>
+    /// <summary>The reference count. The creator holds the initial reference.</summary>
     private int _references = 1;
 
     public long Commits => commits;

@@ -15,8 +15,12 @@ namespace Raft.Serving;
 /// user's password changes. The table is kept in memory only, so clients may have to log in again after a restart. Thread-safe.
 /// </summary>
 /// <remarks>
-/// <para>Like the log, it stores hashes of the tokens.</para>
-/// <para>A grant that is applied again after a restart is as old as its command, so it does not revive an expired token.</para>
+/// <para>
+/// Like the log, the table stores only token hashes.
+/// </para>
+/// <para>
+/// A grant that is replayed after a restart keeps its original timestamp, so it does not revive an expired token.
+/// </para>
 /// </remarks>
 public sealed class TokenTable
 {
@@ -27,7 +31,7 @@ public sealed class TokenTable
     /// <summary>The number of tokens, including expired ones that have not been removed yet.</summary>
     public int Count => _tokens.Count;
 
-    /// <summary>Returns the hash of a token, for its grant.</summary>
+    /// <summary>Returns the hash that represents a token in a token grant.</summary>
     public static ByteString HashOf(string token)
     {
         Span<byte> hash = stackalloc byte[SHA256.HashSizeInBytes];
@@ -36,12 +40,12 @@ public sealed class TokenTable
     }
 
     /// <summary>
-    /// Returns the user of a token, or null if the token is unknown or has expired. A lookup extends the lifetime of the token on this
-    /// member.
+    /// Returns the user that a token belongs to, or null if the token is unknown or has expired. A lookup extends the lifetime of the token
+    /// on this member.
     /// </summary>
     /// <param name="token">The token that the client sent.</param>
     /// <param name="nowUnixMs">The current time.</param>
-    /// <param name="ttlMs">The time without use after which a token expires, in milliseconds.</param>
+    /// <param name="ttlMs">The idle time after which a token expires, in milliseconds.</param>
     public string? FindUser(string token, long nowUnixMs, long ttlMs)
     {
         Span<byte> hash = stackalloc byte[SHA256.HashSizeInBytes];
@@ -60,7 +64,7 @@ public sealed class TokenTable
         return found.User;
     }
 
-    /// <summary>Removes the tokens that were last used before a time, in Unix milliseconds.</summary>
+    /// <summary>Removes the tokens that were last used before the given time, in Unix milliseconds.</summary>
     public void RemoveUnusedSince(long unixMs)
     {
         foreach (var (key, token) in _tokens)
@@ -88,7 +92,7 @@ public sealed class TokenTable
 
     internal void Clear() => _tokens.Clear();
 
-    /// <summary>Ignores a grant with an incomplete hash, which no member proposes: other tokens could match it.</summary>
+    /// <summary>Adds a token. As a precaution, ignores a grant with a truncated hash, because other tokens could match that hash.</summary>
     private void Add(TokenGrant grant, long unixMs)
     {
         if (grant.TokenHash.Length == SHA256.HashSizeInBytes)
@@ -111,7 +115,7 @@ public sealed class TokenTable
         SHA256.HashData(bytes[..Encoding.UTF8.GetBytes(token, bytes)], hash);
     }
 
-    /// <summary>Half of the hash is sufficient to distinguish tokens.</summary>
+    /// <summary>Returns the first 128 bits of the hash, which are enough to distinguish tokens.</summary>
     private static UInt128 KeyOf(ReadOnlySpan<byte> hash) => BinaryPrimitives.ReadUInt128BigEndian(hash);
 
     private sealed class Token(string user, long lastUseUnixMs)

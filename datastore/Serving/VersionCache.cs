@@ -7,11 +7,11 @@ using Raft.Protocol;
 namespace Raft.Serving;
 
 /// <summary>
-/// Keeps recently read and written versions in memory. Each put looks up the version that it replaces, and a lookup in the cache takes a
-/// tenth of the time of a lookup in the ordered store. Thread-safe, with one writer.
+/// Keeps recently read and written versions in memory. Each put looks up the version that it replaces, and a cache lookup is ten times
+/// faster than a lookup in the ordered store. Thread-safe, with one writer.
 /// </summary>
 /// <remarks>
-/// Readers use views of earlier revisions while the writer continues. Three rules prevent them from seeing wrong versions:
+/// Readers use views of earlier revisions while the writer continues. Three rules prevent them from seeing the wrong version:
 /// <list type="number">
 /// <item>
 /// The writer updates the cache before the ordered store. A view that contains a commit thus never finds an older version here.
@@ -19,12 +19,15 @@ namespace Raft.Serving;
 /// <item>Each version is stored with the first revision at which it is known to be current. Views of earlier revisions ignore it.</item>
 /// <item>A version that a reader has found is only added if its shard has not changed since the revision of the reader's view.</item>
 /// </list>
-/// The cache does not store that a key is missing: compaction deletes tombstones without a new revision, and an earlier view must still
+/// The absence of a key is never cached: compaction deletes tombstones without a new revision, and an earlier view must still
 /// find the history of such a key.
 /// </remarks>
 internal sealed class VersionCache : IVersionCache
 {
-    /// <summary>The maximum number of shards. A shard does not use the part of the hash that selects it.</summary>
+    /// <summary>
+    /// The maximum number of shards. Shards divide the hash by this number when choosing a bucket, to discard the bits that selected the
+    /// shard.
+    /// </summary>
     public const int ShardsMax = 64;
 
     private const int ShardBytesMin = 64 * 1024;
@@ -32,12 +35,12 @@ internal sealed class VersionCache : IVersionCache
     private readonly VersionCacheShard[] _shards;
 
     /// <summary>
-    /// The latest revision that the cache knows. While a snapshot is being installed, views can have later revisions, and the cache
-    /// contains outdated versions for them.
+    /// The latest revision applied to the cache. While a snapshot is being installed, views can be at a later revision. Such views must
+    /// bypass the cache, because its entries are stale.
     /// </summary>
     private long _revision;
 
-    /// <param name="bytes">The approximate size of the cache.</param>
+    /// <param name="bytes">The approximate size of the cache, in bytes.</param>
     public VersionCache(long bytes)
     {
         var shards = (int)Math.Clamp(bytes / ShardBytesMin, 1, ShardsMax);
@@ -81,7 +84,9 @@ internal sealed class VersionCache : IVersionCache
         Volatile.Write(ref _revision, revision);
     }
 
-    /// <summary>The hash is the same in each process, so that the simulator can reproduce which versions are evicted.</summary>
+    /// <summary>
+    /// Hashes a key. The hash is deterministic across processes, so that the simulator can reproduce which versions are evicted.
+    /// </summary>
     private static int HashOf(ReadOnlySpan<byte> key) => (int)Crc32C.Compute(key);
 
     private VersionCacheShard GetShard(int hash) => _shards[(uint)hash % (uint)_shards.Length];

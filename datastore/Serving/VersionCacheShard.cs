@@ -4,13 +4,11 @@ using System.Buffers.Binary;
 
 namespace Raft.Serving;
 
-/// <summary>
-/// A part of the <see cref="VersionCache"/>: the versions of some of the keys, selected by their hash. Thread-safe.
-/// </summary>
+/// <summary>One shard of the <see cref="VersionCache"/>. Keys are assigned to shards by hash. Thread-safe.</summary>
 /// <remarks>
 /// The entries are in a ring buffer, in which new entries overwrite the oldest ones. A hash table with chaining contains the position of
-/// the newest entry of each bucket, and each entry contains the position of the next entry in its bucket. Positions never decrease, so an
-/// entry with a small position has been overwritten.
+/// the newest entry of each bucket, and each entry contains the position of the next entry in its bucket. Positions increase monotonically,
+/// so an entry has been overwritten if it is more than one buffer length behind the write position.
 /// </remarks>
 internal sealed class VersionCacheShard(int bytes)
 {
@@ -54,8 +52,8 @@ internal sealed class VersionCacheShard(int bytes)
     }
 
     /// <summary>
-    /// Adds a version from a view, unless the shard has changed since then. The change may have replaced this version, and its entry
-    /// may have been overwritten in the meantime.
+    /// Adds a version read from a view, unless the shard has changed since the view's revision. In that case the version may be stale, and
+    /// the entry for the newer version may already have been evicted.
     /// </summary>
     public void Add(int hash, ReadOnlySpan<byte> key, long revision, ReadOnlySpan<byte> version)
     {
@@ -123,7 +121,7 @@ internal sealed class VersionCacheShard(int bytes)
             Array.Fill(_buckets, None);
         }
 
-        // An entry is contiguous: if it does not fit before the end of the buffer, it begins at the start.
+        // Entries are contiguous. If this entry does not fit at the end of the buffer, wrap around to the start.
         var untilEnd = bytes - (int)(_end % bytes);
         if (untilEnd < length)
             _end += untilEnd;

@@ -2,7 +2,9 @@
 
 namespace Raft.KeyValue.Auth;
 
-/// <summary>Errors of authentication and authorization. Their kinds and texts are etcd's, which clients match.</summary>
+/// <summary>
+/// Authentication and authorization errors. The codes and messages are the same as in etcd, because clients depend on them.
+/// </summary>
 public static class AuthError
 {
     public static readonly StoreError NotEnabled = Precondition("authentication is not enabled");
@@ -10,7 +12,9 @@ public static class AuthError
     /// <summary>The user name or the password is wrong.</summary>
     public static readonly StoreError Failed = Invalid("authentication failed, invalid user ID or password");
 
-    /// <summary>The request contains a password for a user without a password. etcd returns it without a status code.</summary>
+    /// <summary>
+    /// The request specifies a password for a user that has no password. etcd returns this error with the UNKNOWN status code.
+    /// </summary>
     public static readonly StoreError NoPasswordUser =
         new(StoreErrorKind.Unknown, "auth: authentication failed, password was given for no password user");
 
@@ -44,18 +48,18 @@ public static class AuthError
     /// <summary>The role has no permission for exactly this range.</summary>
     public static readonly StoreError PermissionNotGranted = Precondition("permission is not granted to the role");
 
-    /// <summary>Authentication cannot be enabled without the user root.</summary>
+    /// <summary>Authentication cannot be enabled without the root user.</summary>
     public static readonly StoreError RootUserMissing = Precondition("root user does not exist");
 
-    /// <summary>Authentication cannot be enabled while the user root does not have the role root.</summary>
+    /// <summary>Authentication cannot be enabled while the root user does not have the root role.</summary>
     public static readonly StoreError RootRoleMissing = Precondition("root user does not have root role");
 
     /// <summary>
-    /// The change would remove the user or the role root while authentication is enabled, or the permission contains no key.
+    /// The change would remove the root user or the root role while authentication is enabled, or the permission's key range is empty.
     /// </summary>
     public static readonly StoreError InvalidManagement = Invalid("invalid auth management");
 
-    /// <summary>Maximum length of the name of a user or role, in characters. etcd has no such limit.</summary>
+    /// <summary>Maximum length of a user or role name, in characters. etcd has no such limit.</summary>
     public const int NameLengthMax = 1024;
 
     /// <summary>The name of a new user or role is too long.</summary>

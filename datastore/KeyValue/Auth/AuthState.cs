@@ -9,16 +9,16 @@ using Raft.Protocol.V1;
 
 namespace Raft.KeyValue.Auth;
 
-/// <summary>The users, the roles and their permissions at one auth revision. Immutable, and kept in memory completely.</summary>
+/// <summary>The users, the roles and their permissions at one auth revision. Immutable, and held entirely in memory.</summary>
 public sealed class AuthState
 {
     /// <summary>The name of the superuser, and of the role that permits everything.</summary>
     public const string Root = "root";
 
-    /// <summary>The combined permissions of users. They are computed when a user sends the first request.</summary>
+    /// <summary>Caches each user's combined permissions, which are computed on the user's first request.</summary>
     /// <remarks>
-    /// Concurrent requests can compute the permissions of a user twice, or replace this dictionary with one that lacks another user. Both
-    /// only cost time, so no synchronization is necessary.
+    /// No synchronization is needed. Concurrent requests may compute a user's permissions twice or drop another user's entry, but either
+    /// race only causes a recomputation.
     /// </remarks>
     private ImmutableDictionary<string, UserAccess> _access = ImmutableDictionary.Create<string, UserAccess>(StringComparer.Ordinal);
 
@@ -28,7 +28,7 @@ public sealed class AuthState
 
     public bool IsEnabled => Version.IsEnabled;
 
-    /// <summary>The auth revision. Each change of users or roles increments it.</summary>
+    /// <summary>The auth revision. Each change to users or roles increments it.</summary>
     public ulong Revision => Version.Revision;
 
     /// <summary>The names of all users, sorted.</summary>
@@ -46,11 +46,11 @@ public sealed class AuthState
     /// <summary>Returns a user, or null if it does not exist. Do not modify the record.</summary>
     public UserRecord? FindUser(string name) => UserRecords.GetValueOrDefault(name);
 
-    /// <summary>Returns the permissions of a role, or null if it does not exist. The role root has none, as in etcd 3.5.</summary>
+    /// <summary>Returns the permissions of a role, or null if it does not exist. The root role has none, as in etcd 3.5.</summary>
     public IReadOnlyList<Permission>? PermissionsOf(string role) => FindRole(role)?.Permissions;
 
     /// <summary>Checks whether the caller can read a range. Returns the error, or null.</summary>
-    /// <param name="identity">The caller, or null for an anonymous one.</param>
+    /// <param name="identity">The caller, or null if anonymous.</param>
     /// <param name="key">The first key.</param>
     /// <param name="rangeEnd">The end of the range, as in a range request.</param>
     public StoreError? CheckRead(AuthIdentity? identity, ByteString key, ByteString rangeEnd)
@@ -62,7 +62,7 @@ public sealed class AuthState
     }
 
     /// <summary>Checks whether the caller can write to a range. Returns the error, or null.</summary>
-    /// <param name="identity">The caller, or null for an anonymous one.</param>
+    /// <param name="identity">The caller, or null if anonymous.</param>
     /// <param name="key">The first key.</param>
     /// <param name="rangeEnd">The end of the range, as in a range request.</param>
     public StoreError? CheckWrite(AuthIdentity? identity, ByteString key, ByteString rangeEnd)
@@ -74,7 +74,7 @@ public sealed class AuthState
     }
 
     /// <summary>
-    /// Checks whether the caller has the role root. Returns the error, or null. As in etcd, the auth revision is not checked.
+    /// Checks whether the caller has the root role. Returns the error, or null. As in etcd, the auth revision is not checked.
     /// </summary>
     public StoreError? CheckRoot(AuthIdentity? identity) =>
         !IsEnabled ? null
@@ -93,11 +93,11 @@ public sealed class AuthState
 
     /// <summary>Checks whether the caller can write to all keys of a sorted set. Returns the error, or null.</summary>
     /// <remarks>
-    /// A user has few permitted ranges but may have very many keys under one lease. One search per range is therefore sufficient: it
-    /// continues with the first key after the range.
+    /// A user has few permitted ranges, but a lease can have a very large number of keys. The check therefore seeks once per range instead
+    /// of visiting every key: after a permitted key, it skips to the end of that key's range.
     /// </remarks>
-    /// <param name="identity">The caller, or null for an anonymous one.</param>
-    /// <param name="firstKeyFrom">Finds the first key of the set at or after a given one, or null if there is none.</param>
+    /// <param name="identity">The caller, or null if anonymous.</param>
+    /// <param name="firstKeyFrom">Returns the first key in the set at or after the given key, or null if there is none.</param>
     internal StoreError? CheckWriteAll(AuthIdentity? identity, Func<ByteString, ByteString?> firstKeyFrom)
     {
         for (var key = firstKeyFrom(ByteString.Empty); key is not null;)
@@ -112,7 +112,6 @@ public sealed class AuthState
         return null;
     }
 
-    /// <summary>Reads the users and roles.</summary>
     internal static AuthState Load(IStateReader reader, AuthVersion version)
     {
         var (users, roles) = (CreateBuilder<UserRecord>(), CreateBuilder<RoleRecord>());
@@ -160,7 +159,7 @@ public sealed class AuthState
         if (_access.TryGetValue(user, out var access))
             return access;
 
-        // Unknown names are not cached, because clients could fill the memory with them.
+        // Unknown names are not cached, because clients could exhaust memory with them.
         if (FindUser(user) is not { } record)
             return null;
         var permissions = record.Roles.SelectMany(role => FindRole(role)?.Permissions ?? []).ToList();

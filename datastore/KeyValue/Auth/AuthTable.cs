@@ -11,30 +11,31 @@ using Raft.Protocol.V1;
 namespace Raft.KeyValue.Auth;
 
 /// <summary>
-/// Changes users and roles like etcd (<c>server/auth</c> of etcd 3.5). They are stored in the same transaction as the data, so all members
-/// apply each command with the same permissions.
+/// Applies changes to users and roles with the semantics of etcd 3.5 (<c>server/auth</c>). Users and roles are stored in the same
+/// transaction as the data, so all members apply each command with the same permissions.
 /// </summary>
 internal sealed class AuthTable(Overlay overlay, AuthState state)
 {
     /// <summary>
-    /// Maximum sizes of the stored records, in bytes. Deleting a role rewrites the records of all its users, which delays other writes.
+    /// Maximum sizes of the stored user and role records, in bytes. The sizes are limited because deleting a role rewrites the record of
+    /// every user with that role, which delays other writes.
     /// </summary>
     private const int UserBytesMax = 64 * 1024;
     private const int RoleBytesMax = 1024 * 1024;
 
     private List<TokenChange>? _tokenChanges;
 
-    /// <summary>The users and roles after the commands so far.</summary>
+    /// <summary>The users and roles after the commands applied so far.</summary>
     public AuthState State { get; private set; } = state;
 
-    /// <summary>The changes of tokens by the commands so far.</summary>
+    /// <summary>The token changes made by the commands applied so far.</summary>
     public IReadOnlyList<TokenChange> TokenChanges => _tokenChanges ?? (IReadOnlyList<TokenChange>)[];
 
     /// <summary>Whether <see cref="Apply"/> can execute commands with this operation.</summary>
     public static bool IsSupported(Command.OperationOneofCase operation) => operation is
         >= Command.OperationOneofCase.AuthEnable and <= Command.OperationOneofCase.AuthRoleRevokePermission;
 
-    /// <summary>Applies a command. The permission of the caller has been checked.</summary>
+    /// <summary>Applies a command. The caller's permissions must already have been checked.</summary>
     public CommandResult Apply(Command command)
     {
         if (command.OperationCase == Command.OperationOneofCase.GrantToken)
@@ -43,7 +44,7 @@ internal sealed class AuthTable(Overlay overlay, AuthState state)
         return new(error is null ? CreateResponse(command.OperationCase) : null, error);
     }
 
-    /// <summary>Returns the response to a successful change. It contains no data.</summary>
+    /// <summary>Returns the empty response to a successful change.</summary>
     public static IMessage CreateResponse(Command.OperationOneofCase change) => change switch
     {
         Command.OperationOneofCase.AuthEnable => new AuthEnableResponse(),
@@ -76,7 +77,7 @@ internal sealed class AuthTable(Overlay overlay, AuthState state)
         _ => throw new NotSupportedException($"{command.OperationCase} does not change users or roles."),
     };
 
-    /// <summary>Has no effect if authentication is already enabled. As in etcd, the auth revision does not change.</summary>
+    /// <summary>Enables authentication unless it is already enabled. As in etcd, the auth revision does not change.</summary>
     private StoreError? Enable()
     {
         if (State.IsEnabled)
@@ -99,8 +100,8 @@ internal sealed class AuthTable(Overlay overlay, AuthState state)
     }
 
     /// <summary>
-    /// The proposer has verified the password at the given auth revision, so the command is rejected if users or roles have changed since.
-    /// The proposer also adds the token to the response, because the log contains only its hash.
+    /// Grants a token. The proposer has verified the password at the given auth revision, so the command is rejected if users or roles have
+    /// changed since. The proposer also adds the token to the response, because the log contains only its hash.
     /// </summary>
     private CommandResult GrantToken(TokenGrant grant, long unixMs)
     {
@@ -146,7 +147,10 @@ internal sealed class AuthTable(Overlay overlay, AuthState state)
         return null;
     }
 
-    /// <summary>As in etcd, this succeeds without an effect for a user that was created without a password.</summary>
+    /// <summary>
+    /// Changes a user's password and revokes the user's tokens. As in etcd, the request succeeds but sets no password if the user was
+    /// created without a password.
+    /// </summary>
     private StoreError? ChangePassword(AuthUserChangePasswordRequest request)
     {
         if (State.FindUser(request.Name) is not { } user)
@@ -164,7 +168,9 @@ internal sealed class AuthTable(Overlay overlay, AuthState state)
         return null;
     }
 
-    /// <summary>The role root can be granted even if it has not been added. Has no effect if the user already has the role.</summary>
+    /// <summary>
+    /// Grants a role to a user unless the user already has it. The root role can be granted even if it has not been created.
+    /// </summary>
     private StoreError? Grant(AuthUserGrantRoleRequest request)
     {
         if (State.FindUser(request.User) is not { } user)
@@ -204,7 +210,7 @@ internal sealed class AuthTable(Overlay overlay, AuthState state)
         return null;
     }
 
-    /// <summary>Also revokes the role from all users.</summary>
+    /// <summary>Deletes a role and revokes it from all users.</summary>
     private StoreError? DeleteRole(string name)
     {
         if (State.IsEnabled && name == AuthState.Root)
@@ -223,7 +229,9 @@ internal sealed class AuthTable(Overlay overlay, AuthState state)
         return null;
     }
 
-    /// <summary>If the role already has a permission for exactly this range, only its type changes.</summary>
+    /// <summary>
+    /// Grants a permission to a role. If the role already has a permission for exactly this range, only the permission type changes.
+    /// </summary>
     private StoreError? Grant(AuthRoleGrantPermissionRequest request)
     {
         if (request.Perm is not { } permission)

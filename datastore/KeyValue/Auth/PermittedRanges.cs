@@ -6,16 +6,16 @@ using Raft.Protocol.Etcd;
 namespace Raft.KeyValue.Auth;
 
 /// <summary>
-/// The keys that a user can read or write: the union of the ranges of all roles, as sorted disjoint ranges. A requested range must be
-/// within one of them. It can therefore span the ranges of several roles if these are adjacent.
+/// The keys that a user can read or write, as sorted, disjoint ranges merged from all of the user's roles. A request must fall within one
+/// merged range, so it can span adjacent ranges that belong to different roles.
 /// </summary>
 internal sealed class PermittedRanges
 {
     /// <summary>Ranges that neither overlap nor touch, sorted by their first key.</summary>
     private readonly List<PermittedRange> _ranges = [];
 
-    /// <param name="permissions">The permissions of all roles of the user.</param>
-    /// <param name="type">READ or WRITE. Permissions of the type READWRITE are included in both.</param>
+    /// <param name="permissions">The permissions from all of the user's roles.</param>
+    /// <param name="type">READ or WRITE. READWRITE permissions are included in either case.</param>
     public PermittedRanges(IEnumerable<Permission> permissions, Permission.Types.Type type)
     {
         var ranges = permissions
@@ -43,7 +43,7 @@ internal sealed class PermittedRanges
         return rangeEnd is [0] ? _ranges[index].IsOpen : _ranges[index].ContainsEnd(rangeEnd.Span);
     }
 
-    /// <summary>Returns the exclusive end of the range that contains a permitted key, or null if the range has no end.</summary>
+    /// <summary>Returns the exclusive end of the range that contains a permitted key, or null if the range is open-ended.</summary>
     public ByteString? EndOfRangeWith(ReadOnlySpan<byte> key) => _ranges[FindLastStartingAtOrBefore(key)].End;
 
     /// <summary>Returns the index of the only range that can contain the key, or -1.</summary>
@@ -62,7 +62,7 @@ internal sealed class PermittedRanges
         return low - 1;
     }
 
-    /// <summary>A range with an exclusive end, or without an end.</summary>
+    /// <summary>A key range that has an exclusive end or is open-ended.</summary>
     private readonly record struct PermittedRange(ByteString First, ByteString? End)
     {
         public bool IsOpen => End is null;
@@ -73,13 +73,13 @@ internal sealed class PermittedRanges
         public bool Contains(ReadOnlySpan<byte> key) => End is null || key.SequenceCompareTo(End.Span) < 0;
 
         /// <summary>
-        /// Whether a range with this exclusive end is within this one. As in etcd, the end must be greater than the first key.
+        /// Whether a request with the given exclusive end stays within this range. As in etcd, the end must be greater than the first key.
         /// </summary>
         public bool ContainsEnd(ReadOnlySpan<byte> end) =>
             First.Span.SequenceCompareTo(end) < 0 && (End is null || end.SequenceCompareTo(End.Span) <= 0);
 
         /// <summary>
-        /// Merges the next range, which must not start earlier, into this one. Returns false if there is a gap between them.
+        /// Merges the next range, which must not start earlier, into this range. Returns false if there is a gap between them.
         /// </summary>
         public bool TryMerge(PermittedRange next, out PermittedRange merged)
         {

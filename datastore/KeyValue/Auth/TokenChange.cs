@@ -5,8 +5,8 @@ using Raft.Protocol.V1;
 namespace Raft.KeyValue.Auth;
 
 /// <summary>
-/// A change of the tokens of authenticated users. Tokens are not part of the stored data: each member keeps them in memory, and updates
-/// them after it has committed the transaction.
+/// A change to the set of valid auth tokens. Tokens are not part of the stored data: each member keeps them in memory, and updates them
+/// after it has committed the transaction.
 /// </summary>
 public abstract record TokenChange
 {
@@ -15,7 +15,7 @@ public abstract record TokenChange
     }
 
     /// <summary>A user has authenticated.</summary>
-    /// <param name="Token">The user and the hash of the token.</param>
+    /// <param name="Token">The user and the token hash.</param>
     /// <param name="TimeUnixMs">The time at which the command was proposed, in Unix milliseconds.</param>
     public sealed record Granted(TokenGrant Token, long TimeUnixMs) : TokenChange;
 

@@ -15,7 +15,7 @@ internal sealed class ChangeScan(IStateReader reader) : IDisposable
 
     public ChangePosition Position => KeyLayout.PositionOf(_cursor.Key);
 
-    /// <summary>The stored change (see <see cref="StoredChange"/>). Valid until the next move.</summary>
+    /// <summary>The stored change (see <see cref="StoredChange"/>). Valid until the cursor moves.</summary>
     public ReadOnlySpan<byte> Record => _cursor.Value;
 
     /// <summary>Moves to the first change at or after a revision.</summary>

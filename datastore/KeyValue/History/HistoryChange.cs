@@ -11,7 +11,7 @@ namespace Raft.KeyValue.History;
 /// <param name="Record">The stored change (see <see cref="StoredChange"/>). It contains the replaced version, but not the new one.</param>
 internal readonly record struct HistoryChange(ChangePosition Position, ReadOnlyMemory<byte> Record)
 {
-    /// <summary>The version that a put has created. <see cref="HistoryVersions"/> finds it.</summary>
+    /// <summary>The version created by a put. Set by <see cref="HistoryVersions"/>.</summary>
     public ReadOnlyMemory<byte> Version { get; init; }
 
     public ReadOnlySpan<byte> Key => new StoredChange(Record.Span).Key;
@@ -19,7 +19,7 @@ internal readonly record struct HistoryChange(ChangePosition Position, ReadOnlyM
     public bool IsDelete => new StoredChange(Record.Span).IsDelete;
 
     /// <summary>Creates the event for watchers.</summary>
-    /// <param name="compacted">The compacted revision. Events up to this revision have no previous pair.</param>
+    /// <param name="compacted">The compacted revision. Events up to this revision have no previous key-value pair.</param>
     public StoreEvent ToEvent(IStateReader reader, long compacted) =>
         IsDelete ? ToDeleteEvent(reader, compacted) : ToPutEvent(reader, compacted);
 
@@ -39,8 +39,8 @@ internal readonly record struct HistoryChange(ChangePosition Position, ReadOnlyM
     }
 
     /// <summary>
-    /// Returns the pair of the key at the previous revision. This is the replaced version, unless the same revision has already changed the
-    /// key before. As in etcd, compacted pairs are omitted, even if they are still on disk.
+    /// Returns the key-value pair as of the previous revision. This is the replaced version, unless the key was changed more than once in
+    /// the same revision. As in etcd, compacted pairs are omitted even if they are still on disk.
     /// </summary>
     private ReadOnlyMemory<byte> GetPrevious(IStateReader reader, long compacted)
     {

@@ -8,8 +8,8 @@ using Raft.KeyValue.Reading;
 namespace Raft.KeyValue.History;
 
 /// <summary>
-/// Finds the versions that puts in the history have created. A change contains only the version that it replaced, so the created version is
-/// in the next change of the same key, unless it is still the current version.
+/// Finds the version that each put in the history created. A change contains only the version that it replaced, so the created version is
+/// in the next change to the same key, unless it is still the current version.
 /// </summary>
 /// <remarks>
 /// The algorithm therefore processes the changes backwards and remembers the replaced version of each key. For the last put of each key, it
@@ -18,18 +18,21 @@ namespace Raft.KeyValue.History;
 /// </remarks>
 internal sealed class HistoryVersions
 {
-    /// <summary>Number of changes that can be read in the time of one lookup (measured: 0.25 and 36 µs), with a margin.</summary>
+    /// <summary>
+    /// The number of changes that can be scanned in the time that one lookup takes. A conservative value: the measured times are 0.25 µs
+    /// per change and 36 µs per lookup.
+    /// </summary>
     private const int ChangesPerLookup = 64;
 
-    /// <summary>The version that the next change of each key has replaced.</summary>
+    /// <summary>For each key, the version that its next change replaced.</summary>
     private readonly Dictionary<ByteString, ReadOnlyMemory<byte>> _replacedByNext = new(KeyComparer.Instance);
 
-    /// <summary>The index of the last put of each key whose version has not been found yet.</summary>
+    /// <summary>For each key, the index of its last put, as long as the version created by that put has not been found.</summary>
     private readonly Dictionary<ByteString, int> _missing = new(KeyComparer.Instance);
 
-    /// <summary>Sets <see cref="HistoryChange.Version"/> of all puts.</summary>
-    /// <param name="changes">Consecutive changes of the history, except for changes of other keys.</param>
-    /// <param name="scan">The position after the changes. This method moves it.</param>
+    /// <summary>Sets <see cref="HistoryChange.Version"/> on every put.</summary>
+    /// <param name="changes">The changes in history order. Changes that no watcher needs may be omitted.</param>
+    /// <param name="scan">A scan positioned after the last change. This method advances the scan.</param>
     /// <exception cref="InvalidDataException">A version is missing.</exception>
     public void Find(Span<HistoryChange> changes, ChangeScan scan, IStateReader reader)
     {
@@ -57,7 +60,7 @@ internal sealed class HistoryVersions
             ref var replaced = ref CollectionsMarshal.GetValueRefOrAddDefault(replacedByNext, change.Key, out _);
             if (change.IsDelete)
             {
-                // The event of a delete does not contain a new pair.
+                // A delete event has no new version to find.
             }
             else if (IsCreatedBy(change, replaced.Span))
             {
@@ -69,7 +72,7 @@ internal sealed class HistoryVersions
             }
             else if (!missing.TryAdd(change.Key, i))
             {
-                // The next change of the key is not among the given ones, because no watcher needs it.
+                // The next change to this key was filtered out because no watcher needs it, so fall back to a lookup.
                 SetVersion(ref change, LookUp(reader, change));
             }
 

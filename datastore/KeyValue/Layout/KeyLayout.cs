@@ -6,39 +6,39 @@ using System.Text;
 namespace Raft.KeyValue.Layout;
 
 /// <summary>
-/// The keys of the ordered store. The first byte selects the keyspace; numbers are big-endian, so that they sort correctly.
+/// The key layout of the ordered store. The first byte selects the keyspace; numbers are big-endian, so that they sort correctly.
 /// </summary>
 /// <remarks>
 /// <code>
-///   H  main revision, sub revision               history: each change of a key, with the version that it replaced
+///   H  main revision, sub revision               history: each change to a key, with the version that it replaced
 ///   k  user key                                  the current version of each key
-///   i  escaped user key, main and sub revision   index of the history: every 16th change of a key
+///   i  escaped user key, main and sub revision   history index: every 16th change to a key
 ///   m  name                                      the state record, alarms, the enabled downgrade
-///   n  name                                      values of the member: applied index, configuration, members
+///   n  name                                      node metadata: applied index, configuration, members
 ///   s  session                                   client sessions
-///   a  session, sequence                         stored responses of sessions
-///   e  unix ms, session                          expiry index of the sessions
+///   a  session, sequence                         stored session responses
+///   e  unix ms, session                          session expiry index
 ///   l  lease                                     time to live of each lease
 ///   L  lease, user key                           keys that are attached to a lease
 ///   u  u or r, name                              users and roles
 /// </code>
 /// <para>
 /// Current versions are separate from the history. Reading a key is therefore a single lookup, which a Bloom filter answers for missing
-/// keys, and a range scan visits each key once, regardless of the number of its versions. In return, a replaced version is written a
+/// keys, and a range scan visits each key once, however many versions it has. The trade-off is that a replaced version is written a
 /// second time, to the history.
 /// </para>
 /// <para>
 /// The history is an undo log: a version contains the position of the change that created it, and that change contains the previous
 /// version. The versions of a key thus form a linked list, starting with the current one. The index limits the number of steps to an old
-/// version. Because the history grows only at its end, writing and compacting it costs the ordered store half as much as a history that
+/// version. Because the history is append-only, writing and compacting it costs the ordered store half as much as a history that
 /// is sorted by key.
 /// </para>
 /// <para>
-/// The history has the smallest first byte. Files that RocksDB flushes span from the oldest change in them to the last key, so the older
-/// part of the history does not overlap with them, and compactions of RocksDB do not rewrite it.
+/// The history keyspace sorts first. Each file that RocksDB flushes therefore starts at a recent change, so the older
+/// part of the history does not overlap with new files, and RocksDB compactions do not rewrite it.
 /// </para>
 /// <para>
-/// A deleted key has a tombstone in <c>k</c>, as the start of its linked list, until the deletion is compacted.
+/// A deleted key has a tombstone in <c>k</c>, as the head of its linked list, until the deletion is compacted.
 /// </para>
 /// </remarks>
 internal static class KeyLayout
@@ -65,16 +65,16 @@ internal static class KeyLayout
     /// <summary>The key of <see cref="StoreState"/>.</summary>
     public static readonly ReadOnlyMemory<byte> State = "mstate"u8.ToArray();
 
-    /// <summary>The prefix of active alarms, followed by the type and the member ID.</summary>
+    /// <summary>The key prefix for active alarms. It is followed by the alarm type and the member ID.</summary>
     public static readonly ReadOnlyMemory<byte> AlarmPrefix = "malarm/"u8.ToArray();
 
-    /// <summary>The key of the enabled downgrade. Its value is the target version.</summary>
+    /// <summary>The key that stores the target version while a downgrade is enabled.</summary>
     public static readonly ReadOnlyMemory<byte> Downgrade = "mdowngrade"u8.ToArray();
 
-    /// <summary>The prefix of users, followed by the name.</summary>
+    /// <summary>The key prefix for users. It is followed by the user name.</summary>
     public static readonly ReadOnlyMemory<byte> UserPrefix = "uu"u8.ToArray();
 
-    /// <summary>The prefix of roles, followed by the name.</summary>
+    /// <summary>The key prefix for roles. It is followed by the role name.</summary>
     public static readonly ReadOnlyMemory<byte> RolePrefix = "ur"u8.ToArray();
 
     /// <summary>Returns the exclusive end of a keyspace.</summary>
@@ -91,8 +91,8 @@ internal static class KeyLayout
     public static int IndexLength(ReadOnlySpan<byte> userKey) => 1 + userKey.Length + userKey.Count(Escape) + 2 + PositionLength;
 
     /// <summary>
-    /// Zero bytes of the user key are escaped (00 becomes 00 FF), and 00 00 terminates it. The terminator sorts before any continuation of
-    /// the key, so the encoded keys sort by user key first and by position second.
+    /// Writes a history index key. Zero bytes in the user key are escaped (00 becomes 00 FF), and 00 00 terminates the key. The terminator
+    /// sorts before any continuation of the key, so the encoded keys sort by user key first and by position second.
     /// </summary>
     public static void WriteIndex(Span<byte> target, ReadOnlySpan<byte> userKey, ChangePosition position)
     {
@@ -130,7 +130,7 @@ internal static class KeyLayout
         return key;
     }
 
-    /// <summary>Returns the position at the end of a key of the history or its index.</summary>
+    /// <summary>Decodes the position at the end of a history key or history index key.</summary>
     public static ChangePosition PositionOf(ReadOnlySpan<byte> key)
     {
         var position = key[^PositionLength..];

@@ -4,15 +4,15 @@ using System.Buffers.Binary;
 
 namespace Raft.KeyValue.Layout;
 
-/// <summary>The common state of all client sessions.</summary>
+/// <summary>The state shared by all client sessions.</summary>
 /// <param name="ClockUnixMs">
-/// The clock of the state machine: the latest time of any applied command, so it is the same on all members. It goes back only if it was
-/// far ahead (see <see cref="Sessions.SessionTable"/>).
+/// The session clock: the latest timestamp of any applied command, and therefore the same on all members. The clock moves backwards only to
+/// correct a large forward jump (see <see cref="Sessions.SessionTable"/>).
 /// </param>
 /// <param name="LastId">The most recent session ID.</param>
 /// <param name="Count">The number of stored sessions, including expired ones that have not been deleted yet.</param>
-/// <param name="ResponseBytes">The size of the stored responses of all sessions, in bytes.</param>
-/// <param name="NextExpiryUnixMs">The first time in the expiry index. Until then, no session can expire.</param>
+/// <param name="ResponseBytes">The total size of the stored responses across all sessions, in bytes.</param>
+/// <param name="NextExpiryUnixMs">The earliest time in the expiry index. No session can expire before this time.</param>
 internal readonly record struct SessionState(long ClockUnixMs, ulong LastId, int Count, long ResponseBytes, long NextExpiryUnixMs)
 {
     public const int EncodedLength = 36;

@@ -5,7 +5,7 @@ using Raft.KeyValue.Ports;
 
 namespace Raft.KeyValue.Layout;
 
-/// <summary>The types of alarms that are active on any member. Each write checks them.</summary>
+/// <summary>The alarm types that are active on at least one member. They are checked on every write.</summary>
 [Flags]
 internal enum ActiveAlarms : byte
 {
@@ -14,7 +14,7 @@ internal enum ActiveAlarms : byte
     Corrupt = 2,
 }
 
-/// <summary>The state record: everything that most commands need to know about the store, in one value.</summary>
+/// <summary>The state record: a single value that holds the store metadata needed by most commands.</summary>
 /// <param name="CompactedRevision">The oldest revision that can be read, or -1 before the first compaction.</param>
 /// <param name="NextCompaction">
 /// The first change that <see cref="Writing.Compaction"/> has not processed yet. It differs between members, so responses must not depend
@@ -26,7 +26,7 @@ internal enum ActiveAlarms : byte
 internal readonly record struct StoreState(
     long Revision, long CompactedRevision, ChangePosition NextCompaction, ActiveAlarms Alarms, SessionState Sessions, AuthVersion Auth)
 {
-    /// <summary>The version of <see cref="KeyLayout"/> and all records. Increment it with each incompatible change.</summary>
+    /// <summary>The format version of <see cref="KeyLayout"/> and all records. Increment it with each incompatible change.</summary>
     private const byte Format = 3;
 
     private const int SessionsOffset = 30;

@@ -3,8 +3,8 @@
 namespace Raft.KeyValue.Layout;
 
 /// <summary>
-/// Reads a change of the history without copying it. The record consists of a byte with flags, followed by the replaced version, which
-/// also contains the key. If the change did not replace a version, the key follows instead.
+/// Reads a history record without copying it. The record consists of a flags byte, followed by the replaced version, which also contains
+/// the key. If the change did not replace a version, the key follows instead.
 /// </summary>
 internal readonly ref struct StoredChange
 {
@@ -26,7 +26,7 @@ internal readonly ref struct StoredChange
     /// <summary>Whether the change deleted the key. Otherwise, it was a put.</summary>
     public bool IsDelete => (_flags & DeleteFlag) != 0;
 
-    /// <summary>Whether the index of the history contains the change.</summary>
+    /// <summary>Whether the history index contains the change.</summary>
     public bool IsIndexed => (_flags & IndexedFlag) != 0;
 
     /// <summary>
@@ -37,7 +37,7 @@ internal readonly ref struct StoredChange
 
     public ReadOnlySpan<byte> Key => (_flags & ReplacesFlag) != 0 ? new StoredPair(StoredVersion.PairOf(_content)).Key : _content;
 
-    /// <summary>Returns <see cref="Replaced"/> as memory.</summary>
+    /// <summary>Returns <see cref="Replaced"/> as a slice of the record, without copying it.</summary>
     public static ReadOnlyMemory<byte> ReplacedBy(ReadOnlyMemory<byte> record) =>
         new StoredChange(record.Span).Replaced.IsEmpty ? default : record[1..];
 

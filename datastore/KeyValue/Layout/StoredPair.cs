@@ -6,8 +6,8 @@ using PairMessage = Raft.Protocol.Etcd.KeyValue;
 namespace Raft.KeyValue.Layout;
 
 /// <summary>
-/// Reads an encoded pair without copying it. The encoding is that of the protobuf message <c>mvccpb.KeyValue</c>, with the fields in the
-/// order of their numbers and without default values.
+/// Reads an encoded key-value pair without copying it. The pair is encoded as an <c>mvccpb.KeyValue</c> protobuf message, with the fields
+/// in field-number order and default values omitted.
 /// </summary>
 internal readonly ref struct StoredPair
 {
@@ -33,7 +33,7 @@ internal readonly ref struct StoredPair
                 case ModRevisionTag: ModRevision = (long)number; break;
                 case VersionTag: Version = (long)number; break;
                 case LeaseTag: Lease = (long)number; break;
-                default: throw new InvalidDataException($"A stored pair contains an unknown field with tag {tag}.");
+                default: throw new InvalidDataException($"A stored key-value pair contains an unknown field with tag {tag}.");
             }
         }
     }
@@ -50,7 +50,7 @@ internal readonly ref struct StoredPair
 
     public long Lease { get; }
 
-    /// <summary>Creates the message of etcd's API.</summary>
+    /// <summary>Converts the key-value pair to an etcd API message.</summary>
     public PairMessage ToMessage(bool keyOnly = false) => new()
     {
         Key = ByteString.CopyFrom(Key),
@@ -66,7 +66,7 @@ internal readonly ref struct StoredPair
         BytesLength(key) + NumberLength(createRevision) + NumberLength(modRevision) + NumberLength(version) + BytesLength(value)
         + NumberLength(lease);
 
-    /// <summary>Writes the pair to a span with a length of <see cref="EncodedLength"/>.</summary>
+    /// <summary>Writes the key-value pair to a span with a length of <see cref="EncodedLength"/>.</summary>
     public static void Encode(
         Span<byte> target, ReadOnlySpan<byte> key, long createRevision, long modRevision, long version, ReadOnlySpan<byte> value,
         long lease)
@@ -126,13 +126,13 @@ internal readonly ref struct StoredPair
             }
         }
 
-        throw new InvalidDataException("A stored pair ends within a number.");
+        throw new InvalidDataException("A stored key-value pair contains a truncated varint.");
     }
 
     private static ReadOnlySpan<byte> Take(scoped ref ReadOnlySpan<byte> source, ulong length)
     {
         if (length > (ulong)source.Length)
-            throw new InvalidDataException("A stored pair ends within a field.");
+            throw new InvalidDataException("A stored key-value pair contains a truncated field.");
         var taken = source[..(int)length];
         source = source[(int)length..];
         return taken;

@@ -5,8 +5,8 @@ using System.Buffers.Binary;
 namespace Raft.KeyValue.Layout;
 
 /// <summary>
-/// A version of a key: the encoded pair, followed by a trailer that is necessary to find earlier versions. A tombstone, the version of a
-/// deleted key, contains a pair with only the key and the revision of the delete.
+/// A version of a key: the encoded key-value pair, followed by a trailer that is used to find earlier versions. The version of a deleted
+/// key is a tombstone, whose pair contains only the key and the revision of the deletion.
 /// </summary>
 /// <remarks>
 /// <code>
@@ -17,7 +17,7 @@ namespace Raft.KeyValue.Layout;
 internal static class StoredVersion
 {
     /// <summary>
-    /// The index of the history contains every 16th change of a key. It limits the number of steps to a historical version.
+    /// Every 16th change to a key is added to the history index. This bounds the number of steps needed to reach a historical version.
     /// </summary>
     public const int IndexInterval = 16;
 
@@ -39,7 +39,7 @@ internal static class StoredVersion
     public static ChangePosition PositionOf(ReadOnlySpan<byte> version) =>
         new(new StoredPair(PairOf(version)).ModRevision, BinaryPrimitives.ReadInt32BigEndian(version[^TrailerLength..]));
 
-    /// <summary>Completes a version that already contains the pair.</summary>
+    /// <summary>Writes the trailer of a version whose key-value pair has already been encoded.</summary>
     public static void WriteTrailer(Span<byte> version, int sub, int age, bool isTombstone)
     {
         BinaryPrimitives.WriteInt32BigEndian(version[^TrailerLength..], sub);

@@ -10,15 +10,15 @@ using Raft.Protocol.Etcd;
 namespace Raft.KeyValue.Leases;
 
 /// <summary>
-/// The leases and their keys, as each member stores them. Expiry times are not stored: only the leader measures time, and it revokes
-/// expired leases through the log (etcd's lessor).
+/// Stores the leases and their attached keys on every member. Expiry times are not stored: as with etcd's lessor, only the leader tracks
+/// expiry, and it revokes expired leases through the log.
 /// </summary>
 internal static class LeaseTable
 {
-    /// <summary>Maximum time to live, in seconds (<c>MaxLeaseTTL</c> in etcd's lessor).</summary>
+    /// <summary>Maximum TTL, in seconds (<c>MaxLeaseTTL</c> in etcd's lessor).</summary>
     public const long LargestTtl = 9_000_000_000;
 
-    /// <summary>Creates a lease. The proposer has set its ID and enforced the minimum time to live.</summary>
+    /// <summary>Creates a lease. The proposer has already assigned the lease ID and enforced the minimum TTL.</summary>
     public static StoreError? Grant(Overlay overlay, LeaseGrantRequest request)
     {
         if (request.ID == 0)
@@ -46,11 +46,11 @@ internal static class LeaseTable
 
     public static bool Exists(IStateReader reader, long id) => Ttl(reader, id) is not null;
 
-    /// <summary>Returns the granted time to live in seconds, or null if the lease does not exist.</summary>
+    /// <summary>Returns the granted TTL in seconds, or null if the lease does not exist.</summary>
     public static long? Ttl(IStateReader reader, long id) =>
         reader.TryGet(KeyLayout.LeaseKey(id), out var ttl) ? BinaryPrimitives.ReadInt64BigEndian(ttl.Span) : null;
 
-    /// <summary>Returns the keys of a lease in order, up to a maximum number and total size.</summary>
+    /// <summary>Returns the keys attached to a lease in key order, up to a maximum count and total size.</summary>
     public static List<byte[]> Keys(IStateReader reader, long id, int maxKeys = int.MaxValue, long maxBytes = long.MaxValue)
     {
         var keys = new List<byte[]>();
@@ -68,7 +68,7 @@ internal static class LeaseTable
         return keys;
     }
 
-    /// <summary>Returns the first key of a lease at or after a given one, or null if there is none.</summary>
+    /// <summary>Returns the first key attached to the lease at or after the given key, or null if there is none.</summary>
     public static ByteString? FirstKey(IForwardCursor cursor, long id, ByteString from)
     {
         var first = KeyLayout.AttachedKey(id, from.Span);
@@ -76,7 +76,7 @@ internal static class LeaseTable
         return cursor.SeekAtOrAfter(first) && cursor.Key.StartsWith(prefix) ? ByteString.CopyFrom(cursor.Key[prefix.Length..]) : null;
     }
 
-    /// <summary>Returns the number of keys of a lease, counted up to a maximum.</summary>
+    /// <summary>Counts the keys attached to a lease, stopping at the given maximum.</summary>
     public static int CountKeys(IStateReader reader, long id, int max)
     {
         var count = 0;

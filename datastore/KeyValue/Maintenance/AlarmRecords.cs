@@ -21,7 +21,7 @@ internal static class AlarmRecords
         return key;
     }
 
-    /// <summary>Returns the active alarms of a type, or all if the type is NONE.</summary>
+    /// <summary>Returns the active alarms of a type, or all alarms if the type is NONE.</summary>
     public static List<AlarmMember> List(IStateReader reader, AlarmType type)
     {
         var alarms = new List<AlarmMember>();

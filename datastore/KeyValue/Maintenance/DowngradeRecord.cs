@@ -9,8 +9,8 @@ using Raft.Protocol.Etcd;
 namespace Raft.KeyValue.Maintenance;
 
 /// <summary>
-/// The enabled downgrade, if any. The server validates the target version before it proposes the command, because the result depends on
-/// the software version of the member.
+/// Stores the target version of the enabled downgrade, if any. The server validates the target before proposing the command, because the
+/// valid targets depend on the member's software version.
 /// </summary>
 internal static class DowngradeRecord
 {
@@ -18,7 +18,7 @@ internal static class DowngradeRecord
         ? new DowngradeInfo { Enabled = true, TargetVersion = Encoding.UTF8.GetString(target.Span) }
         : new DowngradeInfo();
 
-    /// <summary>Enables or cancels a downgrade. Returns an error if the current state does not permit it.</summary>
+    /// <summary>Enables or cancels a downgrade. Returns an error if the current state does not permit the request.</summary>
     public static StoreError? Apply(Overlay overlay, DowngradeRequest request)
     {
         var isEnabled = overlay.TryGet(KeyLayout.Downgrade.Span, out _);

@@ -8,13 +8,13 @@ using Raft.Protocol;
 namespace Raft.KeyValue.Maintenance;
 
 /// <summary>
-/// A hash of all pairs that can be read from the compacted revision to the hashed one, each together with the revision that replaced it,
-/// if the hashed revision includes the replacement. It is the same on all members, regardless of later revisions and of the progress of
-/// compaction.
+/// Hashes all key-value pairs that are readable between the compacted revision and the requested revision. If a pair was replaced within
+/// that range, the replacing revision is hashed with it. The hash is the same on all members, regardless of later revisions and compaction
+/// progress.
 /// </summary>
 /// <remarks>
-/// The hash is a sum, which does not depend on the order of the pairs. A pair can be a current version on one member and part of the
-/// history on another one, so members read the same pairs in different order.
+/// The hash is a sum so that it is independent of order. Members may read the same key-value pairs in a different order, because a pair can
+/// be the current version on one member and already part of the history on another.
 /// </remarks>
 internal static class HistoryHash
 {
@@ -43,8 +43,8 @@ internal static class HistoryHash
     }
 
     /// <summary>
-    /// Returns 0 for tombstones and for pairs that no reader could see: those after the hashed revision, and those that their own revision
-    /// replaced.
+    /// Hashes one version. Returns 0 for tombstones and for versions that no reader could see, because they were created after the
+    /// requested revision or were created and replaced within the same revision.
     /// </summary>
     private static ulong HashOf(ReadOnlySpan<byte> version, long replacedAt, long revision)
     {
@@ -59,7 +59,7 @@ internal static class HistoryHash
         return Mix(Crc32C.Append(Crc32C.Compute(pair), end));
     }
 
-    /// <summary>Distributes the checksum over 64 bits (finalizer of SplitMix64; Steele, Lea and Flood, OOPSLA 2014).</summary>
+    /// <summary>Spreads the checksum over 64 bits (finalizer of SplitMix64; Steele, Lea and Flood, OOPSLA 2014).</summary>
     private static ulong Mix(ulong checksum)
     {
         checksum += 0x9E3779B97F4A7C15;

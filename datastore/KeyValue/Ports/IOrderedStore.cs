@@ -3,15 +3,15 @@
 namespace Raft.KeyValue.Ports;
 
 /// <summary>
-/// The storage of the state machine: a sorted map of byte strings with atomic batches. Keys are compared as unsigned bytes. There is one
-/// writer at a time; reads can be concurrent.
+/// The storage backend of the state machine: a sorted map of byte strings with atomic batches. Keys are compared as unsigned bytes. There
+/// is one writer at a time; reads can be concurrent.
 /// </summary>
 public interface IOrderedStore : IOrderedReader
 {
     /// <summary>Opens a view of the current content. It can be used from any thread.</summary>
     IOrderedReader OpenView();
 
-    /// <summary>Writes a batch atomically. After a crash, the store contains all batches up to some point, and none after it.</summary>
+    /// <summary>Writes a batch atomically. After a crash, the store contains all batches up to some point, and no later batches.</summary>
     void Write(OrderedBatch batch);
 }
 
@@ -20,16 +20,16 @@ public interface IOrderedReader : IDisposable
     /// <summary>Returns a copy of the value, or null if the key does not exist.</summary>
     byte[]? Get(ReadOnlySpan<byte> key);
 
-    /// <summary>Opens a cursor over the current content. Move it before reading from it.</summary>
+    /// <summary>Opens a cursor over the current content. Position the cursor before reading from it.</summary>
     IOrderedCursor OpenCursor();
 }
 
-/// <summary>Iterates over the keys in order. <see cref="Key"/> and <see cref="Value"/> are valid until the next move.</summary>
+/// <summary>Iterates over the keys in order. <see cref="Key"/> and <see cref="Value"/> are valid until the cursor moves.</summary>
 public interface IOrderedCursor : IDisposable
 {
     /// <summary>
-    /// The number of deleted entries that the store has read and skipped since the cursor was opened. Call it on the thread that moves the
-    /// cursor.
+    /// The number of deleted entries that the store has read and skipped since the cursor was opened. Read this property on the thread that
+    /// moves the cursor.
     /// </summary>
     long SkippedEntries => 0;
 
@@ -37,10 +37,10 @@ public interface IOrderedCursor : IDisposable
 
     ReadOnlySpan<byte> Value { get; }
 
-    /// <summary>Moves to the first key that is equal to or greater than the given one. Returns false if there is none.</summary>
+    /// <summary>Moves to the first key that is greater than or equal to the given key. Returns false if there is none.</summary>
     bool SeekAtOrAfter(ReadOnlySpan<byte> key);
 
-    /// <summary>Moves to the last key that is equal to or less than the given one. Returns false if there is none.</summary>
+    /// <summary>Moves to the last key that is less than or equal to the given key. Returns false if there is none.</summary>
     bool SeekAtOrBefore(ReadOnlySpan<byte> key);
 
     /// <summary>Moves to the next key. Returns false if there is none.</summary>

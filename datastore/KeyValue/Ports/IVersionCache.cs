@@ -3,22 +3,22 @@
 namespace Raft.KeyValue.Ports;
 
 /// <summary>
-/// A cache of current versions, in addition to the ordered store. The implementation must be thread-safe, because views use it too.
-/// Keys have the format of the ordered store, and all of them belong to the keyspace of current versions.
+/// A cache of current versions in front of the ordered store. Implementations must be thread-safe, because views also use the cache. All
+/// keys are ordered-store keys from the keyspace of current versions.
 /// </summary>
 internal interface IVersionCache
 {
-    /// <summary>Returns the version that a view at the given revision contains, or null if the cache does not know it.</summary>
+    /// <summary>Returns the version that is visible at the given revision, or null on a cache miss.</summary>
     byte[]? Get(ReadOnlySpan<byte> key, long revision);
 
-    /// <summary>Offers a version that a view at the given revision has read from the ordered store.</summary>
+    /// <summary>Caches a version that a view at the given revision read from the ordered store. The cache may ignore the version.</summary>
     void Add(ReadOnlySpan<byte> key, long revision, ReadOnlySpan<byte> version);
 
-    /// <summary>Applies a batch, before it is written to the ordered store.</summary>
+    /// <summary>Applies a batch to the cache. Must be called before the batch is written to the ordered store.</summary>
     /// <param name="batch">The batch. Writes in other keyspaces are ignored.</param>
     /// <param name="revision">The revision after the batch.</param>
     void Update(OrderedBatch batch, long revision);
 
-    /// <summary>Removes all versions, after the content of the ordered store has been replaced.</summary>
+    /// <summary>Clears the cache after the content of the ordered store has been replaced.</summary>
     void Reset(long revision);
 }

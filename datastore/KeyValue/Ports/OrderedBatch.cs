@@ -11,7 +11,7 @@ public sealed class OrderedBatch
 
     public IReadOnlyList<OrderedWrite> Writes => _writes;
 
-    /// <summary>The writes, for fast iteration. Valid until the next change of the batch.</summary>
+    /// <summary>The writes, for fast iteration. Valid until the batch is modified.</summary>
     public ReadOnlySpan<OrderedWrite> Span => CollectionsMarshal.AsSpan(_writes);
 
     internal int Count => _writes.Count;
@@ -43,8 +43,8 @@ public sealed class OrderedBatch
         CollectionsMarshal.AsSpan(_writes).Sort(static (left, right) => left.Key.Span.SequenceCompareTo(right.Key.Span));
 
     /// <summary>
-    /// Sorts a large batch. Large batches are mostly range deletes, whose writes are already sorted within each keyspace (the first byte
-    /// of a key).
+    /// Sorts a large batch one keyspace at a time. Large batches are mostly range deletes, whose writes are already sorted within each
+    /// keyspace (the first byte of a key).
     /// </summary>
     internal void SortManyByKey()
     {
@@ -81,7 +81,7 @@ public enum OrderedWriteKind : byte
     DeleteRange,
 }
 
-/// <summary>A write of a batch.</summary>
+/// <summary>A single write in a batch.</summary>
 /// <param name="Key">The key, or the start of a range.</param>
 /// <param name="Value">The value, or the exclusive end of a range.</param>
 public readonly record struct OrderedWrite(OrderedWriteKind Kind, ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> Value);

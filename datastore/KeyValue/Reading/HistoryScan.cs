@@ -12,7 +12,7 @@ internal sealed class HistoryScan(IStateReader reader, KeyRange range, long revi
 {
     private readonly VersionScan _current = new(reader, range);
 
-    /// <summary>The version at the revision, or empty if that is the current one.</summary>
+    /// <summary>The version at the requested revision, or empty if the key has not changed since then.</summary>
     private ReadOnlyMemory<byte> _historical;
 
     public ReadOnlySpan<byte> Pair => StoredVersion.PairOf(_historical.IsEmpty ? _current.Version : _historical.Span);

@@ -2,12 +2,12 @@
 
 namespace Raft.KeyValue.Reading;
 
-/// <summary>Iterates over the pairs of a range in key order, as of one revision.</summary>
+/// <summary>Iterates over the key-value pairs of a range in key order, as of one revision.</summary>
 internal interface IPairScan : IDisposable
 {
-    /// <summary>The encoded pair. Valid until the next move.</summary>
+    /// <summary>The encoded key-value pair. Valid until the cursor moves.</summary>
     ReadOnlySpan<byte> Pair { get; }
 
-    /// <summary>Moves to the next pair. Returns false if there is none.</summary>
+    /// <summary>Moves to the next key-value pair. Returns false if there is none.</summary>
     bool MoveNext();
 }

@@ -15,7 +15,9 @@ internal interface IStateReader
     IForwardCursor OpenCursor();
 }
 
-/// <summary>Iterates over the keys in ascending order. <see cref="Key"/> and <see cref="Value"/> are valid until the next move.</summary>
+/// <summary>
+/// Iterates over the keys in ascending order. <see cref="Key"/> and <see cref="Value"/> are valid until the cursor moves.
+/// </summary>
 internal interface IForwardCursor : IDisposable
 {
     ReadOnlySpan<byte> Key { get; }
@@ -25,7 +27,7 @@ internal interface IForwardCursor : IDisposable
     /// <inheritdoc cref="Ports.IOrderedCursor.SkippedEntries"/>
     long SkippedEntries { get; }
 
-    /// <summary>Moves to the first key that is equal to or greater than the given one. Returns false if there is none.</summary>
+    /// <summary>Moves to the first key that is greater than or equal to the given key. Returns false if there is none.</summary>
     bool SeekAtOrAfter(ReadOnlySpan<byte> key);
 
     /// <summary>Moves to the next key. Returns false if there is none.</summary>

@@ -7,7 +7,7 @@ namespace Raft.KeyValue.Reading;
 
 /// <summary>
 /// The keys that a request selects with <c>key</c> and <c>range_end</c>. As in etcd, an empty end selects a single key, and an end of one
-/// zero byte selects all keys from the first one.
+/// zero byte selects all keys greater than or equal to <c>key</c>.
 /// </summary>
 internal readonly ref struct KeyRange
 {
@@ -19,7 +19,7 @@ internal readonly ref struct KeyRange
         _end = end;
     }
 
-    /// <summary>The first key, or the only one.</summary>
+    /// <summary>The first key in the range.</summary>
     public ReadOnlySpan<byte> First { get; }
 
     /// <summary>The exclusive end, unless <see cref="IsSingleKey"/> or <see cref="IsOpen"/> is true.</summary>

@@ -9,7 +9,7 @@ internal static class PairLookup
 {
     private const int StackLimit = 256;
 
-    /// <summary>Finds the current pair of a key with a single lookup. Returns false if the key does not exist.</summary>
+    /// <summary>Finds the current key-value pair for a key with a single lookup. Returns false if the key does not exist.</summary>
     public static bool TryGetCurrent(IStateReader reader, ReadOnlySpan<byte> userKey, out ReadOnlyMemory<byte> pair) =>
         TryGetCurrentVersion(reader, userKey, out var version) & TryGetPair(version, out pair);
 
@@ -22,7 +22,9 @@ internal static class PairLookup
         return reader.TryGet(key, out version);
     }
 
-    /// <summary>Finds the pair of a key at a revision that is not compacted. Returns false if the key did not exist.</summary>
+    /// <summary>
+    /// Finds a key-value pair as of a revision that has not been compacted. Returns false if the key did not exist at that revision.
+    /// </summary>
     public static bool TryGetAt(IStateReader reader, ReadOnlySpan<byte> userKey, long revision, out ReadOnlyMemory<byte> pair)
     {
         pair = default;
@@ -31,14 +33,14 @@ internal static class PairLookup
             && TryGetPair(version, out pair);
     }
 
-    /// <summary>Finds the version of a key after a change, or the last one before it.</summary>
+    /// <summary>Finds the latest version of a key that was created at or before the given position.</summary>
     /// <param name="current">The current version of the key.</param>
-    /// <param name="change">A position in a revision that is not compacted.</param>
+    /// <param name="change">A position in a revision that has not been compacted.</param>
     /// <param name="version">The version, which can be a tombstone.</param>
-    /// <returns>False if the key had no version at that position, or only compacted ones.</returns>
-    /// <exception cref="InvalidDataException">A change is missing in the history.</exception>
+    /// <returns>False if the key had no version at that position, or if that version has been compacted.</returns>
+    /// <exception cref="InvalidDataException">A change is missing from the history.</exception>
     /// <remarks>
-    /// Follows the linked list of versions from the current one. After 16 steps, it continues from the first indexed change after the
+    /// Follows the linked list of versions from the current version. After 16 steps, it continues from the first indexed change after the
     /// position, which is at most 16 further steps away.
     /// </remarks>
     public static bool TryGetAsOf(
@@ -53,14 +55,14 @@ internal static class PairLookup
             if (steps == StoredVersion.IndexInterval && FindIndexedAfter(reader, current, change) is { } indexed)
                 position = indexed;
             if (!reader.TryGet(KeyLayout.ChangeKey(position), out var record))
-                throw new InvalidDataException($"Change {position.Sub} of revision {position.Main} is missing in the history.");
+                throw new InvalidDataException($"Change {position.Sub} of revision {position.Main} is missing from the history.");
             version = StoredChange.ReplacedBy(record);
         }
 
         return false;
     }
 
-    /// <summary>Returns the pair of a version. Returns false for tombstones and for an empty version.</summary>
+    /// <summary>Returns the key-value pair of a version. Returns false for tombstones and for an empty version.</summary>
     public static bool TryGetPair(ReadOnlyMemory<byte> version, out ReadOnlyMemory<byte> pair)
     {
         var exists = StoredVersion.Exists(version.Span);

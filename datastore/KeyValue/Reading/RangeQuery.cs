@@ -10,7 +10,7 @@ using PairMessage = Raft.Protocol.Etcd.KeyValue;
 namespace Raft.KeyValue.Reading;
 
 /// <summary>
-/// Executes a range request like etcd: reads in key order, filters by revision, sorts, and applies the limit last. The count ignores
+/// Executes a range request as etcd does: reads in key order, filters by revision, sorts, and applies the limit last. The count ignores
 /// filters and the limit, so each request visits the entire range.
 /// </summary>
 internal sealed class RangeQuery
@@ -19,8 +19,8 @@ internal sealed class RangeQuery
     public const int ReportInterval = 2_048;
 
     /// <summary>
-    /// Cost of the comparisons between two progress reports while the pairs are sorted. A comparison costs 1, and 1 more for each
-    /// <see cref="BytesPerComparison"/> of the values.
+    /// The comparison cost between two progress reports during a sort. Each comparison costs 1, plus 1 for every
+    /// <see cref="BytesPerComparison"/> bytes of value data.
     /// </summary>
     private const long SortReportInterval = 65_536;
 
@@ -40,8 +40,9 @@ internal sealed class RangeQuery
     }
 
     /// <param name="read">
-    /// Receives the size of each pair, in bytes, before the response includes it, and 0 after each <see cref="ReportInterval"/> visited
-    /// keys, and from time to time while the pairs are sorted. An exception cancels the request.
+    /// A progress callback. It is called with the size of each key-value pair in bytes before the pair is added to the response. It is also
+    /// called with 0 after every <see cref="ReportInterval"/> visited keys and periodically during a sort. The callback can throw to cancel
+    /// the request.
     /// </param>
     public static StoreResult<RangeResponse> Run(
         IStateReader reader, RangeRequest request, long current, long compacted, Action<int>? read = null)
@@ -67,8 +68,8 @@ internal sealed class RangeQuery
         revision == current ? new CurrentScan(reader, range) : new HistoryScan(reader, range, revision);
 
     /// <summary>
-    /// Returns the number of pairs to read. Filters and sorting need all pairs; otherwise, one pair beyond the limit shows whether there
-    /// are more. As in etcd, a sort target without a sort order sorts only the pairs within the limit.
+    /// Returns the number of key-value pairs to read. Filters and sorting need all pairs; otherwise, one pair beyond the limit shows
+    /// whether there are more. As in etcd, a sort target without a sort order sorts only the pairs within the limit.
     /// </summary>
     private static long GetPairsMax(RangeRequest request)
     {
@@ -136,7 +137,7 @@ internal sealed class RangeQuery
         return response;
     }
 
-    /// <summary>Sorts the pairs. Equal pairs remain in ascending key order, even if the sort order is descending.</summary>
+    /// <summary>Sorts the key-value pairs. Equal pairs remain in ascending key order, even if the sort order is descending.</summary>
     private List<PairMessage> Sort()
     {
         if (_request.SortTarget == SortTarget.Key)
@@ -156,7 +157,7 @@ internal sealed class RangeQuery
         }
         catch (InvalidOperationException error) when (error.InnerException is { } cancellation)
         {
-            // The sort methods of .NET wrap each exception of a comparer.
+            // .NET's sort methods wrap any exception that a comparer throws. Rethrow the original exception.
             ExceptionDispatchInfo.Throw(cancellation);
             throw;
         }

@@ -12,7 +12,7 @@ internal sealed class VersionScan(IStateReader reader, KeyRange range) : IDispos
     private readonly IForwardCursor _cursor = reader.OpenCursor();
     private bool _isStarted;
 
-    /// <summary>The current version. Valid until the next move.</summary>
+    /// <summary>The current version. Valid until the cursor moves.</summary>
     public ReadOnlySpan<byte> Version => _cursor.Value;
 
     /// <inheritdoc cref="Ports.IOrderedCursor.SkippedEntries"/>

@@ -8,13 +8,14 @@ using static Raft.Protocol.Etcd.Compare.Types;
 namespace Raft.KeyValue.Requests;
 
 /// <summary>
-/// Evaluates the comparisons of a transaction. A comparison with a range must hold for each of its keys. As in etcd, the revisions,
-/// version and lease of a missing key are 0, but no comparison with its value holds.
+/// Evaluates the comparisons of a transaction. A comparison over a range must hold for every key in the range. As in etcd, the revisions,
+/// version and lease of a missing key are 0, but any comparison of its value fails.
 /// </summary>
 internal static class Comparison
 {
     /// <param name="read">
-    /// Receives 0 after each <see cref="RangeQuery.ReportInterval"/> visited keys. An exception cancels the comparison.
+    /// A progress callback that is called with 0 after every <see cref="RangeQuery.ReportInterval"/> visited keys. It can throw to cancel
+    /// the comparison.
     /// </param>
     public static bool AllHold(IStateReader reader, IEnumerable<Compare> compares, Action<int>? read = null)
     {

@@ -13,32 +13,40 @@ namespace Raft.KeyValue.Requests;
 
 /// <summary>
 /// Estimates the cost of applying a command, in keys: one for each operation, plus the keys that the operations of both branches read or
-/// delete, and the keys of a revoked lease. The estimate costs at most as much as reading the permitted number of keys. A transaction that
-/// accesses only a few single keys is always cheap and needs no lookups (see <see cref="RequestShape.TouchesFewKeys"/>).
+/// delete, and the keys of a revoked lease. The estimation stops at the limit, which bounds its own cost. A transaction that accesses only
+/// a few single keys is always cheap and needs no lookups (see <see cref="RequestShape.TouchesFewKeys"/>).
 /// </summary>
 internal ref struct CostEstimate
 {
-    /// <summary>A pair counts as one key for each KiB of its size, because the command copies it.</summary>
+    /// <summary>A key-value pair counts as one key for each KiB of its size, because the command copies it.</summary>
     private const int BytesPerKey = 1024;
 
     /// <summary>
-    /// Maximum number of versions that reading a key at an older revision may visit (see <see cref="PairLookup.TryGetAsOf"/>).
+    /// Maximum number of versions visited when a key is read at a historical revision (see <see cref="PairLookup.TryGetAsOf"/>).
     /// </summary>
     private const int VersionsPerKey = 2 * StoredVersion.IndexInterval;
 
     /// <summary>
-    /// Number of deleted entries that take as long as reading one key. The ordered store keeps them for some time after a compaction and
-    /// skips them in each scan, so a range without any key can be expensive too.
+    /// The number of skipped deleted entries that cost as much as reading one key. The ordered store keeps deleted entries for some time
+    /// after a compaction and every scan must skip them, so even an empty range can be expensive.
     /// </summary>
     private const int SkippedEntriesPerKey = 4;
 
-    /// <summary>A range returns the value, and the leader sends it to the member that has forwarded the request.</summary>
+    /// <summary>
+    /// The cost factor for a value returned by a range. The value is copied into the response, and copied again when the leader sends the
+    /// response to the member that forwarded the request.
+    /// </summary>
     private const int CopiesOfReturnedValue = 2;
 
-    /// <summary>A put or delete reads the replaced value and writes it to the history, which takes about as long as two reads.</summary>
+    /// <summary>
+    /// The cost factor for a replaced value. A put or delete reads the replaced value and writes it to the history, which takes about as
+    /// long as two reads.
+    /// </summary>
     private const int CopiesOfReplacedValue = 3;
 
-    /// <summary>A put with <c>ignore_value</c> also reads the value and writes it as the new version.</summary>
+    /// <summary>
+    /// The cost factor for a put with <c>ignore_value</c>, which additionally reads the old value and writes it as the new version.
+    /// </summary>
     private const int CopiesOfKeptValue = 5;
 
     private readonly IStateReader _reader;
@@ -46,7 +54,7 @@ internal ref struct CostEstimate
     private long _remaining;
 
     /// <summary>
-    /// The puts of the transaction. Null if the sizes of single keys are ignored (see <see cref="RequestShape.TouchesFewKeys"/>).
+    /// The sizes of the transaction's puts. Null if the sizes of single keys are ignored (see <see cref="RequestShape.TouchesFewKeys"/>).
     /// </summary>
     private PutSizes? _puts;
 
@@ -54,7 +62,7 @@ internal ref struct CostEstimate
 
     /// <summary>Whether the command costs more than the given number of keys.</summary>
     /// <param name="reader">The data before the command.</param>
-    /// <param name="max">The number of keys.</param>
+    /// <param name="max">The cost limit, in keys.</param>
     public static bool Exceeds(Command command, IStateReader reader, long compacted, long max)
     {
         var estimate = new CostEstimate(reader, compacted, max);
@@ -119,7 +127,7 @@ internal ref struct CostEstimate
         }
     }
 
-    /// <summary>Adds the pairs that the transaction puts into the range, because the store does not contain them yet.</summary>
+    /// <summary>Adds the cost of the transaction's own puts within the range. These keys are not in the store yet.</summary>
     private void AddPuts(ByteString key, ByteString end)
     {
         if (_puts is not null)
@@ -144,12 +152,12 @@ internal ref struct CostEstimate
         _remaining -= scan.SkippedEntries / SkippedEntriesPerKey;
     }
 
-    /// <summary>Returns the cost of copying a pair, rounded to whole keys.</summary>
+    /// <summary>Returns the cost of copying a key-value pair, rounded to whole keys.</summary>
     private static long CostOf(int bytes, int copies) => (((long)copies * bytes) + (BytesPerKey / 2)) / BytesPerKey;
 
     /// <summary>
-    /// Reads the same versions as the command, because their sizes are not known otherwise. A compacted revision costs nothing, because the
-    /// command is rejected.
+    /// Adds the cost of a historical read. The only way to learn the sizes of the versions is to read them. A read at a compacted revision
+    /// costs nothing, because the command will be rejected.
     /// </summary>
     private void AddHistoricalPairs(ByteString key, ByteString end, long revision)
     {

@@ -14,7 +14,7 @@ internal sealed class DeletedKeys(IComparer<ByteString> order)
     /// <summary>Ranges that neither overlap nor touch.</summary>
     private readonly SortedSet<Span> _ranges = new(Comparer<Span>.Create((left, right) => order.Compare(left.Start, right.Start)));
 
-    /// <summary>The smallest start of the ranges without an end.</summary>
+    /// <summary>The smallest start key of any open-ended range.</summary>
     private ByteString? _openStart;
 
     public void Add(DeleteRangeRequest delete)
@@ -36,11 +36,11 @@ internal sealed class DeletedKeys(IComparer<ByteString> order)
             AddOpen(start);
     }
 
-    /// <summary>Whether a delete of a single key or of a range with an end covers the key.</summary>
+    /// <summary>Whether the key is covered by a single-key delete or a bounded range delete.</summary>
     public bool Contains(ByteString key) =>
         _keys.Contains(key) || (LastStartingAtOrBefore(key) is { } range && order.Compare(key, range.End) < 0);
 
-    /// <summary>Whether a range without an end covers the key.</summary>
+    /// <summary>Whether the key is covered by an open-ended range delete.</summary>
     public bool OpenRangeContains(ByteString key) => _openStart is { } start && order.Compare(start, key) <= 0;
 
     private void AddOpen(ByteString start)
@@ -53,7 +53,7 @@ internal sealed class DeletedKeys(IComparer<ByteString> order)
     {
         if (order.Compare(start, end) >= 0)
             return;
-        // Merges all ranges that overlap or touch. Each range is removed at most once, so the amortized time remains logarithmic.
+        // Merge all ranges that overlap or touch. Each range is removed at most once, so the amortized time remains logarithmic.
         while (LastStartingAtOrBefore(end) is { } range && order.Compare(range.End, start) >= 0)
         {
             if (order.Compare(range.Start, start) < 0)

@@ -13,16 +13,16 @@ namespace Raft.KeyValue.Requests;
 /// <param name="read">See <see cref="RangeQuery.Run"/>.</param>
 internal sealed class OperationExecutor(IStateReader reader, StoreState state, RevisionWriter? writer, Action<int>? read = null)
 {
-    /// <summary>The current revision, including that of the running command if it has already changed something.</summary>
+    /// <summary>The current revision. Once the running command has made a change, this is the command's new revision.</summary>
     public long CurrentRevision => writer?.Current ?? state.Revision;
 
     private RevisionWriter Writer => writer ?? throw new InvalidOperationException("A read-only transaction contains a write.");
 
-    /// <summary>Returns an error if the lease of a put does not exist.</summary>
+    /// <summary>Returns an error if the put refers to a lease that does not exist.</summary>
     public StoreError? CheckLease(PutRequest request) =>
         request.Lease == 0 || LeaseTable.Exists(reader, request.Lease) ? null : StoreError.LeaseNotFound;
 
-    /// <summary>Returns an error if a put should keep the value or the lease of a missing key.</summary>
+    /// <summary>Returns an error if the put sets <c>ignore_value</c> or <c>ignore_lease</c> but the key does not exist.</summary>
     public StoreError? CheckIgnored(PutRequest request) =>
         (request.IgnoreValue || request.IgnoreLease) && !PairLookup.TryGetCurrent(reader, request.Key.Span, out _)
             ? StoreError.KeyNotFound

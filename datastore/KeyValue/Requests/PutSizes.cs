@@ -8,17 +8,17 @@ using static Raft.Protocol.Etcd.RequestOp;
 namespace Raft.KeyValue.Requests;
 
 /// <summary>
-/// The sizes of the pairs that a transaction puts, in both branches and at all levels. A lookup takes logarithmic time. It ignores the
-/// order of the operations, so it also includes puts that follow the operation in question.
+/// The sizes of the key-value pairs that a transaction puts, in both branches and at all levels. A lookup takes logarithmic time. It
+/// ignores the order of the operations, so it also includes puts that follow the operation in question.
 /// </summary>
 internal sealed class PutSizes
 {
     private readonly List<PutRequest> _puts = [];
 
-    /// <summary>At each index, the cost of all puts before it.</summary>
+    /// <summary>Prefix sums: element i is the total cost of the first i puts.</summary>
     private readonly long[] _costs;
 
-    /// <param name="bytesPerKey">The size that costs as much as a key. Each pair costs one key more.</param>
+    /// <param name="bytesPerKey">The number of bytes that count as one key. Each put also has a fixed cost of one key.</param>
     public PutSizes(TxnRequest request, int bytesPerKey)
     {
         Add(request);
@@ -28,7 +28,7 @@ internal sealed class PutSizes
             _costs[i + 1] = _costs[i] + 1 + ((_puts[i].Key.Length + _puts[i].Value.Length) / bytesPerKey);
     }
 
-    /// <summary>Returns the cost of all puts into a range.</summary>
+    /// <summary>Returns the total cost of the puts within a range.</summary>
     public long CostOf(KeyRange range)
     {
         if (_puts.Count == 0 || range.IsEmpty)

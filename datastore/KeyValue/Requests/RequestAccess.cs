@@ -12,12 +12,12 @@ using static Raft.Protocol.Etcd.RequestOp;
 namespace Raft.KeyValue.Requests;
 
 /// <summary>
-/// Checks the permissions that a request requires. A transaction requires them for all comparisons and for the operations of both branches
-/// at every level, before any of them is evaluated. Otherwise its result would reveal keys that the caller may not read.
+/// Checks the permissions that a request requires. For a transaction, permissions are checked for all comparisons and for the operations of
+/// both branches at every level, before any of them is evaluated. Otherwise its result would reveal keys that the caller may not read.
 /// </summary>
 /// <param name="auth">The users and roles of the state to which the request is applied.</param>
 /// <param name="identity">The caller.</param>
-/// <param name="reader">The data. It contains the keys of leases.</param>
+/// <param name="reader">Used to look up the keys attached to a lease.</param>
 internal readonly struct RequestAccess(AuthState auth, AuthIdentity? identity, IStateReader reader)
 {
     /// <summary>Checks a command when a member applies it. Returns the error, or null.</summary>
@@ -32,13 +32,15 @@ internal readonly struct RequestAccess(AuthState auth, AuthIdentity? identity, I
         Command.OperationOneofCase.OpenSession or Command.OperationOneofCase.CloseSession or Command.OperationOneofCase.KeepAliveSession =>
             auth.CheckUser(identity),
 
-        // Members activate alarms themselves, and the server checks the permission of clients. Tokens are granted after password
-        // verification.
+        // No check is needed here. Members raise alarms without an identity, and the server authorizes alarm requests from clients. A token
+        // is only proposed after the password has been verified.
         Command.OperationOneofCase.Alarm or Command.OperationOneofCase.GrantToken => null,
         _ => AuthTable.IsSupported(command.OperationCase) ? auth.CheckRoot(identity) : null,
     };
 
-    /// <summary>Checks a transaction. Comparisons require permission to read, and so do operations that return previous pairs.</summary>
+    /// <summary>
+    /// Checks a transaction. Comparisons require read permission, and so do operations that return previous key-value pairs.
+    /// </summary>
     public StoreError? Check(TxnRequest request)
     {
         foreach (var compare in request.Compare)
@@ -50,7 +52,10 @@ internal readonly struct RequestAccess(AuthState auth, AuthIdentity? identity, I
         return Check(request.Success) ?? Check(request.Failure);
     }
 
-    /// <summary>Revoking a lease deletes its keys, so the caller needs permission to write all of them.</summary>
+    /// <summary>
+    /// Checks whether the caller may revoke a lease. Revocation deletes the attached keys, so the caller needs write permission for all of
+    /// them.
+    /// </summary>
     public StoreError? CheckLease(long id)
     {
         if (auth.CheckRoot(identity) is null)
@@ -80,9 +85,7 @@ internal readonly struct RequestAccess(AuthState auth, AuthIdentity? identity, I
         return null;
     }
 
-    /// <summary>
-    /// A key is deleted with its lease, so putting a key under a lease requires permission to revoke the lease, as in etcd.
-    /// </summary>
+    /// <summary>Checks a put. As in etcd, attaching a key to a lease also requires permission to revoke that lease.</summary>
     private StoreError? Check(PutRequest request) =>
         auth.CheckWrite(identity, request.Key, ByteString.Empty)
         ?? (request.Lease != 0 ? CheckLease(request.Lease) : null)

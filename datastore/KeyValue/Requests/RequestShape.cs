@@ -11,7 +11,9 @@ public static class RequestShape
 {
     private const int FewKeys = 8;
 
-    /// <summary>Whether neither branch writes, at any level, so that the transaction needs no log entry.</summary>
+    /// <summary>
+    /// Whether the transaction contains no writes in any branch or nested transaction. Such a transaction needs no log entry.
+    /// </summary>
     public static bool IsReadOnly(TxnRequest request) =>
         All(request, static op => op.RequestCase is RequestOneofCase.RequestRange);
 
@@ -24,9 +26,9 @@ public static class RequestShape
         !All(request, static op => op.RequestCase is not RequestOneofCase.RequestPut);
 
     /// <summary>
-    /// Whether the transaction accesses only a few single keys, at all levels together, and neither reads historical revisions nor copies
-    /// values with <c>ignore_value</c>. Such a transaction is cheap even if the values are large. This applies to most transactions, so
-    /// their cost need not be estimated.
+    /// Whether the transaction accesses only a few single keys in total and neither reads historical revisions nor copies values with
+    /// <c>ignore_value</c>. Such a transaction is cheap even if the values are large. This applies to most transactions, so their cost need
+    /// not be estimated.
     /// </summary>
     public static bool TouchesFewKeys(TxnRequest request)
     {
@@ -66,7 +68,7 @@ public static class RequestShape
         return true;
     }
 
-    /// <summary>Whether all operations except nested transactions have the property.</summary>
+    /// <summary>Whether every operation satisfies the predicate, including the operations in nested transactions.</summary>
     private static bool All(TxnRequest request, Func<RequestOp, bool> property) =>
         request.Success.Concat(request.Failure).All(op =>
             op.RequestCase == RequestOneofCase.RequestTxn ? All(op.RequestTxn, property) : property(op));

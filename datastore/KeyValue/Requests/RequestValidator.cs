@@ -7,30 +7,32 @@ using static Raft.Protocol.Etcd.RequestOp;
 namespace Raft.KeyValue.Requests;
 
 /// <summary>
-/// Validates requests without reading the store, in etcd's order. The server does this before it proposes a request. The state machine
-/// repeats the checks that it relies on, but not those of limits: limits are settings of a single member, and all members must obtain the
-/// same result from a log entry.
+/// Validates requests without reading the store, in the same order as etcd. The server validates each request before proposing it. The
+/// state machine repeats the checks that it relies on, except for the limits: limits are configured per member, but a log entry must
+/// produce the same result on all members.
 /// </summary>
 public static class RequestValidator
 {
-    /// <summary>etcd's --max-txn-ops: the maximum number of comparisons, and of operations of each branch, of a transaction.</summary>
+    /// <summary>
+    /// The default for --max-txn-ops, as in etcd: the maximum number of comparisons in a transaction, and of operations in each branch.
+    /// </summary>
     public const int DefaultMaxOperations = 128;
 
     /// <summary>
-    /// Comparisons and operations of all branches at all levels, as a multiple of --max-txn-ops. etcd has no such limit: with nested
-    /// transactions, its limit for each level permits as many operations as fit into a request. A transaction without nested ones
-    /// contains at most three times --max-txn-ops, so it always passes.
+    /// The maximum total number of comparisons and operations across all nesting levels, as a multiple of --max-txn-ops. etcd only limits
+    /// each level, so nesting allows as many operations as fit into a request. A transaction without nesting contains at most three times
+    /// --max-txn-ops and therefore never exceeds this limit.
     /// </summary>
     public const int TotalOperationsFactor = 8;
 
     /// <summary>
-    /// Maximum depth of nested transactions. Protobuf rejects messages with more than 100 levels, and each transaction takes two. The
-    /// request is nested further in commands, forwarded requests and stored responses; a command that no member can decode would stop
-    /// the cluster.
+    /// Maximum nesting depth of transactions. Protobuf rejects messages nested more than 100 levels deep, and each transaction uses two
+    /// levels. The limit leaves a margin for the commands, forwarded requests and stored responses that wrap a transaction, because a
+    /// command that no member can decode would halt the cluster.
     /// </summary>
     private const int MaxNestedTransactions = 32;
 
-    /// <summary>etcd's --max-request-bytes: 1.5 MiB.</summary>
+    /// <summary>The default for --max-request-bytes: 1.5 MiB, as in etcd.</summary>
     public const int DefaultMaxRequestBytes = 3 * 512 * 1024;
 
     /// <summary>Rejects a request that is too large to be replicated.</summary>
@@ -38,20 +40,20 @@ public static class RequestValidator
     public static StoreError? ValidateSize(IMessage request, int maxBytes = DefaultMaxRequestBytes) =>
         request.CalculateSize() > maxBytes ? StoreError.RequestTooLarge : null;
 
-    /// <summary>Rejects a missing key and undefined sort options.</summary>
+    /// <summary>Rejects an empty key and undefined sort options.</summary>
     public static StoreError? Validate(RangeRequest request) =>
         request.Key.IsEmpty ? StoreError.KeyNotProvided
         : !Enum.IsDefined(request.SortOrder) || !Enum.IsDefined(request.SortTarget) ? StoreError.InvalidSortOption
         : null;
 
-    /// <summary>Rejects a missing key, and a value or lease together with the option to ignore it.</summary>
+    /// <summary>Rejects an empty key, a value combined with <c>ignore_value</c>, and a lease combined with <c>ignore_lease</c>.</summary>
     public static StoreError? Validate(PutRequest request) =>
         request.Key.IsEmpty ? StoreError.KeyNotProvided
         : request.IgnoreValue && !request.Value.IsEmpty ? StoreError.ValueProvided
         : request.IgnoreLease && request.Lease != 0 ? StoreError.LeaseProvided
         : null;
 
-    /// <summary>Rejects a missing key.</summary>
+    /// <summary>Rejects an empty key.</summary>
     public static StoreError? Validate(DeleteRangeRequest request) => request.Key.IsEmpty ? StoreError.KeyNotProvided : null;
 
     /// <summary>Rejects invalid operations at any level, and keys that would be written twice.</summary>
@@ -59,11 +61,12 @@ public static class RequestValidator
         new TransactionCheck(long.MaxValue).Run(request, int.MaxValue) ?? ValidateWrites(request);
 
     /// <summary>
-    /// Rejects too many operations and invalid ones at any level. It takes time in proportion to the size of the request, so the server
-    /// performs it before it authenticates the caller.
+    /// Rejects a transaction that has too many operations, or an invalid operation at any level. The check runs in linear time, so the
+    /// server can safely perform it before authenticating the caller.
     /// </summary>
     /// <param name="maxOperations">
-    /// Comparisons, or operations of a branch; a nested transaction may have as many as its parent left.
+    /// The maximum number of comparisons, and of operations per branch. A nested transaction is limited to the part that its parent has not
+    /// used.
     /// </param>
     public static StoreError? ValidateOperations(TxnRequest request, int maxOperations = DefaultMaxOperations) =>
         new TransactionCheck((long)TotalOperationsFactor * maxOperations).Run(request, maxOperations);
@@ -71,7 +74,7 @@ public static class RequestValidator
     /// <summary>Rejects keys that would be written twice.</summary>
     public static StoreError? ValidateWrites(TxnRequest request) => WriteOverlap.Check(request);
 
-    /// <param name="totalLeft">Comparisons and operations that the remaining levels may contain together.</param>
+    /// <param name="totalLeft">The remaining budget of comparisons and operations, shared by all nesting levels.</param>
     private struct TransactionCheck(long totalLeft)
     {
         public StoreError? Run(TxnRequest request, int maxOperations) => Validate(request, maxOperations, MaxNestedTransactions);

@@ -12,7 +12,7 @@ namespace Raft.KeyValue.Requests;
 
 /// <summary>
 /// Executes a validated transaction in three passes: it evaluates the comparisons, checks the operations of the selected branches, and
-/// executes them. A rejected transaction therefore has no effect, and comparisons do not see the writes of the transaction.
+/// executes them. A rejected transaction therefore has no effect, and comparisons do not see the transaction's own writes.
 /// </summary>
 internal sealed class TransactionExecutor
 {
@@ -21,9 +21,7 @@ internal sealed class TransactionExecutor
     private readonly OperationExecutor _operations;
     private readonly Action<int>? _read;
 
-    /// <summary>
-    /// Whether the comparisons of each transaction hold, in the order in which the selected branches contain the transactions.
-    /// </summary>
+    /// <summary>The comparison result of the transaction and of each nested transaction, in execution order.</summary>
     private readonly List<bool> _results = [];
 
     private int _next;
@@ -87,7 +85,10 @@ internal sealed class TransactionExecutor
         operation.RequestCase != RequestOneofCase.RequestPut ? null
         : _operations.CheckIgnored(operation.RequestPut) ?? _operations.CheckLease(operation.RequestPut);
 
-    /// <summary>As in etcd, a negative revision is compacted within a transaction, but selects the current revision elsewhere.</summary>
+    /// <summary>
+    /// Checks the revision of a range operation. As in etcd, a negative revision can be rejected as compacted inside a transaction, whereas
+    /// it selects the current revision in a standalone range request.
+    /// </summary>
     private StoreError? CheckRange(RequestOp operation) =>
         operation.RequestCase != RequestOneofCase.RequestRange ? null
         : operation.RequestRange.Revision != 0 && operation.RequestRange.Revision < _state.CompactedRevision ? StoreError.Compacted

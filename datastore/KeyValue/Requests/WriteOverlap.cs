@@ -12,9 +12,9 @@ namespace Raft.KeyValue.Requests;
 /// only one of them is executed.
 /// </summary>
 /// <remarks>
-/// Like etcd, it accepts a delete by a nested transaction after an earlier sibling has put the key, and a put into a range without an end
-/// (range_end of one zero byte), which etcd compares as if it were empty. It rejects one case that makes etcd panic: a put that keeps the
-/// old value or lease of a key that the transaction may have deleted before.
+/// Like etcd, the check accepts two kinds of overlap: a delete in a nested transaction after an earlier sibling has put the key, and a put
+/// into an open-ended deleted range (a range_end of one zero byte), which etcd treats as empty. The check rejects one case that makes etcd
+/// panic: a put that keeps the old value or lease of a key that the transaction may already have deleted.
 /// </remarks>
 internal sealed class WriteOverlap(IComparer<ByteString> order)
 {
@@ -24,7 +24,7 @@ internal sealed class WriteOverlap(IComparer<ByteString> order)
     private readonly Dictionary<ByteString, PutRequest> _puts = new(KeyComparer.Instance);
     private readonly DeletedKeys _deletes = new(order);
 
-    /// <param name="order">The order of keys; tests count its comparisons.</param>
+    /// <param name="order">The key comparer. Tests pass a comparer that counts comparisons.</param>
     public static StoreError? Check(TxnRequest request, IComparer<ByteString>? order = null)
     {
         order ??= KeyOrder;
@@ -33,7 +33,10 @@ internal sealed class WriteOverlap(IComparer<ByteString> order)
             : StoreError.DuplicateKey;
     }
 
-    /// <summary>The order matters: this level's deletes, then nested transactions one by one, then this level's puts.</summary>
+    /// <summary>
+    /// Adds the writes of a branch, and returns false on an overlap. The order matters: this level's deletes, then nested transactions one
+    /// by one, then this level's puts.
+    /// </summary>
     private bool TryAdd(IReadOnlyList<RequestOp> operations)
     {
         foreach (var operation in operations)

@@ -18,28 +18,31 @@ namespace Raft.KeyValue.Sessions;
 /// create it again and take effect twice.
 /// </para>
 /// <para>
-/// The session clock is the latest time of any command, so all members expire the same sessions at the same position in the log. If the
-/// clock of one member is far ahead for a moment, some sessions expire early, and later ones do not expire until the real time has caught
-/// up. <see cref="CorrectClock"/> solves this when the maximum number of sessions is open. No request takes effect twice in either case.
+/// The session clock is the latest timestamp of any command, so all members expire the same sessions at the same position in the log. If a
+/// member's clock briefly jumps far ahead, some sessions expire early, and newer sessions do not expire until real time has caught up.
+/// <see cref="CorrectClock"/> resets the clock if the session limit is reached as a result. No request takes effect twice in either case.
 /// </para>
 /// </remarks>
 internal sealed class SessionTable(Overlay overlay, SessionState state, SessionLimits limits)
 {
     /// <summary>
-    /// The number of low-order bits in a session ID. The remaining bits contain the time at which the session was opened.
+    /// The number of low-order counter bits in a session ID. The remaining bits contain the time at which the session was opened.
     /// </summary>
     private const int CounterBits = 14;
 
-    /// <summary>The end of the year 9999. The limit prevents overflows when times are added or converted to session IDs.</summary>
+    /// <summary>
+    /// The maximum value of the session clock: the end of the year 9999. The limit prevents overflows when times are added or converted to
+    /// session IDs.
+    /// </summary>
     private const long LatestUnixMs = 253_402_300_799_999;
 
-    /// <summary>The time of the current command, according to its proposer.</summary>
+    /// <summary>The timestamp that the proposer assigned to the current command.</summary>
     private long _commandUnixMs;
 
-    /// <summary>The state after the commands so far.</summary>
+    /// <summary>The state after the commands applied so far.</summary>
     public SessionState State { get; private set; } = state;
 
-    /// <summary>Advances the session clock to the time of the next command, and deletes expired sessions.</summary>
+    /// <summary>Advances the session clock to the timestamp of the next command, and deletes expired sessions.</summary>
     public void AdvanceTo(long unixMs)
     {
         _commandUnixMs = unixMs;
@@ -51,7 +54,7 @@ internal sealed class SessionTable(Overlay overlay, SessionState state, SessionL
 
     /// <summary>Opens a session.</summary>
     /// <remarks>
-    /// Its ID starts with the time, so a restored store does not reuse IDs of sessions that were opened after the backup.
+    /// The session ID starts with a timestamp, so a restored store does not reuse IDs of sessions that were opened after the backup.
     /// </remarks>
     public StoreResult<OpenSessionResponse> Open(OpenSessionRequest request, string user)
     {
@@ -83,7 +86,7 @@ internal sealed class SessionTable(Overlay overlay, SessionState state, SessionL
         return new KeepAliveSessionResponse { TtlMs = session.TtlMs };
     }
 
-    /// <summary>Deletes a session. Succeeds if it does not exist.</summary>
+    /// <summary>Deletes a session. Succeeds even if the session does not exist.</summary>
     public StoreResult<CloseSessionResponse> Close(CloseSessionRequest request, string user)
     {
         if (Read(request.Session) is { } session)
@@ -98,8 +101,8 @@ internal sealed class SessionTable(Overlay overlay, SessionState state, SessionL
     }
 
     /// <summary>
-    /// Executes a command, or returns the stored response if it has already been executed. The response can be an error of the store, but
-    /// not an error of the session itself: the command had no effect then, and the client can retry it.
+    /// Executes a command, or returns the stored response if the command has already been executed. Store errors are recorded like any
+    /// other response. Session errors are not recorded, because the command was not executed and the client can retry it.
     /// </summary>
     public CommandResult ExecuteOnce(Command command, string user, Func<Command, CommandResult> execute)
     {
@@ -171,7 +174,9 @@ internal sealed class SessionTable(Overlay overlay, SessionState state, SessionL
         }
     }
 
-    /// <summary>Checks the sessions whose time in the expiry index has passed. Sessions that were used since then get a new time.</summary>
+    /// <summary>
+    /// Processes the due entries in the expiry index: deletes expired sessions, and reindexes sessions that have been used in the meantime.
+    /// </summary>
     private void DeleteExpired()
     {
         var (due, next) = ReadExpiryIndex(State.ClockUnixMs, limits.ExpiriesPerCommand);
@@ -192,10 +197,10 @@ internal sealed class SessionTable(Overlay overlay, SessionState state, SessionL
         }
     }
 
-    /// <summary>Sets the session clock back after the clock of a member was far ahead.</summary>
+    /// <summary>Moves the session clock back after a member's clock has pushed it far into the future.</summary>
     /// <remarks>
-    /// The times of the last use are useless then, so each session gets its full time to live again. Expired sessions are deleted: their
-    /// clients may already have been informed and may have repeated their requests in another session.
+    /// The last-use times are meaningless after such a jump, so each live session gets its full TTL again. Expired sessions are deleted,
+    /// because their clients may already have seen the expiry and retried their requests in another session.
     /// </remarks>
     private void CorrectClock(long unixMs)
     {
@@ -220,13 +225,15 @@ internal sealed class SessionTable(Overlay overlay, SessionState state, SessionL
         }
     }
 
-    /// <summary>Reads the expiry index up to a time and a maximum number of sessions. Also returns the time of the next entry.</summary>
+    /// <summary>
+    /// Reads at most the given number of expiry index entries, up to the given time. Also returns the time of the next entry.
+    /// </summary>
     private (List<(long UnixMs, ulong Id)> Entries, long Next) ReadExpiryIndex(long until, int max)
     {
         var entries = new List<(long, ulong)>();
         using var cursor = overlay.OpenCursor();
 
-        // Starts at the first entry instead of the start of the keyspace, because a cursor has to skip deleted entries one by one.
+        // Seek to the earliest live entry. Seeking to the start of the keyspace would make the cursor skip deleted entries one by one.
         for (var hasCurrent = cursor.SeekAtOrAfter(KeyLayout.ExpiryKey(State.NextExpiryUnixMs, 0));
             hasCurrent && cursor.Key[0] == KeyLayout.Expiries;
             hasCurrent = cursor.MoveNext())
@@ -262,7 +269,7 @@ internal sealed class SessionTable(Overlay overlay, SessionState state, SessionL
         State = State with { ResponseBytes = State.ResponseBytes - response.Bytes };
     }
 
-    /// <summary>Makes the user the owner of a session without an owner. Returns false if another user owns the session.</summary>
+    /// <summary>Assigns the session to the user if it has no owner. Returns false if another user owns the session.</summary>
     private static bool TryClaim(SessionRecord session, string user)
     {
         if (session.User.Length == 0)

@@ -12,8 +12,8 @@ internal sealed class ByteArena
     private const int LargestChunk = 32 * 1024;
 
     /// <summary>
-    /// Above this size, chunks are allocated on the large object heap. The garbage collector would otherwise copy the data of a large
-    /// transaction repeatedly, which took a fifth of the time of deleting 300,000 keys.
+    /// The transaction size, in bytes, above which chunks are allocated on the large object heap. The garbage collector would otherwise
+    /// copy the data of a large transaction repeatedly, which accounted for a fifth of the time needed to delete 300,000 keys.
     /// </summary>
     private const int LargeTransaction = 4 * 1024 * 1024;
 

@@ -10,12 +10,12 @@ namespace Raft.KeyValue.Writing;
 /// entry and, if the key is still deleted, its tombstone. Current versions of existing keys are not affected.
 /// </summary>
 /// <remarks>
-/// The changes of the compacted revision itself remain until the next compaction, because a watch can start at this revision. Their
-/// tombstones remain too, because the same revision may have put the key before it deleted it.
+/// The changes at the compacted revision itself remain until the next compaction, because a watch can start at this revision. Their
+/// tombstones remain too, because the same revision may have put the key and then deleted it.
 /// </remarks>
 internal static class Compaction
 {
-    /// <summary>Processes up to the given number of changes and returns the position of the next one.</summary>
+    /// <summary>Processes up to the given number of changes and returns the position of the next unprocessed change.</summary>
     public static ChangePosition Step(Overlay overlay, StoreState state, int maxChanges)
     {
         var obsolete = new List<byte[]>();

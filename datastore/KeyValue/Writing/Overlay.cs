@@ -10,10 +10,14 @@ namespace Raft.KeyValue.Writing;
 /// Point lookups use a hash table. The keys are sorted only when a cursor is opened.
 /// </summary>
 /// <remarks>
-/// <para>The cost of any sequence of writes and ranges is log-linear: a client decides how they alternate. The sorted keys
-/// therefore form runs, each at least twice as long as the next, like the levels of a log-structured merge tree. A new run is
-/// merged only with runs of similar length, so each key is moved O(log n) times.</para>
-/// <para>One overlay serves one transaction after another, because allocating its tables would dominate the cost of small ones.</para>
+/// <para>
+/// Clients control how writes and range reads are interleaved, so every sequence must run in O(n log n) time. The sorted keys therefore
+/// form runs, each at least twice as long as the next, like the levels of a log-structured merge tree. A new run is merged only with runs
+/// of similar length, so each key is moved O(log n) times.
+/// </para>
+/// <para>
+/// The overlay is reused across transactions, because allocating its tables would dominate the cost of a small transaction.
+/// </para>
 /// </remarks>
 internal sealed class Overlay : IStateReader
 {
@@ -31,12 +35,14 @@ internal sealed class Overlay : IStateReader
 
     public bool IsEmpty => _writes.Count == 0;
 
-    /// <summary>Lookups, key comparisons and cursor moves since the start. Tests verify with it that costs grow log-linearly.</summary>
+    /// <summary>
+    /// The total number of lookups, key comparisons and cursor moves. Tests use this count to verify that the cost is O(n log n).
+    /// </summary>
     public long Steps { get; set; }
 
     /// <summary>
-    /// Returns the last write of each key, sorted by key, because an ordered store inserts sorted keys faster. The overlay cannot be
-    /// used again until the next <see cref="Begin"/>.
+    /// Returns the last write to each key, sorted by key, because an ordered store inserts sorted keys faster. The overlay cannot be used
+    /// again until the next <see cref="Begin"/>.
     /// </summary>
     public OrderedBatch TakeBatch()
     {
@@ -53,7 +59,7 @@ internal sealed class Overlay : IStateReader
     {
         if (_writes.Count > KeptWritesMax)
         {
-            // Releases the memory of an unusually large transaction.
+            // Release the memory of an unusually large transaction.
             (_writes, _indices) = (new(), new(BytesComparer.Instance));
         }
 
@@ -63,10 +69,10 @@ internal sealed class Overlay : IStateReader
         (_committed, _sorted) = (committed, 0);
     }
 
-    /// <summary>Sets a key. The caller must not modify the memory of key and value afterwards.</summary>
+    /// <summary>Sets a key. The caller must not modify the key and value buffers afterwards.</summary>
     public void Put(ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value) => Add(new(OrderedWriteKind.Put, key, value));
 
-    /// <summary>Allocates the memory for many writes in one step, because each gradual enlargement copies the tables.</summary>
+    /// <summary>Reserves capacity for the given number of writes, to avoid copying the tables repeatedly as they grow.</summary>
     public void Reserve(int writes)
     {
         _writes.EnsureCapacity(_writes.Count + writes);
@@ -101,7 +107,7 @@ internal sealed class Overlay : IStateReader
             _writes[_indices[write.Key]] = write;
     }
 
-    /// <summary>Sorts the writes since the last call into a new run.</summary>
+    /// <summary>Sorts the writes added since the last call into a new run.</summary>
     private void Sort()
     {
         if (_sorted == _writes.Count)

@@ -6,10 +6,10 @@ using Raft.KeyValue.Reading;
 namespace Raft.KeyValue.Writing;
 
 /// <summary>
-/// Merges the writes of a transaction with the committed state below. A write hides the committed value of its key, and a delete
-/// hides the key.
+/// Merges the writes of a transaction with the underlying committed state. A write hides the committed value of its key, and a delete hides
+/// the key.
 /// </summary>
-/// <param name="overlay">Counts the steps.</param>
+/// <param name="overlay">The overlay whose step counter is incremented.</param>
 /// <param name="writes">The writes of the transaction.</param>
 /// <param name="runs">Indices in <paramref name="writes"/>, sorted by key within each run. No key occurs twice.</param>
 /// <param name="below">The committed state.</param>
@@ -17,7 +17,7 @@ internal sealed class OverlayCursor(Overlay overlay, OrderedBatch writes, int[][
 {
     private const int None = -1;
 
-    /// <summary>The next write of each run.</summary>
+    /// <summary>The position of the next write in each run.</summary>
     private readonly int[] _next = new int[runs.Length];
 
     /// <summary>The run whose next write has the smallest key, or <see cref="None"/>.</summary>
@@ -56,7 +56,9 @@ internal sealed class OverlayCursor(Overlay overlay, OrderedBatch writes, int[][
 
     public void Dispose() => below.Dispose();
 
-    /// <summary>Moves to the smaller of the two keys, skipping deleted and overwritten ones.</summary>
+    /// <summary>
+    /// Positions the cursor on the next uncommitted or committed key, whichever is smaller. Skips deleted keys and overwritten values.
+    /// </summary>
     private bool Settle()
     {
         while (true)

@@ -8,15 +8,15 @@ using Raft.Protocol.Etcd;
 namespace Raft.KeyValue.Writing;
 
 /// <summary>
-/// Writes the changes of one command. They share a revision, and their sub revisions number them. A command without changes does not
+/// Writes the changes of one command. The changes share one revision and have consecutive sub revisions. A command without changes does not
 /// create a revision.
 /// </summary>
 internal sealed class RevisionWriter(Overlay overlay, ByteArena arena, List<StoreEvent> events, long revision, long compacted)
 {
-    /// <summary>Beyond this number of deletes, the overlay reserves memory in advance.</summary>
+    /// <summary>The number of deletes above which overlay capacity is reserved in advance.</summary>
     private const int ManyDeletes = 1_000;
 
-    /// <summary>A delete writes the tombstone and the change.</summary>
+    /// <summary>The number of writes per deleted key: the tombstone and the history record.</summary>
     private const int WritesPerDelete = 2;
 
     private int _changes;
@@ -26,7 +26,7 @@ internal sealed class RevisionWriter(Overlay overlay, ByteArena arena, List<Stor
     /// <summary>The current revision as seen by the remaining operations of the command.</summary>
     public long Current => HasChanges ? revision : revision - 1;
 
-    /// <summary>Puts a key. Returns the previous pair, or an empty one if the key did not exist.</summary>
+    /// <summary>Puts a key. Returns the previous key-value pair, or an empty buffer if the key did not exist.</summary>
     public ReadOnlyMemory<byte> Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long lease)
     {
         var storeKey = CurrentKey(key);
@@ -45,7 +45,7 @@ internal sealed class RevisionWriter(Overlay overlay, ByteArena arena, List<Stor
         return previous;
     }
 
-    /// <summary>Deletes a range. Returns the deleted pairs in key order.</summary>
+    /// <summary>Deletes a range. Returns the deleted key-value pairs in key order.</summary>
     public List<ReadOnlyMemory<byte>> Delete(ByteString key, ByteString end)
     {
         var versions = FindExisting(new KeyRange(key, end));
@@ -67,7 +67,7 @@ internal sealed class RevisionWriter(Overlay overlay, ByteArena arena, List<Stor
             Delete(version);
     }
 
-    /// <summary>Replaces a version with a tombstone. Returns the deleted pair.</summary>
+    /// <summary>Replaces a version with a tombstone. Returns the deleted key-value pair.</summary>
     private ReadOnlyMemory<byte> Delete(ReadOnlyMemory<byte> version)
     {
         var pair = StoredVersion.PairOf(version);
@@ -81,9 +81,9 @@ internal sealed class RevisionWriter(Overlay overlay, ByteArena arena, List<Stor
     }
 
     /// <summary>
-    /// Returns the pair at the previous revision, or an empty one if the key did not exist. Watchers receive it as the previous pair of a
-    /// deleted key, even if an earlier change at the same revision replaced it (as in etcd). No key changes more than a few times in one
-    /// revision, so there are only a few versions to skip.
+    /// Returns the key-value pair at the previous revision, or an empty buffer if the key did not exist. Watchers receive it as the
+    /// previous pair of a deleted key, even if an earlier change at the same revision replaced it (as in etcd). No key changes more than a
+    /// few times in one revision, so there are only a few versions to skip.
     /// </summary>
     private ReadOnlyMemory<byte> GetAtPreviousRevision(ReadOnlyMemory<byte> current) =>
         PairLookup.TryGetAsOf(overlay, current, ChangePosition.EndOf(revision - 1), out var version)
@@ -92,7 +92,8 @@ internal sealed class RevisionWriter(Overlay overlay, ByteArena arena, List<Stor
             : default;
 
     /// <summary>
-    /// Returns the versions of all existing keys in a range. Reads them first, because a cursor does not permit concurrent changes.
+    /// Returns the versions of all existing keys in a range. They are collected up front, because the overlay must not change while a
+    /// cursor is open.
     /// </summary>
     private List<ReadOnlyMemory<byte>> FindExisting(KeyRange range)
     {
@@ -117,8 +118,8 @@ internal sealed class RevisionWriter(Overlay overlay, ByteArena arena, List<Stor
     }
 
     /// <summary>
-    /// Whether compaction deletes this tombstone or has already done so. Members differ in the progress of compaction, so writes must not
-    /// depend on it.
+    /// Whether the tombstone is older than the compacted revision. Writes must ignore such a tombstone even if it is still on disk, because
+    /// compaction progress differs between members.
     /// </summary>
     private bool IsCompacted(ReadOnlySpan<byte> tombstone) => !tombstone.IsEmpty && StoredVersion.PositionOf(tombstone).Main < compacted;
 
@@ -130,12 +131,12 @@ internal sealed class RevisionWriter(Overlay overlay, ByteArena arena, List<Stor
         return encoded;
     }
 
-    /// <summary>Writes the new current version of a key, and moves the replaced one to the history.</summary>
+    /// <summary>Writes the new current version of a key, and moves the replaced version to the history.</summary>
     /// <param name="key">The user key.</param>
     /// <param name="storeKey">The key of the current version in the ordered store.</param>
     /// <param name="version">The new version.</param>
     /// <param name="replaced">The replaced version or tombstone; empty if there is none.</param>
-    /// <param name="previous">The previous pair for watchers.</param>
+    /// <param name="previous">The previous key-value pair for watchers.</param>
     private void Write(
         Event.Types.EventType type,
         ReadOnlySpan<byte> key,
@@ -163,7 +164,7 @@ internal sealed class RevisionWriter(Overlay overlay, ByteArena arena, List<Stor
         _changes++;
     }
 
-    /// <summary>Detaches a key from its lease and attaches it to another one. An ID of 0 means no lease.</summary>
+    /// <summary>Moves a key from one lease to another. An ID of 0 means no lease.</summary>
     private void MoveToLease(ReadOnlySpan<byte> key, long old, long lease)
     {
         if (old != 0)

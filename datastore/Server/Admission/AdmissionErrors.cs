@@ -5,10 +5,12 @@ using Raft.Node;
 
 namespace Raft.Server.Admission;
 
-/// <summary>The statuses of calls that exceed a limit. The messages are plain ASCII, see <see cref="Rpc.EarlyRejection"/>.</summary>
+/// <summary>
+/// The gRPC statuses for calls that exceed a limit. The messages must be plain ASCII (see <see cref="Rpc.EarlyRejection"/>).
+/// </summary>
 internal static class AdmissionErrors
 {
-    /// <summary>The message is etcd's, which its clients recognize.</summary>
+    /// <summary>The limit on open calls has been reached. Uses etcd's error message so that etcd clients recognize it.</summary>
     public static readonly Status TooManyCalls = new(StatusCode.ResourceExhausted, NodeError.TooManyRequests.Message);
 
     public static readonly Status NoMemoryForRequest = new(
@@ -22,7 +24,10 @@ internal static class AdmissionErrors
     public static readonly Status TooManyLogins = new(
         StatusCode.ResourceExhausted, "raftserver: too many logins are pending, most of them from this client; retry later");
 
-    /// <summary>The status of a write that has been applied. Its code must not suggest that the write was rejected.</summary>
+    /// <summary>
+    /// The status for a write that was applied but whose response exceeds the budget. The code must not suggest that the write was
+    /// rejected.
+    /// </summary>
     public static Status NoMemoryForWriteResponse(long bytes) => new(
         StatusCode.Unavailable, $"raftserver: not enough memory for a response of {bytes} bytes; the write has been applied");
 }

@@ -9,8 +9,7 @@ using Raft.Server.Rpc;
 namespace Raft.Server.Admission;
 
 /// <summary>
-/// Limits the number of open calls of clients, because each call uses memory while it is open, even if it is idle. Also records the metrics
-/// of each call.
+/// Limits the number of open client calls, because even an idle call uses memory. Also records the metrics for each call.
 /// </summary>
 internal sealed class CallLimiter(ServerOptions options, GrpcMetrics metrics)
 {
@@ -19,8 +18,8 @@ internal sealed class CallLimiter(ServerOptions options, GrpcMetrics metrics)
     private int _open;
 
     /// <summary>
-    /// Middleware: serves a gRPC call unless the limit is reached. Calls of peers do not count. The JSON gateway calls <see
-    /// cref="TryStart"/> itself.
+    /// Middleware that serves a gRPC call unless the limit is reached. Calls from peers do not count. The JSON gateway calls
+    /// <see cref="TryStart"/> itself.
     /// </summary>
     public Task AdmitAsync(HttpContext context, RequestDelegate next)
     {
@@ -57,7 +56,9 @@ internal sealed class CallLimiter(ServerOptions options, GrpcMetrics metrics)
 
     public void End() => Interlocked.Decrement(ref _open);
 
-    /// <summary>Most reads complete synchronously. They need no asynchronous method, which would allocate for each of them.</summary>
+    /// <summary>
+    /// Serves an admitted call. This method is not async, which avoids an allocation for the many reads that complete synchronously.
+    /// </summary>
     private Task ServeAsync(HttpContext context, RequestDelegate next, CallMetrics call)
     {
         Task serving;
@@ -97,8 +98,8 @@ internal sealed class CallLimiter(ServerOptions options, GrpcMetrics metrics)
                 call.End(context);
             }
 
-            // gRPC only writes the response to the output buffer. The call, and its reservation, must last until the client has received
-            // it.
+            // gRPC only writes the response to the output buffer. Flush it here, so that the call and its reservation are held until the
+            // client has received the response.
             if (ResponseBudget.HasLargeUnsentResponse(context))
             {
                 await context.Response.BodyWriter.FlushAsync();

@@ -3,15 +3,15 @@
 namespace Raft.Server.Admission;
 
 /// <summary>
-/// Runs expensive reads on their own threads, and only a few at the same time. On the thread pool, a few clients could delay all other
-/// requests, health checks and calls between members.
+/// Runs expensive reads on dedicated threads and limits their concurrency. If these reads ran on the thread pool, a few clients could delay
+/// all other requests, including health checks and peer traffic.
 /// </summary>
 internal sealed class ExpensiveReadLimiter : IDisposable
 {
-    /// <summary>Several reads per core, so that one that runs for minutes does not block the others.</summary>
+    /// <summary>Allows several concurrent reads per core, so that a single long-running read does not block all other reads.</summary>
     private readonly SemaphoreSlim _slots = new(4 * Environment.ProcessorCount);
 
-    /// <summary>Runs the read as soon as the limit permits it.</summary>
+    /// <summary>Runs the read as soon as a slot is free.</summary>
     /// <exception cref="OperationCanceledException">The client canceled the call while the read was queued.</exception>
     public async Task<T> RunAsync<T>(Func<T> read, CancellationToken cancellation)
     {

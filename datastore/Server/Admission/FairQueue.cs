@@ -3,19 +3,19 @@
 namespace Raft.Server.Admission;
 
 /// <summary>
-/// Limits the number of operations that run at the same time. The others are queued separately for each client, and the clients take turns,
-/// so that no client delays another one by more than a few operations.
+/// Limits the number of concurrent operations. Excess operations wait in per-client queues that are served round-robin, so that one client
+/// cannot delay another by more than a few operations.
 /// </summary>
 /// <param name="concurrent">Maximum number of operations that run at the same time.</param>
 /// <param name="queuedMax">
-/// Maximum number of queued operations. Beyond it, the client with the longest queue loses its newest operation.
+/// Maximum number of queued operations. When the limit is exceeded, the newest operation in the longest queue is rejected.
 /// </param>
 internal sealed class FairQueue(int concurrent, int queuedMax)
 {
     private readonly Lock _gate = new();
     private readonly Dictionary<string, LinkedList<Waiter>> _queues = new(StringComparer.Ordinal);
 
-    /// <summary>The clients with queued operations, in the order of their turns.</summary>
+    /// <summary>The clients with queued operations, in round-robin order.</summary>
     private readonly LinkedList<string> _turns = [];
 
     private int _running;
@@ -23,9 +23,9 @@ internal sealed class FairQueue(int concurrent, int queuedMax)
 
     /// <summary>Runs an operation when it is the client's turn.</summary>
     /// <param name="client">The client's address.</param>
-    /// <param name="operation">Runs on the thread pool.</param>
+    /// <param name="operation">The operation to run on the thread pool.</param>
     /// <param name="cancellation">Removes the operation from the queue. An operation that has started is not interrupted.</param>
-    /// <exception cref="QueueFullException">The queue is full, and no client has a longer queue than this one.</exception>
+    /// <exception cref="QueueFullException">The queue is full, and this client has the most queued operations.</exception>
     public async Task<T> RunAsync<T>(string client, Func<T> operation, CancellationToken cancellation)
     {
         cancellation.ThrowIfCancellationRequested();
@@ -87,7 +87,7 @@ internal sealed class FairQueue(int concurrent, int queuedMax)
         }
     }
 
-    /// <summary>Starts the next operation in place of the completed one.</summary>
+    /// <summary>Passes the slot of a completed operation to the next queued operation.</summary>
     private void StartNext()
     {
         lock (_gate)
@@ -124,5 +124,5 @@ internal sealed class FairQueue(int concurrent, int queuedMax)
     }
 }
 
-/// <summary>The queue is full, and most of its operations belong to this client.</summary>
+/// <summary>The queue is full, and this client has the most queued operations.</summary>
 internal sealed class QueueFullException() : Exception("too many operations are queued");

@@ -5,8 +5,8 @@ using System.Net;
 namespace Raft.Server.Admission;
 
 /// <summary>
-/// An amount of memory that all calls share for one purpose. The calls of one client, identified by its address, get at most three quarters
-/// of it, so that a single client cannot block all others.
+/// A memory budget shared by all calls. A client, identified by its IP address, can reserve at most three quarters of the budget, so that
+/// it cannot starve other clients.
 /// </summary>
 internal sealed class MemoryBudget(long bytesMax)
 {
@@ -29,7 +29,7 @@ internal sealed class MemoryBudget(long bytesMax)
     {
         lock (_lock)
         {
-            // A call without competitors may exceed a limit. It could otherwise never succeed.
+            // A call may exceed a limit if no other call counts towards that limit. Otherwise, an oversized call could never succeed.
             var clientBytes = _clientBytes.GetValueOrDefault(client);
             var fitsClient = clientBytes + bytes <= _clientBytesMax || clientBytes == callBytes;
             var fitsBudget = _reservedBytes + bytes <= bytesMax;

@@ -3,18 +3,20 @@
 namespace Raft.Server.Admission;
 
 /// <summary>
-/// Reserves memory for large metadata from the <see cref="RequestBudget"/> until the call has ended. Otherwise, each open call of a client
-/// could use a megabyte.
+/// Reserves memory for large metadata from the <see cref="RequestBudget"/> for the duration of the call. Otherwise, each open call could
+/// hold a megabyte of untracked memory.
 /// </summary>
 internal sealed class MetadataAdmission(RequestBudget budget)
 {
-    /// <summary>Maximum size of metadata that needs no reservation, in bytes. <see cref="CallLimiter"/> allows for it.</summary>
+    /// <summary>
+    /// Maximum size of metadata that needs no reservation, in bytes. <see cref="CallLimiter"/> already accounts for this amount.
+    /// </summary>
     private const int SmallBytes = 8 * 1024;
 
-    /// <summary>Estimated memory for a header in addition to its text, in bytes.</summary>
+    /// <summary>Estimated memory overhead per header, in bytes.</summary>
     private const int HeaderOverheadBytes = 128;
 
-    /// <summary>Middleware: serves a request if there is enough memory for its metadata.</summary>
+    /// <summary>Middleware that serves a request if there is enough memory for its metadata.</summary>
     public Task AdmitAsync(HttpContext context, RequestDelegate next)
     {
         var bytes = SizeOf(context.Request.Headers);

@@ -2,18 +2,18 @@
 
 namespace Raft.Server.Admission;
 
-/// <summary>Measures a running read, and reserves memory while its response grows.</summary>
+/// <summary>Tracks the cost of a running read and reserves memory as its response grows.</summary>
 internal sealed class ReadProgress(ResponseBudget budget, HttpContext context)
 {
-    /// <summary>Estimated memory for a key-value pair in addition to its bytes.</summary>
+    /// <summary>Estimated memory overhead per key-value pair, in bytes.</summary>
     public const int PartOverheadBytes = 128;
 
-    /// <summary>Limits of a cheap read, which takes one or two milliseconds.</summary>
+    /// <summary>The limits up to which a read counts as cheap. Such a read takes one or two milliseconds.</summary>
     private const int CheapPartsMax = 2_000;
     private const int CheapBytesMax = 4 * 1024 * 1024;
 
     /// <summary>
-    /// Additional memory that is reserved each time, so that a growing response does not need a reservation for each part.
+    /// Extra memory added to each reservation, in bytes, so that a growing response does not have to reserve memory for every part.
     /// </summary>
     private const int StepBytes = 256 * 1024;
 
@@ -68,7 +68,7 @@ internal sealed class ReadProgress(ResponseBudget budget, HttpContext context)
         }
     }
 
-    /// <summary>Releases the memory that was reserved for further parts.</summary>
+    /// <summary>Releases the unused part of the reservation.</summary>
     public void Complete() => _reservation?.Release(ReservedBytes - (NeededBytes < ResponseBudget.LargeBytes ? 0 : NeededBytes));
 
     /// <summary>Discards the parts that were read, and releases their memory.</summary>
@@ -79,7 +79,7 @@ internal sealed class ReadProgress(ResponseBudget budget, HttpContext context)
     }
 
     /// <summary>
-    /// Restarts as soon as there is memory for one and a half times the parts that were read. Returns false after the timeout.
+    /// Discards the progress and waits to reserve 1.5 times the memory that the read has needed so far. Returns false on timeout.
     /// </summary>
     public ValueTask<bool> RestartWithReservationAsync(TimeSpan timeout, TimeProvider time)
     {
@@ -100,7 +100,7 @@ internal sealed class ReadProgress(ResponseBudget budget, HttpContext context)
     }
 }
 
-/// <summary>The response of a read does not fit into the <see cref="ResponseBudget"/>.</summary>
+/// <summary>A read response does not fit into the <see cref="ResponseBudget"/>.</summary>
 internal sealed class BudgetExceededException : Exception;
 
 /// <summary>A read has exceeded the limits of a cheap read.</summary>

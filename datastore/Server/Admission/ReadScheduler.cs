@@ -5,18 +5,18 @@ using Grpc.Core;
 namespace Raft.Server.Admission;
 
 /// <summary>
-/// Runs reads whose cost is unknown before they run. A read starts on the thread of its call. It starts again in the background if it turns
-/// out to be expensive, and when memory is available if its response does not fit into the <see cref="ResponseBudget"/>.
+/// Runs reads whose cost is not known in advance. A read starts on the calling thread. If it turns out to be expensive, it is restarted in
+/// the background. If its response does not fit into the <see cref="ResponseBudget"/>, it is restarted once memory is available.
 /// </summary>
 internal sealed class ReadScheduler(ResponseBudget budget, TimeProvider time) : IDisposable
 {
     private readonly ExpensiveReadLimiter _expensive = new();
 
-    /// <summary>Runs a read. The memory for its response stays reserved until the call has ended.</summary>
-    /// <param name="argument">The argument of <paramref name="read"/>. It avoids the allocation of a closure for each call.</param>
+    /// <summary>Runs a read. The memory for its response stays reserved until the call completes.</summary>
+    /// <param name="argument">The state passed to <paramref name="read"/>. This avoids allocating a closure for each call.</param>
     /// <param name="read">
-    /// Returns the response. It reports the size of each part in bytes before it stores the part, and 0 from time to time while it only
-    /// visits keys. It can run several times.
+    /// Produces the response. It must report the size of each part in bytes before storing the part, and report 0 periodically while it
+    /// only scans keys. It may be called more than once.
     /// </param>
     /// <exception cref="RpcException">RESOURCE_EXHAUSTED: there is not enough memory for the response.</exception>
     /// <exception cref="OperationCanceledException">The client has canceled the call.</exception>
@@ -42,7 +42,8 @@ internal sealed class ReadScheduler(ResponseBudget budget, TimeProvider time) : 
             }
             catch (BudgetExceededException)
             {
-                // Release the memory before waiting for more. Calls that hold a part of it could block each other.
+                // The restart below releases the reserved memory before waiting for more. Calls that wait while holding memory could
+                // deadlock.
             }
 
             var remaining = ResponseBudget.Timeout - time.GetElapsedTime(started);

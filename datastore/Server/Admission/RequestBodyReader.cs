@@ -9,18 +9,20 @@ using Raft.Server.Rpc;
 namespace Raft.Server.Admission;
 
 /// <summary>
-/// Reads the body of a request while it arrives. Reserves memory for the bytes that have arrived, not for the announced length, and rejects
-/// the request if the client stops sending. Such a request would otherwise hold its reservation forever.
+/// Reads a request body as it arrives. Reserves memory for the bytes that have arrived, not for the announced length, and rejects the
+/// request if the client stops sending. A stalled request would otherwise hold its reservation forever.
 /// </summary>
-/// <param name="reservation">The reservation of the request. The caller disposes it after the response.</param>
+/// <param name="reservation">The request's reservation. The caller disposes it after the response.</param>
 /// <param name="isStream">
-/// Whether the body is a stream of requests. A stream has no timeout, and reserves memory only for bytes that are not consumed yet.
+/// Whether the body is a stream of requests. A stream has no timeout, and reserves memory only for bytes that have not been consumed yet.
 /// </param>
 /// <param name="stopping">Canceled when the member stops.</param>
 internal sealed class RequestBodyReader(
     PipeReader body, Reservation reservation, TimeProvider time, bool isStream = false, CancellationToken stopping = default) : IDisposable
 {
-    /// <summary>Minimum size of a request that needs a reservation, in bytes. <see cref="CallLimiter"/> limits the smaller ones.</summary>
+    /// <summary>
+    /// Minimum size of a request that needs a reservation, in bytes. <see cref="CallLimiter"/> limits the number of smaller requests.
+    /// </summary>
     public const int LargeBytes = 4 * 1024;
 
     /// <summary>Minimum number of bytes that a client must send in each <see cref="Interval"/> until the request is complete.</summary>
@@ -30,7 +32,7 @@ internal sealed class RequestBodyReader(
 
     private static readonly Status TooSlow = new(
         StatusCode.DeadlineExceeded,
-        $"raftserver: the request arrives too slowly: less than {IntervalBytesMin} bytes in {Interval.TotalSeconds} seconds");
+        $"raftserver: the request is arriving too slowly: fewer than {IntervalBytesMin} bytes in {Interval.TotalSeconds} seconds");
 
     private readonly CancellationTokenSource _ended = isStream ? new() : new(Interval, time);
     private long _consumedBytes;
@@ -41,18 +43,18 @@ internal sealed class RequestBodyReader(
     /// <summary>The reason why <see cref="TryReadAsync"/> returned false.</summary>
     public Status Rejection { get; private set; }
 
-    /// <summary>The bytes that have arrived and are not consumed yet.</summary>
+    /// <summary>The bytes that have been received but not yet consumed.</summary>
     public ReadOnlySequence<byte> Buffer { get; private set; }
 
     public bool IsCompleted { get; private set; }
 
-    /// <summary>Waits for more bytes. Returns false if the request must be rejected, see <see cref="Rejection"/>.</summary>
+    /// <summary>Waits for more bytes. Returns false if the request must be rejected (see <see cref="Rejection"/>).</summary>
     public async ValueTask<bool> TryReadAsync()
     {
         ReadResult read;
 
-        // A cancellation token for ReadAsync would leave the HTTP/1.1 connection in a state in which Kestrel cannot skip the rest of the
-        // body.
+        // Cancel with CancelPendingRead. Passing a cancellation token to ReadAsync would leave an HTTP/1.1 connection in a state in which
+        // Kestrel cannot drain the rest of the body.
         await using (_ended.Token.UnsafeRegister(static body => ((PipeReader)body!).CancelPendingRead(), body))
         await using (stopping.UnsafeRegister(static ended => ((CancellationTokenSource)ended!).Cancel(), _ended))
         {

@@ -12,7 +12,7 @@ namespace Raft.Server.Admission;
 
 /// <summary>
 /// Limits the memory for large requests, from their arrival until the server has responded. gRPC reads a request completely before any
-/// other code can reject it. Without this limit, large requests could exhaust the memory before the node sees the first of them.
+/// other code can reject it. Without this limit, large requests could exhaust memory before any of them reaches the node.
 /// </summary>
 internal sealed class RequestBudget(ServerOptions options, TimeProvider time, IHostApplicationLifetime lifetime, GrpcMetrics metrics)
 {
@@ -24,27 +24,30 @@ internal sealed class RequestBudget(ServerOptions options, TimeProvider time, IH
     /// <summary>Creates an empty reservation for a request.</summary>
     public Reservation CreateReservation(HttpContext context) => _budget.CreateReservation(context.Connection.RemoteIpAddress);
 
-    /// <summary>Creates a reader that reserves memory while the body arrives.</summary>
+    /// <summary>Creates a reader that reserves memory as the body arrives.</summary>
     public RequestBodyReader CreateBodyReader(HttpContext context, Reservation reservation, bool isStream) =>
         new(context.Request.BodyReader, reservation, time, isStream, lifetime.ApplicationStopping);
 
     /// <summary>
-    /// Middleware: waits until the request of a call has arrived, and serves the call if there is enough memory. Calls with a stream of
-    /// requests pass through, because gRPC reads their messages one at a time.
+    /// Middleware that waits until the request message has arrived, and serves the call if there is enough memory. Client-streaming calls
+    /// pass through, because gRPC reads their messages one at a time.
     /// </summary>
     public Task AdmitAsync(HttpContext context, RequestDelegate next) =>
         context.GetEndpoint()?.Metadata.GetMetadata<GrpcMethodMetadata>()?.Method.Type is MethodType.Unary or MethodType.ServerStreaming
             ? AdmitSingleRequestAsync(context, next)
             : next(context);
 
-    /// <summary>Small requests usually arrive together with their headers. They need no reservation and no allocation here.</summary>
+    /// <summary>
+    /// Admits a call with a single request message. Small requests usually arrive together with their headers and take a fast path that
+    /// neither reserves nor allocates memory.
+    /// </summary>
     private Task AdmitSingleRequestAsync(HttpContext context, RequestDelegate next)
     {
         var body = context.Request.BodyReader;
         var isSmall = false;
         if (body.TryRead(out var read))
         {
-            // The first byte of the announced length is below 0x80, so the length fits into an int.
+            // The pattern matches an uncompressed message whose announced length fits into an int (its first byte is below 0x80).
             isSmall = read.IsCompleted && read.Buffer.Length < RequestBodyReader.LargeBytes && read.Buffer.FirstSpan is [0, < 0x80, ..];
             if (isSmall)
             {
@@ -71,7 +74,9 @@ internal sealed class RequestBudget(ServerOptions options, TimeProvider time, IH
     }
 
     /// <summary>Waits until the request has arrived, and leaves it in the pipe for gRPC.</summary>
-    /// <returns>The reason to reject the request, or null if gRPC can read it. gRPC itself rejects requests that are too large.</returns>
+    /// <returns>
+    /// The reason for rejecting the request, or null if gRPC can read it. gRPC itself rejects requests that are too large.
+    /// </returns>
     private async ValueTask<Status?> ReceiveAsync(HttpContext context, Reservation reservation)
     {
         using var body = CreateBodyReader(context, reservation, isStream: false);

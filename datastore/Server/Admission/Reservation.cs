@@ -10,7 +10,7 @@ internal sealed class Reservation(MemoryBudget budget, IPAddress client) : IDisp
     /// <summary>The reserved memory in bytes.</summary>
     public long Bytes { get; private set; }
 
-    /// <summary>Reserves more memory if it is available. Always succeeds for the only call that uses the budget.</summary>
+    /// <summary>Reserves more memory if it is available. Always succeeds if no other call holds a reservation.</summary>
     public bool TryReserve(long bytes)
     {
         if (bytes <= 0)
@@ -27,7 +27,7 @@ internal sealed class Reservation(MemoryBudget budget, IPAddress client) : IDisp
         return true;
     }
 
-    /// <summary>Reserves more memory as soon as it is available. Returns false after the timeout.</summary>
+    /// <summary>Reserves more memory as soon as it is available. Returns false on timeout.</summary>
     /// <exception cref="OperationCanceledException">The client has canceled the call.</exception>
     public async ValueTask<bool> ReserveAsync(long bytes, TimeSpan timeout, TimeProvider time, CancellationToken cancellation)
     {
@@ -40,7 +40,7 @@ internal sealed class Reservation(MemoryBudget budget, IPAddress client) : IDisp
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(expired.Token, cancellation);
         while (true)
         {
-            // Before the next attempt, so that a release between the two is noticed.
+            // Subscribe before trying again, so that a release right after a failed attempt is not missed.
             var released = budget.WaitForReleaseAsync();
             if (TryReserve(bytes))
             {
@@ -56,7 +56,7 @@ internal sealed class Reservation(MemoryBudget budget, IPAddress client) : IDisp
         }
     }
 
-    /// <summary>Releases a part of the memory.</summary>
+    /// <summary>Releases part of the reservation.</summary>
     public void Release(long bytes)
     {
         if (bytes > 0)
@@ -66,6 +66,6 @@ internal sealed class Reservation(MemoryBudget budget, IPAddress client) : IDisp
         }
     }
 
-    /// <summary>Releases all of the memory.</summary>
+    /// <summary>Releases the entire reservation.</summary>
     public void Dispose() => Release(Bytes);
 }

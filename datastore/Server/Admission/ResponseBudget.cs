@@ -6,24 +6,26 @@ using Raft.Server.Options;
 namespace Raft.Server.Admission;
 
 /// <summary>
-/// Limits the memory for large responses until their clients have received them. Clients that request much and read nothing could otherwise
-/// exhaust it. A call waits some seconds for memory before it is rejected.
+/// Limits the memory held by large responses that clients have not received yet. Without this limit, clients that request a lot of data and
+/// never read it could exhaust memory. A call waits a few seconds for memory before it is rejected.
 /// </summary>
 internal sealed class ResponseBudget(TimeProvider time, long bytesMax)
 {
-    /// <summary>Minimum size of a response that needs a reservation, in bytes. <see cref="CallLimiter"/> limits the smaller ones.</summary>
+    /// <summary>
+    /// Minimum size of a response that needs a reservation, in bytes. <see cref="CallLimiter"/> limits the number of smaller responses.
+    /// </summary>
     public const int LargeBytes = 16 * 1024;
 
     /// <summary>Maximum time that a call waits for memory. Most responses are sent in less time.</summary>
     public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
 
     /// <summary>
-    /// Memory for a response of the JSON gateway as a multiple of the size of its message: the message, its JSON with and without spaces,
-    /// and the encoded output.
+    /// The memory needed for a JSON gateway response, as a multiple of the protobuf message size. It covers the message, the JSON with and
+    /// without whitespace, and the encoded output.
     /// </summary>
     private const int JsonCopies = 7;
 
-    /// <summary>Responses below this size never need a reservation, whether they become JSON or not.</summary>
+    /// <summary>Responses below this size never need a reservation, even if they are converted to JSON.</summary>
     public const int SmallBytes = LargeBytes / JsonCopies;
 
     private readonly MemoryBudget _budget = new(bytesMax);
@@ -40,22 +42,22 @@ internal sealed class ResponseBudget(TimeProvider time, long bytesMax)
     public static bool HasLargeUnsentResponse(HttpContext context) =>
         context.Response.BodyWriter is { CanGetUnflushedBytes: true, UnflushedBytes: >= LargeBytes };
 
-    /// <summary>The memory that a response of this call needs, as a multiple of its size.</summary>
+    /// <summary>Returns the memory that this call's response needs, as a multiple of the response size.</summary>
     public static int GetCopies(HttpContext context) => context.Features.Get<ResponseReservation>()?.Copies ?? 1;
 
     /// <summary>
-    /// Declares that the response of this call will be converted to JSON. The call reserves memory for all copies together. Calls that hold
-    /// the memory for one copy while they wait for the next could block each other.
+    /// Declares that the response of this call will be converted to JSON. The call reserves memory for all copies in one step, because
+    /// calls that reserved one copy at a time could deadlock.
     /// </summary>
     public void UseJson(HttpContext context) => Create(context, JsonCopies);
 
-    /// <summary>Returns the reservation of the call, which is released when the call has ended.</summary>
+    /// <summary>Returns the call's reservation, which is released when the call completes.</summary>
     public ResponseReservation GetReservation(HttpContext context) =>
         context.Features.Get<ResponseReservation>() ?? Create(context, copies: 1);
 
-    /// <summary>Reserves memory for a response until the call has ended.</summary>
+    /// <summary>Reserves memory for a response until the call completes.</summary>
     /// <param name="bytes">The size of the response.</param>
-    /// <param name="isWrite">Whether the call has changed the store, so that it must not appear to be rejected.</param>
+    /// <param name="isWrite">Whether the call has changed the store. If so, the error must not suggest that the call was rejected.</param>
     /// <exception cref="RpcException">There is not enough memory: RESOURCE_EXHAUSTED, or UNAVAILABLE for a write.</exception>
     public ValueTask ReserveAsync(HttpContext context, long bytes, bool isWrite) =>
         bytes < SmallBytes || bytes * GetCopies(context) < LargeBytes ? default : ReserveLargeAsync(context, bytes, isWrite);
@@ -65,7 +67,7 @@ internal sealed class ResponseBudget(TimeProvider time, long bytesMax)
     public ValueTask EnsureReservedAsync(HttpContext context, long bytes, bool isWrite) =>
         context.Features.Get<ResponseReservation>() is { Memory.Bytes: > 0 } ? default : ReserveAsync(context, bytes, isWrite);
 
-    /// <summary>Reserves memory for one message of a stream. The caller disposes the reservation when the message has been sent.</summary>
+    /// <summary>Reserves memory for a single stream message. The caller disposes the reservation when the message has been sent.</summary>
     /// <exception cref="RpcException">RESOURCE_EXHAUSTED: there is not enough memory.</exception>
     public async ValueTask<IDisposable> ReserveMessageAsync(HttpContext context, long bytes)
     {
@@ -94,7 +96,8 @@ internal sealed class ResponseBudget(TimeProvider time, long bytesMax)
 }
 
 /// <summary>
-/// The memory for the response of a call. It is a feature of the call's <see cref="HttpContext"/>; calls with small responses have none.
+/// The memory reserved for a call's response, stored as an <see cref="HttpContext"/> feature. It is created on demand, so gRPC calls with
+/// small responses do not have this feature.
 /// </summary>
 /// <param name="Memory">The reserved memory.</param>
 /// <param name="Copies">The memory that the response needs, as a multiple of its size.</param>

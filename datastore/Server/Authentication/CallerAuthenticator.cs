@@ -14,19 +14,20 @@ using Raft.Server.Tls;
 namespace Raft.Server.Authentication;
 
 /// <summary>
-/// Identifies the user who sent a request, by the token of the request or the common name of the client certificate. The state machine
-/// checks the permissions of the user: for a write when the command is applied, for a read in the view of the store.
+/// Identifies the user who sent a request, based on the auth token or the common name in the client certificate. The store checks
+/// permissions later: when a write is applied, or against the view that serves a read.
 /// </summary>
 internal sealed class CallerAuthenticator(ServerOptions options, TokenSigning tokens, TimeProvider time)
 {
-    /// <summary>The metadata key for tokens of gRPC clients.</summary>
+    /// <summary>The metadata key in which gRPC clients send their token.</summary>
     private const string TokenKey = "token";
 
-    /// <summary>The metadata key for tokens of clients of the JSON gateway.</summary>
+    /// <summary>The metadata key in which JSON gateway clients send their token.</summary>
     private const string GatewayTokenKey = "authorization";
 
     /// <summary>
-    /// The common names of the certificates in use. Parsing a certificate for each request would be the slowest step of the authentication.
+    /// Caches the common names of the certificates in use. Parsing a certificate for each request would be the slowest step of
+    /// authentication.
     /// </summary>
     private readonly ConditionalWeakTable<X509Certificate2, string> _commonNames = [];
 
@@ -36,9 +37,9 @@ internal sealed class CallerAuthenticator(ServerOptions options, TokenSigning to
         member.Node.Store.Auth.IsEnabled ? ResolveAsync(member, context) : default;
 
     /// <summary>
-    /// Rejects users without the role root, according to the data of this member. Accepts all callers while authentication is disabled.
+    /// Rejects users without the root role, based on this member's local state. Accepts all callers while authentication is disabled.
     /// </summary>
-    /// <exception cref="RpcException">The caller does not have the role root.</exception>
+    /// <exception cref="RpcException">The caller does not have the root role.</exception>
     public async ValueTask RequireRootAsync(RunningMember member, ServerCallContext context)
     {
         if (member.Node.Store.Auth.IsEnabled)
@@ -49,9 +50,9 @@ internal sealed class CallerAuthenticator(ServerOptions options, TokenSigning to
     }
 
     /// <summary>
-    /// Rejects callers that are not users, according to the data of this member. Accepts all callers while authentication is disabled.
+    /// Rejects callers that are not known users, based on this member's local state. Accepts all callers while authentication is disabled.
     /// </summary>
-    /// <exception cref="RpcException">The caller is not a user.</exception>
+    /// <exception cref="RpcException">The caller is not a known user.</exception>
     public async ValueTask RequireUserAsync(RunningMember member, ServerCallContext context)
     {
         if (member.Node.Store.Auth.IsEnabled)
@@ -68,7 +69,8 @@ internal sealed class CallerAuthenticator(ServerOptions options, TokenSigning to
             return await (tokens.Signed?.ReadAsync(token) ?? FindAsync(member, token)) ?? throw RpcErrors.Create(AuthError.InvalidToken);
         }
 
-        // Read before the name. If the users change in between, the request is rejected because of its old revision.
+        // Read the auth revision before the name. If users or roles change in between, the request is rejected because its revision is
+        // stale.
         var revision = member.Node.Store.Auth.Revision;
         return options.ClientTls.RequireClientCertificate && FindCommonName(context) is { Length: > 0 } name
             ? new AuthIdentity { User = name, AuthRevision = revision }
@@ -105,7 +107,10 @@ internal sealed class CallerAuthenticator(ServerOptions options, TokenSigning to
             : null;
     }
 
-    /// <summary>Returns null for clients of the JSON gateway, as in etcd: the gateway does not pass their certificates on.</summary>
+    /// <summary>
+    /// Returns the common name in the client certificate, or null if there is no certificate. As in etcd, the JSON gateway does not forward
+    /// client certificates.
+    /// </summary>
     private string? FindCommonName(ServerCallContext context) => context.GetHttpContext().Connection.ClientCertificate is { } certificate
         ? _commonNames.GetValue(certificate, CommonName.Of)
         : null;

@@ -11,7 +11,7 @@ namespace Raft.Server.Authentication;
 /// <summary>Decides whether a login succeeds. A failed login takes the same time whether the user exists or not.</summary>
 internal static class PasswordCheck
 {
-    /// <summary>Returns the reason to reject the login, or null if the password is correct.</summary>
+    /// <summary>Returns the reason for rejecting the login, or null if the password is correct.</summary>
     /// <exception cref="QueueFullException">Too many logins are pending.</exception>
     public static async Task<StoreError?> RunAsync(
         AuthState auth, PasswordHashing passwords, AuthenticateRequest request, IPAddress? client, CancellationToken cancellation)

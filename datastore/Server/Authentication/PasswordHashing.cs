@@ -10,12 +10,14 @@ using Bcrypt = BCrypt.Net.BCrypt;
 namespace Raft.Server.Authentication;
 
 /// <summary>
-/// Hashes passwords with bcrypt, as etcd does. A hash takes about 100 ms of processor time at the default cost, so only a few are
-/// computed at once, and clients take turns.
+/// Hashes passwords with bcrypt, as etcd does. A hash takes about 100 ms of CPU time at the default cost, so only a few are computed
+/// concurrently, and clients are served round-robin.
 /// </summary>
 internal sealed class PasswordHashing(int bcryptCost, Func<string, string, bool> matches)
 {
-    /// <summary>Maximum length of a password. bcrypt ignores further bytes, so longer passwords are rejected, as in etcd.</summary>
+    /// <summary>
+    /// Maximum length of a password, in bytes. bcrypt ignores further bytes, so longer passwords are rejected, as in etcd.
+    /// </summary>
     private const int PasswordBytesMax = 72;
 
     /// <summary>Maximum number of pending hashes. Clients would time out in a longer queue.</summary>
@@ -25,7 +27,7 @@ internal sealed class PasswordHashing(int bcryptCost, Func<string, string, bool>
 
     private readonly FairQueue _queue = new(Math.Max(1, Environment.ProcessorCount / 2), QueuedMax);
 
-    /// <summary>A valid hash with the configured cost that does not match any known password.</summary>
+    /// <summary>A valid hash with the configured cost that does not match any known password. It is used for unknown users.</summary>
     private readonly string _unknownUsersHash = $"$2a${bcryptCost:00}${new string('.', 53)}";
 
     public PasswordHashing(ServerOptions options)
@@ -34,10 +36,9 @@ internal sealed class PasswordHashing(int bcryptCost, Func<string, string, bool>
     }
 
     /// <summary>
-    /// Returns the hash in the form that etcd requests contain, which is the text of bcrypt in base64. Returns null if the password is too
-    /// long.
+    /// Returns the base64-encoded bcrypt hash, which is the format used in etcd requests. Returns null if the password is too long.
     /// </summary>
-    /// <param name="client">The address of the client.</param>
+    /// <param name="client">The client's address.</param>
     /// <param name="cancellation">Removes the operation from the queue.</param>
     /// <exception cref="QueueFullException">Too many hashes are pending.</exception>
     public async Task<string?> HashAsync(string password, IPAddress? client, CancellationToken cancellation) =>
@@ -48,10 +49,10 @@ internal sealed class PasswordHashing(int bcryptCost, Func<string, string, bool>
 
     /// <summary>Whether the password is correct.</summary>
     /// <param name="hash">
-    /// The hash of the user, or empty if the user does not exist or has no password. The check then takes as long as for other users, so
-    /// that its duration does not reveal which users exist.
+    /// The user's password hash, or empty if the user does not exist or has no password. The check takes the same time in either case, so
+    /// that its timing does not reveal which users exist.
     /// </param>
-    /// <param name="client">The address of the client.</param>
+    /// <param name="client">The client's address.</param>
     /// <param name="cancellation">Removes the operation from the queue.</param>
     /// <exception cref="QueueFullException">Too many hashes are pending.</exception>
     public async Task<bool> MatchesAsync(string password, ReadOnlyMemory<byte> hash, IPAddress? client, CancellationToken cancellation)
@@ -60,7 +61,10 @@ internal sealed class PasswordHashing(int bcryptCost, Func<string, string, bool>
         return await _queue.RunAsync(GetClientKey(client), () => matches(password, text), cancellation) && !hash.IsEmpty;
     }
 
-    /// <summary>A single host can usually use all addresses of an IPv6 prefix of 64 bits.</summary>
+    /// <summary>
+    /// Returns the key that identifies a client in the queue. IPv6 clients are grouped by /64 prefix, because a single host can usually use
+    /// every address in that prefix.
+    /// </summary>
     private static string GetClientKey(IPAddress? address) => address switch
     {
         null => "",

@@ -11,9 +11,9 @@ using Raft.Server.Options;
 namespace Raft.Server.Authentication;
 
 /// <summary>
-/// JSON Web Tokens (etcd: <c>--auth-token=jwt</c>) with the claims <c>username</c>, <c>revision</c> (of the users and roles) and
-/// <c>exp</c>. The members do not store them, so a token cannot be revoked. However, the store rejects tokens that are older than the last
-/// change of the users or roles.
+/// Issues and validates JSON Web Tokens (etcd: <c>--auth-token=jwt</c>) with the claims <c>username</c>, <c>revision</c> (the auth
+/// revision) and <c>exp</c>. Members do not store these tokens, so a token cannot be revoked. However, the store rejects tokens that are
+/// older than the last change to users or roles.
 /// </summary>
 internal sealed class SignedTokens
 {
@@ -57,12 +57,12 @@ internal sealed class SignedTokens
         }
     }
 
-    /// <summary>Whether this member can create tokens. With only a public key, it accepts the tokens of another issuer.</summary>
+    /// <summary>Whether this member can create tokens. With only a public key, it can only verify tokens from another issuer.</summary>
     public bool CanIssue => _credentials is not null;
 
     /// <summary>Creates a token for a user.</summary>
     /// <param name="user">The user, whose password has been verified.</param>
-    /// <param name="revision">The revision of the users and roles at which it was verified.</param>
+    /// <param name="revision">The auth revision at which the password was verified.</param>
     public string Issue(string user, ulong revision) => _handler.CreateToken(new SecurityTokenDescriptor
     {
         Claims = new Dictionary<string, object> { [UserClaim] = user, [RevisionClaim] = (long)revision },
@@ -70,7 +70,7 @@ internal sealed class SignedTokens
         SigningCredentials = _credentials,
     });
 
-    /// <summary>Returns the user of a token, or null if the token is invalid or has expired.</summary>
+    /// <summary>Returns the user that a token belongs to, or null if the token is invalid or has expired.</summary>
     public async Task<AuthIdentity?> ReadAsync(string token)
     {
         var result = await _handler.ValidateTokenAsync(token, _validation);
@@ -83,7 +83,9 @@ internal sealed class SignedTokens
             : null;
     }
 
-    /// <summary>Creates a token at startup, because keys that are too short for the algorithm fail only then.</summary>
+    /// <summary>
+    /// Issues a test token at startup, because a key that is too short for the algorithm is only detected when it is used for signing.
+    /// </summary>
     private void VerifyKey()
     {
         try
@@ -134,7 +136,7 @@ internal sealed class SignedTokens
         if (pem.Contains("BEGIN CERTIFICATE", StringComparison.Ordinal))
         {
             using var certificate = X509Certificate2.CreateFromPem(pem);
-            return ofCertificate(certificate) ?? throw new ArgumentException("the key of the certificate has another type");
+            return ofCertificate(certificate) ?? throw new ArgumentException("the certificate has the wrong key type");
         }
 
         var key = create();

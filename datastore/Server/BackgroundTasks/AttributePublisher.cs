@@ -6,15 +6,15 @@ using Raft.Protocol.V1;
 namespace Raft.Server.BackgroundTasks;
 
 /// <summary>
-/// Publishes the name and the client URLs of this member in the member list. They are settings of the member, so the cluster can learn them
-/// only from the member itself, after each start.
+/// Publishes this member's name and client URLs in the member list. Both are local settings that can change on any restart, so only the
+/// member itself can report them.
 /// </summary>
 /// <param name="member">The name and the client URLs of this member.</param>
 /// <param name="getMembers">Returns the current member list.</param>
 /// <param name="propose">Proposes a command.</param>
 internal sealed class AttributePublisher(MemberAttributes member, Func<IReadOnlyList<Member>> getMembers, Func<Command, Task> propose)
 {
-    /// <summary>Proposes the attributes if the member list contains other ones.</summary>
+    /// <summary>Proposes the attributes if they differ from this member's entry in the member list.</summary>
     public async Task PublishAsync()
     {
         var listed = getMembers().FirstOrDefault(listed => listed.ID == member.MemberId);

@@ -23,13 +23,13 @@ internal interface ICompactionTarget
 
 /// <summary>
 /// Compacts the store automatically (etcd: <c>--auto-compaction-mode</c>). All members record the revisions over time, but only the leader
-/// proposes a compaction, so the clocks of the members need not agree.
+/// proposes a compaction, so the members' clocks do not need to be synchronized.
 /// </summary>
 internal sealed class AutoCompaction(AutoCompactionPolicy policy, ICompactionTarget store, TimeProvider time, ILogger logger)
 {
     private readonly long _start = time.GetTimestamp();
 
-    /// <summary>Runs until it is canceled. Returns immediately if the settings disable it.</summary>
+    /// <summary>Runs until canceled. Returns immediately if automatic compaction is disabled.</summary>
     public static async Task RunAsync(
         AutoCompactionSettings settings, ICompactionTarget store, TimeProvider time, ILogger logger, CancellationToken stop)
     {
@@ -47,7 +47,7 @@ internal sealed class AutoCompaction(AutoCompactionPolicy policy, ICompactionTar
         while (await timer.WaitForNextTickAsync(stop));
     }
 
-    /// <summary>Compacts the store if that is due. After a failure, it is still due the next time.</summary>
+    /// <summary>Compacts the store if a compaction is due. A failed compaction is retried on the next call.</summary>
     public async Task RunOnceAsync()
     {
         var now = time.GetElapsedTime(_start);
@@ -107,6 +107,9 @@ internal sealed class NodeCompactionTarget(Node.Node node) : ICompactionTarget
         }
     }
 
-    /// <summary>Another leader may already have compacted the store up to this revision.</summary>
+    /// <summary>
+    /// Returns the error message, or null on success. A revision that is already compacted counts as success, because a previous leader may
+    /// have compacted it.
+    /// </summary>
     private static string? GetProblem(StoreError? error) => error is null || error == StoreError.Compacted ? null : error.Message;
 }

@@ -4,7 +4,7 @@ using Raft.Server.Options;
 
 namespace Raft.Server.BackgroundTasks;
 
-/// <summary>Decides when the store is compacted, and up to which revision. All times are measured from the start of the member.</summary>
+/// <summary>Decides when the store is compacted, and up to which revision. All times are measured from member startup.</summary>
 internal abstract class AutoCompactionPolicy
 {
     /// <summary>The interval at which the policy must be evaluated.</summary>
@@ -18,7 +18,7 @@ internal abstract class AutoCompactionPolicy
         _ => null,
     };
 
-    /// <summary>Records the current revision. Followers do this too, because they can become the leader.</summary>
+    /// <summary>Records the current revision. Followers do this too, because they may become the leader later.</summary>
     public virtual void Record(TimeSpan now, long revision)
     {
     }
@@ -33,8 +33,8 @@ internal abstract class AutoCompactionPolicy
 }
 
 /// <summary>
-/// Keeps the history of a period. As in etcd, the first compaction is due after one period. The next ones follow after the same time, or
-/// after an hour if the period is longer. A failed compaction is repeated after a tenth of that time.
+/// Retains the history for a fixed period. As in etcd, the first compaction is due after one period. Later compactions run once per period,
+/// or hourly if the period is longer than an hour. A failed compaction is retried after a tenth of that interval.
 /// </summary>
 internal sealed class PeriodicCompaction(TimeSpan period) : AutoCompactionPolicy
 {
@@ -66,7 +66,7 @@ internal sealed class PeriodicCompaction(TimeSpan period) : AutoCompactionPolicy
     public override void Complete(TimeSpan now) => _next = now + _compactionInterval;
 }
 
-/// <summary>Keeps a number of revisions. As in etcd, it is evaluated every five minutes.</summary>
+/// <summary>Retains a fixed number of revisions. As in etcd, the policy is evaluated every five minutes.</summary>
 internal sealed class RevisionCompaction(long revisions) : AutoCompactionPolicy
 {
     public override TimeSpan Interval { get; } = TimeSpan.FromMinutes(5);

@@ -10,7 +10,7 @@ internal sealed class BackgroundTaskRunner(TimeProvider time, ILogger logger) : 
     private readonly CancellationTokenSource _stop = new();
     private readonly List<Task> _tasks = [];
 
-    /// <summary>Starts a task that runs until it is canceled.</summary>
+    /// <summary>Starts a task that runs until canceled.</summary>
     public void Start(Func<CancellationToken, Task> run) => _tasks.Add(Task.Run(() => run(_stop.Token)));
 
     /// <summary>Runs a task twice a second. A failure is logged, and the task runs again at the next interval.</summary>
@@ -37,7 +37,7 @@ internal sealed class BackgroundTaskRunner(TimeProvider time, ILogger logger) : 
         return Task.CompletedTask;
     });
 
-    /// <summary>Cancels all tasks and waits for their end.</summary>
+    /// <summary>Cancels all tasks and waits for them to finish.</summary>
     public async Task StopAsync()
     {
         await _stop.CancelAsync();

@@ -10,20 +10,20 @@ using Raft.Transport;
 namespace Raft.Server.BackgroundTasks;
 
 /// <summary>
-/// Compares the data of the members by hashes. A starting member checks itself before it serves clients, and the leader checks all members
-/// at an interval (etcd: <c>--initial-corrupt-check</c> and <c>--corrupt-check-time</c>).
+/// Detects corruption by comparing hashes of the members' data. A starting member checks itself before it serves clients, and the leader
+/// checks all members periodically (etcd: <c>--initial-corrupt-check</c> and <c>--corrupt-check-time</c>).
 /// </summary>
 internal sealed class CorruptionCheck(Node.Node node, StateHashing hashing, PeerTransport transport, ulong self, ILogger logger)
 {
-    /// <summary>The pause after a check as a multiple of its duration. Large stores are checked less often.</summary>
+    /// <summary>The minimum pause after a check, as a multiple of its duration, so that large stores are checked less often.</summary>
     private const int PauseFactor = 20;
 
     /// <summary>The revision of an empty store.</summary>
     private const long EmptyRevision = 1;
 
     /// <summary>
-    /// Timeout for the hashes of the peers during a start. It suffices for several hundred thousand keys; larger stores are checked in the
-    /// background. Without it, a restart with ten million keys took twenty seconds longer.
+    /// How long to wait for the peers' hashes at startup. This is enough for several hundred thousand keys; larger stores are left to the
+    /// periodic check. Without the timeout, a restart with ten million keys took twenty seconds longer.
     /// </summary>
     private static readonly TimeSpan StartTimeout = TimeSpan.FromSeconds(4);
 
@@ -35,11 +35,11 @@ internal sealed class CorruptionCheck(Node.Node node, StateHashing hashing, Peer
     /// <summary>Number of checks that this member has completed as the leader.</summary>
     public long Checks => Interlocked.Read(ref _checks);
 
-    /// <summary>Number of these checks that found different data.</summary>
+    /// <summary>Number of completed checks that found a mismatch.</summary>
     public long Found => Interlocked.Read(ref _found);
 
-    /// <summary>Compares the data of this member with that of the peers that respond in time.</summary>
-    /// <exception cref="CannotStartException">The data of this member can be corrupt.</exception>
+    /// <summary>Compares this member's data with the data on every peer that responds in time.</summary>
+    /// <exception cref="CannotStartException">This member's data may be corrupt.</exception>
     public async Task CheckBeforeServingAsync(CancellationToken cancellation)
     {
         using var view = node.Store.OpenView();
@@ -54,9 +54,9 @@ internal sealed class CorruptionCheck(Node.Node node, StateHashing hashing, Peer
         if (!CorruptionVerdict.CanServe(comparisons))
         {
             throw new CannotStartException(
-                $"The data of this member ({new MemberId(self)}) differs from that of other members and can be corrupt: {differences}. If "
+                $"The data on this member ({new MemberId(self)}) differs from that of other members and may be corrupt: {differences}. If "
                 + "the other members agree with each other, remove this member (etcdctl member remove), delete its data directory and add "
-                + "it again; it then copies the data from the leader. Otherwise, find out first which member is correct (etcdctl endpoint "
+                + "it again; it then copies the data from the leader. Otherwise, first determine which member is correct (etcdctl endpoint "
                 + "hashkv --cluster). --initial-corrupt-check=false starts the member without this check.");
         }
 
@@ -68,7 +68,7 @@ internal sealed class CorruptionCheck(Node.Node node, StateHashing hashing, Peer
         logger.CheckedAtStart(view.Revision, comparisons.Count, node.Members.Count - 1);
     }
 
-    /// <summary>Checks all members at an interval while this member is the leader. Runs until it is canceled.</summary>
+    /// <summary>Checks all members periodically while this member is the leader. Runs until canceled.</summary>
     public async Task RunAsync(TimeSpan interval, CancellationToken stop)
     {
         var pause = interval;
@@ -156,7 +156,7 @@ internal sealed class CorruptionCheck(Node.Node node, StateHashing hashing, Peer
         });
     }
 
-    /// <summary>Requests the hashes of all peers. Peers that do not respond in time are missing from the result.</summary>
+    /// <summary>Requests hashes from all peers. Peers that do not respond in time are omitted from the result.</summary>
     private async Task<IReadOnlyList<StateHashResponse>> RequestHashesAsync(
         StoreView view, bool linearizable, TimeSpan timeout, CancellationToken cancellation)
     {
@@ -180,7 +180,7 @@ internal sealed class CorruptionCheck(Node.Node node, StateHashing hashing, Peer
     }
 
     /// <summary>
-    /// Computes this member's hash for the range of each response. Usually all ranges are equal, so that one hash suffices.
+    /// Computes this member's hash for the range of each response. Usually all ranges are equal, so only one hash is computed.
     /// </summary>
     private async Task<IReadOnlyList<HashComparison>> CompareAsync(
         StoreView view, IReadOnlyList<StateHashResponse> responses, bool isThrottled, CancellationToken cancellation)
@@ -215,6 +215,6 @@ internal sealed class CorruptionCheck(Node.Node node, StateHashing hashing, Peer
     private static string Describe(IReadOnlyList<HashComparison> comparisons) => string.Join(
         ", ",
         comparisons.Where(comparison => !comparison.IsEqual).Select(comparison =>
-            $"member {new MemberId(comparison.Member)} has the hash {comparison.OtherHash:x8} at revision {comparison.Range.Revision} "
-            + $"(compacted at {comparison.Range.CompactedRevision}), this member {comparison.OwnHash:x8}"));
+            $"member {new MemberId(comparison.Member)} has hash {comparison.OtherHash:x8} at revision {comparison.Range.Revision} "
+            + $"(compacted at {comparison.Range.CompactedRevision}) but this member has {comparison.OwnHash:x8}"));
 }

@@ -4,25 +4,27 @@ using Raft.Consensus;
 
 namespace Raft.Server.BackgroundTasks;
 
-/// <summary>The hashes of this member and another member for the same range.</summary>
+/// <summary>The hashes computed by this member and a peer for the same range.</summary>
 /// <param name="Member">The ID of the other member.</param>
 /// <param name="Range">The range that both hashes cover.</param>
-/// <param name="OtherHash">The hash of the other member.</param>
-/// <param name="OwnHash">The hash of this member.</param>
+/// <param name="OtherHash">The other member's hash.</param>
+/// <param name="OwnHash">This member's hash.</param>
 internal readonly record struct HashComparison(ulong Member, HashRange Range, uint OtherHash, uint OwnHash)
 {
     public bool IsEqual => OtherHash == OwnHash;
 }
 
-/// <summary>Decides from hashes which members are corrupt. Members that have applied the same log have the same data.</summary>
+/// <summary>
+/// Determines which members are corrupt by comparing their hashes. Members that have applied the same log must have the same data.
+/// </summary>
 internal static class CorruptionVerdict
 {
-    /// <summary>The member ID of the alarm if the corrupt member cannot be identified, as in etcd.</summary>
+    /// <summary>The member ID used in the alarm when the corrupt member cannot be identified, as in etcd.</summary>
     public const ulong UnknownMember = 0;
 
     /// <summary>
-    /// Whether a starting member can serve clients. If its data differs from that of any other member, it must belong to the majority of
-    /// the members that responded. Otherwise, it could be the corrupt one.
+    /// Whether a starting member can serve clients. If any peer reports a different hash, this member must agree with the majority of the
+    /// responding members. Otherwise, its own data may be corrupt.
     /// </summary>
     public static bool CanServe(IReadOnlyList<HashComparison> comparisons)
     {
@@ -34,7 +36,7 @@ internal static class CorruptionVerdict
     /// Returns the members outside the majority, or <see cref="UnknownMember"/> if no hash has a majority. Members that did not respond do
     /// not count.
     /// </summary>
-    /// <param name="self">The member that compares its hash with those of the others.</param>
+    /// <param name="self">The ID of the member that runs the check.</param>
     /// <param name="comparisons">The comparisons with the members that responded.</param>
     /// <returns>The IDs in ascending order; empty if all hashes are equal.</returns>
     public static IReadOnlyList<ulong> FindCorruptMembers(ulong self, IReadOnlyList<HashComparison> comparisons)
@@ -44,8 +46,8 @@ internal static class CorruptionVerdict
             return [];
         }
 
-        // Members that equal this one form a group, even with different ranges. Others form a group only if they have the same hash for the
-        // same range.
+        // All peers that match this member form one group, even if they were compared over different ranges. The remaining peers are
+        // grouped by range and hash.
         List<ulong> ownGroup = [self, .. comparisons.Where(comparison => comparison.IsEqual).Select(comparison => comparison.Member)];
         var otherGroups = comparisons.Where(comparison => !comparison.IsEqual)
             .GroupBy(comparison => (comparison.Range, comparison.OtherHash), comparison => comparison.Member)
@@ -56,7 +58,7 @@ internal static class CorruptionVerdict
             : [.. comparisons.Select(comparison => comparison.Member).Append(self).Except(majority).Order()];
     }
 
-    /// <summary>Whether a member reports impossible revisions, which prove corruption without a comparison of hashes.</summary>
+    /// <summary>Whether a member reports impossible revisions, which prove corruption without comparing hashes.</summary>
     /// <param name="before">The revisions of this member before it sent the request.</param>
     /// <param name="after">
     /// The revisions of this member after it had applied everything that was committed when the response arrived.
@@ -68,6 +70,6 @@ internal static class CorruptionVerdict
         || other.CompactedRevision > after.CompactedRevision
         || (isCurrent && (other.Revision < before.Revision || other.CompactedRevision < before.CompactedRevision));
 
-    /// <summary>Whether this number of members is a majority of this member and those that responded.</summary>
+    /// <summary>Whether the given count is a majority of the compared members, including this member.</summary>
     private static bool IsMajority(int members, IReadOnlyList<HashComparison> comparisons) => members >= Quorum.Size(1 + comparisons.Count);
 }

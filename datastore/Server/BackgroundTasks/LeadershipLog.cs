@@ -12,7 +12,7 @@ internal sealed class LeadershipLog(ILogger logger)
 
     public void Update(MemberId leader, Term term)
     {
-        // A starting member does not know a leader either. That is normal.
+        // Log only changes. In particular, do not warn at startup, when it is normal not to know the leader yet.
         if (leader == _leader && (leader == MemberId.None || term == _term))
         {
             return;

@@ -6,7 +6,9 @@ using Raft.Serving;
 
 namespace Raft.Server.BackgroundTasks;
 
-/// <summary>Raises the alarm NOSPACE if the store of this member exceeds its quota. The cluster then rejects writes, as in etcd.</summary>
+/// <summary>
+/// Raises the NOSPACE alarm if this member's store exceeds its quota. The cluster then rejects writes that add data, as in etcd.
+/// </summary>
 /// <param name="member">The ID of this member.</param>
 /// <param name="quotaBytes">Maximum size of the store in bytes.</param>
 /// <param name="store">The store, which contains the active alarms.</param>
@@ -22,8 +24,8 @@ internal sealed class QuotaMonitor(
             return;
         }
 
-        // Measures the size after reading the alarms. In the opposite order, the size before a defragmentation could raise an alarm again
-        // that an administrator has disarmed in the meantime.
+        // Measure the size after reading the alarms. Otherwise, a size measured before a defragmentation could re-raise an alarm that an
+        // administrator has just disarmed.
         var bytes = getSizeBytes();
         if (bytes > quotaBytes)
         {

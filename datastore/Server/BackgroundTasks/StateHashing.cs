@@ -8,8 +8,8 @@ using Raft.Protocol.V1;
 namespace Raft.Server.BackgroundTasks;
 
 /// <summary>
-/// Computes hashes of this member's data, for its own checks and for those of its peers. Reads a view of the store, so writes can continue,
-/// and computes one hash at a time on a separate thread.
+/// Computes hashes of this member's data, both for its own corruption checks and on request from peers. Reads a view of the store, so
+/// writes can continue, and computes one hash at a time on a separate thread.
 /// </summary>
 internal sealed class StateHashing(Node.Node node) : IDisposable
 {
@@ -39,7 +39,7 @@ internal sealed class StateHashing(Node.Node node) : IDisposable
     /// <summary>Computes the hash of a range.</summary>
     /// <param name="view">A view that contains the range. It must stay open until the method completes.</param>
     /// <param name="range">The range, which must not be empty.</param>
-    /// <param name="isThrottled">Whether to pause half of the time, so that clients keep their share of the processor and the disk.</param>
+    /// <param name="isThrottled">Whether to sleep half of the time, which leaves CPU time and disk bandwidth for client requests.</param>
     public async Task<uint> HashAsync(StoreView view, HashRange range, bool isThrottled, CancellationToken cancellation)
     {
         await _running.WaitAsync(cancellation);
@@ -78,8 +78,8 @@ internal sealed class StateHashing(Node.Node node) : IDisposable
     }
 
     /// <summary>
-    /// Waits until this member has applied all entries that are committed now. Returns false if it cannot determine them, because it is a
-    /// learner or there is no leader.
+    /// Waits until this member has applied all currently committed entries. Returns false if the read barrier fails, for example because
+    /// this member is a learner or there is no leader.
     /// </summary>
     private async Task<bool> CatchUpAsync(CancellationToken cancellation)
     {

@@ -4,7 +4,7 @@ using Raft.Serving;
 
 namespace Raft.Server.BackgroundTasks;
 
-/// <summary>Removes the simple tokens that were not used for their time to live. Each member does this for its own table.</summary>
+/// <summary>Removes simple tokens that have been unused for longer than their TTL. Each member cleans up its own token table.</summary>
 internal sealed class TokenCleanup(TokenTable tokens, TimeSpan ttl, TimeProvider time)
 {
     public void RemoveExpired() => tokens.RemoveUnusedSince((time.GetUtcNow() - ttl).ToUnixTimeMilliseconds());

@@ -8,13 +8,13 @@ using Microsoft.AspNetCore.Server.Kestrel.Https;
 
 namespace Raft.Server.Connections;
 
-/// <summary>Makes Kestrel accept the same requests and close connections in the same way as etcd.</summary>
+/// <summary>Configures Kestrel to accept the same requests as etcd and to close connections in the same way.</summary>
 internal static class ConnectionSetup
 {
-    /// <summary>Maximum size of a request's metadata, in bytes. Clients learn it from the HTTP/2 settings of the connection.</summary>
+    /// <summary>Maximum size of a request's metadata, in bytes. The limit is advertised to clients in the HTTP/2 SETTINGS frame.</summary>
     public const int MetadataBytesMax = 1024 * 1024;
 
-    /// <summary>Maximum number of a request's headers.</summary>
+    /// <summary>Maximum number of headers per request.</summary>
     public const int MetadataCountMax = 10_000;
 
     public static void AcceptHeadersOfEtcdClients(this KestrelServerOptions kestrel)
@@ -23,7 +23,8 @@ internal static class ConnectionSetup
         kestrel.Limits.MaxRequestHeaderCount = MetadataCountMax;
         kestrel.Limits.MaxRequestHeadersTotalSize = MetadataBytesMax;
 
-        // Kestrel ends the connection if one header exceeds its limit, and rejects only the request if all together do.
+        // Keep the per-header limit above the total limit. Kestrel closes the whole connection if a single header is too large, but rejects
+        // only the request if the total is too large.
         kestrel.Limits.Http2.MaxRequestHeaderFieldSize = 2 * MetadataBytesMax;
     }
 
@@ -39,13 +40,13 @@ internal static class ConnectionSetup
         limits.Http2.KeepAlivePingTimeout = TimeSpan.FromSeconds(10);
     }
 
-    /// <summary>
-    /// Closes connections in an orderly way, see <see cref="GracefulConnection"/>. Call this before any other middleware.
-    /// </summary>
+    /// <summary>Closes connections gracefully (see <see cref="GracefulConnection"/>). Call this before any other middleware.</summary>
     public static void UseGracefulClose(this ListenOptions listen) =>
         listen.Use(next => connection => GracefulConnection.ServeAsync(connection, next));
 
-    /// <summary>Serves TLS, and announces the end of a connection (<c>close_notify</c>), without which clients report an error.</summary>
+    /// <summary>
+    /// Enables TLS and sends <c>close_notify</c> before closing a connection. Clients report an error if this alert is missing.
+    /// </summary>
     public static void UseTls(this ListenOptions listen, Func<SslServerAuthenticationOptions> options)
     {
         listen.UseHttps(new TlsHandshakeCallbackOptions { OnConnection = _ => new(options()) });

@@ -12,30 +12,30 @@ using Microsoft.AspNetCore.Http.Features;
 namespace Raft.Server.Connections;
 
 /// <summary>
-/// A connection that ends in an orderly way: the server sends all responses, closes its side, and waits a moment for the client to
-/// close the client's side.
+/// A connection that closes gracefully: the server sends all responses, shuts down its sending side, and waits briefly for the client to do
+/// the same.
 /// </summary>
 /// <remarks>
-/// Kestrel resets a connection whose client closes it while a request is open, and Linux resets one that is closed before all data
-/// has been read. The client then reports ECONNRESET and may lose the last responses. etcd avoids both in the same way (grpc-go
-/// <c>http2_server.go</c>, Go <c>net/http</c> <c>closeWriteAndWait</c>). Kestrel's transport cannot close one side only, so this
-/// class sends the output itself.
+/// Kestrel resets a connection if the client closes it while a request is open, and Linux resets a connection that is closed before all
+/// data has been read. The client then reports ECONNRESET and may lose the last responses. etcd avoids both in the same way (grpc-go
+/// <c>http2_server.go</c>, Go <c>net/http</c> <c>closeWriteAndWait</c>). Kestrel's transport cannot half-close a connection, so this class
+/// sends the output itself.
 /// <para>
-/// A client may close its side right after a request and still read the response (RFC 9112, section 9.6), for example <c>nc -N</c>. Kestrel
-/// would abort the request, so <see cref="ConnectionClosed"/> gives it some time to complete.
+/// A client may close its side right after a request and still read the response (RFC 9112, section 9.6), as <c>nc -N</c> does. Kestrel
+/// would abort the request, so <see cref="ConnectionClosed"/> is delayed to give the request time to complete.
 /// </para>
 /// </remarks>
 internal sealed class GracefulConnection : ConnectionContext, IDuplexPipe
 {
-    /// <summary>Maximum output that waits for the client, in bytes. This is Kestrel's default.</summary>
+    /// <summary>Maximum size of the output buffer, in bytes. This is Kestrel's default.</summary>
     private const int OutputBytesMax = 64 * 1024;
 
     /// <summary>Maximum time for each step of closing a connection. grpc-go gives the client the same time to close its side.</summary>
     private static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(1);
 
     /// <summary>
-    /// Maximum time for HTTP/1.1 requests in flight to complete after the client has closed its side. It is limited, because a client that
-    /// has closed the entire connection looks the same.
+    /// How long in-flight HTTP/1.1 requests may continue after the client has half-closed the connection. A timeout is needed because the
+    /// server cannot distinguish a half-close from a full close.
     /// </summary>
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(5);
 
@@ -111,8 +111,8 @@ internal sealed class GracefulConnection : ConnectionContext, IDuplexPipe
     }
 
     /// <summary>
-    /// Requests the end of the connection. Kestrel then ends the open requests by itself and returns to <see cref="ServeAsync"/>. The
-    /// connection is reset only if that does not happen in time, for example because the client does not read.
+    /// Starts closing the connection. Kestrel is expected to finish the open requests and return to <see cref="ServeAsync"/>. The
+    /// connection is reset only if that does not happen in time, for example because the client has stopped reading.
     /// </summary>
     public override void Abort(ConnectionAbortedException abortReason)
     {
@@ -129,7 +129,7 @@ internal sealed class GracefulConnection : ConnectionContext, IDuplexPipe
             return;
         }
 
-        // Kestrel waits for the client, which will close its side when it reads the end of this one.
+        // Kestrel is still waiting for the client. Shut down the sending side, so that the client reads EOF and closes the connection.
         _output.Reader.CancelPendingRead();
         if (!await HasEndedAsync())
         {
@@ -157,12 +157,12 @@ internal sealed class GracefulConnection : ConnectionContext, IDuplexPipe
         {
             while (await _socket.ReceiveAsync(buffer, timeout.Token) > 0)
             {
-                // The client sent this before it knew that the connection ends.
+                // Discard data that the client sent before it noticed the shutdown.
             }
         }
         catch (Exception error) when (error is SocketException or ObjectDisposedException or OperationCanceledException)
         {
-            // The client has reset the connection, or keeps its side open.
+            // The client has reset the connection, or did not close it in time.
         }
 
         ArrayPool<byte>.Shared.Return(buffer);

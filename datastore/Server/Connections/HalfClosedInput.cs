@@ -6,8 +6,8 @@ using System.IO.Pipelines;
 namespace Raft.Server.Connections;
 
 /// <summary>
-/// Reports the end of an HTTP/1.1 connection's input separately from the data before it. If the body of a request and the end arrive
-/// together, Kestrel rejects the request as incomplete, although the body is complete.
+/// Reports EOF on an HTTP/1.1 connection separately from the preceding data. If a request body and EOF arrive in the same read, Kestrel
+/// rejects the request as incomplete even though the body is complete.
 /// </summary>
 internal sealed class HalfClosedInput(IDuplexPipe transport) : PipeReader, IDuplexPipe
 {
@@ -47,7 +47,7 @@ internal sealed class HalfClosedInput(IDuplexPipe transport) : PipeReader, IDupl
 
     public override void Complete(Exception? exception = null) => _input.Complete(exception);
 
-    /// <summary>Reports the end only if the reader already knows all data, and could not continue with it.</summary>
+    /// <summary>Hides EOF until the reader has examined all buffered data and can make no further progress.</summary>
     private ReadResult DeferEnd(ReadResult result)
     {
         _buffer = result.Buffer;

@@ -6,18 +6,18 @@ using System.Text;
 namespace Raft.Server.Connections;
 
 /// <summary>
-/// Decodes the host that a request names (<c>:authority</c> or <c>Host</c>). A value that is not a host name becomes empty, as if the
-/// client had not sent it.
+/// Decodes the host header of a request (<c>:authority</c> or <c>Host</c>). A value that is not a host name becomes empty, as if the client
+/// had not sent it.
 /// </summary>
 /// <remarks>
-/// Kestrel rejects requests for invalid hosts before any middleware runs, and has no option for that. This server does not use the
-/// host to route requests, and clients of etcd send all kinds of values: gRPC's C core joins the endpoints of a target with encoded
-/// commas, clients on a Unix socket send its path, and etcdctl 3.4 sends a URL. The encoding of a header is the one part of its
-/// parsing that Kestrel lets an application replace.
+/// Kestrel rejects requests for invalid hosts before any middleware runs, and this check cannot be disabled. This server does not use the
+/// host to route requests, and etcd clients send all kinds of values: gRPC's C core joins the endpoints of a target with encoded commas,
+/// clients on a Unix socket send the socket path, and etcdctl 3.4 sends a URL. The encoding is the only part of header parsing that Kestrel
+/// lets an application replace.
 /// </remarks>
 internal sealed class HostEncoding : Encoding
 {
-    /// <summary>Maximum length of a DNS name and a port. Kestrel rejects requests for much longer hosts.</summary>
+    /// <summary>Maximum length of a DNS name plus a port. Kestrel rejects requests for much longer hosts.</summary>
     private const int LengthMax = 253 + 6;
 
     private static readonly SearchValues<byte> NameBytes =
@@ -30,8 +30,8 @@ internal sealed class HostEncoding : Encoding
     }
 
     /// <summary>
-    /// Selects the encoding of a request header, see <c>KestrelServerOptions.RequestHeaderEncodingSelector</c>. Latin-1 accepts all
-    /// bytes, as etcd does; with Kestrel's default, a byte that is not valid UTF-8 ends the connection.
+    /// Selects the encoding of a request header (see <c>KestrelServerOptions.RequestHeaderEncodingSelector</c>). Latin-1 accepts all bytes,
+    /// as etcd does; with Kestrel's default, a byte that is not valid UTF-8 closes the connection.
     /// </summary>
     public static Func<string, Encoding?> Selector { get; } = new HostEncoding().Select;
 

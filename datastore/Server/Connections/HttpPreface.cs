@@ -11,9 +11,9 @@ using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
 namespace Raft.Server.Connections;
 
 /// <summary>
-/// Serves HTTP/2 (gRPC) and HTTP/1.1 (gateway, health, metrics) on one port without TLS, as etcd does. An HTTP/2 client starts with a
-/// fixed preface (RFC 9113, section 3.4). Kestrel selects the protocol by the features of a TLS handshake, so this class sets these
-/// features if the preface is found.
+/// Serves HTTP/2 (gRPC) and HTTP/1.1 (gateway, health, metrics) on one port without TLS, as etcd does. An HTTP/2 client starts with a fixed
+/// preface (RFC 9113, section 3.4). Kestrel selects the protocol from the TLS connection features (ALPN), so this class emulates those
+/// features when it detects the preface.
 /// </summary>
 internal static class HttpPreface
 {
@@ -37,7 +37,7 @@ internal static class HttpPreface
             }
             catch (Exception error) when (error is OperationCanceledException or IOException)
             {
-                return; // the client has closed the connection or sent nothing in time, or this member stops
+                return; // the client disconnected or timed out, or this member is shutting down
             }
 
             var buffer = read.Buffer;

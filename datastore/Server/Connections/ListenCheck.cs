@@ -8,8 +8,8 @@ using Raft.Server.Options;
 namespace Raft.Server.Connections;
 
 /// <summary>
-/// Checks that the process can listen on its URLs before it changes anything on disk. Kestrel binds them later, and its errors do not
-/// name the setting.
+/// Checks that the process can listen on its URLs before it changes anything on disk. Kestrel binds the URLs only later, and its errors do
+/// not name the setting.
 /// </summary>
 internal static class ListenCheck
 {
@@ -33,7 +33,7 @@ internal static class ListenCheck
         }
     }
 
-    /// <summary>A process that was killed leaves the file of its Unix socket behind.</summary>
+    /// <summary>Deletes a stale Unix socket file, such as one left behind by a killed process.</summary>
     private static void DeleteUnusedSocket(Uri url)
     {
         if (!url.IsUnixSocket || !File.Exists(url.LocalPath))
@@ -72,9 +72,9 @@ internal static class ListenCheck
 
     private static string Explain(SocketException error) => error.SocketErrorCode switch
     {
-        SocketError.AddressAlreadyInUse => "another process already uses it",
-        SocketError.AddressNotAvailable => "no network interface of this machine has the address",
-        SocketError.AccessDenied => "ports below 1024 require the capability CAP_NET_BIND_SERVICE",
+        SocketError.AddressAlreadyInUse => "another process is already using it",
+        SocketError.AddressNotAvailable => "no network interface on this machine has that address",
+        SocketError.AccessDenied => "ports below 1024 require the CAP_NET_BIND_SERVICE capability",
         _ => error.Message,
     };
 }

@@ -7,22 +7,23 @@ using Raft.Transport;
 
 namespace Raft.Server.Connections;
 
-/// <summary>Configures the listeners of Kestrel.</summary>
+/// <summary>Configures Kestrel's client, peer and metrics listeners.</summary>
 internal static class ListenerConfiguration
 {
     public static void Configure(KestrelServerOptions kestrel, ServerOptions options, CertificateFiles? client, CertificateFiles? peer)
     {
-        // Required by HttpPreface: its requests have the scheme http, but Kestrel assumes TLS.
+        // HttpPreface makes Kestrel treat a plaintext connection as TLS, so Kestrel must accept the http scheme on such a connection.
         kestrel.AllowAlternateSchemes = true;
         kestrel.AddServerHeader = false;
         kestrel.Limits.UseStreamLimits();
         kestrel.AcceptHeadersOfEtcdClients();
 
-        // A client can leave one of its streams unread for a while. Ending the connection would end all of its streams. WatchLimits limits the
-        // unsent events, and pings detect dead clients.
+        // Disable the minimum data rate. A client may leave one stream unread for a while, and closing the connection would abort all of
+        // its streams. WatchLimits bounds the unsent events, and pings detect dead clients.
         kestrel.Limits.MinResponseDataRate = null;
 
-        // Limits calls whose client does not read their small response. They have ended, so CallLimiter no longer counts them.
+        // This also bounds the number of small responses that a client has not read. CallLimiter no longer counts those calls, because they
+        // have completed.
         kestrel.Limits.Http2.MaxStreamsPerConnection = Math.Min(options.MaxConcurrentStreams, MemoryLimits.OpenCalls);
         foreach (var url in options.ListenClientUrls)
         {

@@ -20,20 +20,20 @@ internal enum Listeners
     Metrics = 4,
 }
 
-/// <summary>The kind of the listener that accepted a connection.</summary>
+/// <summary>The kind of listener that accepted a connection.</summary>
 internal sealed record ListenerFeature(Listeners Listener);
 
 /// <summary>The listeners that serve an endpoint.</summary>
 internal sealed record ListenerMetadata(Listeners Listeners);
 
 /// <summary>
-/// Serves each endpoint only on the listeners that its metadata names; an endpoint without this metadata is served nowhere. The decision
+/// Serves each endpoint only on the listeners that its metadata names; an endpoint without this metadata is not served at all. The decision
 /// uses the selected endpoint and the connection. Paths, ports and host names are unsuitable: routing ignores the case of a path, two
 /// listeners can share a port number on different addresses, and the client chooses the host name.
 /// </summary>
 internal static class ListenerRouting
 {
-    /// <summary>Marks the connections of a listener. Add it before TLS and protocol detection.</summary>
+    /// <summary>Tags each connection with its listener. Must be called before TLS and protocol detection.</summary>
     public static void Mark(this ListenOptions listen, Listeners listener)
     {
         var feature = new ListenerFeature(listener);
@@ -48,7 +48,7 @@ internal static class ListenerRouting
         where TBuilder : IEndpointConventionBuilder =>
         endpoints.WithMetadata(new ListenerMetadata(listeners));
 
-    /// <summary>Handles a request for an endpoint of another listener like a request for an endpoint that does not exist.</summary>
+    /// <summary>Treats an endpoint that belongs to another listener as if it did not exist.</summary>
     public static Task HideOthersAsync(HttpContext context, RequestDelegate next)
     {
         if (context.GetEndpoint() is { } endpoint && !IsServed(endpoint, context.Features.Get<ListenerFeature>()))

@@ -9,35 +9,37 @@ using Raft.Server.Services;
 namespace Raft.Server.Coordination;
 
 /// <summary>
-/// The requests that a lock or an election sends on behalf of its client, with the metadata and permissions of the client. As in etcd,
-/// where these services are clients of their own server, rejections have the code UNKNOWN. Only UNAVAILABLE is preserved, because clients
-/// can retry after it.
+/// Sends requests for a lock or election on behalf of the client, with the client's metadata and permissions. Errors are returned with the
+/// UNKNOWN code, as in etcd, where these services act as clients of their own server. Only UNAVAILABLE is preserved, because it is
+/// retryable.
 /// </summary>
 /// <param name="member">This member.</param>
 /// <param name="kv">Executes transactions and ranges.</param>
-/// <param name="leases">Grants leases to clients without one.</param>
-/// <param name="context">The call of the client.</param>
+/// <param name="leases">Grants a lease if the client did not specify one.</param>
+/// <param name="context">The client's call.</param>
 /// <param name="ended">Canceled when the client cancels the call or this member stops.</param>
 internal sealed class CoordinationCall(
     RunningMember member, KvService kv, Lease.LeaseBase leases, ServerCallContext context, CancellationToken ended)
 {
     /// <summary>
-    /// Time to live of a lease that the server grants because the client has none, in seconds, as in etcd. It is not renewed.
+    /// The TTL of the lease that the server grants if the client did not specify one, in seconds (as in etcd). This lease is not renewed.
     /// </summary>
     private const long OwnLeaseSeconds = 60;
 
     /// <summary>Canceled when the client cancels the call or this member stops.</summary>
     public CancellationToken Ended => ended;
 
-    /// <summary>Whether the client has canceled the call. Otherwise, it can continue its request at another member.</summary>
+    /// <summary>
+    /// Whether the client canceled the call. If the call was interrupted for any other reason, the client can resume it on another member.
+    /// </summary>
     public bool IsCanceled => context.CancellationToken.IsCancellationRequested;
 
-    /// <summary>Creates a rejection without a specific code, as in etcd.</summary>
+    /// <summary>Creates an error with the UNKNOWN code, as in etcd.</summary>
     public static RpcException CreateRejection(string text) => new(new Status(StatusCode.Unknown, text));
 
     /// <summary>
-    /// Compares the revision at which a key was created. It differs if the key was deleted and created again, and is 0 if the key does not
-    /// exist.
+    /// Returns a comparison on the create revision of a key. The create revision changes if the key is deleted and recreated, and is 0 if
+    /// the key does not exist.
     /// </summary>
     public static Compare IsCreatedAt(ByteString key, long revision) =>
         new() { Key = key, Target = Compare.Types.CompareTarget.Create, CreateRevision = revision };
@@ -45,21 +47,21 @@ internal sealed class CoordinationCall(
     /// <exception cref="RpcException">The request was rejected.</exception>
     public Task<TxnResponse> TxnAsync(TxnRequest request) => SendAsync(() => kv.Txn(request, context));
 
-    /// <summary>Executes a linearizable range.</summary>
+    /// <summary>Executes a linearizable range request.</summary>
     /// <exception cref="RpcException">The request was rejected.</exception>
     public Task<RangeResponse> RangeAsync(RangeRequest request) => SendAsync(() => kv.Range(request, context));
 
     /// <exception cref="RpcException">The request was rejected.</exception>
     public Task<DeleteRangeResponse> DeleteAsync(DeleteRangeRequest request) => SendAsync(() => kv.DeleteRange(request, context));
 
-    /// <summary>Returns the lease of the client, or grants one if the client has none.</summary>
+    /// <summary>Returns the client's lease, or grants one if the client has none.</summary>
     /// <exception cref="RpcException">The request was rejected.</exception>
     public async Task<long> LeaseAsync(long lease) => lease != 0
         ? lease
         : (await SendAsync(() => leases.LeaseGrant(new LeaseGrantRequest { TTL = OwnLeaseSeconds }, context))).ID;
 
     /// <summary>
-    /// Creates a watch of this member's store without permission checks. Check the permission first with <see cref="RangeAsync"/>.
+    /// Creates a watch on this member's store without permission checks. Check the permission first with <see cref="RangeAsync"/>.
     /// </summary>
     public KeyWatch Watch() => new(member.Node.Watches);
 

@@ -10,11 +10,11 @@ using Raft.Server.Services;
 
 namespace Raft.Server.Coordination;
 
-/// <summary>Runs the calls of locks and elections, in which clients wait for each other.</summary>
+/// <summary>Runs lock and election calls, which can block while waiting for other clients.</summary>
 internal sealed class CoordinationCalls(MemberHost host, KvService kv, Lease.LeaseBase leases, ServerOptions options)
 {
     /// <summary>Runs a call until it completes or this member stops.</summary>
-    /// <exception cref="RpcException">The request was rejected, or this member stops.</exception>
+    /// <exception cref="RpcException">The request was rejected, or this member is shutting down.</exception>
     /// <exception cref="OperationCanceledException">The client has canceled the call.</exception>
     public Task<T> RunAsync<T>(ServerCallContext context, Func<CoordinationCall, Task<T>> body) => RpcErrors.RunAsync(async () =>
     {

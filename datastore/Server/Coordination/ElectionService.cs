@@ -9,8 +9,8 @@ using Pair = Raft.Protocol.Etcd.KeyValue;
 namespace Raft.Server.Coordination;
 
 /// <summary>
-/// v3electionpb.Election: the candidates wait in a <see cref="WaiterQueue"/>. The first one is the leader, and the value of its key is what
-/// it proclaims.
+/// Implements v3electionpb.Election. Candidates wait in a <see cref="WaiterQueue"/>. The first candidate is the leader, and its key holds
+/// the proclaimed value.
 /// </summary>
 internal sealed class ElectionService(CoordinationCalls calls) : Protocol.Etcd.Elections.Election.ElectionBase
 {
@@ -19,8 +19,8 @@ internal sealed class ElectionService(CoordinationCalls calls) : Protocol.Etcd.E
     private const string NotLeader = "election: not leader";
 
     /// <remarks>
-    /// As in etcd, the header is that of the entry into the election, not of the victory. Unlike etcd, the server rejects a candidate whose
-    /// key was deleted with its lease while it waited.
+    /// As in etcd, the response header has the revision at which the candidate entered the election, not the revision at which it won.
+    /// Unlike etcd, this server rejects a candidate whose lease expired or was revoked while it was waiting.
     /// </remarks>
     public override Task<CampaignResponse> Campaign(CampaignRequest request, ServerCallContext context) => calls.RunAsync(context, async call =>
     {
@@ -95,7 +95,7 @@ internal sealed class ElectionService(CoordinationCalls calls) : Protocol.Etcd.E
         return response.Succeeded ? response.Header : throw CoordinationCall.CreateRejection(NotLeader);
     }
 
-    /// <summary>Waits for the first candidate of an election. Returns null if the caller must read the queue again.</summary>
+    /// <summary>Waits for the first candidate in an election. Returns null if the caller must read the queue again.</summary>
     private static async Task<Pair?> FirstCandidateAsync(CoordinationCall call, WaiterQueue queue, long fromRevision)
     {
         using var watch = call.Watch();
@@ -103,7 +103,9 @@ internal sealed class ElectionService(CoordinationCalls calls) : Protocol.Etcd.E
         return (await watch.NextAsync(call.Ended))?.Kv;
     }
 
-    /// <summary>Sends the proclamations of a leader until it resigns, or until the watch has missed some of them.</summary>
+    /// <summary>
+    /// Streams the values that a leader proclaims until the leader's key is deleted or the watch falls behind a compaction.
+    /// </summary>
     private static async Task FollowAsync(
         CoordinationCall call, ByteString key, long fromRevision, IServerStreamWriter<LeaderResponse> responses)
     {

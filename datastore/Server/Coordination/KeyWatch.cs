@@ -8,7 +8,7 @@ using Raft.Serving.Watching;
 
 namespace Raft.Server.Coordination;
 
-/// <summary>A watch inside the process that returns the changes of keys one at a time. Not thread-safe.</summary>
+/// <summary>An in-process watch that returns events one at a time. Not thread-safe.</summary>
 internal sealed class KeyWatch : IDisposable
 {
     private readonly WatchChannel _stream;
@@ -20,7 +20,7 @@ internal sealed class KeyWatch : IDisposable
 
     public KeyWatch(WatchHub hub) => _stream = hub.OpenChannel(() => _work.Writer.TryWrite(true));
 
-    /// <summary>Watches a key, or all keys up to an end, starting at a revision.</summary>
+    /// <summary>Watches a key or a key range, starting at the given revision.</summary>
     public void Add(ByteString key, ByteString rangeEnd, long fromRevision, params WatchCreateRequest.Types.FilterType[] filters) =>
         _stream.Create(new WatchCreateRequest { Key = key, RangeEnd = rangeEnd, StartRevision = fromRevision, Filters = { filters } });
 

@@ -7,7 +7,9 @@ using Raft.Protocol.Etcd.Locks;
 
 namespace Raft.Server.Coordination;
 
-/// <summary>v3lockpb.Lock: a client holds a lock while it is the first one in a <see cref="WaiterQueue"/> and its lease exists.</summary>
+/// <summary>
+/// Implements v3lockpb.Lock. A client holds a lock as long as it is first in the <see cref="WaiterQueue"/> and its lease exists.
+/// </summary>
 internal sealed class LockService(CoordinationCalls calls) : Protocol.Etcd.Locks.Lock.LockBase
 {
     private const string Expired = "mutex: session is expired";

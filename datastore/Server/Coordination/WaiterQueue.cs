@@ -19,21 +19,21 @@ internal sealed record WaiterPosition(
     ByteString Key, long Lease, long CreateRevision, ByteString Value, bool IsFirst, ResponseHeader Header);
 
 /// <summary>
-/// A queue of clients that wait for a lock or for the leadership of an election. It consists of the keys NAME/LEASE in the order of their
-/// creation. The first client holds the lock or the leadership.
+/// A queue of clients waiting for a lock or for leadership in an election. The queue consists of NAME/LEASE keys, ordered by create
+/// revision. The first client holds the lock or is the leader.
 /// </summary>
 /// <remarks>
-/// Each client watches only the key before its own, so that the end of one client wakes only one other. The names and the algorithm are
-/// those of etcd's <c>client/v3/concurrency</c>, so clients of that package can wait in the same queue.
+/// Each client watches its immediate predecessor, so a client that leaves the queue wakes only one waiter. The key names and the algorithm
+/// match etcd's <c>client/v3/concurrency</c>, so users of that package can wait in the same queue.
 /// </remarks>
 internal sealed class WaiterQueue(CoordinationCall call, ByteString name)
 {
     private readonly ByteString _prefix = Join(name, "/");
 
-    /// <summary>The end of the range of all keys with the prefix.</summary>
+    /// <summary>The exclusive range end for the prefix: '0' is the character after '/'.</summary>
     private readonly ByteString _prefixEnd = Join(name, "0");
 
-    /// <summary>Reads the oldest key.</summary>
+    /// <summary>The request that reads the oldest key in the queue.</summary>
     public RangeRequest First => new()
     {
         Key = _prefix,
@@ -47,7 +47,7 @@ internal sealed class WaiterQueue(CoordinationCall call, ByteString name)
     public void AddTo(KeyWatch watch, long fromRevision) =>
         watch.Add(_prefix, _prefixEnd, fromRevision, WatchCreateRequest.Types.FilterType.Nodelete);
 
-    /// <summary>Enters the queue at its end. A lease that is already in the queue keeps its position and its value.</summary>
+    /// <summary>Joins the back of the queue. A lease that is already in the queue keeps its position and its value.</summary>
     public async Task<WaiterPosition> EnterAsync(long lease, ByteString value)
     {
         var key = Join(_prefix, FormatHexadecimal(lease));
@@ -70,14 +70,14 @@ internal sealed class WaiterQueue(CoordinationCall call, ByteString name)
     }
 
     /// <summary>
-    /// Waits until the position is the first one. A client that cancels the call leaves the queue. If this member stops, the client keeps
-    /// its position while its lease exists, and can wait at another member.
+    /// Waits until the position reaches the front of the queue. A client that cancels the call leaves the queue. If this member stops, the
+    /// client keeps its position while its lease exists, and can continue waiting on another member.
     /// </summary>
     /// <returns>
-    /// The header of the response in which the position was the first one, or null if it was lost because its lease expired or its key was
-    /// deleted.
+    /// The header of the response that showed the position at the front, or null if the position was lost because its lease expired or its
+    /// key was deleted.
     /// </returns>
-    /// <exception cref="OperationCanceledException">The call has ended.</exception>
+    /// <exception cref="OperationCanceledException">The call was canceled.</exception>
     public async Task<ResponseHeader?> WaitUntilFirstAsync(WaiterPosition position)
     {
         try
@@ -132,7 +132,7 @@ internal sealed class WaiterQueue(CoordinationCall call, ByteString name)
         return (response.Header, response.Succeeded, found?.Key);
     }
 
-    /// <summary>Formats a signed number as Go does.</summary>
+    /// <summary>Formats a signed number in hexadecimal, as Go does.</summary>
     private static string FormatHexadecimal(long number) => number < 0
         ? "-" + unchecked((ulong)-number).ToString("x", CultureInfo.InvariantCulture)
         : number.ToString("x", CultureInfo.InvariantCulture);

@@ -9,15 +9,15 @@ using Raft.Server.Options;
 namespace Raft.Server.Gateway;
 
 /// <summary>
-/// Prevents web pages from using the JSON gateway through the browser of a user who can reach the member. A browser sends some requests of
-/// a page to any server, such as forms and <c>text/plain</c>, without asking it first, so rejecting preflight requests does not suffice. It
-/// adds an Origin header to each POST request of a page. This server has no pages of its own, so it rejects every origin that --cors does
-/// not permit, even one with its own host name: with DNS rebinding, an attacker's host name leads to this server.
+/// Prevents web pages from accessing the JSON gateway through the browser of a user who can reach the member. Rejecting preflight requests
+/// is not enough, because browsers send simple requests, such as forms and <c>text/plain</c>, without a preflight. However, browsers add an
+/// Origin header to every POST request. This server hosts no pages, so it rejects every origin that --cors does not allow. That includes
+/// same-origin requests, because DNS rebinding can point an attacker's host name at this server.
 /// </summary>
 internal static class BrowserProtection
 {
     /// <summary>
-    /// Applies --cors and --host-whitelist to the endpoints. gRPC needs neither: no page can send its content type without a preflight
+    /// Applies --cors and --host-whitelist to the endpoints. gRPC needs neither: no page can send the gRPC content type without a preflight
     /// request.
     /// </summary>
     public static RouteGroupBuilder ProtectFromBrowsers(this RouteGroupBuilder endpoints, ServerOptions options) => endpoints
@@ -28,7 +28,7 @@ internal static class BrowserProtection
         })
         .WithMetadata(new AllowedHosts(options.HostWhitelist.ToHashSet(StringComparer.OrdinalIgnoreCase)));
 
-    /// <summary>Adds the middleware. Only requests for protected endpoints run it.</summary>
+    /// <summary>Adds the middleware, which runs only for protected endpoints.</summary>
     public static void UseBrowserProtection(this IApplicationBuilder app) => app.UseWhen(
         static context => context.GetEndpoint()?.Metadata.GetMetadata<AllowedHosts>() is not null,
         static branch => branch.Use(CheckAsync).UseCors());
@@ -38,7 +38,8 @@ internal static class BrowserProtection
         var metadata = context.GetEndpoint()!.Metadata;
         var host = context.Request.Host.Host;
 
-        // As in etcd, not with TLS: an attacker has no certificate for the host name of the page.
+        // As in etcd, skip the host check for TLS. DNS rebinding fails there, because the server's certificate does not match the
+        // attacker's host name.
         if (!context.Request.IsHttps && !metadata.GetRequiredMetadata<AllowedHosts>().Permit(host)
             && context.Features.Get<ListenerFeature>()?.Listener == Listeners.Client)
         {
@@ -53,7 +54,7 @@ internal static class BrowserProtection
             ? next(context)
             : RejectAsync(
                 context, HttpStatusCode.Forbidden,
-                $"web pages of the origin '{origin}' may not use this server: add the origin to --cors to permit it");
+                $"web pages from the origin '{origin}' may not use this server: add the origin to --cors to permit it");
     }
 
     private static Task RejectAsync(HttpContext context, HttpStatusCode status, string reason)

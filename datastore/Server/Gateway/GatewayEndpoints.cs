@@ -13,13 +13,13 @@ using Raft.Server.Options;
 namespace Raft.Server.Gateway;
 
 /// <summary>
-/// etcd's JSON gateway: serves each method of the API as a POST request with JSON, for clients without gRPC. Each request becomes a gRPC
-/// call in the process (see <see cref="LocalCall"/>). A stream responds with one line for each message.
+/// etcd's JSON gateway: serves each API method as a POST request with JSON, for clients without gRPC. Each request becomes an in-process
+/// gRPC call (see <see cref="LocalCall"/>). A stream responds with one line per message.
 /// </summary>
 internal static class GatewayEndpoints
 {
     /// <summary>
-    /// Maximum size of a request's JSON as a multiple of the maximum size of its message. Base64 and field names need more space.
+    /// Maximum size of a JSON request, as a multiple of the maximum message size. The factor allows for base64 encoding and field names.
     /// </summary>
     private const int JsonOverhead = 2;
 
@@ -28,7 +28,7 @@ internal static class GatewayEndpoints
 
     public static void MapGateway(this IEndpointRouteBuilder endpoints)
     {
-        // etcd 3.5 still accepts the prefix of its previous gateway.
+        // Also serve each route under the legacy /v3beta prefix, which etcd 3.5 still accepts.
         foreach (var (path, method) in GatewayRoutes.All
             .SelectMany(static route => new[] { route, ("/v3beta" + route.Path["/v3".Length..], route.Method) }))
         {
@@ -113,8 +113,8 @@ internal static class GatewayEndpoints
     }
 
     /// <summary>
-    /// Sends the requests and the responses concurrently. The sending has ended when this method returns, because it uses the call and the
-    /// body.
+    /// Forwards requests and responses concurrently. Waits for the sending task before returning, because that task uses the call and the
+    /// request body.
     /// </summary>
     private static async Task ServeAsync(
         HttpContext context, ServerOptions options, ResponseBudget responses, MethodDescriptor method, RequestBodyReader body,
@@ -140,7 +140,7 @@ internal static class GatewayEndpoints
         }
     }
 
-    /// <summary>Sends the requests to the method. If that fails, it aborts the call, and the returned task contains the reason.</summary>
+    /// <summary>Sends the requests to the gRPC method. On failure, aborts the call and rethrows the exception.</summary>
     private static async Task SendAsync(ServerOptions options, MethodDescriptor method, RequestBodyReader body, LocalCall call)
     {
         try
@@ -195,13 +195,13 @@ internal static class GatewayEndpoints
         }
         catch when (call.RequestAborted.IsCancellationRequested && !context.RequestAborted.IsCancellationRequested)
         {
-            await sending; // throws the reason why the call was aborted
+            await sending; // rethrows the error that aborted the call
             throw;
         }
     }
 
     /// <summary>
-    /// Closes the connection after the response. Kestrel would otherwise wait for the rest of the body, which may never arrive.
+    /// Responds with an error and closes the connection. Kestrel would otherwise wait for the rest of the body, which may never arrive.
     /// </summary>
     private static async Task FailAndCloseAsync(HttpContext context, MethodDescriptor method, Status status)
     {
@@ -212,7 +212,7 @@ internal static class GatewayEndpoints
         context.Abort();
     }
 
-    /// <summary>Responds with an error in the format of the first version of grpc-gateway, which etcd uses.</summary>
+    /// <summary>Responds with an error in the format of grpc-gateway v1, which etcd uses.</summary>
     private static Task FailAsync(HttpContext context, MethodDescriptor method, Status status)
     {
         var httpStatus = GetHttpStatus(status.StatusCode);

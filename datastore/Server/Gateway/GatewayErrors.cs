@@ -4,7 +4,7 @@ using System.Text.Json.Serialization;
 
 namespace Raft.Server.Gateway;
 
-/// <summary>The response to a rejected call. It contains the message twice, as in the first version of grpc-gateway.</summary>
+/// <summary>The response to a rejected call. It contains the message twice, as in grpc-gateway v1.</summary>
 internal sealed record GatewayError(string Error, string Message, int Code);
 
 /// <summary>The last line of a stream that failed.</summary>
@@ -13,7 +13,7 @@ internal sealed record StreamError(StreamErrorDetails Error);
 /// <summary>The reason why a stream failed.</summary>
 internal sealed record StreamErrorDetails(int GrpcCode, int HttpCode, string Message, string HttpStatus);
 
-/// <summary>The serializers of the errors, generated during compilation.</summary>
+/// <summary>Source-generated JSON serializers for the error types.</summary>
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.SnakeCaseLower)]
 [JsonSerializable(typeof(GatewayError))]
 [JsonSerializable(typeof(StreamError))]

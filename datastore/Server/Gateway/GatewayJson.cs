@@ -12,9 +12,9 @@ using Raft.Server.Admission;
 namespace Raft.Server.Gateway;
 
 /// <summary>
-/// The JSON of etcd's gateway. Responses use the field names of the .proto files, strings for 64-bit numbers and base64 for bytes, and omit
-/// fields that are not set. Requests may use both forms of field names, numbers or strings for numbers, every form of base64, and fields
-/// that this version does not know.
+/// Reads and writes the JSON format of etcd's gateway. Responses use the field names of the .proto files, strings for 64-bit numbers and
+/// base64 for bytes, and omit fields that are not set. Requests may use .proto or camelCase field names, quoted or unquoted numbers, and
+/// any base64 variant. Unknown fields are ignored.
 /// </summary>
 internal static class GatewayJson
 {
@@ -23,17 +23,17 @@ internal static class GatewayJson
 
     private static readonly JsonParser Parser = new(JsonParser.Settings.Default.WithIgnoreUnknownFields(true));
 
-    /// <summary>As in etcd, a repeated field is an error.</summary>
+    /// <summary>Rejects duplicate property names, as etcd does.</summary>
     private static readonly JsonDocumentOptions WithoutDuplicates = new() { AllowDuplicateProperties = false };
 
     private static readonly JsonFormatter Formatter = new(JsonFormatter.Settings.Default.WithPreserveProtoFieldNames(true));
 
-    /// <summary>Characters of URL-safe base64, and line breaks, which the standard form may contain anywhere.</summary>
+    /// <summary>The characters that must be normalized before base64 is decoded: the URL-safe characters and line breaks.</summary>
     private static readonly SearchValues<char> OtherBase64 = SearchValues.Create("-_\r\n");
 
     private static readonly JsonWriterOptions WithoutSpaces = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
-    /// <summary>Formats a message without whitespace, as etcd does. The formatter of Google.Protobuf always adds some.</summary>
+    /// <summary>Formats a message without whitespace, as etcd does. The Google.Protobuf formatter always inserts spaces.</summary>
     public static string Format(IMessage message)
     {
         using var spaced = JsonDocument.Parse(Formatter.Format(message));
@@ -60,11 +60,11 @@ internal static class GatewayJson
     }
 
     /// <summary>Reads the JSON objects of a body one at a time, in the form that <see cref="Parse"/> expects.</summary>
-    /// <param name="type">The message that each object describes.</param>
-    /// <param name="bytesMax">Bytes of one object.</param>
+    /// <param name="type">The message type of each object.</param>
+    /// <param name="bytesMax">The maximum size of one object, in bytes.</param>
     /// <exception cref="RpcException">
-    /// INVALID_ARGUMENT: the body is not valid JSON. RESOURCE_EXHAUSTED: an object is too large, or the server has not enough memory for
-    /// it. DEADLINE_EXCEEDED: the body does not arrive in time.
+    /// INVALID_ARGUMENT: the body is not valid JSON. RESOURCE_EXHAUSTED: an object is too large, or the server does not have enough memory
+    /// for it. DEADLINE_EXCEEDED: the body did not arrive in time.
     /// </exception>
     public static async IAsyncEnumerable<string> ReadValuesAsync(RequestBodyReader body, MessageDescriptor type, int bytesMax)
     {
@@ -99,7 +99,7 @@ internal static class GatewayJson
         {
             if (!end.TryFind(rest, out var length))
             {
-                // At the end of the body, the parser reports what an incomplete object lacks.
+                // If the body ends inside an object, parse the object anyway so that the parser produces the error message.
                 return isAll && end.HasBegun ? Normalize(rest, type) : null;
             }
 
@@ -109,12 +109,12 @@ internal static class GatewayJson
         }
         catch (Exception error) when (error is JsonException or InvalidDataException or InvalidOperationException)
         {
-            // GetString throws an InvalidOperationException for half of a surrogate pair.
+            // GetString throws an InvalidOperationException for an unpaired surrogate.
             throw Invalid(error.Message);
         }
     }
 
-    /// <summary>Writes the object in the form that the parser of Google.Protobuf accepts.</summary>
+    /// <summary>Writes the object in the form that the Google.Protobuf parser accepts.</summary>
     private static string Normalize(ReadOnlySequence<byte> value, MessageDescriptor type)
     {
         using var document = JsonDocument.Parse(value, WithoutDuplicates);
@@ -129,7 +129,7 @@ internal static class GatewayJson
 
     /// <param name="element">The value to write.</param>
     /// <param name="field">The field that contains the value, or null for the message itself and inside unknown fields.</param>
-    /// <param name="type">The message that an object describes, or null if it is unknown.</param>
+    /// <param name="type">The message type if the value is an object, or null if the type is unknown.</param>
     /// <param name="writer">Receives the value.</param>
     private static void Write(JsonElement element, FieldDescriptor? field, MessageDescriptor? type, Utf8JsonWriter writer)
     {

@@ -5,7 +5,7 @@ using Raft.Protocol.Etcd;
 
 namespace Raft.Server.Gateway;
 
-/// <summary>The paths of the JSON gateway and their methods, as in etcd, including the earlier paths of three lease methods.</summary>
+/// <summary>Maps JSON gateway paths to gRPC methods as etcd does, including the legacy paths of three lease methods.</summary>
 internal static class GatewayRoutes
 {
     private static readonly Google.Protobuf.Reflection.ServiceDescriptor[] Services =

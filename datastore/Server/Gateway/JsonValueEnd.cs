@@ -5,8 +5,8 @@ using System.Buffers;
 namespace Raft.Server.Gateway;
 
 /// <summary>
-/// Finds the end of a JSON object in a body that arrives in parts. It reads each byte once; a parser that started again with each part
-/// would need quadratic time. It does not validate the content of the object.
+/// Finds the end of a JSON object in a body that arrives in chunks. It reads each byte once; a parser that restarted for every chunk would
+/// need quadratic time. It does not validate the content of the object.
 /// </summary>
 internal sealed class JsonValueEnd
 {
@@ -21,7 +21,7 @@ internal sealed class JsonValueEnd
     public bool HasBegun => _depth > 0;
 
     /// <summary>Continues the search at the position where it stopped.</summary>
-    /// <param name="rest">The body after the previous values.</param>
+    /// <param name="rest">The part of the body that has not been consumed yet.</param>
     /// <param name="length">The length of the value in bytes, including the whitespace before it.</param>
     /// <returns>Whether the complete value has arrived.</returns>
     /// <exception cref="InvalidDataException">The value is not an object.</exception>

@@ -13,7 +13,7 @@ using Raft.Server.Metrics;
 namespace Raft.Server.Gateway;
 
 /// <summary>
-/// A gRPC call without a connection: the request passes through the same endpoint and interceptors as that of a gRPC client.
+/// An in-process gRPC call. The request passes through the same endpoint and interceptors as a request from a gRPC client.
 /// </summary>
 internal sealed class LocalCall : IHttpResponseTrailersFeature, IHttpRequestLifetimeFeature, IAsyncDisposable
 {
@@ -31,7 +31,7 @@ internal sealed class LocalCall : IHttpResponseTrailersFeature, IHttpRequestLife
     private StrongBox<CallMetrics>? _metrics;
     private readonly Task _running;
 
-    /// <param name="outer">The HTTP request that causes the call.</param>
+    /// <param name="outer">The originating HTTP request.</param>
     /// <param name="endpoint">The endpoint of the method.</param>
     /// <param name="path">The path of the method.</param>
     public LocalCall(HttpContext outer, Endpoint endpoint, string path)
@@ -83,10 +83,10 @@ internal sealed class LocalCall : IHttpResponseTrailersFeature, IHttpRequestLife
         await _request.Writer.FlushAsync(RequestAborted);
     }
 
-    /// <summary>Ends the stream of request messages.</summary>
+    /// <summary>Completes the request stream.</summary>
     public void EndSending() => _request.Writer.Complete();
 
-    /// <summary>Returns the next response message, or null if the call has succeeded.</summary>
+    /// <summary>Returns the next response message, or null if the call has completed successfully.</summary>
     /// <exception cref="RpcException">The call has failed.</exception>
     public async Task<IMessage?> NextAsync(MessageParser parser)
     {
@@ -127,7 +127,8 @@ internal sealed class LocalCall : IHttpResponseTrailersFeature, IHttpRequestLife
     }
 
     /// <summary>
-    /// Passes tokens and metadata on, but not the client certificate: as in etcd, clients of the gateway authenticate with tokens.
+    /// Creates the gRPC request headers from the token and metadata. The client certificate is not forwarded: as in etcd, gateway clients
+    /// authenticate with tokens.
     /// </summary>
     private static IHeaderDictionary CreateHeaders(IHeaderDictionary outer)
     {
@@ -167,7 +168,9 @@ internal sealed class LocalCall : IHttpResponseTrailersFeature, IHttpRequestLife
         await _response.Writer.CompleteAsync(problem);
     }
 
-    /// <summary>Ends the call only when the client has received the JSON of the response. Its reservation is released then.</summary>
+    /// <summary>
+    /// Defers completion callbacks to the outer request, so that the memory reservation is held until the JSON response has been sent.
+    /// </summary>
     private sealed class ResponseFeature(HttpContext outer) : HttpResponseFeature
     {
         public override void OnCompleted(Func<object, Task> callback, object state) => outer.Response.OnCompleted(callback, state);

@@ -2,12 +2,12 @@
 
 namespace Raft.Server.Health;
 
-/// <summary>A health check with the name that etcd uses.</summary>
+/// <summary>A named health check. Checks that also exist in etcd have the same names.</summary>
 /// <param name="Name">The name of the check in paths, parameters and responses.</param>
 /// <param name="FindProblemAsync">Returns the reason for a failure, or null.</param>
 internal sealed record HealthCheck(string Name, Func<CancellationToken, ValueTask<string?>> FindProblemAsync)
 {
-    /// <summary>Runs the checks, and returns the response in the format of etcd.</summary>
+    /// <summary>Runs the checks, and returns the response in etcd's format.</summary>
     /// <param name="excluded">The names of checks to skip. Unknown names are ignored.</param>
     /// <param name="isVerbose">Whether to list the successful checks too.</param>
     /// <param name="cancellation">Canceled when the client cancels the request.</param>

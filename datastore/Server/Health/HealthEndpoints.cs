@@ -9,12 +9,13 @@ using Raft.Server.Rpc;
 
 namespace Raft.Server.Health;
 
-/// <summary>Serves <c>/health</c>, <c>/livez</c>, <c>/readyz</c> and <c>/version</c> with the responses of etcd.</summary>
+/// <summary>Serves <c>/health</c>, <c>/livez</c>, <c>/readyz</c> and <c>/version</c> with etcd's responses.</summary>
 internal static class HealthEndpoints
 {
     public static void MapHealth(this IEndpointRouteBuilder endpoints)
     {
-        // The parameters are those of etcd. Liveness probes use serializable, because a restart does not help a member without a leader.
+        // The query parameters match etcd's. Liveness probes set serializable=true, because a restart does not help a member that has no
+        // leader.
         endpoints.MapGet("/health", (Readiness readiness, string[] exclude, bool serializable = false) =>
         {
             var problem = readiness.GetHealthError(exclude, serializable);
@@ -33,7 +34,7 @@ internal static class HealthEndpoints
             HealthJson.Default.VersionResponse));
     }
 
-    /// <summary>Maps a page for all checks and one for each check.</summary>
+    /// <summary>Maps one endpoint that runs all checks, plus one endpoint per check.</summary>
     private static void MapChecks(this IEndpointRouteBuilder endpoints, string path, IReadOnlyList<HealthCheck> checks)
     {
         endpoints.MapGet(path, (HttpContext context, string[] exclude) => RespondAsync(context, checks, exclude));
@@ -65,7 +66,7 @@ internal static class HealthEndpoints
         problem is null ? StatusCodes.Status200OK : StatusCodes.Status503ServiceUnavailable;
 }
 
-/// <summary>grpc.health.v1.Health. It supports only the empty service name, which means the whole server.</summary>
+/// <summary>Implements grpc.health.v1.Health. It supports only the empty service name, which means the whole server.</summary>
 internal sealed class GrpcHealthService(Readiness readiness, IHostApplicationLifetime lifetime) : Grpc.Health.V1.Health.HealthBase
 {
     public override Task<HealthCheckResponse> Check(HealthCheckRequest request, ServerCallContext context) =>
@@ -94,7 +95,7 @@ internal sealed class GrpcHealthService(Readiness readiness, IHostApplicationLif
         }
         catch (OperationCanceledException)
         {
-            // In all other cases, the client has canceled the call.
+            // Report an error only on shutdown. Any other cancellation came from the client.
             if (lifetime.ApplicationStopping.IsCancellationRequested)
             {
                 throw RpcErrors.Create(NodeError.Stopped);
@@ -116,7 +117,7 @@ internal sealed record HealthResponse(string Health, string Reason);
 /// <summary>The response of <c>/version</c>. Downgrade is the target version of an enabled downgrade.</summary>
 internal sealed record VersionResponse(string Etcdserver, string Etcdcluster, string Raft, string? Downgrade);
 
-/// <summary>The serializers of the responses, generated during compilation.</summary>
+/// <summary>Source-generated JSON serializers for the responses.</summary>
 [JsonSourceGenerationOptions(
     PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull)]
 [JsonSerializable(typeof(HealthResponse))]

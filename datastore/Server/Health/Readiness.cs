@@ -10,18 +10,18 @@ namespace Raft.Server.Health;
 /// <summary>Evaluates the health of the member for probes, load balancers and the operator.</summary>
 internal sealed class Readiness(MemberHost host)
 {
-    /// <summary>Maximum number of committed entries that a ready member has not applied yet.</summary>
+    /// <summary>Maximum number of committed but unapplied entries at which a member still counts as ready.</summary>
     private const ulong LagMax = 5_000;
 
     private const string NoLeader = "RAFT NO LEADER";
 
     /// <summary>
-    /// The checks of <c>/livez</c>: whether a restart of the process could help. It does not help a member that is uninitialized, has been
-    /// removed, has no leader or has an alarm.
+    /// The <c>/livez</c> checks, which fail only if restarting the process could help. A restart does not help a member that is
+    /// uninitialized, has been removed, has no leader or has an active alarm.
     /// </summary>
     public IReadOnlyList<HealthCheck> LivenessChecks => [new("serializable_read", _ => new(GetReadError(mustRun: false)))];
 
-    /// <summary>The checks of <c>/readyz</c>: whether the member can serve all requests.</summary>
+    /// <summary>The <c>/readyz</c> checks, which pass if the member can serve all requests.</summary>
     public IReadOnlyList<HealthCheck> ReadinessChecks =>
     [
         new("data_corruption", _ => new(IsCorrupt() ? "alarm activated: CORRUPT" : null)),
@@ -30,7 +30,7 @@ internal sealed class Readiness(MemberHost host)
     ];
 
     /// <summary>
-    /// The check for the readiness probe of a pod. It sends no request to other members, so that an overloaded cluster does not make all
+    /// The check for the pod's readiness probe. It sends no request to other members, so that an overloaded cluster does not make all
     /// members unready at the same time. For the same reason, it ignores alarms, which concern the whole cluster.
     /// </summary>
     public HealthCheck FollowsLeader => new("follows_leader", _ => new(GetReadinessError()));
@@ -39,9 +39,11 @@ internal sealed class Readiness(MemberHost host)
     private string NotRunning =>
         host.IsRemoved ? "this member has been removed from the cluster" : "waiting for raft.v1.Bootstrap/Initialize";
 
-    /// <summary>Returns the problem that <c>/health</c> reports, or null. As in etcd, a healthy member has no alarm and a leader.</summary>
+    /// <summary>
+    /// Returns the problem that <c>/health</c> reports, or null. As in etcd, a healthy member has a leader and no active alarms.
+    /// </summary>
     /// <param name="excluded">The names of alarms to ignore.</param>
-    /// <param name="serializable">Whether the member is healthy without a leader.</param>
+    /// <param name="serializable">Whether to report the member as healthy even if it has no leader.</param>
     public string? GetHealthError(IReadOnlyCollection<string> excluded, bool serializable)
     {
         if (host.Running is { } member)
@@ -58,7 +60,7 @@ internal sealed class Readiness(MemberHost host)
     }
 
     /// <summary>
-    /// Returns the reason why this member cannot serve requests, or null. Uses only local knowledge and sends no requests to other members.
+    /// Returns the reason why this member cannot serve requests, or null. Uses only local state and sends no requests to other members.
     /// </summary>
     public string? GetReadinessError()
     {
@@ -105,8 +107,8 @@ internal sealed class Readiness(MemberHost host)
     }
 
     /// <summary>
-    /// Runs a ReadIndex round. Learners cannot, but must be ready before they are promoted; for them, <see cref="GetReadinessError"/>
-    /// decides.
+    /// Runs a ReadIndex round and returns the error, or null. A learner cannot serve linearizable reads but must become ready before it is
+    /// promoted, so the check falls back to <see cref="GetReadinessError"/> for learners.
     /// </summary>
     private async ValueTask<string?> GetLinearizableReadErrorAsync(CancellationToken cancellation)
     {

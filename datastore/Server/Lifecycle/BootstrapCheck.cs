@@ -8,24 +8,24 @@ using Raft.Transport;
 namespace Raft.Server.Lifecycle;
 
 /// <summary>
-/// Detects an initial member that starts again without its data, before it initializes its data directory. The IDs of initial members
-/// follow from the settings, so it would have the same ID as before.
+/// Detects an initial member that is restarting after losing its data. The check runs before the data directory is initialized. Initial
+/// member IDs are derived from the settings, so such a member would reuse its old ID.
 /// </summary>
 /// <remarks>
-/// This check only reports the mistake early. Safety does not depend on it, because the other members may be slow or down: they reject the
-/// member when it connects. See <see cref="PeerDirectories"/>.
+/// This is a best-effort check that reports the mistake early, since peers may be slow or down. Safety does not depend on it, because peers
+/// also reject the member when it connects (see <see cref="PeerDirectories"/>).
 /// </remarks>
 internal static class BootstrapCheck
 {
     /// <summary>
-    /// Maximum time to connect to another member; it then has twice as long to respond. Longer than usual, because an early report spares
-    /// the user from emptying the data directory again.
+    /// The timeout for connecting to a peer. The response timeout is twice as long. The value is generous, because detecting the problem
+    /// now saves the user from having to clear the data directory again.
     /// </summary>
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(5);
 
     /// <summary>
-    /// Asks the other initial members whether this one was started before. Members that do not respond are ignored: one member has to be
-    /// the first to start, and a cluster can be created while a minority is down.
+    /// Asks the other initial members whether this member has been started before. Members that do not respond are ignored: one member has
+    /// to be the first to start, and a cluster can be created while a minority is down.
     /// </summary>
     /// <exception cref="CannotStartException">The member was started before.</exception>
     public static async Task EnsureFirstStartAsync(MemberIdentity identity, ServerOptions options, PeerOptions peers, CancellationToken cancellation)
@@ -44,8 +44,8 @@ internal static class BootstrapCheck
     }
 
     /// <summary>
-    /// A started member connects to its peers immediately, and publishes its client URLs as soon as there is a leader. Every member list
-    /// starts with the initial members, so an initial member that is missing from a list was removed.
+    /// Returns the reason why this cannot be the member's first start, or null. A member has been started before if it has connected to the
+    /// peer or published its client URLs. An initial member that is missing from the member list must have been removed.
     /// </summary>
     private static string? FindProblem(ulong memberId, ClusterMembers response) => response.Members.FirstOrDefault(member => member.ID == memberId) switch
     {

@@ -14,8 +14,8 @@ namespace Raft.Server.Lifecycle;
 internal static class InitialIdentity
 {
     /// <summary>
-    /// Creates the identity of an initial member. All initial members compute the same IDs from the same settings, as in etcd, so they need
-    /// not communicate for that.
+    /// Creates the identity of an initial member. All initial members compute the same IDs from the same settings, as in etcd, so no
+    /// coordination is needed.
     /// </summary>
     public static MemberIdentity ForNewCluster(ServerOptions options)
     {
@@ -35,7 +35,10 @@ internal static class InitialIdentity
         };
     }
 
-    /// <summary>Obtains the identity of a member that was added to a running cluster. Its peers find it by its peer URLs.</summary>
+    /// <summary>
+    /// Obtains the identity of a member that was added to a running cluster. Fetches the member list from a peer and finds this member by
+    /// its peer URLs.
+    /// </summary>
     /// <exception cref="CannotStartException">No peer responds, or the member was not added, or it was started before.</exception>
     public static async Task<MemberIdentity> ForRunningClusterAsync(
         ServerOptions options, PeerOptions peers, CancellationToken cancellation)
@@ -71,7 +74,7 @@ internal static class InitialIdentity
         }
     }
 
-    /// <summary>Returns the initial members in the form of the member list.</summary>
+    /// <summary>Returns the initial members as member list entries.</summary>
     public static IReadOnlyList<Member> GetMembers(MemberIdentity identity) =>
     [
         .. identity.InitialMembers.Select(initial => new Member
@@ -85,6 +88,6 @@ internal static class InitialIdentity
 
     public static InitialMember ToInitialMember(Member member) => new(member.ID, member.Name, [.. member.PeerURLs], member.IsLearner);
 
-    /// <summary>Returns an ID, which is never 0.</summary>
+    /// <summary>Derives a non-zero ID from the text.</summary>
     private static ulong Hash(string text) => BinaryPrimitives.ReadUInt64BigEndian(SHA256.HashData(Encoding.UTF8.GetBytes(text))) | 1;
 }

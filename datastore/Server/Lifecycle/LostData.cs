@@ -5,13 +5,15 @@ using Raft.Storage;
 
 namespace Raft.Server.Lifecycle;
 
-/// <summary>Describes why a member without its data cannot return under its old ID, and how to replace it.</summary>
+/// <summary>
+/// Creates the error that explains why a member that has lost its data cannot rejoin under its old ID, and how to replace the member.
+/// </summary>
 internal static class LostData
 {
     /// <param name="identity">The identity that the member has now.</param>
     /// <param name="options">The settings.</param>
-    /// <param name="problem">The predicate of a sentence about the member, for example "was started before".</param>
-    /// <param name="source">The member that reports it.</param>
+    /// <param name="problem">The phrase that follows the member's name in the message, for example "was started before".</param>
+    /// <param name="source">The peer that reported the problem.</param>
     public static CannotStartException CreateError(MemberIdentity identity, ServerOptions options, string problem, string source)
     {
         var peerUrls = string.Join(',', options.AdvertisePeerUrls.Select(SettingList.Canonical));

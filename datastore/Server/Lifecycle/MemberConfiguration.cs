@@ -10,16 +10,18 @@ using Raft.Transport;
 
 namespace Raft.Server.Lifecycle;
 
-/// <summary>Derives the settings of a member's parts from the options of the process and the identity of the member.</summary>
+/// <summary>Derives the settings for a member's components from the server options and the member identity.</summary>
 internal static class MemberConfiguration
 {
     /// <summary>Size of the cache for recent versions of keys. The store has its own block cache for all other data.</summary>
     private const long VersionCacheBytes = 40L << 20;
 
-    /// <summary>Maximum number of log entries that remain after a compaction for followers that are slightly behind.</summary>
+    /// <summary>
+    /// Maximum number of log entries retained after log compaction, so that slightly lagging followers can catch up without a snapshot.
+    /// </summary>
     private const int CatchUpEntriesMax = 5_000;
 
-    /// <summary>Adds the identity of the member and the known data directories of its peers to the connection settings.</summary>
+    /// <summary>Adds the member identity and the peers' known data directory IDs to the connection settings.</summary>
     public static PeerOptions CreatePeerOptions(PeerOptions connections, ServerOptions options, DataDirectory directory)
     {
         var identity = directory.Identity!;
@@ -60,6 +62,6 @@ internal static class MemberConfiguration
         },
     };
 
-    /// <summary>The same timeout as in etcd.</summary>
+    /// <summary>Returns the request timeout, which is computed as in etcd.</summary>
     private static TimeSpan GetRequestTimeout(ServerOptions options) => TimeSpan.FromSeconds(5) + (2 * options.ElectionTimeout);
 }

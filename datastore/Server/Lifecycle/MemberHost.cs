@@ -12,13 +12,13 @@ using Raft.Transport;
 namespace Raft.Server.Lifecycle;
 
 /// <summary>
-/// The lifecycle of the member in this process: uninitialized, running, or removed from the cluster. The data directory is the only
+/// Manages the lifecycle of the member in this process: uninitialized, running, or removed from the cluster. The data directory is the only
 /// record of the identity.
 /// </summary>
 /// <remarks>
-/// A member that has been removed stops serving at once and ends the process with exit code 0, as etcd does. With
-/// <c>--initial-cluster-state=await</c>, the process stays alive, because Kubernetes would restart it in a loop: the operator deletes
-/// its pod and volume.
+/// A member that has been removed stops serving immediately and exits with code 0, as etcd does. With <c>--initial-cluster-state=await</c>,
+/// the process instead keeps running until the operator deletes its pod and volume, because Kubernetes would otherwise restart it in a
+/// loop.
 /// </remarks>
 internal sealed class MemberHost(
     ServerOptions options, PeerCertificates certificates, PeerEndpoint endpoint, IHostApplicationLifetime lifetime, TimeProvider time,
@@ -26,7 +26,8 @@ internal sealed class MemberHost(
     : IAsyncDisposable
 {
     /// <summary>
-    /// Time for requests in flight to complete after a removal, among them the one that removed this member. The same as in etcd.
+    /// The grace period for in-flight requests after this member is removed, including the removal request itself. etcd uses the same
+    /// value.
     /// </summary>
     private static readonly TimeSpan RemovalGrace = TimeSpan.FromSeconds(1);
 
@@ -34,7 +35,7 @@ internal sealed class MemberHost(
     private readonly SemaphoreSlim _changing = new(1, 1);
     private readonly CancellationTokenSource _stopping = CancellationTokenSource.CreateLinkedTokenSource(lifetime.ApplicationStopping);
 
-    /// <summary>Completes with the source of the information when this member learns that it has been removed.</summary>
+    /// <summary>Completes when this member learns that it has been removed. The result describes how the member found out.</summary>
     private readonly TaskCompletionSource<string> _removal = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     private DataDirectory? _directory;
@@ -42,22 +43,26 @@ internal sealed class MemberHost(
     private RunningMember? _running;
     private Task _retirement = Task.CompletedTask;
 
-    /// <summary>The error after which the member has stopped, or null. The process then exits with an error.</summary>
+    /// <summary>The error that stopped the member, or null. If set, the process exits with a non-zero code.</summary>
     public Exception? Failure { get; private set; }
 
     /// <summary>The member, if it has an identity and has not been removed from the cluster.</summary>
     public RunningMember? Running => Volatile.Read(ref _running);
 
-    /// <summary>The identity on disk, also of a removed member; null if the member is uninitialized.</summary>
+    /// <summary>
+    /// The identity stored on disk, or null if the member is uninitialized. It remains available after the member has been removed.
+    /// </summary>
     public MemberIdentity? Identity => _directory?.Identity;
 
     /// <summary>Whether this member knows that it has been removed from the cluster.</summary>
     public bool IsRemoved => _removal.Task.IsCompletedSuccessfully;
 
-    /// <summary>Canceled when the member stops serving clients: the process stops, or the member has been removed.</summary>
+    /// <summary>
+    /// Canceled when the member stops serving clients, because the process is shutting down or the member has been removed.
+    /// </summary>
     public CancellationToken Stopping => _stopping.Token;
 
-    /// <summary>The running member.</summary>
+    /// <summary>Returns the running member.</summary>
     /// <exception cref="Grpc.Core.RpcException">The member is uninitialized or has been removed.</exception>
     public RunningMember Require() => Running ?? throw (IsRemoved ? RpcErrors.Removed() : RpcErrors.Uninitialized());
 
@@ -95,7 +100,7 @@ internal sealed class MemberHost(
     }
 
     /// <summary>Gives an uninitialized member its identity and starts it. Idempotent.</summary>
-    /// <returns>Whether the member has this identity. False if it already had another one.</returns>
+    /// <returns>True if the member now has the requested identity; false if it already had a different identity.</returns>
     public async Task<bool> InitializeAsync(InitializeRequest request)
     {
         await _changing.WaitAsync();
@@ -151,7 +156,7 @@ internal sealed class MemberHost(
         _retirement = RetireWhenRemovedAsync(_member);
         if (IsRemoved)
         {
-            await _retirement; // before the process starts to listen
+            await _retirement; // finish retiring before the listeners start
         }
     }
 
@@ -163,7 +168,7 @@ internal sealed class MemberHost(
         var staysAlive = options.InitialClusterState == InitialClusterState.Await;
         _logger.RemovedFromCluster(
             new MemberId(member.Identity.MemberId).ToString(), member.Identity.ClusterId, source,
-            staysAlive ? "waiting for the deletion of the pod and its volume" : "stopping the process", options.DataDirectory);
+            staysAlive ? "waiting for the pod and its volume to be deleted" : "stopping the process", options.DataDirectory);
         await _stopping.CancelAsync();
         if (hasServed)
         {

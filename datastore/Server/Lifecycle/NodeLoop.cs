@@ -12,7 +12,7 @@ namespace Raft.Server.Lifecycle;
 /// <remarks>
 /// While the node is lightly loaded, the thread that posts an input also runs the iteration that processes it, and then writes the new log
 /// entries. Waking another thread would account for most of the latency of a single client. Under load, the loop's thread runs all
-/// iterations, because more inputs arrive while it wakes up, and it processes them together.
+/// iterations, so that inputs that arrive while it wakes up are processed as one batch.
 /// </remarks>
 internal sealed class NodeLoop(TimeSpan tick, WriteAheadLog log) : IDisposable
 {
@@ -22,22 +22,22 @@ internal sealed class NodeLoop(TimeSpan tick, WriteAheadLog log) : IDisposable
     /// <summary>Interval at which deferred commit-index updates are sent, in milliseconds.</summary>
     private const int DeferredCommitMs = 1;
 
-    // Not disposed: a thread that posts an input can still signal it.
+    // Never disposed, because a thread that posts an input may still signal the event after shutdown.
     private readonly AutoResetEvent _wake = new(initialState: false);
 
-    /// <summary>Held during an iteration.</summary>
+    /// <summary>The lock that is held while an iteration runs.</summary>
     private readonly Lock _iteration = new();
 
     private Node.Node? _node;
     private Thread? _thread;
     private volatile bool _isStopping;
 
-    /// <summary>The last background operation. Guarded by the lock.</summary>
+    /// <summary>The most recently scheduled background operation. Guarded by the lock.</summary>
     private Task _background = Task.CompletedTask;
 
     /// <summary>
-    /// Whether another iteration may be necessary. Each thread checks this after its own iteration, because a thread that found the lock
-    /// taken has left its input to it.
+    /// Whether another iteration may be needed. Every thread rechecks this flag after releasing the lock, because a thread that fails to
+    /// acquire the lock relies on the lock holder to process its input.
     /// </summary>
     private volatile bool _hasWork = true;
 
@@ -45,13 +45,16 @@ internal sealed class NodeLoop(TimeSpan tick, WriteAheadLog log) : IDisposable
     {
         get
         {
-            // Orders the release of the lock before this read. Either the other thread finds the lock free, or this one sees its input.
+            // The barrier orders the lock release before this read. Either the posting thread finds the lock free, or this thread sees the
+            // posted input.
             Interlocked.MemoryBarrier();
             return _hasWork;
         }
     }
 
-    /// <summary>Ensures that all posted inputs are processed, on this thread or on the loop's. Call it from any thread.</summary>
+    /// <summary>
+    /// Ensures that all posted inputs are processed, on this thread or on the loop's thread. Can be called from any thread.
+    /// </summary>
     public void Wake()
     {
         _hasWork = true;
@@ -79,7 +82,7 @@ internal sealed class NodeLoop(TimeSpan tick, WriteAheadLog log) : IDisposable
             RunIteration(node);
         }
 
-        // After the lock has been released, so that a slow disk does not block the loop.
+        // Write after releasing the lock, so that a slow disk does not block the loop.
         if (writes)
         {
             log.WritePending();
@@ -94,7 +97,8 @@ internal sealed class NodeLoop(TimeSpan tick, WriteAheadLog log) : IDisposable
     }
 
     /// <summary>
-    /// Runs an operation that would delay the event loop on another thread, after all earlier ones. Call it during an iteration.
+    /// Runs a slow operation on another thread so that it does not delay the event loop. Operations run sequentially, in order. Must be
+    /// called during an iteration.
     /// </summary>
     public void RunInBackground(Action operation) => _background = _background.ContinueWith(
         _ => operation(), CancellationToken.None, TaskContinuationOptions.LongRunning, TaskScheduler.Default);
@@ -127,12 +131,12 @@ internal sealed class NodeLoop(TimeSpan tick, WriteAheadLog log) : IDisposable
 
             if (nextTick - clock.Elapsed is { Ticks: > 0 } remaining)
             {
-                // Rounded up, because a pause of 0 ms would keep the processor busy during the last millisecond.
+                // Round up, because a timeout of 0 ms would busy-wait during the last millisecond.
                 var pause = node.DefersCommitUpdates ? DeferredCommitMs : (int)Math.Ceiling(remaining.TotalMilliseconds);
                 if (!_wake.WaitOne(pause) && node.DefersCommitUpdates)
                 {
-                    // Holds the lock from the start. Otherwise, Wake would process the input here and could block this thread with a log
-                    // write.
+                    // Acquire the lock before posting the input. Otherwise, Wake would process the input here and could block this thread
+                    // with a log write.
                     _iteration.Enter();
                     node.SendDeferredCommit();
                     RunIteration(node);
@@ -141,8 +145,8 @@ internal sealed class NodeLoop(TimeSpan tick, WriteAheadLog log) : IDisposable
                 continue;
             }
 
-            // Skips the ticks that were missed during a pause of the process, for example a garbage collection. All at once, they would
-            // look like an election timeout, although the leader was not silent.
+            // Skip any ticks that were missed while the process was paused, for example by garbage collection. Delivering them in a burst
+            // would trigger an election timeout even though the leader is healthy.
             _iteration.Enter();
             node.Tick();
             nextTick = nextTick + tick < clock.Elapsed ? clock.Elapsed + tick : nextTick + tick;
@@ -150,7 +154,7 @@ internal sealed class NodeLoop(TimeSpan tick, WriteAheadLog log) : IDisposable
         }
     }
 
-    /// <summary>Runs one iteration and releases the lock, which the caller has entered.</summary>
+    /// <summary>Runs one iteration and releases the lock, which the caller must hold.</summary>
     private void RunIteration(Node.Node node)
     {
         try

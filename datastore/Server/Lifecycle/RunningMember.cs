@@ -13,7 +13,7 @@ using Raft.Transport;
 namespace Raft.Server.Lifecycle;
 
 /// <summary>
-/// A member with an identity: the composition of its log, store, node, transport and background tasks. <see cref="MemberConfiguration"/>
+/// An initialized member. This class wires together the log, store, node, transport and background tasks. <see cref="MemberConfiguration"/>
 /// contains their settings.
 /// </summary>
 internal sealed class RunningMember : IAsyncDisposable
@@ -46,24 +46,25 @@ internal sealed class RunningMember : IAsyncDisposable
 
     public CorruptionCheck Corruption { get; }
 
-    /// <summary>Opens the log and the store, and starts to take part in the cluster.</summary>
+    /// <summary>Opens the log and the store, and starts participating in the cluster.</summary>
     /// <param name="connections">Connection settings for peers, without the identity.</param>
-    /// <param name="directory">The data directory, with an identity.</param>
+    /// <param name="directory">The initialized data directory.</param>
     /// <param name="endpoint">Serves this member to its peers.</param>
     /// <param name="failed">Called when the member cannot continue.</param>
     /// <param name="removed">
-    /// Called with the source of the information when this member learns that it has been removed from the cluster; possibly more than
-    /// once, and before this method returns.
+    /// Called when this member learns that it has been removed from the cluster. The argument describes how the member found out. May be
+    /// called more than once, even before this method returns.
     /// </param>
     /// <param name="loggers">Creates the loggers.</param>
-    /// <exception cref="CannotStartException">The data of the member can be corrupt.</exception>
+    /// <exception cref="CannotStartException">This member's data may be corrupt.</exception>
     public static async Task<RunningMember> StartAsync(
         ServerOptions options, PeerOptions connections, DataDirectory directory, PeerEndpoint endpoint, Action<Exception> failed,
         Action<string> removed, TimeProvider time, ILoggerFactory loggers)
     {
         var identity = directory.Identity!;
 
-        // The log first: it detects damage before the store, which recovers immediately, has changed any file.
+        // Open the log first, so that corruption is detected before any file is modified. Opening the store immediately starts its
+        // recovery.
         var (log, recovered) = directory.OpenLog(new LogOptions());
         var store = directory.OpenStore(new StoreOptions());
         if (identity.FormedCluster)
@@ -107,7 +108,7 @@ internal sealed class RunningMember : IAsyncDisposable
         return member;
     }
 
-    /// <summary>Transfers the leadership if this member is the leader, and rejects new requests. Gives up after the timeout.</summary>
+    /// <summary>Transfers leadership if this member is the leader, and rejects new requests. Gives up after the timeout.</summary>
     public async Task PrepareShutdownAsync(TimeSpan timeout)
     {
         try
@@ -122,7 +123,7 @@ internal sealed class RunningMember : IAsyncDisposable
     }
 
     /// <summary>
-    /// Takes no further part in the cluster and rejects all requests in flight. The store stays open until the member is disposed, since
+    /// Stops participating in the cluster and rejects all requests in flight. The store stays open until the member is disposed, since
     /// reads may still use it.
     /// </summary>
     public async Task RetireAsync()
@@ -162,13 +163,13 @@ internal sealed class RunningMember : IAsyncDisposable
         var quota = new QuotaMonitor(
             Identity.MemberId, options.QuotaBackendBytes, Node.Store, () => Store.SizeBytes.Total, command => Node.ProposeAsync(command),
             _logger);
-        _tasks.StartPeriodic("Logging the leader", () =>
+        _tasks.StartPeriodic("Logging leader changes", () =>
         {
             var status = Node.Status.Consensus;
             leadership.Update(status.Leader, status.Term);
         });
         _tasks.StartPeriodic("Removing expired tokens", tokens.RemoveExpired);
-        _tasks.StartPeriodic("Publishing the name and the client URLs", () => HasLeader ? attributes.PublishAsync() : Task.CompletedTask);
+        _tasks.StartPeriodic("Publishing the name and client URLs", () => HasLeader ? attributes.PublishAsync() : Task.CompletedTask);
         _tasks.StartPeriodic("Checking the quota", () => HasLeader ? quota.CheckAsync() : Task.CompletedTask);
         _tasks.Start(stop => AutoCompaction.RunAsync(options.AutoCompaction, new NodeCompactionTarget(Node), time, _logger, stop));
         if (options.CorruptCheckTime > TimeSpan.Zero)

@@ -5,8 +5,8 @@ using Raft.Serving.Watching;
 namespace Raft.Server.Lifecycle;
 
 /// <summary>
-/// Runs the watch hub on two threads: one sends new events, the other reads history for unsynced watchers. Neither delays the other, nor
-/// the event loop, nor requests.
+/// Runs the watch hub on two threads: one sends new events, the other reads history for unsynced watchers. The threads do not delay each
+/// other, the event loop or client requests.
 /// </summary>
 internal sealed class WatchLoop : IDisposable
 {
@@ -26,10 +26,10 @@ internal sealed class WatchLoop : IDisposable
         (hub.WakeDispatch, hub.WakeCatchUp) = (_events.Wake, _history.Wake);
     }
 
-    /// <summary>Stops both threads. The node must have stopped before.</summary>
+    /// <summary>Stops both threads. The node must already be stopped.</summary>
     public void Dispose()
     {
-        // Clients that are still connected can wake the hub when they receive an event.
+        // Detach the callbacks first, because clients that are still connected can wake the hub after the workers have been disposed.
         (_hub.WakeDispatch, _hub.WakeCatchUp) = (static () => { }, static () => { });
         _events.Dispose();
         _history.Dispose();

@@ -5,14 +5,14 @@ using Grpc.Core;
 
 namespace Raft.Server.Metrics;
 
-/// <summary>A message of a stream that is not a Protobuf object.</summary>
+/// <summary>A stream message that is not a Protobuf object.</summary>
 internal interface ISizedMessage
 {
     /// <summary>Returns the size of the encoded message in bytes.</summary>
     int CalculateSize();
 }
 
-/// <summary>Counts the messages of streams. Unary calls are counted by <see cref="MethodMetrics"/> alone.</summary>
+/// <summary>Counts the messages in streaming calls. Unary calls are counted by <see cref="MethodMetrics"/> alone.</summary>
 internal static class CountedStreams
 {
     public static IAsyncStreamReader<T> Counted<T>(this IAsyncStreamReader<T> requests, ServerCallContext context) =>

@@ -9,9 +9,9 @@ using Raft.Protocol.V1;
 namespace Raft.Server.Metrics;
 
 /// <summary>
-/// Metrics of the gRPC calls of clients, with the names, labels and buckets of etcd (<c>go-grpc-prometheus</c>). All series exist from
-/// the start, because <c>rate()</c> misses the first failure of a series that appears with it. Their number is fixed: calls of unknown
-/// methods are not counted, and neither are calls between members.
+/// Metrics for client gRPC calls, with the same names, labels and buckets as in etcd (<c>go-grpc-prometheus</c>). All series are created up
+/// front, because <c>rate()</c> misses the first increment of a new series. Cardinality is fixed: calls to unknown methods and calls
+/// between members are not counted.
 /// </summary>
 internal sealed class GrpcMetrics
 {
@@ -22,7 +22,7 @@ internal sealed class GrpcMetrics
     private readonly MetricSet _all = new();
     private readonly Lazy<FrozenDictionary<IMethod, MethodMetrics>> _methods;
 
-    /// <param name="endpoints">All endpoints. They are complete when the server accepts its first request.</param>
+    /// <param name="endpoints">The endpoint source. It is read lazily, because the endpoints may not all be registered yet.</param>
     public GrpcMetrics(EndpointDataSource endpoints)
     {
         Started = _all.Counters("grpc_server_started_total", "RPCs started on the server.", MethodLabels);
@@ -32,8 +32,8 @@ internal sealed class GrpcMetrics
             "grpc_server_handling_seconds", "Duration of the RPCs that the server has handled.", SecondsBounds, MethodLabels);
         MessagesReceived = _all.Counters("grpc_server_msg_received_total", "Messages received from clients.", MethodLabels);
         MessagesSent = _all.Counters("grpc_server_msg_sent_total", "Messages sent to clients.", MethodLabels);
-        ReceivedBytes = _all.Counter("etcd_network_client_grpc_received_bytes_total", "Bytes of the messages received from gRPC clients.");
-        SentBytes = _all.Counter("etcd_network_client_grpc_sent_bytes_total", "Bytes of the messages sent to gRPC clients.");
+        ReceivedBytes = _all.Counter("etcd_network_client_grpc_received_bytes_total", "Message bytes received from gRPC clients.");
+        SentBytes = _all.Counter("etcd_network_client_grpc_sent_bytes_total", "Message bytes sent to gRPC clients.");
         _methods = new(() => endpoints.Endpoints
             .Select(static endpoint => endpoint.Metadata.GetMetadata<GrpcMethodMetadata>()?.Method)
             .OfType<IMethod>()
@@ -77,10 +77,10 @@ internal sealed class GrpcMetrics
         endpoint?.Metadata.GetMetadata<GrpcMethodMetadata>() is { } metadata ? _methods.Value.GetValueOrDefault(metadata.Method) : null;
 }
 
-/// <summary>A call that has started. The default value records nothing.</summary>
+/// <summary>Records the metrics for one call. The default value records nothing.</summary>
 internal readonly record struct CallMetrics(MethodMetrics? Method, long Started)
 {
-    /// <summary>Records the request of a method that has exactly one. The requests of other methods are counted as they are read.</summary>
+    /// <summary>Records the request of a unary or server-streaming call. Streamed requests are counted as they are read.</summary>
     public void ReceivedRequest(long bytes)
     {
         if (Method is { IsClientStreaming: false })
@@ -89,6 +89,6 @@ internal readonly record struct CallMetrics(MethodMetrics? Method, long Started)
         }
     }
 
-    /// <summary>Records the end of the call, before the server sends the end of the response.</summary>
+    /// <summary>Records the completion of the call. Must be called before the server finishes the response.</summary>
     public void End(HttpContext context) => Method?.End(Started, context);
 }

@@ -31,8 +31,8 @@ internal static class GrpcStatus
     }
 
     /// <summary>
-    /// Whether a call that its client has aborted has reached its deadline. Clients abort expired calls in the same way as canceled ones,
-    /// so only the duration distinguishes them. It can be a little shorter than the timeout, because the request took time to arrive.
+    /// Whether the client aborted the call because its deadline expired. An expired call looks the same as a canceled call, so only the
+    /// duration distinguishes them. The duration can be slightly shorter than the timeout because of network latency.
     /// </summary>
     public static bool HasExpired(HttpContext context, TimeSpan duration) =>
         ParseTimeout(context.Request.Headers.GrpcTimeout.ToString()) is { } timeout && duration >= timeout * 0.9;
@@ -57,7 +57,7 @@ internal static class GrpcStatus
         };
     }
 
-    /// <summary>Returns the size of the response message of a unary call, which gRPC leaves in the output buffer.</summary>
+    /// <summary>Returns the size of a unary response message, which gRPC leaves in the output buffer.</summary>
     public static long UnsentMessageBytes(HttpContext context) =>
         context.Response.BodyWriter is { CanGetUnflushedBytes: true, UnflushedBytes: > PrefixBytes and var bytes }
             ? bytes - PrefixBytes

@@ -6,7 +6,9 @@ using Raft.Metrics;
 
 namespace Raft.Server.Metrics;
 
-/// <summary>The series of one gRPC method. They are created once, so that a call neither allocates nor looks anything up.</summary>
+/// <summary>
+/// The time series for one gRPC method. They are created once, so that recording a call needs no allocation or label lookup.
+/// </summary>
 internal sealed class MethodMetrics
 {
     private readonly GrpcMetrics _all;
@@ -30,7 +32,7 @@ internal sealed class MethodMetrics
         _seconds = all.HandlingSeconds.With(labels);
     }
 
-    /// <summary>Whether a call can have any number of requests.</summary>
+    /// <summary>Whether the method takes a stream of requests.</summary>
     public bool IsClientStreaming { get; }
 
     /// <summary>Records the start of a call and returns its timestamp.</summary>
@@ -52,28 +54,29 @@ internal sealed class MethodMetrics
         else if (code is StatusCode.OK or StatusCode.Cancelled or StatusCode.Unknown or StatusCode.Internal
             && context.RequestAborted.IsCancellationRequested)
         {
-            // The client does not receive the status. It is the result of a stream without an end, or of a request that could not be read.
+            // The client aborted the call, so the status only reflects an interrupted stream or read and is never delivered. Record the
+            // code that the client sees instead.
             code = _isUnary && GrpcStatus.HasExpired(context, duration) ? StatusCode.DeadlineExceeded : StatusCode.Cancelled;
         }
 
         Handled(code, duration);
     }
 
-    /// <summary>Records a call that was rejected at once.</summary>
+    /// <summary>Records a call that was rejected immediately.</summary>
     public void Rejected(StatusCode code)
     {
         _started.Add(1);
         Handled(code, TimeSpan.Zero);
     }
 
-    /// <summary>Records a message of the client.</summary>
+    /// <summary>Records a message received from the client.</summary>
     public void Received(long bytes)
     {
         _messagesReceived.Add(1);
         _all.ReceivedBytes.Add(bytes);
     }
 
-    /// <summary>Records a message to the client.</summary>
+    /// <summary>Records a message sent to the client.</summary>
     public void Sent(long bytes)
     {
         _messagesSent.Add(1);
@@ -94,6 +97,8 @@ internal sealed class MethodMetrics
         _ => "bidi_stream",
     };
 
-    /// <summary>Returns the name in gRPC's library for Go, which etcd's dashboards and alerts match.</summary>
+    /// <summary>
+    /// Returns the name that grpc-go uses for the status code, because etcd's dashboards and alerts depend on that spelling.
+    /// </summary>
     private static string NameOf(StatusCode code) => code == StatusCode.Cancelled ? "Canceled" : code.ToString();
 }

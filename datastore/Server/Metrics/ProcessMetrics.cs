@@ -6,7 +6,7 @@ using Raft.Metrics;
 
 namespace Raft.Server.Metrics;
 
-/// <summary>Metrics of the process, with the names of Prometheus's client libraries, and of the .NET runtime.</summary>
+/// <summary>Process and .NET runtime metrics. The process metrics use the standard Prometheus names.</summary>
 internal static class ProcessMetrics
 {
     private const string Limits = "/proc/self/limits";
@@ -40,9 +40,9 @@ internal static class ProcessMetrics
         all.ObserveGauge(
             "dotnet_gc_last_collection_memory_committed_size_bytes", "Memory committed for the managed heap at the last collection.",
             static () => GC.GetGCMemoryInfo().TotalCommittedBytes);
-        all.ObserveGauge("dotnet_thread_pool_threads", "Threads of the thread pool.", static () => ThreadPool.ThreadCount);
+        all.ObserveGauge("dotnet_thread_pool_threads", "Threads in the thread pool.", static () => ThreadPool.ThreadCount);
         all.ObserveGauge(
-            "dotnet_thread_pool_queue_length", "Work items that wait for a thread of the thread pool.",
+            "dotnet_thread_pool_queue_length", "Work items queued in the thread pool.",
             static () => ThreadPool.PendingWorkItemCount);
         return all;
     }

@@ -10,7 +10,9 @@ using Raft.Server.Options;
 
 namespace Raft.Server.Metrics;
 
-/// <summary>Metrics of the member. They have etcd's names where etcd has the same metric, so that its dashboards and alerts work.</summary>
+/// <summary>
+/// Member metrics. Metrics that also exist in etcd use the same names, so that etcd dashboards and alerts work unchanged.
+/// </summary>
 internal sealed class ServerMetrics
 {
     private readonly MemberHost _host;
@@ -30,7 +32,7 @@ internal sealed class ServerMetrics
     private void AddConsensus()
     {
         Gauge(
-            "etcd_server_has_leader", "Whether this member knows a leader.",
+            "etcd_server_has_leader", "Whether this member has a leader.",
             static member => Status(member).Leader == MemberId.None ? 0 : 1);
         Gauge("etcd_server_is_leader", "Whether this member is the leader.", static member => member.Node.Status.IsLeader ? 1 : 0);
         Gauge("etcd_server_is_learner", "Whether this member is a learner.", static member => member.Node.Status.IsLearner ? 1 : 0);
@@ -52,7 +54,7 @@ internal sealed class ServerMetrics
         Gauge(
             "etcd_mvcc_db_total_size_in_use_in_bytes", "Size of the live data in the store.",
             static member => member.Store.SizeBytes.InUse);
-        Gauge("etcd_server_quota_backend_bytes", "Size of the store that raises the NOSPACE alarm.", _ => _options.QuotaBackendBytes);
+        Gauge("etcd_server_quota_backend_bytes", "Store size that triggers the NOSPACE alarm.", _ => _options.QuotaBackendBytes);
         Counter("etcd_mvcc_range_total", "Ranges executed by this member.", static member => member.Node.Store.Operations.Ranges);
         Counter("etcd_mvcc_put_total", "Puts executed by this member.", static member => member.Node.Store.Operations.Puts);
         Counter("etcd_mvcc_delete_total", "Range deletes executed by this member.", static member => member.Node.Store.Operations.Deletes);
@@ -66,10 +68,10 @@ internal sealed class ServerMetrics
         Gauge("raft_server_nospace_alarms", "Active NOSPACE alarms in the cluster.", static member => Alarms(member, AlarmType.Nospace));
         Gauge("raft_server_corrupt_alarms", "Active CORRUPT alarms in the cluster.", static member => Alarms(member, AlarmType.Corrupt));
         Counter(
-            "raft_server_corruption_checks_total", "Corruption checks by this member as the leader.",
+            "raft_server_corruption_checks_total", "Corruption checks run by this member as the leader.",
             static member => member.Corruption.Checks);
         Counter(
-            "raft_server_corruption_found_total", "Corruption checks that found different data.", static member => member.Corruption.Found);
+            "raft_server_corruption_found_total", "Corruption checks that found a mismatch.", static member => member.Corruption.Found);
         All.ObserveGauge("raft_server_volume_bytes", "Size of the volume that contains the data directory.", () => Volume()?.TotalSize);
         All.ObserveGauge(
             "raft_server_volume_free_bytes", "Free space on the volume that contains the data directory.",
@@ -101,7 +103,7 @@ internal sealed class ServerMetrics
 
     private void Counter(string name, string help, Func<RunningMember, double> value) => All.ObserveCounter(name, help, () => Read(value));
 
-    /// <summary>Returns null before the member belongs to a cluster.</summary>
+    /// <summary>Reads a metric value, or returns null if the member is not running.</summary>
     private double? Read(Func<RunningMember, double> value) => _host.Running is { } member ? value(member) : null;
 
     private static ConsensusStatus Status(RunningMember member) => member.Node.Status.Consensus;

@@ -7,7 +7,7 @@ namespace Raft.Server.Options;
 /// <summary>The unit of the retention (etcd: <c>--auto-compaction-mode</c>).</summary>
 internal enum AutoCompactionMode
 {
-    /// <summary>The retention is a period.</summary>
+    /// <summary>The retention is a duration.</summary>
     Periodic,
 
     /// <summary>The retention is a number of revisions.</summary>
@@ -21,7 +21,7 @@ internal sealed record AutoCompactionSettings(AutoCompactionMode Mode, TimeSpan 
 {
     public static readonly AutoCompactionSettings Off = new(AutoCompactionMode.Periodic, TimeSpan.Zero, 0);
 
-    /// <summary>Minimum period. With a shorter one, the leader would compact the store continuously.</summary>
+    /// <summary>Minimum retention period. With a shorter period, the leader would compact the store continuously.</summary>
     private static readonly TimeSpan PeriodMin = TimeSpan.FromSeconds(1);
 
     /// <summary>

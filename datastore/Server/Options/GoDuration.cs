@@ -5,7 +5,7 @@ using System.Text.RegularExpressions;
 
 namespace Raft.Server.Options;
 
-/// <summary>Durations in the syntax of Go's <c>time.ParseDuration</c>, which etcd uses: 90s, 10m, 1h30m, 1.5h.</summary>
+/// <summary>Parses durations in the syntax of Go's <c>time.ParseDuration</c>, which etcd uses: 90s, 10m, 1h30m, 1.5h.</summary>
 internal static partial class GoDuration
 {
     private static readonly Dictionary<string, double> UnitSeconds =

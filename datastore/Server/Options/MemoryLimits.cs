@@ -3,15 +3,15 @@
 namespace Raft.Server.Options;
 
 /// <summary>
-/// Default limits that depend on the memory available to the process, which is that of the container if it has a limit. The limits add up
-/// to 13/16 of the memory, and are rarely reached at the same time.
+/// Default limits derived from the memory available to the process (the container's memory limit, if set). The limits add up to at most
+/// 13/16 of that memory and are rarely all reached at the same time.
 /// </summary>
 internal static class MemoryLimits
 {
-    /// <summary>Memory for an open stream that is idle; 12 KiB were measured.</summary>
+    /// <summary>Estimated memory per idle stream, in bytes (measured: 12 KiB).</summary>
     private const int CallBytes = 16 * 1024;
 
-    /// <summary>Memory for a watcher of one short key; 380 bytes were measured.</summary>
+    /// <summary>Estimated memory per watcher of a single short key, in bytes (measured: 380 bytes).</summary>
     private const int WatcherBytes = 512;
 
     private static readonly long Available = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes;
@@ -23,7 +23,7 @@ internal static class MemoryLimits
     /// <summary>Maximum size of all watched keys and ranges, in bytes.</summary>
     public static long WatchedKeyBytes { get; } = Available / 16;
 
-    /// <summary>Maximum size of all events that are not sent yet, in bytes.</summary>
+    /// <summary>Maximum total size of unsent events, in bytes.</summary>
     public static long UnsentEventBytes { get; } = Math.Min(128L << 20, Available / 8);
 
     /// <summary>
@@ -32,7 +32,9 @@ internal static class MemoryLimits
     /// </summary>
     public static long RequestBytes { get; } = Math.Min(128L << 20, Available / 8);
 
-    /// <summary>Maximum size of all large responses in flight, in bytes. A response exists twice: as a message and encoded.</summary>
+    /// <summary>
+    /// Maximum size of all large responses in flight, in bytes. A response is held twice: as a message object and in encoded form.
+    /// </summary>
     public static long ResponseBytes { get; } = Math.Min(1L << 30, Available / 8);
 
     private static int Count(long bytes, int bytesEach) => (int)Math.Clamp(bytes / bytesEach, 1000, int.MaxValue);

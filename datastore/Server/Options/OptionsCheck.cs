@@ -4,7 +4,7 @@ using Raft.Server.Tls;
 
 namespace Raft.Server.Options;
 
-/// <summary>Adds the defaults that depend on other settings, and validates the relations between settings.</summary>
+/// <summary>Adds the defaults that depend on other settings, and checks that the settings are consistent.</summary>
 internal static class OptionsCheck
 {
     /// <summary>Returns the complete options. Adds a message to the list for each problem.</summary>
@@ -44,8 +44,8 @@ internal static class OptionsCheck
     }
 
     /// <summary>
-    /// Checks the TLS settings of the client URLs or the peer URLs. As in etcd, some flags for clients have the prefix "client-"
-    /// (<paramref name="allowedPrefix"/>), and others have no prefix.
+    /// Checks the TLS settings of the client URLs or the peer URLs. As in etcd, some client flags have the "client-" prefix
+    /// (<paramref name="allowedPrefix"/>), while the remaining client flags have none.
     /// </summary>
     private static void CheckTls(
         List<string> problems, string prefix, string allowedPrefix, string listenFlag, TlsFiles tls, IReadOnlyList<Uri> urls)
@@ -79,7 +79,7 @@ internal static class OptionsCheck
         problems.Require(
             tls.DemandsCertificate, $"{allowed} requires --{prefix}trusted-ca-file, because certificates are not verified without it");
 
-        // As in etcd, clients can have an additional URL without TLS. Peers cannot, because the member trusts them completely.
+        // As in etcd, clients may also be served on a URL without TLS. Every peer URL must use TLS, because peers are fully trusted.
         var isProtected = hasHttps && (prefix.Length == 0 || urls.All(url => url.Scheme == "https"));
         problems.Require(isProtected, $"{allowed} requires https in {listenFlag}, because certificates are not available over http");
     }

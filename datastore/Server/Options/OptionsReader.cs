@@ -7,8 +7,8 @@ using YamlDotNet.RepresentationModel;
 namespace Raft.Server.Options;
 
 /// <summary>
-/// Reads the settings. Flags take precedence over environment variables (<c>RAFT_</c> and the name), those over the file of
-/// <c>--config-file</c> (YAML), and that over the defaults. All problems are reported together.
+/// Reads the settings. In order of precedence, the sources are flags, <c>RAFT_*</c> environment variables, the YAML file given by
+/// <c>--config-file</c>, and the defaults. All problems are reported together.
 /// </summary>
 internal static class OptionsReader
 {
@@ -26,11 +26,11 @@ internal static class OptionsReader
         });
         var file = new Option<string>("--config-file")
         {
-            Description = "YAML file with settings. Its keys are the names of the flags without dashes. [environment: RAFT_CONFIG_FILE]",
+            Description = "YAML file with settings. Its keys are the flag names without leading dashes. [environment: RAFT_CONFIG_FILE]",
         };
         var command = new RootCommand(
             "Runs a member of a Raft datastore with the etcd v3 API. Each flag can also be set as an environment variable: --data-dir as "
-            + "RAFT_DATA_DIR. 'Raft.Server snapshot --help' describes the commands for backups.")
+            + "RAFT_DATA_DIR. 'Raft.Server snapshot --help' describes the backup commands.")
         {
             file,
         };
@@ -49,7 +49,7 @@ internal static class OptionsReader
         }
         else
         {
-            // Validates the other settings too, so that all problems are reported together.
+            // Validate the other settings too, so that all problems are reported together.
             problems.AddRange(result.Errors.Select(problem => problem.Message));
             Combine(result, flags, file, environment, problems);
         }
@@ -97,7 +97,7 @@ internal static class OptionsReader
 
     private static string[] AliasesOf(Setting setting) => setting.Alias is { } alias ? ["--" + alias] : [];
 
-    /// <summary>Go accepts flags with a single dash, so the command lines of many etcd users contain them.</summary>
+    /// <summary>Converts -flag to --flag. Go accepts both forms, and existing etcd command lines often use a single dash.</summary>
     private static string WithTwoDashes(string argument) =>
         argument is ['-', not '-', ..] && SettingList.All.Any(setting => setting.Name == argument[1..].Split('=')[0])
             ? "-" + argument
@@ -127,7 +127,7 @@ internal static class OptionsReader
         }
     }
 
-    /// <summary>Returns the settings of the file. A setting with an empty value counts as unset.</summary>
+    /// <summary>Returns the settings in the file. A setting with an empty value counts as unset.</summary>
     private static Dictionary<string, string> ReadYaml(string text)
     {
         var yaml = new YamlStream();

@@ -7,13 +7,13 @@ namespace Raft.Server.Options;
 /// <summary>How a member with an empty data directory starts (etcd: <c>--initial-cluster-state</c>).</summary>
 internal enum InitialClusterState
 {
-    /// <summary>Creates the cluster of <c>--initial-cluster</c> together with the other members in that list.</summary>
+    /// <summary>Bootstraps a new cluster with the members listed in <c>--initial-cluster</c>.</summary>
     New,
 
-    /// <summary>Joins a running cluster to which it was added.</summary>
+    /// <summary>Joins a running cluster to which the member has already been added.</summary>
     Existing,
 
-    /// <summary>Waits until raft.v1.Bootstrap/Initialize provides its identity.</summary>
+    /// <summary>Waits until raft.v1.Bootstrap/Initialize provides the member's identity.</summary>
     Await,
 }
 
@@ -54,22 +54,24 @@ internal sealed record ServerOptions
     public int MaxRequestBytes { get; init; }
 
     /// <summary>
-    /// Maximum size of a message that the server decodes, in bytes. It exceeds the maximum size of a request, so that the rejection can
-    /// contain the reason, as in etcd.
+    /// Maximum size of a message that the server decodes, in bytes. As in etcd, this is above the request size limit, so that a slightly
+    /// oversized request gets a descriptive error.
     /// </summary>
     public int ReceivedBytesMax => MaxRequestBytes + (512 * 1024);
 
     public int MaxTxnOps { get; init; }
 
-    /// <summary>Maximum cost of applying a request, in keys. 0: no limit.</summary>
+    /// <summary>Maximum cost of applying a request, in keys. 0 means no limit.</summary>
     public int MaxRequestKeys { get; init; }
 
     public int MaxConcurrentStreams { get; init; }
 
-    /// <summary>Maximum number of concurrent calls of all clients, including streams. 0: <see cref="MemoryLimits.OpenCalls"/>.</summary>
+    /// <summary>
+    /// Maximum number of concurrent calls across all clients, including streams. 0 selects <see cref="MemoryLimits.OpenCalls"/>.
+    /// </summary>
     public int MaxOpenCalls { get; init; }
 
-    /// <summary>Maximum number of watchers of all clients. 0: <see cref="MemoryLimits.Watchers"/>.</summary>
+    /// <summary>Maximum number of watchers across all clients. 0 selects <see cref="MemoryLimits.Watchers"/>.</summary>
     public int MaxWatchers { get; init; }
 
     public int MaxWatchersPerStream { get; init; }
@@ -78,7 +80,7 @@ internal sealed record ServerOptions
 
     public TimeSpan WatchProgressNotifyInterval { get; init; }
 
-    /// <summary>Whether the member compares its data with that of its peers before it serves clients.</summary>
+    /// <summary>Whether the member checks its data against its peers before serving clients.</summary>
     public bool InitialCorruptCheck { get; init; }
 
     /// <summary>Interval at which the leader compares the data of all members. Zero disables the check.</summary>
@@ -96,10 +98,10 @@ internal sealed record ServerOptions
 
     public TokenSettings AuthToken { get; init; } = TokenSettings.Simple;
 
-    /// <summary>Time without use after which a simple token expires.</summary>
+    /// <summary>Idle time after which a simple token expires.</summary>
     public TimeSpan AuthTokenTtl { get; init; }
 
-    /// <summary>Cost of password hashes: the binary logarithm of the number of rounds.</summary>
+    /// <summary>The bcrypt cost: the base-2 logarithm of the number of rounds.</summary>
     public int BcryptCost { get; init; }
 
     public TimeSpan ShutdownTimeout { get; init; }

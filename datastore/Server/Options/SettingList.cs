@@ -4,23 +4,23 @@ using System.Globalization;
 
 namespace Raft.Server.Options;
 
-/// <summary>A setting, which is a flag, an environment variable and a key of the configuration file with the same name.</summary>
-/// <param name="Name">The name of the flag without dashes.</param>
+/// <summary>A setting that can be specified as a flag, an environment variable or a configuration file key.</summary>
+/// <param name="Name">The flag name without the leading dashes.</param>
 /// <param name="Default">The value if the setting is not specified.</param>
 /// <param name="Description">The description in <c>--help</c>.</param>
 /// <param name="Apply">Parses the value and adds it to the options.</param>
 internal sealed record Setting(string Name, string Default, string Description, Func<ServerOptions, string, ServerOptions> Apply)
 {
-    /// <summary>Another name of the setting, for the configurations of etcd 3.5.</summary>
+    /// <summary>An alternative name, for compatibility with etcd 3.5 configurations.</summary>
     public string? Alias { get; init; }
 
     public string EnvironmentVariable => "RAFT_" + Name.ToUpperInvariant().Replace('-', '_');
 }
 
-/// <summary>A setting has an invalid value. The message describes the valid ones.</summary>
+/// <summary>A setting has an invalid value. The message describes the valid values.</summary>
 internal sealed class SettingException(string message) : Exception(message);
 
-/// <summary>All settings. They have the names of etcd where etcd has the same setting.</summary>
+/// <summary>All settings. Settings that also exist in etcd have the same names.</summary>
 internal static class SettingList
 {
     public static IReadOnlyList<Setting> All { get; } =
@@ -29,25 +29,25 @@ internal static class SettingList
             "name", "default", "Name of this member in the member list.",
             (o, v) => o with { Name = v }),
         new(
-            "data-dir", "", "Directory for the data of this member. Default: NAME.raft.",
+            "data-dir", "", "Path to this member's data directory. Default: NAME.raft.",
             (o, v) => o with { DataDirectory = v }),
         new(
             "listen-client-urls", "http://localhost:2379",
-            "Comma-separated URLs on which the server listens for clients. unix:///path/to/socket is supported too.",
+            "Comma-separated URLs to listen on for client traffic. Unix sockets (unix:///path/to/socket) are also supported.",
             (o, v) => o with { ListenClientUrls = ListenUrls(v, allowsUnix: true) }),
         new(
-            "advertise-client-urls", "", "Client URLs that the member publishes in the member list. Default: those on which it listens.",
+            "advertise-client-urls", "", "Client URLs to publish in the member list. Default: the value of --listen-client-urls.",
             (o, v) => o with { AdvertiseClientUrls = Urls(v, allowsUnix: true) }),
         new(
-            "listen-peer-urls", "http://localhost:2380", "Comma-separated URLs on which the server listens for the other members.",
+            "listen-peer-urls", "http://localhost:2380", "Comma-separated URLs to listen on for peer traffic.",
             (o, v) => o with { ListenPeerUrls = ListenUrls(v) }),
         new(
             "initial-advertise-peer-urls", "",
-            "Peer URLs that the member publishes in the member list. Default: those on which it listens.",
+            "Peer URLs to publish in the member list. Default: the value of --listen-peer-urls.",
             (o, v) => o with { AdvertisePeerUrls = Urls(v) }),
         new(
             "listen-metrics-urls", "",
-            "Additional URLs for /metrics, /health, /livez and /readyz. With https, they use the certificate of the client URLs.",
+            "Additional URLs for /metrics, /health, /livez and /readyz. HTTPS URLs use the same certificate as the client URLs.",
             (o, v) => o with { ListenMetricsUrls = ListenUrls(v) }),
         new(
             "initial-cluster", "", "Initial members of the cluster as NAME=PEER-URL, separated by commas. Default: only this member.",
@@ -58,7 +58,7 @@ internal static class SettingList
             + "or await (waits for raft.v1.Bootstrap/Initialize).",
             (o, v) => o with { InitialClusterState = Choice<InitialClusterState>(v) }),
         new(
-            "initial-cluster-token", "etcd-cluster", "Distinguishes clusters that have the same members.",
+            "initial-cluster-token", "etcd-cluster", "Token that distinguishes clusters bootstrapped with the same initial members.",
             (o, v) => o with { InitialClusterToken = v }),
         new(
             "heartbeat-interval", "100", "Interval between heartbeats, in milliseconds or as a duration such as 100ms.",
@@ -69,10 +69,11 @@ internal static class SettingList
             (o, v) => o with { ElectionTimeout = Milliseconds(v) }),
         new(
             "snapshot-count", "100000",
-            "Number of applied entries after which the store is flushed and the log compacted. Large entries cause this earlier.",
+            "Number of applied entries after which the store is flushed and the log compacted. Large entries trigger this sooner.",
             (o, v) => o with { SnapshotCount = (int)Number(v, 1, int.MaxValue) }),
         new(
-            "quota-backend-bytes", "0", "Size of the store that raises the alarm NOSPACE, in bytes. 0: 2 GiB. Negative: no quota.",
+            "quota-backend-bytes", "0",
+            "Store size in bytes above which the NOSPACE alarm is raised. 0 means 2 GiB; a negative value disables the quota.",
             (o, v) => o with
             {
                 QuotaBackendBytes = Number(v, long.MinValue, long.MaxValue) switch { 0 => 2L << 30, < 0 => long.MaxValue, var n => n },
@@ -82,12 +83,12 @@ internal static class SettingList
             (o, v) => o with { MaxRequestBytes = (int)Number(v, 1024, 128 << 20) }),
         new(
             "max-txn-ops", "128",
-            "Maximum number of comparisons, or of operations in a branch, of a transaction. Nested transactions can contain eight times "
+            "Maximum number of comparisons in a transaction, and of operations per branch. Nested transactions can contain eight times "
             + "as many in total.",
             (o, v) => o with { MaxTxnOps = (int)Number(v, 1, 1 << 20) }),
         new(
             "max-request-keys", "50000",
-            "Maximum number of keys that a write can read or delete. Each operation and each KiB of a key-value pair count as one key. 0: "
+            "Maximum number of keys that a write can read or delete. Each operation and each KiB of data counts as one key. 0 means "
             + "no limit.",
             (o, v) => o with { MaxRequestKeys = (int)Number(v, 0, int.MaxValue - 1) }),
         new(
@@ -95,10 +96,10 @@ internal static class SettingList
             (o, v) => o with { MaxConcurrentStreams = (int)Math.Min(Number(v, 1, uint.MaxValue), int.MaxValue) }),
         new(
             "max-open-calls", "0",
-            "Maximum number of concurrent calls of all clients, including open streams. 0: depends on the available memory.",
+            "Maximum number of concurrent calls across all clients, including open streams. 0 derives the limit from the available memory.",
             (o, v) => o with { MaxOpenCalls = (int)Number(v, 0, int.MaxValue) }),
         new(
-            "max-watchers", "0", "Maximum number of watchers on this member. 0: depends on the available memory.",
+            "max-watchers", "0", "Maximum number of watchers on this member. 0 derives the limit from the available memory.",
             (o, v) => o with { MaxWatchers = (int)Number(v, 0, int.MaxValue) }),
         new(
             "max-watchers-per-stream", "200000", "Maximum number of watchers on one stream.",
@@ -108,25 +109,25 @@ internal static class SettingList
             (o, v) => o with { AutoCompaction = o.AutoCompaction with { Mode = Choice<AutoCompactionMode>(v) } }),
         new(
             "auto-compaction-retention", "0",
-            "History that automatic compaction keeps: a duration such as 30m, a number of hours, or a number of revisions. 0: no "
+            "How much history to retain: a duration such as 30m, a number of hours, or a number of revisions. 0 disables "
             + "automatic compaction.",
             (o, v) => o with { AutoCompaction = o.AutoCompaction.WithRetention(v) }),
         new(
             "watch-progress-notify-interval", "10m",
-            "Interval of progress notifications for watchers that request them, such as 5s or 10m.",
+            "Interval between progress notifications for watchers that request them, such as 5s or 10m.",
             (o, v) => o with { WatchProgressNotifyInterval = Duration(v, TimeSpan.FromMilliseconds(100)) })
         {
             Alias = "experimental-watch-progress-notify-interval",
         },
         new(
-            "initial-corrupt-check", "true", "Compare the data of this member with that of its peers before it serves clients.",
+            "initial-corrupt-check", "true", "Check this member's data against its peers for corruption before serving clients.",
             (o, v) => o with { InitialCorruptCheck = Flag(v) })
         {
             Alias = "experimental-initial-corrupt-check",
         },
         new(
             "corrupt-check-time", "10m",
-            "Interval at which the leader compares the data of all members, such as 90s, 10m or 1h30m. 0: never.",
+            "Interval at which the leader checks all members for corruption, such as 90s, 10m or 1h30m. 0 disables the check.",
             (o, v) => o with
             {
                 CorruptCheckTime = GoDuration.TryParse(v) == TimeSpan.Zero ? TimeSpan.Zero : Duration(v, TimeSpan.FromSeconds(1)),
@@ -138,14 +139,14 @@ internal static class SettingList
             "cert-file", "", "Certificate for the client URLs (PEM).",
             (o, v) => o with { ClientTls = o.ClientTls with { CertificateFile = v } }),
         new(
-            "key-file", "", "Private key of --cert-file (PEM).",
+            "key-file", "", "Private key for --cert-file (PEM).",
             (o, v) => o with { ClientTls = o.ClientTls with { KeyFile = v } }),
         new(
-            "trusted-ca-file", "", "Certificate authorities for client certificates (PEM). Clients must then present a certificate.",
+            "trusted-ca-file", "", "Trusted CA certificates for verifying clients (PEM). If set, clients must present a certificate.",
             (o, v) => o with { ClientTls = o.ClientTls with { TrustedCaFile = v } }),
         new(
             "client-cert-auth", "false",
-            "Require client certificates. The common name of the certificate identifies the user of a client without a token.",
+            "Require client certificates. If a request has no token, the certificate's common name is used as the user name.",
             (o, v) => o with { ClientTls = o.ClientTls with { RequireClientCertificate = Flag(v) } }),
         new(
             "client-cert-allowed-hostname", "",
@@ -155,13 +156,13 @@ internal static class SettingList
             "client-crl-file", "", "Revocation lists for client certificates (PEM or DER).",
             (o, v) => o with { ClientTls = o.ClientTls with { RevocationListFile = v } }),
         new(
-            "peer-cert-file", "", "Certificate for connections between members, for both directions (PEM).",
+            "peer-cert-file", "", "Certificate for both incoming and outgoing peer connections (PEM).",
             (o, v) => o with { PeerTls = o.PeerTls with { CertificateFile = v } }),
         new(
-            "peer-key-file", "", "Private key of --peer-cert-file (PEM).",
+            "peer-key-file", "", "Private key for --peer-cert-file (PEM).",
             (o, v) => o with { PeerTls = o.PeerTls with { KeyFile = v } }),
         new(
-            "peer-trusted-ca-file", "", "Certificate authorities for peer certificates (PEM). Peers must then present a certificate.",
+            "peer-trusted-ca-file", "", "Trusted CA certificates for verifying peers (PEM). If set, peers must present a certificate.",
             (o, v) => o with { PeerTls = o.PeerTls with { TrustedCaFile = v } }),
         new(
             "peer-client-cert-auth", "false", "Require peer certificates.",
@@ -177,19 +178,19 @@ internal static class SettingList
             "peer-crl-file", "", "Revocation lists for peer certificates (PEM or DER).",
             (o, v) => o with { PeerTls = o.PeerTls with { RevocationListFile = v } }),
         new(
-            "cors", "", "Comma-separated origins whose web pages can use the JSON gateway. *: all. Default: none.",
+            "cors", "", "Comma-separated origins whose web pages can use the JSON gateway. Use * to allow all. Default: none.",
             (o, v) => o with { Cors = Origins(v) }),
         new(
-            "host-whitelist", "*", "Comma-separated host names that HTTP requests without TLS can use. *: all.",
+            "host-whitelist", "*", "Comma-separated host names that HTTP requests without TLS can use. Use * to allow all.",
             (o, v) => o with { HostWhitelist = v.Length == 0 ? ["*"] : Names(v) }),
         new(
-            "auth-token", "simple", "Type of user tokens: simple, or jwt,sign-method=RS256,priv-key=FILE[,pub-key=FILE][,ttl=5m].",
+            "auth-token", "simple", "Auth token type: simple, or jwt,sign-method=RS256,priv-key=FILE[,pub-key=FILE][,ttl=5m].",
             (o, v) => o with { AuthToken = TokenSettings.Parse(v) }),
         new(
-            "auth-token-ttl", "300", "Time without use after which a simple token expires, in seconds or as a duration such as 5m.",
+            "auth-token-ttl", "300", "Idle time after which a simple token expires, in seconds or as a duration such as 5m.",
             (o, v) => o with { AuthTokenTtl = NumberOrDuration(v, TimeSpan.FromSeconds(1)) }),
         new(
-            "bcrypt-cost", "10", "Cost of password hashes, from 4 to 31. Each step doubles the time for a login.",
+            "bcrypt-cost", "10", "The bcrypt cost for hashing passwords, from 4 to 31. Each increment doubles the login time.",
             (o, v) => o with { BcryptCost = (int)Number(v, 4, 31) }),
         new(
             "shutdown-timeout", "10000", "Maximum time for a graceful shutdown, in milliseconds or as a duration such as 10s.",
@@ -263,10 +264,13 @@ internal static class SettingList
                 : throw new SettingException($"invalid member '{part}': expected NAME=http://host:2380");
         })];
 
-    /// <summary>Returns the URL without the slash that <see cref="Uri"/> adds, because URLs are compared as text.</summary>
+    /// <summary>Returns the URL without the trailing slash that <see cref="Uri"/> adds, because URLs are compared as text.</summary>
     public static string Canonical(Uri url) => url.OriginalString.TrimEnd('/');
 
-    /// <summary>Parses a list of names. Rejects a list of separators only, because an empty list means no restriction.</summary>
+    /// <summary>
+    /// Parses a list of names. Rejects a value that contains only separators, because the resulting empty list would silently lift the
+    /// restriction.
+    /// </summary>
     private static string[] Names(string text) =>
         text.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries) is { Length: > 0 } names
             ? names
@@ -279,7 +283,7 @@ internal static class SettingList
 
     private static TimeSpan Milliseconds(string text) => NumberOrDuration(text, TimeSpan.FromMilliseconds(1));
 
-    /// <summary>Parses a number of units, which is etcd's format of the setting, or a duration.</summary>
+    /// <summary>Parses either a plain number in the given unit (etcd's format) or a duration.</summary>
     private static TimeSpan NumberOrDuration(string text, TimeSpan unit) =>
         text.All(char.IsAsciiDigit) && text.Length > 0 ? Number(text, 1, int.MaxValue) * unit : Duration(text, unit);
 

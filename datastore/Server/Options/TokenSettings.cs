@@ -4,11 +4,13 @@ namespace Raft.Server.Options;
 
 /// <summary>
 /// The type of user tokens (etcd: <c>--auth-token</c>). Simple tokens are random and stored in the memory of each member. Signed tokens
-/// (JSON Web Tokens, RFC 7519) contain their user and are not stored.
+/// (JSON Web Tokens, RFC 7519) contain the user name and are not stored.
 /// </summary>
 /// <param name="SignMethod">The name of the algorithm (RFC 7518), for example RS256. Empty for simple tokens.</param>
-/// <param name="PublicKeyFile">Verifies tokens. Required only without a private key.</param>
-/// <param name="PrivateKeyFile">Signs and verifies tokens. For HS256, HS384 and HS512, it contains the shared secret.</param>
+/// <param name="PublicKeyFile">The key file for verifying tokens. Required only if there is no private key.</param>
+/// <param name="PrivateKeyFile">
+/// The key file for signing and verifying tokens. For HS256, HS384 and HS512, it contains the shared secret.
+/// </param>
 /// <param name="Ttl">Validity period of a signed token.</param>
 internal sealed record TokenSettings(string SignMethod, string PublicKeyFile, string PrivateKeyFile, TimeSpan Ttl)
 {

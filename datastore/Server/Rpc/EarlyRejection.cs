@@ -5,7 +5,7 @@ using Grpc.Core;
 
 namespace Raft.Server.Rpc;
 
-/// <summary>Rejects a call before gRPC processes it, with a response that consists of headers only.</summary>
+/// <summary>Rejects a call before gRPC processes it, with a Trailers-Only response.</summary>
 internal static class EarlyRejection
 {
     public const string ContentType = "application/grpc";

@@ -4,7 +4,7 @@ using Grpc.Core;
 
 namespace Raft.Server.Rpc;
 
-/// <summary>Converts the exceptions of a call to gRPC statuses, and logs those that indicate a bug.</summary>
+/// <summary>Converts exceptions thrown by a call to gRPC statuses, and logs those that indicate a bug.</summary>
 internal sealed class ErrorConverter(ILogger<ErrorConverter> logger)
 {
     /// <param name="error">Any exception except an <see cref="RpcException"/>.</param>
@@ -23,12 +23,10 @@ internal sealed class ErrorConverter(ILogger<ErrorConverter> logger)
         logger.CallFailed(context.Method, error);
         return new RpcException(
             new Status(
-                StatusCode.Internal, $"raftserver: {context.Method} failed unexpectedly; the log of the member contains the reason"));
+                StatusCode.Internal, $"raftserver: {context.Method} failed unexpectedly; see the member's log for details"));
     }
 
-    /// <summary>
-    /// Returns the result of a call, and throws its exceptions as statuses. Does not allocate if the call has already succeeded.
-    /// </summary>
+    /// <summary>Awaits a call and converts any exception to a gRPC error. Does not allocate if the call has already succeeded.</summary>
     public Task<T> ConvertAsync<T>(Task<T> call, ServerCallContext context)
     {
         return call.IsCompletedSuccessfully ? call : AwaitAsync();

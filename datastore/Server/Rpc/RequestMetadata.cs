@@ -5,8 +5,8 @@ using Grpc.Core;
 namespace Raft.Server.Rpc;
 
 /// <summary>
-/// Reads the metadata of a call from its HTTP headers. gRPC's own collection copies all headers first, which costs more than a read of a
-/// key.
+/// Reads the metadata of a call from its HTTP headers. gRPC's own collection copies all headers first, which costs more than reading a key
+/// from the store.
 /// </summary>
 internal static class RequestMetadata
 {
@@ -15,8 +15,8 @@ internal static class RequestMetadata
         context.GetHttpContext().Request.Headers.TryGetValue(name, out var value) ? value.ToString() : null;
 
     /// <summary>
-    /// Whether the client sent <c>hasleader: true</c>. Its requests fail without a leader instead of waiting for one. As in etcd, the first
-    /// value counts, since clients may send several.
+    /// Whether the client sent <c>hasleader: true</c>, which makes requests fail instead of waiting when there is no leader. As in etcd,
+    /// only the first value is used if the client sends several.
     /// </summary>
     public static bool RequiresLeader(this ServerCallContext context) =>
         context.GetHttpContext().Request.Headers.TryGetValue("hasleader", out var values) && values is ["true", ..];

@@ -7,7 +7,7 @@ using Raft.Node;
 namespace Raft.Server.Rpc;
 
 /// <summary>
-/// Converts the errors of the store and the node to gRPC statuses. Clients match the codes and the messages, so both are etcd's.
+/// Converts store and node errors to gRPC statuses. The codes and messages are the same as in etcd, because clients depend on them.
 /// </summary>
 internal static class RpcErrors
 {
@@ -23,15 +23,15 @@ internal static class RpcErrors
         },
         error.Message));
 
-    /// <summary>The response of an uninitialized member to all clients.</summary>
+    /// <summary>The error that an uninitialized member returns to clients.</summary>
     public static RpcException Uninitialized() => new(new Status(
-        StatusCode.Unavailable, "raftserver: this member does not belong to a cluster yet; it waits for raft.v1.Bootstrap/Initialize"));
+        StatusCode.Unavailable, "raftserver: this member does not belong to a cluster yet; waiting for raft.v1.Bootstrap/Initialize"));
 
-    /// <summary>The response of a removed member to all clients. The code makes them try their next endpoint.</summary>
+    /// <summary>The error that a removed member returns to clients. The UNAVAILABLE code makes them try their next endpoint.</summary>
     public static RpcException Removed() =>
         new(new Status(StatusCode.Unavailable, "raftserver: this member has been removed from the cluster"));
 
-    /// <exception cref="RpcException">There is an error.</exception>
+    /// <exception cref="RpcException">The error is not null.</exception>
     public static void ThrowIfError(StoreError? error)
     {
         if (error is not null)
@@ -40,7 +40,7 @@ internal static class RpcErrors
         }
     }
 
-    /// <summary>Returns the status for the rejection of a request, or null for other exceptions.</summary>
+    /// <summary>Returns the status for a rejected request, or null for other exceptions.</summary>
     public static RpcException? FromRejection(Exception error) => error switch
     {
         RequestRejectedException rejection => Create(rejection.Error),
@@ -48,7 +48,7 @@ internal static class RpcErrors
         _ => null,
     };
 
-    /// <summary>Runs a request, and throws rejections as statuses.</summary>
+    /// <summary>Runs a request and converts rejections to gRPC errors.</summary>
     public static async Task<T> RunAsync<T>(Func<Task<T>> request)
     {
         try

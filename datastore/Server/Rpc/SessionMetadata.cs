@@ -8,8 +8,9 @@ using Raft.Protocol.V1;
 namespace Raft.Server.Rpc;
 
 /// <summary>
-/// Reads the gRPC metadata that assigns a request to a client session (see <c>docs/reference/client-sessions.md</c>). It is never ignored silently: a write
-/// gets a stamp, a read can be repeated anyway, and every other request is rejected.
+/// Reads the gRPC metadata that assigns a request to a client session (see <c>docs/reference/client-sessions.md</c>). Supported writes are
+/// stamped with the session, and reads are accepted because they are always safe to retry. Any other request with this metadata is
+/// rejected, so that the exactly-once guarantee is never silently dropped.
 /// </summary>
 internal static class SessionMetadata
 {
@@ -17,7 +18,7 @@ internal static class SessionMetadata
     private const string Sequence = "raft-sequence";
     private const string Acknowledged = "raft-acknowledged";
 
-    /// <summary>Methods that propose exactly one command. Their services add the stamp to it.</summary>
+    /// <summary>Methods that propose exactly one command. Their services add the session stamp to that command.</summary>
     private static readonly FrozenSet<string> Stamped = Methods(
         ("etcdserverpb.KV", "Put DeleteRange Txn Compact"),
         ("etcdserverpb.Lease", "LeaseGrant LeaseRevoke"),
@@ -25,7 +26,7 @@ internal static class SessionMetadata
         ("etcdserverpb.Auth", "AuthEnable AuthDisable UserAdd UserDelete UserChangePassword UserGrantRole UserRevokeRole "
             + "RoleAdd RoleDelete RoleGrantPermission RoleRevokePermission"));
 
-    /// <summary>Methods without an effect, which clients can repeat.</summary>
+    /// <summary>Methods that are safe to retry without a session.</summary>
     private static readonly FrozenSet<string> Reads = Methods(
         ("etcdserverpb.KV", "Range RangeStream"),
         ("etcdserverpb.Lease", "LeaseTimeToLive LeaseLeases"),
@@ -35,11 +36,11 @@ internal static class SessionMetadata
         ("raft.v1.Bootstrap", "Identity"),
         ("raft.v1.MemberStatus", "Watch"));
 
-    /// <summary>Validates the metadata. Call it before each request.</summary>
+    /// <summary>Validates the session metadata. Must be called before each request.</summary>
     /// <exception cref="RpcException">INVALID_ARGUMENT: the metadata is invalid, or the method does not support sessions.</exception>
     public static void Check(ServerCallContext context)
     {
-        // Clients send their metadata with all calls, including those of gRPC's own services.
+        // Exempt gRPC's built-in services, such as health and reflection, because clients attach their metadata to every call.
         if (!IsSent(context) || context.Method.StartsWith("/grpc.", StringComparison.Ordinal))
         {
             return;
@@ -55,7 +56,7 @@ internal static class SessionMetadata
         Stamp(context);
     }
 
-    /// <summary>Returns the stamp for the command of a request, or null if the client does not use a session.</summary>
+    /// <summary>Returns the session stamp for the request's command, or null if the client does not use a session.</summary>
     /// <exception cref="RpcException">INVALID_ARGUMENT: the metadata is invalid.</exception>
     public static SessionStamp? Stamp(ServerCallContext context)
     {
@@ -83,7 +84,7 @@ internal static class SessionMetadata
             return null;
         }
 
-        // TryParse ignores trailing null characters.
+        // Check the digits explicitly, because TryParse ignores trailing null characters.
         return !text.AsSpan().ContainsAnyExceptInRange('0', '9')
             && ulong.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) && number >= smallest
             ? number

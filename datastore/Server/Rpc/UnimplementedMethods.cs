@@ -5,8 +5,8 @@ using Grpc.Core;
 namespace Raft.Server.Rpc;
 
 /// <summary>
-/// Rejects calls of methods that do not exist. gRPC's own solution adds routes with parameters, which make each call of every other method
-/// slower.
+/// Rejects calls to unknown methods. gRPC's built-in handling is not used, because it adds parameterized routes that slow down routing for
+/// every call.
 /// </summary>
 internal static class UnimplementedMethods
 {

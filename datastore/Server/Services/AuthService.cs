@@ -19,8 +19,8 @@ using Raft.Serving;
 namespace Raft.Server.Services;
 
 /// <summary>
-/// etcdserverpb.Auth. The state machine checks the permission for each change; reads are linearizable. Passwords are hashed here, so they
-/// are never logged, stored or sent to another member.
+/// Implements etcdserverpb.Auth. The state machine checks the permission for each change; reads are linearizable. Passwords are hashed
+/// here, so they are never logged, stored or sent to another member.
 /// </summary>
 internal sealed class AuthService(
     MemberHost host, ServerOptions options, CallerAuthenticator callers, PasswordHashing passwords, TokenSigning tokens, TimeProvider time,
@@ -50,7 +50,8 @@ internal sealed class AuthService(
     }
 
     /// <summary>
-    /// Returns a token if the password is correct. The verification takes time. If users or roles change in the meantime, it is repeated.
+    /// Returns a token if the password is correct. If users or roles change while the password is being verified, the verification is
+    /// repeated.
     /// </summary>
     public override async Task<AuthenticateResponse> Authenticate(AuthenticateRequest request, ServerCallContext context)
     {
@@ -117,7 +118,9 @@ internal sealed class AuthService(
         ChangeAsync<AuthUserDeleteResponse>(
             new Command { AuthUserDelete = request }, context, static (response, header) => response.Header = header);
 
-    /// <summary>As in etcd, an empty password removes the password of the user, which disables logins with a password.</summary>
+    /// <summary>
+    /// Changes a user's password. As in etcd, an empty password removes the password, which disables password login for the user.
+    /// </summary>
     public override async Task<AuthUserChangePasswordResponse> UserChangePassword(
         AuthUserChangePasswordRequest request, ServerCallContext context)
     {
@@ -209,7 +212,8 @@ internal sealed class AuthService(
     }
 
     /// <summary>
-    /// Disposes the view immediately. While a login is queued, an open view would delay the removal of compacted versions.
+    /// Returns the current users and roles without keeping the view open. A view held by a queued login would delay the removal of
+    /// compacted versions.
     /// </summary>
     private static AuthState GetAuth(RunningMember member)
     {
@@ -217,7 +221,10 @@ internal sealed class AuthService(
         return view.Auth;
     }
 
-    /// <summary>Logs only the names of existing users, because people sometimes enter their password in the wrong field.</summary>
+    /// <summary>
+    /// Verifies the password. Failed logins are logged only for existing users, because people sometimes type their password into the user
+    /// name field.
+    /// </summary>
     private async Task CheckPasswordAsync(AuthState auth, AuthenticateRequest request, ServerCallContext context)
     {
         var rejection = await WaitForHashAsync(
@@ -245,7 +252,7 @@ internal sealed class AuthService(
     private static IPAddress? GetClient(ServerCallContext context) => context.GetHttpContext().Connection.RemoteIpAddress;
 
     /// <summary>
-    /// Rejects callers without permission before it computes an expensive hash. The state machine checks the permission again.
+    /// Rejects callers without permission before the expensive password hash is computed. The state machine checks the permission again.
     /// </summary>
     private async Task CheckRootAsync(ServerCallContext context)
     {

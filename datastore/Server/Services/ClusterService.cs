@@ -10,7 +10,7 @@ using Raft.Server.Rpc;
 
 namespace Raft.Server.Services;
 
-/// <summary>etcdserverpb.Cluster. Every user can read the member list; changes require the role root.</summary>
+/// <summary>Implements etcdserverpb.Cluster. Every user can read the member list; changes require the root role.</summary>
 internal sealed class ClusterService(MemberHost host, CallerAuthenticator callers) : Cluster.ClusterBase
 {
     private static readonly Status InvalidUrls = new(StatusCode.InvalidArgument, "etcdserver: given member URLs are invalid");

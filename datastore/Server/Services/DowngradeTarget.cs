@@ -6,10 +6,10 @@ using Raft.KeyValue;
 
 namespace Raft.Server.Services;
 
-/// <summary>Parses the target version of a downgrade: a semantic version or its first two numbers, as in etcd.</summary>
+/// <summary>Parses the target version of a downgrade: either a full semantic version or MAJOR.MINOR, as in etcd.</summary>
 internal static partial class DowngradeTarget
 {
-    /// <summary>Returns the version with the patch number 0, or the reason to reject it.</summary>
+    /// <summary>Returns the version normalized to MAJOR.MINOR.0, or an error if it is not a valid target.</summary>
     public static (string Version, StoreError? Error) Parse(string text)
     {
         var match = Pattern().Match(text);

@@ -13,7 +13,9 @@ namespace Raft.Server.Services;
 /// <summary>Checks each call and converts its errors, for all services except KV, which does both itself.</summary>
 internal sealed class ErrorInterceptor(MemberHost host, ErrorConverter errors) : Interceptor
 {
-    /// <summary>The methods that a learner serves: those that etcd's learners serve, and services that are not part of the etcd API.</summary>
+    /// <summary>
+    /// The methods that a learner serves: the same etcd API methods as in etcd, plus the health, bootstrap and member status services.
+    /// </summary>
     private static readonly string[] ServedByLearners =
     [
         "/etcdserverpb.Maintenance/Status", "/etcdserverpb.Maintenance/Snapshot", "/grpc.health.v1.Health/", "/raft.v1.Bootstrap/",

@@ -17,17 +17,17 @@ using Raft.Server.Rpc;
 namespace Raft.Server.Services;
 
 /// <summary>
-/// etcdserverpb.KV. The service proposes writes and responds when they have been applied; reads use the data of this member. It converts
-/// its errors itself, because an interceptor would allocate several objects for each of these frequent calls.
+/// Implements etcdserverpb.KV. The service proposes writes and responds when they have been applied; reads are served from the local store.
+/// The service does its own error conversion, because an interceptor would allocate several objects for each of these frequent calls.
 /// </summary>
-/// <remarks>The path of a write is <see cref="WriteAsync"/>, that of a read <see cref="RangeAsync"/>.</remarks>
+/// <remarks>See <see cref="WriteAsync"/> for the write path and <see cref="RangeAsync"/> for the read path.</remarks>
 internal sealed class KvService(
     MemberHost host, ServerOptions options, CallerAuthenticator callers, ResponseBudget responses, ReadScheduler reads,
     ErrorConverter errors,
     TimeProvider time)
     : KV.KVBase
 {
-    /// <summary>Maximum size of a message of a streamed range, in bytes. The same as that of a request.</summary>
+    /// <summary>The page size for RangeStream responses, in bytes. It equals the default maximum request size.</summary>
     private const int PageBytes = RequestValidator.DefaultMaxRequestBytes;
 
     public override Task<RangeResponse> Range(RangeRequest request, ServerCallContext context) =>
@@ -130,8 +130,8 @@ internal sealed class KvService(
 
     /// <summary>Proposes a write and returns its response.</summary>
     /// <remarks>
-    /// One method does everything, including the conversion of errors, because each further asynchronous method would allocate for each
-    /// write. The order of the checks is etcd's, but those that take more than linear time follow the authentication.
+    /// The whole write path, including error conversion, is in one method, because every additional async method would allocate on each
+    /// write. The checks run in the same order as in etcd, except that checks with superlinear cost run after authentication.
     /// </remarks>
     private async Task<TResponse> WriteAsync<TResponse>(ServerCallContext context, IMessage request, StoreError? invalid, Command command)
         where TResponse : class, IMessage
@@ -162,7 +162,8 @@ internal sealed class KvService(
     }
 
     /// <summary>
-    /// Runs checks of unbounded cost, for known users only. The state machine rejects all others before it evaluates their request.
+    /// Checks the request for overlapping writes and excessive cost. These checks can be expensive, so they are skipped for unknown users,
+    /// whose requests the state machine rejects without evaluating them.
     /// </summary>
     private StoreError? CheckCost(RunningMember member, Command command)
     {
@@ -212,7 +213,9 @@ internal sealed class KvService(
         return page.Response;
     }
 
-    /// <summary>Returns the running member if it serves the request. Learners serve only serializable ranges, as in etcd.</summary>
+    /// <summary>
+    /// Returns the running member, or throws if it cannot serve the request. Learners serve only serializable ranges, as in etcd.
+    /// </summary>
     private RunningMember Open(ServerCallContext context, bool isSerializableRange = false)
     {
         var member = host.Require();
@@ -233,7 +236,7 @@ internal sealed class KvService(
         }
     }
 
-    /// <summary>Counts the operation, and adds the header. Throws the error of the store, if there is one.</summary>
+    /// <summary>Counts the operation and completes the header. Throws if the store returned an error.</summary>
     private static TResponse Complete<TResponse>(RunningMember member, StoreResult<TResponse> result)
         where TResponse : class, IMessage
     {

@@ -10,7 +10,7 @@ using Raft.Server.Rpc;
 namespace Raft.Server.Services;
 
 /// <summary>
-/// Ends a stream of a client that requires a leader (see <see cref="RequestMetadata.RequiresLeader"/>) when the cluster has had no leader
+/// Cancels a stream whose client requires a leader (see <see cref="RequestMetadata.RequiresLeader"/>) when the cluster has had no leader
 /// for three election timeouts, as in etcd. The client then connects to another member.
 /// </summary>
 internal sealed class LeaderMonitor : IDisposable
@@ -31,14 +31,14 @@ internal sealed class LeaderMonitor : IDisposable
         _timer = new Timer(_ => Check(electionTimeout), null, electionTimeout, electionTimeout);
     }
 
-    /// <summary>Starts to monitor the leader. Returns null if the client does not require one.</summary>
+    /// <summary>Starts monitoring the leader. Returns null if the client does not require one.</summary>
     public static LeaderMonitor? Start(
         RunningMember member, ServerCallContext context, ServerOptions options, CancellationTokenSource ended) =>
         context.RequiresLeader()
             ? new(() => member.Node.Status.Consensus.Leader, options.ElectionTimeout, ended)
             : null;
 
-    /// <exception cref="RpcException">The stream was ended because the cluster has no leader.</exception>
+    /// <exception cref="RpcException">The stream was canceled because the cluster has no leader.</exception>
     public void ThrowIfEnded()
     {
         if (_hasEnded)

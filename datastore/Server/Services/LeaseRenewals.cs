@@ -7,20 +7,20 @@ using Raft.Protocol.Etcd;
 namespace Raft.Server.Services;
 
 /// <summary>
-/// Serves the renewals of one stream concurrently, and responds in their order. Renewals in flight share a ReadIndex round; sequential ones
-/// would each need their own.
+/// Processes the lease renewals on one stream concurrently and responds in request order. Concurrent renewals share a ReadIndex round,
+/// whereas sequential processing would need one round per renewal.
 /// </summary>
-/// <param name="requests">The requests of the client.</param>
+/// <param name="requests">The client's requests.</param>
 /// <param name="responses">The responses to the client.</param>
 /// <param name="renewAsync">Renews one lease.</param>
 internal sealed class LeaseRenewals(
     IAsyncStreamReader<LeaseKeepAliveRequest> requests, IServerStreamWriter<LeaseKeepAliveResponse> responses,
     Func<LeaseKeepAliveRequest, Task<LeaseKeepAliveResponse>> renewAsync)
 {
-    /// <summary>Maximum number of renewals in flight. Beyond it, the server does not read further requests.</summary>
+    /// <summary>Maximum number of renewals in flight. At this limit, the server stops reading requests.</summary>
     public const int InFlightMax = 256;
 
-    /// <summary>Maximum number of available responses that are sent together.</summary>
+    /// <summary>Maximum number of responses that are buffered before a flush.</summary>
     private const int UnflushedMax = 64;
 
     private static readonly WriteOptions Buffered = new(WriteFlags.BufferHint);
@@ -29,8 +29,8 @@ internal sealed class LeaseRenewals(
     private readonly Channel<Task<LeaseKeepAliveResponse>> _inFlight = Channel.CreateBounded<Task<LeaseKeepAliveResponse>>(
         new BoundedChannelOptions(InFlightMax) { SingleReader = true, SingleWriter = true });
 
-    /// <summary>Runs until the client has ended its stream and has received all responses.</summary>
-    /// <exception cref="RpcException">A renewal was rejected. The client has received the responses before it.</exception>
+    /// <summary>Runs until the client has closed its request stream and received all responses.</summary>
+    /// <exception cref="RpcException">A renewal was rejected. All earlier responses have been sent.</exception>
     /// <exception cref="OperationCanceledException">The stream was canceled.</exception>
     public async Task RunAsync(CancellationToken cancellation)
     {

@@ -16,12 +16,12 @@ using Raft.Server.Rpc;
 
 namespace Raft.Server.Services;
 
-/// <summary>etcdserverpb.Lease.</summary>
+/// <summary>Implements etcdserverpb.Lease.</summary>
 internal sealed class LeaseService(
     MemberHost host, ServerOptions options, CallerAuthenticator callers, ResponseBudget responses, TimeProvider time)
     : Lease.LeaseBase
 {
-    /// <summary>Minimum time to live in seconds. A shorter lease would expire during the election of a new leader.</summary>
+    /// <summary>Minimum TTL in seconds. A shorter lease could expire during the election of a new leader.</summary>
     private readonly long _ttlMin = (long)Math.Ceiling(1.5 * options.ElectionTimeout.TotalSeconds);
 
     public override async Task<LeaseGrantResponse> LeaseGrant(LeaseGrantRequest request, ServerCallContext context)
@@ -97,7 +97,8 @@ internal sealed class LeaseService(
         var leases = view.Leases();
         if (view.Auth.IsEnabled)
         {
-            // As in etcd, because the ID of a lease suffices to renew it.
+            // As in etcd, listing leases requires read permission for all attached keys, because any client that knows a lease ID can renew
+            // the lease.
             var keys = leases.SelectMany(lease => view.LeaseKeys(lease.Id)).Select(key => ByteString.CopyFrom(key));
             RpcErrors.ThrowIfError(CheckReadable(view.Auth, identity, keys));
         }
@@ -115,8 +116,8 @@ internal sealed class LeaseService(
             : keys.Select(key => auth.CheckRead(identity, key, ByteString.Empty)).FirstOrDefault(static error => error is not null);
 
     /// <summary>
-    /// Renews a lease for any caller, as in etcd. Clients keep a stream open for hours without a new token, so an expired token, a changed
-    /// role or a restart of this member must not end their leases.
+    /// Renews a lease without authenticating the caller, as in etcd. Clients keep a stream open for hours without refreshing their token,
+    /// so an expired token, a changed role or a restart of this member must not cause their leases to expire.
     /// </summary>
     private static async Task<LeaseKeepAliveResponse> RenewAsync(RunningMember member, LeaseKeepAliveRequest request)
     {
@@ -126,7 +127,7 @@ internal sealed class LeaseService(
     }
 
     /// <summary>
-    /// Deletes the keys of a lease with very many keys in batches. Revoking the lease then deletes the remaining ones (see
+    /// If a lease has a very large number of keys, deletes most of them in batches. The revocation then deletes the remaining keys (see
     /// <see cref="LeaseRevocation"/>).
     /// </summary>
     private async Task DeleteManyKeysAsync(RunningMember member, ServerCallContext context, long lease)
@@ -141,7 +142,8 @@ internal sealed class LeaseService(
     }
 
     /// <summary>
-    /// Returns null if no batch is necessary, or if the caller does not have the permission. The revocation then fails with the reason.
+    /// Returns the next batch of deletes, or null if no batch is needed. Also returns null if the caller lacks permission, in which case
+    /// the revocation itself reports the error.
     /// </summary>
     private static Command? CreateBatch(RunningMember member, AuthIdentity? identity, long lease)
     {

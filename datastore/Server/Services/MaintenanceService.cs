@@ -15,11 +15,12 @@ using Raft.Server.Snapshots;
 
 namespace Raft.Server.Services;
 
-/// <summary>etcdserverpb.Maintenance. All methods except Status require the role root, as in etcd.</summary>
+/// <summary>Implements etcdserverpb.Maintenance. All methods except Status require the root role, as in etcd.</summary>
 internal sealed class MaintenanceService(MemberHost host, ServerOptions options, CallerAuthenticator callers) : Maintenance.MaintenanceBase
 {
     /// <summary>
-    /// Accepts all callers, as in etcd: clients read the version before they log in, to determine which features the server supports.
+    /// Returns the member's status. As in etcd, no authentication is required, because clients read the version before they log in, to
+    /// determine which features the server supports.
     /// </summary>
     public override Task<StatusResponse> Status(StatusRequest request, ServerCallContext context)
     {
@@ -51,7 +52,7 @@ internal sealed class MaintenanceService(MemberHost host, ServerOptions options,
         return Task.FromResult(response);
     }
 
-    /// <summary>Responds without a header, as in etcd.</summary>
+    /// <summary>Transfers leadership to the given member. As in etcd, the response has no header.</summary>
     public override async Task<MoveLeaderResponse> MoveLeader(MoveLeaderRequest request, ServerCallContext context)
     {
         var member = await RequireRootAsync(context);
@@ -75,8 +76,8 @@ internal sealed class MaintenanceService(MemberHost host, ServerOptions options,
     }
 
     /// <summary>
-    /// Returns the disk space of compacted versions to the file system. Waits until a compaction in progress has removed them, so that the
-    /// sequence compact, defragment and disarm always ends the alarm NOSPACE. Responds without a header, as in etcd.
+    /// Returns the disk space used by compacted versions to the file system. First waits for any compaction in progress, so that running
+    /// compact, defrag and alarm disarm in sequence reliably clears the NOSPACE alarm. As in etcd, the response has no header.
     /// </summary>
     public override async Task<DefragmentResponse> Defragment(DefragmentRequest request, ServerCallContext context)
     {
@@ -96,7 +97,7 @@ internal sealed class MaintenanceService(MemberHost host, ServerOptions options,
     public override async Task<HashKVResponse> HashKV(HashKVRequest request, ServerCallContext context) =>
         HashKv(await RequireRootAsync(context), request.Revision);
 
-    /// <summary>Sends the store as a tar archive in chunks, followed by its SHA-256, which etcd appends too.</summary>
+    /// <summary>Sends the store as a tar archive in chunks, followed by its SHA-256 checksum (which etcd also appends).</summary>
     public override async Task Snapshot(
         SnapshotRequest request, IServerStreamWriter<SnapshotResponse> responseStream, ServerCallContext context)
     {
@@ -116,7 +117,7 @@ internal sealed class MaintenanceService(MemberHost host, ServerOptions options,
     }
 
     /// <summary>
-    /// Records that a downgrade is enabled or canceled, without any further effect: the format of the store has only one version (see
+    /// Records that a downgrade is enabled or canceled. This has no other effect, because there is only one storage format (see
     /// <c>docs/reference/compatibility.md</c>).
     /// </summary>
     public override async Task<DowngradeResponse> Downgrade(DowngradeRequest request, ServerCallContext context)
@@ -169,7 +170,7 @@ internal sealed class MaintenanceService(MemberHost host, ServerOptions options,
         return member;
     }
 
-    /// <summary>Formats an alarm as etcd does, including the space at the end. The member ID 0 is omitted.</summary>
+    /// <summary>Formats an alarm as etcd does, including the trailing space. A member ID of 0 is omitted.</summary>
     private static string Format(AlarmMember alarm) =>
         (alarm.MemberID == 0 ? "" : $"memberID:{alarm.MemberID} ") + $"alarm:{alarm.Alarm.ToString().ToUpperInvariant()} ";
 

@@ -9,12 +9,17 @@ using Raft.Server.Rpc;
 
 namespace Raft.Server.Services;
 
-/// <summary>raft.v1.MemberStatus: reports the state of this member to the operator. Accepts all callers, as Maintenance/Status does.</summary>
+/// <summary>
+/// Implements raft.v1.MemberStatus, which reports the state of this member to the operator. Accepts all callers, as Maintenance/Status
+/// does.
+/// </summary>
 internal sealed class MemberStatusService(MemberHost host, ServerOptions options, TimeProvider time) : MemberStatus.MemberStatusBase
 {
     private static readonly TimeSpan CheckInterval = TimeSpan.FromMilliseconds(250);
 
-    /// <summary>A client assumes that the member is unreachable after twice this time without a message.</summary>
+    /// <summary>
+    /// The maximum interval between messages. A client considers the member unreachable after two intervals without a message.
+    /// </summary>
     private static readonly TimeSpan MessageInterval = TimeSpan.FromSeconds(10);
 
     private readonly Lock _lock = new();
@@ -49,7 +54,7 @@ internal sealed class MemberStatusService(MemberHost host, ServerOptions options
         }
         catch (OperationCanceledException)
         {
-            // The client has ended the stream.
+            // The client has canceled the stream.
         }
     }
 
@@ -57,7 +62,9 @@ internal sealed class MemberStatusService(MemberHost host, ServerOptions options
         !sent.Identity.Equals(current.Identity) || sent.Term != current.Term || sent.Leader != current.Leader
         || sent.IsLearner != current.IsLearner || !sent.Alarms.Equals(current.Alarms);
 
-    /// <summary>All streams share a status, because any client can open a large number of them.</summary>
+    /// <summary>
+    /// Returns the current status. It is cached briefly and shared by all streams, because any client can open a large number of streams.
+    /// </summary>
     private WatchStatusResponse GetStatus()
     {
         lock (_lock)

@@ -13,8 +13,8 @@ namespace Raft.Server.Services;
 internal static class ResponseHeaders
 {
     /// <summary>
-    /// Adds the IDs of the cluster and this member, and the current term. The state machine has set the revision; without a header, it is
-    /// the current one.
+    /// Adds the cluster ID, the member ID and the current term to a header from the state machine. If the header is null, creates one with
+    /// the current revision.
     /// </summary>
     public static ResponseHeader CompleteHeader(this RunningMember member, ResponseHeader? header)
     {
@@ -25,7 +25,7 @@ internal static class ResponseHeaders
         return header;
     }
 
-    /// <summary>Completes the header of the response to a write.</summary>
+    /// <summary>Completes the header of a write response.</summary>
     public static TResponse CompleteHeader<TResponse>(this RunningMember member, TResponse response)
         where TResponse : class, IMessage
     {

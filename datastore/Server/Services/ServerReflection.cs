@@ -8,8 +8,8 @@ using Raft.Protocol.V1;
 namespace Raft.Server.Services;
 
 /// <summary>
-/// gRPC reflection. It describes only the services of the client listener, which serves it. The library would also list those of other
-/// listeners.
+/// Configures gRPC reflection to describe only the services on the client listener. By default, the library would also list the services on
+/// other listeners.
 /// </summary>
 internal static class ServerReflection
 {

@@ -5,31 +5,31 @@ using Raft.Server.Options;
 
 namespace Raft.Server.Snapshots;
 
-/// <summary>The commands <c>snapshot restore</c> and <c>snapshot status</c>, which have the names and flags of etcdutl.</summary>
+/// <summary>The <c>snapshot restore</c> and <c>snapshot status</c> commands, with the same names and flags as in etcdutl.</summary>
 internal static class SnapshotCommands
 {
-    /// <summary>The first argument of the process for these commands.</summary>
+    /// <summary>The first command-line argument, which selects these commands.</summary>
     public const string Name = "snapshot";
 
     /// <summary>Exit code for an invalid snapshot or directory.</summary>
     private const int CannotRestore = 65;
 
-    /// <summary>Maximum revision bump. It leaves enough revisions for the future.</summary>
+    /// <summary>Maximum revision bump. The limit prevents later revisions from overflowing.</summary>
     private const long RevisionBumpMax = 1L << 60;
 
     private static readonly string[] MemberSettings =
         ["name", "data-dir", "initial-cluster", "initial-cluster-token", "initial-advertise-peer-urls"];
 
     /// <summary>Runs a command and returns its exit code.</summary>
-    /// <param name="arguments">The arguments after the name.</param>
-    /// <param name="environment">Reads environment variables, for settings that the server has too.</param>
+    /// <param name="arguments">The arguments after the command name.</param>
+    /// <param name="environment">Reads environment variables for the settings that are shared with the server.</param>
     /// <param name="output">Receives the result.</param>
     /// <param name="error">Receives the error.</param>
     public static async Task<int> RunAsync(string[] arguments, Func<string, string?> environment, TextWriter output, TextWriter error)
     {
         try
         {
-            var command = new Command(Name, "Commands for files of 'etcdctl snapshot save'.")
+            var command = new Command(Name, "Inspects and restores files created by 'etcdctl snapshot save'.")
             {
                 Restore(environment, output),
                 Status(output),
@@ -62,18 +62,18 @@ internal static class SnapshotCommands
             .ToDictionary(
                 setting => setting.Name, setting => new Option<string>("--" + setting.Name) { Description = setting.Description });
         var file = File();
-        var skip = new Option<bool>("--skip-hash-check") { Description = "Accept a file with a wrong or missing SHA-256." };
+        var skip = new Option<bool>("--skip-hash-check") { Description = "Accept a file with a wrong or missing SHA-256 checksum." };
         var bump = new Option<long>("--bump-revision")
         {
-            Description = "Number by which the revision is increased, so that no revision is used twice. Requires --mark-compacted.",
+            Description = "Amount to add to the revision, so that no revision is used twice. Requires --mark-compacted.",
         };
         var mark = new Option<bool>("--mark-compacted")
         {
-            Description = "Treat all earlier revisions as compacted, so that watchers of the old cluster notice the restoration. Requires --bump-revision.",
+            Description = "Mark all earlier revisions as compacted, so that watchers notice the restore. Requires --bump-revision.",
         };
         var command = new Command(
             "restore",
-            "Creates the data directory of a member of a new cluster from a snapshot. Run it for each initial member with the same "
+            "Restores a snapshot into a data directory for a new cluster. Run it for each initial member with the same "
             + "settings.")
         {
             file, skip, bump, mark,
@@ -114,8 +114,8 @@ internal static class SnapshotCommands
         form.AcceptOnlyFromAmong("simple", "json", "table");
         var command = new Command(
             "status",
-            "Prints the hash, the revision, the number of keys and the size of a snapshot. Requires space for a copy in the directory for "
-            + "temporary files.")
+            "Prints the hash, revision, key count and size of a snapshot. Requires enough space to extract the snapshot in the "
+            + "temporary directory.")
         {
             file,
             form,
@@ -125,9 +125,9 @@ internal static class SnapshotCommands
         return command;
     }
 
-    private static Argument<string> File() => new("file") { Description = "A file of 'etcdctl snapshot save'." };
+    private static Argument<string> File() => new("file") { Description = "A file created by 'etcdctl snapshot save'." };
 
-    /// <summary>Creates the options of a server from the settings of the command, and validates them as at the start of a server.</summary>
+    /// <summary>Builds server options from the command's settings and validates them in the same way as at server startup.</summary>
     private static ServerOptions Options(Func<Setting, string?> given)
     {
         var (options, problems) = (new ServerOptions(), new List<string>());

@@ -11,8 +11,8 @@ namespace Raft.Server.Snapshots;
 internal sealed class SnapshotException(string message, Exception? cause = null) : Exception(message, cause);
 
 /// <summary>
-/// A file with the output of Maintenance/Snapshot (see <see cref="SnapshotStream"/>). Its SHA-256 has been verified, unless the user
-/// skipped that.
+/// A file that contains the output of Maintenance/Snapshot (see <see cref="SnapshotStream"/>). Its SHA-256 checksum has been verified,
+/// unless the user skipped the check.
 /// </summary>
 internal sealed class SnapshotFile : IDisposable
 {
@@ -20,7 +20,7 @@ internal sealed class SnapshotFile : IDisposable
     private const int BufferBytes = 1 << 16;
     private const int TarMagicOffset = 257;
 
-    /// <summary>Position of the magic number of bbolt, the format of etcd's snapshots.</summary>
+    /// <summary>Offset of the magic number in a bbolt file, which is etcd's format snapshots.</summary>
     private const int BoltMagicOffset = 16;
     private const uint BoltMagic = 0xED0CDAED;
 
@@ -30,14 +30,14 @@ internal sealed class SnapshotFile : IDisposable
     private SnapshotFile(string path, FileStream file, byte[] sha256) =>
         (_path, _file, Sha256) = (path, file, Convert.ToHexStringLower(sha256));
 
-    /// <summary>SHA-256 of the archive.</summary>
+    /// <summary>SHA-256 checksum of the archive.</summary>
     public string Sha256 { get; }
 
     /// <summary>Size of the file in bytes.</summary>
     public long LengthBytes => _file.Length;
 
-    /// <summary>Opens a file and verifies its SHA-256.</summary>
-    /// <param name="skipHashCheck">Whether to accept a file with a wrong or missing SHA-256.</param>
+    /// <summary>Opens a file and verifies its SHA-256 checksum.</summary>
+    /// <param name="skipHashCheck">Whether to accept a file with a wrong or missing SHA-256 checksum.</param>
     /// <exception cref="SnapshotException">The file is not a snapshot, or it is damaged.</exception>
     public static async Task<SnapshotFile> OpenAsync(string path, bool skipHashCheck)
     {
@@ -63,7 +63,7 @@ internal sealed class SnapshotFile : IDisposable
         }
     }
 
-    /// <summary>Writes the files of the snapshot into a staging directory.</summary>
+    /// <summary>Extracts the snapshot files into a staging directory.</summary>
     /// <exception cref="SnapshotException">The archive is invalid.</exception>
     public async Task UnpackAsync(IReceivedSnapshot received)
     {
@@ -79,7 +79,7 @@ internal sealed class SnapshotFile : IDisposable
                     throw new InvalidDataException($"'{entry.Name}' is not a regular file.");
                 }
 
-                // Writes at least once, so that empty files are created too.
+                // Write at least once, so that empty files are created too.
                 var read = 0;
                 do
                 {
@@ -106,7 +106,7 @@ internal sealed class SnapshotFile : IDisposable
         if (read == start.Length && BinaryPrimitives.ReadUInt32LittleEndian(start.AsSpan(BoltMagicOffset)) == BoltMagic)
         {
             throw new SnapshotException(
-                $"'{path}' is a snapshot of etcd, which only etcd can restore. To import its data, restore it with etcd and copy the keys "
+                $"'{path}' is an etcd snapshot, which only etcd can restore. To import its data, restore it with etcd and copy the keys "
                 + "to this cluster with 'etcdctl make-mirror'.");
         }
 
@@ -133,7 +133,7 @@ internal sealed class SnapshotFile : IDisposable
             var read = await file.ReadAsync(buffer.AsMemory(0, (int)Math.Min(left, buffer.Length)));
             if (read == 0)
             {
-                throw new SnapshotException($"'{path}' was truncated while it was read.");
+                throw new SnapshotException($"'{path}' was truncated while it was being read.");
             }
 
             hash.AppendData(buffer, 0, read);

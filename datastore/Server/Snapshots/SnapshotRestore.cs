@@ -11,26 +11,24 @@ using Raft.Storage.Ordered;
 
 namespace Raft.Server.Snapshots;
 
-/// <summary>The settings of a restoration.</summary>
+/// <summary>The settings for restoring a snapshot.</summary>
 /// <param name="Options">Name, data directory, peer URLs, initial members and token.</param>
-/// <param name="SkipHashCheck">Whether to accept a snapshot with a wrong or missing SHA-256.</param>
-/// <param name="RevisionBump">
-/// Number by which the revision is increased. If it is above 0, all earlier revisions count as compacted.
-/// </param>
+/// <param name="SkipHashCheck">Whether to accept a snapshot with a wrong or missing SHA-256 checksum.</param>
+/// <param name="RevisionBump">The amount to add to the revision. If positive, all earlier revisions are marked as compacted.</param>
 internal sealed record RestoreSettings(ServerOptions Options, string SnapshotPath, bool SkipHashCheck, long RevisionBump);
 
 /// <summary>
-/// Creates the data directory of an initial member of a new cluster from a snapshot. The directory gets its name only when it is complete,
-/// so that a crash cannot leave an incomplete one.
+/// Restores a snapshot into the data directory for an initial member of a new cluster. The data is written to a staging directory that is
+/// renamed when complete, so that a crash cannot leave a partial data directory.
 /// </summary>
 internal static class SnapshotRestore
 {
     private const string StagingSuffix = ".restoring";
 
-    /// <summary>Restores a snapshot and returns the identity and the revision of the member.</summary>
+    /// <summary>Restores a snapshot and returns the member identity and the restored revision.</summary>
     /// <exception cref="SnapshotException">The snapshot is invalid.</exception>
     /// <exception cref="DataDirectoryException">The directory is in use or not empty.</exception>
-    /// <exception cref="IOException">The disk failed.</exception>
+    /// <exception cref="IOException">A disk operation failed.</exception>
     public static async Task<(MemberIdentity Identity, long Revision)> RunAsync(RestoreSettings settings)
     {
         var target = Path.TrimEndingDirectorySeparator(Path.GetFullPath(settings.Options.DataDirectory));
@@ -60,8 +58,9 @@ internal static class SnapshotRestore
     }
 
     /// <summary>
-    /// Creates an identity as for a new cluster, but the IDs also depend on the snapshot and the revision bump. They differ from those of
-    /// the original cluster even with the same settings, and members that were restored differently do not form a cluster.
+    /// Creates an identity as for a new cluster, but the IDs also depend on the snapshot and the revision bump. The IDs therefore differ
+    /// from the original cluster's even with the same settings, and members restored with different snapshots or bumps cannot form a
+    /// cluster.
     /// </summary>
     private static MemberIdentity CreateIdentity(RestoreSettings settings, SnapshotFile snapshot) =>
         InitialIdentity.ForNewCluster(settings.Options with
@@ -102,7 +101,8 @@ internal static class SnapshotRestore
     }
 
     /// <summary>
-    /// Removes the result of an interrupted restoration. Opening the directory first ensures that it is a data directory and not in use.
+    /// Removes the staging directory left by an interrupted restore. Opening the directory first ensures that it is a data directory and
+    /// not in use.
     /// </summary>
     private static void RemoveStaging(string staging)
     {

@@ -19,10 +19,11 @@ namespace Raft.Server.Snapshots;
 internal sealed record SnapshotStatus(uint Hash, long Revision, long Keys, long Bytes)
 {
     /// <summary>
-    /// Reads a snapshot. Requires space for a copy in the directory for temporary files, because the store can only open its own files.
+    /// Reads a snapshot. Requires space for a copy in the temporary directory, because the archive must be extracted before the store can
+    /// open it.
     /// </summary>
     /// <exception cref="SnapshotException">The snapshot is invalid.</exception>
-    /// <exception cref="IOException">The disk failed.</exception>
+    /// <exception cref="IOException">A disk operation failed.</exception>
     public static async Task<SnapshotStatus> ReadAsync(string path)
     {
         using var snapshot = await SnapshotFile.OpenAsync(path, skipHashCheck: false);

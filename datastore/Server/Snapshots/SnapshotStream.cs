@@ -6,7 +6,7 @@ using Raft.Node.Ports;
 
 namespace Raft.Server.Snapshots;
 
-/// <summary>Writes a snapshot as a stream: a tar archive (ustar) of its files, followed by the SHA-256 of the archive.</summary>
+/// <summary>Writes a snapshot as a stream: a tar archive (ustar) of its files, followed by the SHA-256 checksum of the archive.</summary>
 internal static class SnapshotStream
 {
     public const int ChunkBytes = 32 * 1024;
@@ -33,7 +33,7 @@ internal static class SnapshotStream
         await chunks.FinishAsync();
     }
 
-    /// <summary>Collects the written bytes in chunks of the same size.</summary>
+    /// <summary>Buffers the written bytes and sends them in fixed-size chunks.</summary>
     private sealed class ChunkStream(long totalBytes, Func<byte[], long, Task> sendAsync) : Stream
     {
         private readonly IncrementalHash _hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);

@@ -6,10 +6,10 @@ using System.Security.Cryptography.X509Certificates;
 namespace Raft.Server.Tls;
 
 /// <summary>
-/// Restricts the certificates of the trusted authorities to those with one of the names (etcd: <c>--peer-cert-allowed-cn</c> and similar
-/// flags). Without names, all of them are accepted.
+/// The names that a certificate signed by a trusted CA is checked against (etcd: <c>--peer-cert-allowed-cn</c> and similar flags). The
+/// certificate must match at least one name. If no names are configured, every trusted certificate is accepted.
 /// </summary>
-/// <param name="CommonNames">Permitted common names of the subject. They are case-sensitive.</param>
+/// <param name="CommonNames">Permitted subject common names. They are case-sensitive.</param>
 /// <param name="HostNames">Permitted host names and IP addresses. The subject alternative names must cover one of them.</param>
 internal sealed record AllowedNames(IReadOnlyList<string> CommonNames, IReadOnlyList<string> HostNames)
 {
@@ -31,7 +31,7 @@ internal sealed record AllowedNames(IReadOnlyList<string> CommonNames, IReadOnly
         }
         catch (CryptographicException)
         {
-            return false; // the names of the certificate are malformed
+            return false; // the names in the certificate are malformed
         }
     }
 }

@@ -8,8 +8,8 @@ using Microsoft.AspNetCore.Server.Kestrel.Core;
 namespace Raft.Server.Tls;
 
 /// <summary>
-/// Certificates from files. Changed files are read again, so a renewed certificate or a new revocation list applies to the next connection.
-/// If a changed file cannot be used, the previous content stays in use.
+/// Loads certificates from files. Changed files are reloaded, so a renewed certificate or a new revocation list applies to the next
+/// connection. If a changed file cannot be used, the previous content stays in use.
 /// </summary>
 internal sealed class CertificateFiles
 {
@@ -37,7 +37,7 @@ internal sealed class CertificateFiles
     private sealed record Loaded(
         byte[] Content, SslStreamCertificateContext Certificate, X509Certificate2Collection Authorities, RevocationLists Revoked);
 
-    /// <summary>Creates the options for a listener.</summary>
+    /// <summary>Creates the TLS options for a listener.</summary>
     public SslServerAuthenticationOptions ForServer(HttpProtocols protocols)
     {
         var current = Current();
@@ -58,8 +58,8 @@ internal sealed class CertificateFiles
     }
 
     /// <summary>
-    /// Creates the options for a connection to another member. It presents the same certificate and trusts the same authorities. As in
-    /// etcd, it accepts a server only if it would accept the same certificate from a peer that connects.
+    /// Creates the TLS options for an outgoing peer connection, using the same certificate and CAs as the listener. As in etcd, the
+    /// server's certificate is subject to the same restrictions as a certificate on an incoming peer connection.
     /// </summary>
     public SslClientAuthenticationOptions ForClient()
     {
@@ -104,7 +104,7 @@ internal sealed class CertificateFiles
         return chain.Build(certificate) && !IsRevoked(chain, current);
     }
 
-    /// <summary>Whether an authority has revoked the certificate or an intermediate authority.</summary>
+    /// <summary>Whether any certificate in the chain, including an intermediate CA, has been revoked.</summary>
     private bool IsRevoked(X509Chain? chain, Loaded current)
     {
         var revoked = chain?.ChainElements.Select(element => element.Certificate).FirstOrDefault(current.Revoked.Contains);
@@ -153,7 +153,7 @@ internal sealed class CertificateFiles
             ? Use(_files.RevocationListFile, file => RevocationLists.Parse(File.ReadAllBytes(file)))
             : RevocationLists.Empty;
 
-        // An expired certificate does not prevent the start: the clock may still be wrong after a boot.
+        // An expired certificate does not prevent startup, because the clock may still be wrong shortly after boot.
         WarnIfExpired(_files.CertificateFile, leaf.Subject, leaf.NotAfter);
         foreach (var authority in authorities)
         {
@@ -165,7 +165,10 @@ internal sealed class CertificateFiles
         return new Loaded(content, SslStreamCertificateContext.Create(leaf, certificates, offline: true), authorities, revoked);
     }
 
-    /// <summary>An empty collection would be dangerous: without authorities, .NET trusts those of the system.</summary>
+    /// <summary>
+    /// Reads the certificates in a PEM file. Throws if there are none, because .NET would fall back to the system trust store if the CA
+    /// list were empty.
+    /// </summary>
     private static X509Certificate2Collection ReadCertificates(string file)
     {
         var certificates = new X509Certificate2Collection();
@@ -205,5 +208,5 @@ internal sealed class CertificateFiles
     }
 }
 
-/// <summary>A certificate file that cannot be used. The message names the file and the reason.</summary>
+/// <summary>A certificate file cannot be used. The message names the file and the reason.</summary>
 internal sealed class CertificateException(string message, Exception cause) : Exception(message, cause);

@@ -8,21 +8,21 @@ using System.Text;
 namespace Raft.Server.Tls;
 
 /// <summary>
-/// The revoked certificates of a file with certificate revocation lists (RFC 5280, section 5), either one list in DER format or any number
-/// of lists in PEM format. As in etcd, the file is trusted: signatures and dates are not checked.
+/// The revoked certificates listed in a CRL file (RFC 5280, section 5). The file contains either one list in DER format or any number of
+/// lists in PEM format. As in etcd, the file is trusted: signatures and dates are not checked.
 /// </summary>
 internal sealed class RevocationLists
 {
     private const string PemLabel = "X509 CRL";
 
-    /// <summary>Different authorities can use the same serial numbers.</summary>
+    /// <summary>The revoked certificates. Each entry includes the issuer, because serial numbers are only unique within one CA.</summary>
     private readonly HashSet<(string Issuer, string SerialNumber)> _revoked = [];
 
     private bool _isRead;
 
     public static RevocationLists Empty { get; } = new();
 
-    /// <summary>The time until which the next list should be published, or null if no list specifies one.</summary>
+    /// <summary>The time by which the next list should be published, or null if no list specifies a time.</summary>
     public DateTimeOffset? NextUpdate { get; private set; }
 
     /// <exception cref="CryptographicException">The file contains no revocation list.</exception>
@@ -92,6 +92,6 @@ internal sealed class RevocationLists
     private static DateTimeOffset ReadTime(AsnReader reader) =>
         reader.PeekTag() == Asn1Tag.UtcTime ? reader.ReadUtcTime() : reader.ReadGeneralizedTime();
 
-    /// <summary>Formats a serial number without leading zeros, because an encoded integer may have some.</summary>
+    /// <summary>Formats a serial number without leading zeros, which the DER encoding may add.</summary>
     private static string Text(ReadOnlySpan<byte> serialNumber) => Convert.ToHexString(serialNumber.TrimStart((byte)0));
 }

@@ -2,23 +2,23 @@
 
 namespace Raft.Server.Tls;
 
-/// <summary>The TLS files for clients or peers. Without files, TLS is disabled.</summary>
+/// <summary>The TLS files for clients or peers. TLS is disabled if no certificate file is set.</summary>
 internal sealed record TlsFiles(string CertificateFile, string KeyFile, string TrustedCaFile, bool RequireClientCertificate)
 {
     public static TlsFiles None { get; } = new("", "", "", false);
 
-    /// <summary>Names that the certificates of callers must have.</summary>
+    /// <summary>The allowed names. A caller's certificate must match one of them.</summary>
     public AllowedNames Allowed { get; init; } = AllowedNames.Any;
 
-    /// <summary>File with certificate revocation lists. Without a file, no certificate is revoked.</summary>
+    /// <summary>The certificate revocation list (CRL) file. If unset, no certificate is treated as revoked.</summary>
     public string RevocationListFile { get; init; } = "";
 
     public bool IsEnabled => CertificateFile.Length > 0;
 
-    /// <summary>Whether callers must present a certificate. As in etcd, a trusted authority suffices to demand one.</summary>
+    /// <summary>Whether callers must present a certificate. As in etcd, setting a trusted CA file implies this requirement.</summary>
     public bool DemandsCertificate => RequireClientCertificate || TrustedCaFile.Length > 0;
 
-    /// <summary>All files that are specified.</summary>
+    /// <summary>The paths of all configured files.</summary>
     public IEnumerable<string> All =>
         new[] { CertificateFile, KeyFile, TrustedCaFile, RevocationListFile }.Where(static file => file.Length > 0);
 }

@@ -12,7 +12,7 @@ namespace Raft.Server.Watching;
 /// An <c>etcdserverpb.WatchResponse</c> with encoded events. Each event is encoded only once, however many clients watch its key.
 /// </summary>
 /// <param name="Head">All fields except the events.</param>
-/// <param name="Events">The fields <c>WatchResponse.events</c>, each encoded with its tag.</param>
+/// <param name="Events">The <c>WatchResponse.events</c> fields, each encoded with its tag.</param>
 internal sealed record WatchFrame(WatchResponse Head, IReadOnlyList<ReadOnlyMemory<byte>> Events) : ISizedMessage
 {
     public static Marshaller<WatchFrame> Marshaller { get; } = new(

@@ -5,7 +5,7 @@ using Raft.Protocol.Etcd;
 
 namespace Raft.Server.Watching;
 
-/// <summary>The definition of etcdserverpb.Watch. It equals generated code except for the type of the responses.</summary>
+/// <summary>The service definition for etcdserverpb.Watch. It matches the generated code except for the response type.</summary>
 internal static class WatchMethods
 {
     private static readonly Method<WatchRequest, WatchFrame> Method = new(

@@ -12,7 +12,7 @@ using Raft.Server.Services;
 
 namespace Raft.Server.Watching;
 
-/// <summary>etcdserverpb.Watch.</summary>
+/// <summary>Implements etcdserverpb.Watch.</summary>
 internal sealed class WatchService(MemberHost host, ServerOptions options, CallerAuthenticator callers) : WatchMethods.WatchBase
 {
     public override async Task Watch(
@@ -38,7 +38,8 @@ internal sealed class WatchService(MemberHost host, ServerOptions options, Calle
     }
 
     /// <summary>
-    /// Returns the reason to reject a watcher in the format of etcd, or null. The permission is checked only when the watcher is created.
+    /// Returns the reason for rejecting a watcher, formatted as in etcd, or null if the watcher is allowed. Permissions are checked only
+    /// when the watcher is created.
     /// </summary>
     private async ValueTask<string?> GetRejectionAsync(RunningMember member, ServerCallContext context, WatchCreateRequest request)
     {

@@ -11,18 +11,20 @@ using Raft.Serving.Watching;
 namespace Raft.Server.Watching;
 
 /// <summary>
-/// One watch stream of a client: passes its requests to the watch hub, and sends the messages of the hub. All pending messages are sent
-/// with one flush.
+/// Serves one watch stream: passes the client's requests to the watch hub and sends the hub's messages to the client. Pending messages are
+/// flushed in batches.
 /// </summary>
 internal sealed class WatchSession : IDisposable
 {
     /// <summary>
-    /// Maximum number of pending messages. Beyond it, the server does not read further requests, as in etcd. The watch hub limits the size
+    /// Maximum number of pending messages. Above this limit, the server stops reading requests, as in etcd. The watch hub limits the size
     /// of the events.
     /// </summary>
     private const int PendingMax = 10_000;
 
-    /// <summary>Size of the events after which the server waits until the client has received them, in bytes.</summary>
+    /// <summary>
+    /// Maximum size of buffered events, in bytes. Above this size, the server flushes them, which waits if the client is slow.
+    /// </summary>
     private const int UnflushedBytesMax = 64 * 1024;
 
     private readonly RunningMember _member;
@@ -54,7 +56,7 @@ internal sealed class WatchSession : IDisposable
         _stream = member.Node.Watches.OpenChannel(() => _work.Writer.TryWrite(true));
     }
 
-    /// <summary>Runs until it is canceled. The stream continues after the client has sent its last request.</summary>
+    /// <summary>Runs until canceled. The stream continues after the client has sent its last request.</summary>
     /// <exception cref="OperationCanceledException">The stream was canceled.</exception>
     /// <exception cref="RpcException">A request could not be decoded.</exception>
     public async Task RunAsync(CancellationToken cancellation)
@@ -148,7 +150,9 @@ internal sealed class WatchSession : IDisposable
 
     private static WriteOptions Flushed { get; } = new();
 
-    /// <summary>Returns the end of the next fragment. Only clients that can merge fragments receive them.</summary>
+    /// <summary>
+    /// Returns the exclusive end index of the next fragment. Messages are fragmented only if the client has requested fragmentation.
+    /// </summary>
     private int GetFragmentEnd(WatchMessage message, int from)
     {
         if (!message.MayFragment || message.EventBytes <= _options.MaxRequestBytes)
@@ -199,7 +203,7 @@ internal sealed class WatchSession : IDisposable
         }
     }
 
-    /// <summary>Skips clients that have not received the pending messages yet.</summary>
+    /// <summary>Sends progress notifications unless the client already has too many pending messages.</summary>
     private void NotifyProgress()
     {
         if (_stream.PendingCount <= PendingMax)

@@ -4,10 +4,10 @@ using Raft.Protocol.Etcd;
 
 namespace Raft.Serving.Watching;
 
-/// <summary>The watchers of one channel. The lock of <see cref="WatchHub"/> protects this class.</summary>
+/// <summary>The watchers of one channel. The <see cref="WatchHub"/> lock protects this class.</summary>
 /// <param name="store">The store, for the current revision.</param>
-/// <param name="synced">The synced watchers of all channels.</param>
-/// <param name="unsynced">The unsynced watchers of all channels.</param>
+/// <param name="synced">The synced watchers across all channels.</param>
+/// <param name="unsynced">The unsynced watchers across all channels.</param>
 /// <param name="queue">The unsent messages. It is thread-safe.</param>
 /// <param name="wake">Called when the queue contains new messages.</param>
 internal sealed class ChannelWatchers(
@@ -19,7 +19,7 @@ internal sealed class ChannelWatchers(
 
     private readonly Dictionary<long, Watcher> _watchers = [];
 
-    /// <summary>Unsynced watchers that wait until the client has received more of the queued events.</summary>
+    /// <summary>Unsynced watchers that are paused until the client has received more of the queued events.</summary>
     private readonly HashSet<Watcher> _paused = [];
 
     private long _nextId;
@@ -38,11 +38,11 @@ internal sealed class ChannelWatchers(
     /// <summary>Notifies the client's session of new messages.</summary>
     public void Wake() => wake();
 
-    /// <summary>Creates a watcher, or adds a message with the reason for the rejection, as etcd does.</summary>
+    /// <summary>Creates a watcher. If the request is rejected, queues a message with the reason, as etcd does.</summary>
     public void Create(WatchCreateRequest request)
     {
-        // Counts the watcher before it reads the current revision. The writer publishes events only if there are watchers, so events of
-        // later revisions would otherwise be lost.
+        // Count the watcher before reading the current revision. The writer publishes events only if there are watchers, so the opposite
+        // order could lose events.
         var range = WatchedRange.Create(request.Key, request.RangeEnd);
         var isCounted = budget.TryAddWatcher(range);
         var revision = ReadRevision();
@@ -61,7 +61,7 @@ internal sealed class ChannelWatchers(
             budget.RemoveWatcher(range);
     }
 
-    /// <summary>Adds a message that a watcher was not created.</summary>
+    /// <summary>Queues a message reporting that a watcher could not be created.</summary>
     public void Reject(string reason) => Reject(reason, ReadRevision());
 
     /// <summary>Cancels a watcher at the client's request. As in etcd, unknown IDs are ignored.</summary>
@@ -114,7 +114,10 @@ internal sealed class ChannelWatchers(
         wake();
     }
 
-    /// <summary>Makes all synced watchers read the events after a revision from the history, because the hub has discarded them.</summary>
+    /// <summary>
+    /// Marks all watchers as unsynced after the hub has discarded events, so that they catch up from the history, starting at the given
+    /// revision.
+    /// </summary>
     public void Unsync(long from)
     {
         foreach (var watcher in _watchers.Values)

@@ -8,8 +8,8 @@ using Raft.Protocol.Etcd;
 namespace Raft.Serving.Watching;
 
 /// <summary>
-/// An event in the encoding of the field <c>WatchResponse.events</c>. All watchers share the encoded bytes; there is one variant with the
-/// previous pair and one without it.
+/// An event encoded as a <c>WatchResponse.events</c> field. All watchers share the encoded bytes; there is one variant with the previous
+/// key-value pair and one without it.
 /// </summary>
 internal sealed class EncodedEvent(StoreEvent source)
 {

@@ -8,18 +8,18 @@ using Raft.KeyValue.Layout;
 namespace Raft.Serving.Watching;
 
 /// <summary>
-/// Reads a part of the history for a group of unsynced watchers and stages the events. It first collects the changes that any of them
-/// needs, then finds their versions, and finally creates the events. A part always consists of complete revisions.
+/// Reads a chunk of the history for a group of unsynced watchers and stages the events. It first collects the changes that at least one
+/// watcher needs, then finds their versions, and finally creates the events. A chunk always consists of complete revisions.
 /// </summary>
-/// <remarks>Not thread-safe. Between two calls, its lists only keep their memory.</remarks>
+/// <remarks>Not thread-safe. The lists are reused across calls to avoid allocations.</remarks>
 internal sealed class HistoryReader(WatchLimits limits)
 {
-    /// <summary>The approximate memory of a collected change, in addition to its record.</summary>
+    /// <summary>The approximate memory overhead per collected change, in bytes.</summary>
     private const int ChangeBytes = 32;
 
     private readonly List<HistoryChange> _changes = [];
 
-    /// <summary>For each change, the range of its watchers in <see cref="_watchers"/>.</summary>
+    /// <summary>For each change, the index range of its watchers in <see cref="_watchers"/>.</summary>
     private readonly List<Range> _watcherRanges = [];
 
     private readonly List<Watcher> _watchers = [];
@@ -37,7 +37,7 @@ internal sealed class HistoryReader(WatchLimits limits)
 
     /// <param name="until">The last revision to read.</param>
     /// <param name="bytesMax">The approximate maximum size of the staged events, in bytes.</param>
-    /// <returns>The last revision whose events the group has received completely, apart from the overflowed watchers.</returns>
+    /// <returns>The last revision for which every watcher in the group, except those that overflowed, has received all events.</returns>
     public long Read(UnsyncedGroup group, StoreView view, long until, long bytesMax)
     {
         _receivers.Clear();
@@ -104,7 +104,7 @@ internal sealed class HistoryReader(WatchLimits limits)
         return last;
     }
 
-    /// <returns>The approximate memory of the staged event, in bytes.</returns>
+    /// <returns>The approximate memory used by the staged event, in bytes.</returns>
     private int Stage(Watcher watcher, EncodedEvent change)
     {
         if (watcher.HasOverflowed || watcher.IsCanceled)

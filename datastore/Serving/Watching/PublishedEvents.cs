@@ -5,7 +5,7 @@ using Raft.KeyValue;
 namespace Raft.Serving.Watching;
 
 /// <summary>
-/// Committed events that have not been dispatched yet. It has a lock of its own, so that the writer does not wait for
+/// Committed events that have not been dispatched yet. This class has its own lock, so that the writer does not wait for
 /// <see cref="WatchHub"/>.
 /// </summary>
 internal sealed class PublishedEvents(WatchBudget budget)
@@ -15,13 +15,13 @@ internal sealed class PublishedEvents(WatchBudget budget)
     private long _bytes;
     private bool _isIncomplete;
 
-    /// <summary>Adds the events of a commit. Without watchers, it only remembers the revision.</summary>
+    /// <summary>Adds the events of a commit. If there are no watchers, records only the revision.</summary>
     public void Add(IReadOnlyList<StoreEvent> events, long revision)
     {
         lock (_lock)
         {
-            // A watcher is counted before it reads the current revision (see ChannelWatchers.Create). If this thread does not see it here,
-            // the watcher has seen the commit.
+            // A watcher is counted before it reads the current revision (see ChannelWatchers.Create). A watcher that is not counted yet
+            // will therefore see this commit in the store, so the events can safely be dropped.
             var isWatched = events.Count > 0 && budget.Watchers > 0;
             for (var i = 0; isWatched && i < events.Count; i++)
                 _bytes += events[i].Pair.Length + events[i].Previous.Length;
@@ -37,7 +37,7 @@ internal sealed class PublishedEvents(WatchBudget budget)
         }
     }
 
-    /// <summary>Discards all events, because a snapshot has replaced the data. Watchers read later events from the history.</summary>
+    /// <summary>Discards all events, because a snapshot has replaced the data. Watchers read the missing events from the history.</summary>
     public void Reset(long revision)
     {
         lock (_lock)
@@ -47,7 +47,7 @@ internal sealed class PublishedEvents(WatchBudget budget)
         }
     }
 
-    /// <summary>Takes all events.</summary>
+    /// <summary>Removes and returns all pending events.</summary>
     /// <param name="isIncomplete">Whether events were discarded since the last call.</param>
     public IReadOnlyList<PublishedBatch> TakeAll(out bool isIncomplete)
     {

@@ -6,7 +6,7 @@ using System.Runtime.ExceptionServices;
 namespace Raft.Serving.Watching;
 
 /// <summary>
-/// The unsent messages of a channel. It has a lock of its own, so that sending to a client does not wait for <see cref="WatchHub"/>.
+/// The unsent messages of a channel. The queue has its own lock, so that sending to a client does not wait for <see cref="WatchHub"/>.
 /// </summary>
 internal sealed class SendQueue(WatchBudget budget)
 {
@@ -27,10 +27,10 @@ internal sealed class SendQueue(WatchBudget budget)
         }
     }
 
-    /// <summary>The size of all events in the queue and in the last taken message, in bytes.</summary>
+    /// <summary>The size of all events in the queue and in the most recently dequeued message, in bytes.</summary>
     public long Bytes => Volatile.Read(ref _queuedBytes);
 
-    /// <summary>Takes the next message. The caller must have sent the previous one.</summary>
+    /// <summary>Dequeues the next message. The caller must already have sent the previous message.</summary>
     /// <param name="isDrained">Whether the queue was paused and has capacity again.</param>
     public bool TryTake([NotNullWhen(true)] out WatchMessage? message, out bool isDrained)
     {
@@ -51,10 +51,10 @@ internal sealed class SendQueue(WatchBudget budget)
         }
     }
 
-    /// <summary>Throws the error that has ended the channel, if any.</summary>
+    /// <summary>Throws the error that caused the channel to fail, if any.</summary>
     public void ThrowIfFailed() => _error?.Throw();
 
-    /// <summary>Ends the channel with an error. The client receives the remaining messages first.</summary>
+    /// <summary>Fails the channel with an error. The client receives the remaining messages first.</summary>
     public void Fail(Exception error) => _error = ExceptionDispatchInfo.Capture(error);
 
     /// <summary>
@@ -84,7 +84,7 @@ internal sealed class SendQueue(WatchBudget budget)
         }
     }
 
-    /// <summary>Adds the staged events of a watcher, if possible to its last message.</summary>
+    /// <summary>Queues a watcher's staged events, appending them to its last queued message if possible.</summary>
     public void EnqueueStaged(Watcher watcher)
     {
         lock (_lock)

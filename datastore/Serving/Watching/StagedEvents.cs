@@ -3,8 +3,8 @@
 namespace Raft.Serving.Watching;
 
 /// <summary>
-/// Collects the events of a channel before they are added to its queue, so that clients always receive complete revisions. Each channel
-/// has one instance for new events and one for events from the history, because different threads find them.
+/// Collects the events of a channel before they are added to its queue, so that clients always receive complete revisions. Each channel has
+/// one instance for new events and one for events from the history, because different threads produce them.
 /// </summary>
 internal sealed class StagedEvents(SendQueue queue, WatchBudget budget)
 {
@@ -18,8 +18,8 @@ internal sealed class StagedEvents(SendQueue queue, WatchBudget budget)
     private bool IsFull => queue.Bytes + Bytes > budget.ChannelBytesMax;
 
     /// <summary>
-    /// Stages an event. Returns false if the channel is full and the event belongs to a new revision; the events of a revision are not
-    /// separated.
+    /// Stages an event. Returns false if the channel is full and the event belongs to a new revision; the events of a revision are never
+    /// split.
     /// </summary>
     public bool TryAdd(Watcher watcher, EncodedEvent change)
     {

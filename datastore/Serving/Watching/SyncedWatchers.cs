@@ -5,7 +5,7 @@ using Raft.Protocol.Etcd;
 
 namespace Raft.Serving.Watching;
 
-/// <summary>Watchers that receive events when they are committed. The lock of <see cref="WatchHub"/> protects this class.</summary>
+/// <summary>Watchers that receive events as they are committed. The <see cref="WatchHub"/> lock protects this class.</summary>
 /// <param name="revision">The current revision of the store.</param>
 internal sealed class SyncedWatchers(long revision)
 {
@@ -16,11 +16,11 @@ internal sealed class SyncedWatchers(long revision)
     /// <summary>The revision up to which events have been dispatched.</summary>
     public long Revision { get; private set; } = revision;
 
-    /// <summary>The number of events that have been dispatched to watchers since the start.</summary>
+    /// <summary>The number of events that have been dispatched to watchers since startup.</summary>
     public long EventsSent { get; private set; }
 
     /// <summary>Adds a watcher that has received all events up to a revision.</summary>
-    /// <returns>False if the watcher lacks events that have already been dispatched to the synced watchers.</returns>
+    /// <returns>False if the watcher has missed events that have already been dispatched to the synced watchers.</returns>
     public bool TryAdd(Watcher watcher, long received)
     {
         if (Revision > received && Revision >= watcher.Next)

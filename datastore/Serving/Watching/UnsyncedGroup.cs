@@ -3,7 +3,7 @@
 namespace Raft.Serving.Watching;
 
 /// <summary>
-/// Unsynced watchers that read the history together. Members that need only later revisions ignore the earlier ones (see
+/// Unsynced watchers that read the history together. A watcher ignores any revisions before the first one that it needs (see
 /// <see cref="Watcher.Next"/>).
 /// </summary>
 /// <param name="next">The first revision that the group needs.</param>
@@ -14,7 +14,7 @@ internal sealed class UnsyncedGroup(long next)
     /// <summary>The first revision that the group needs.</summary>
     public long Next { get; set; } = next;
 
-    /// <summary>The number of the step in which the group has last read.</summary>
+    /// <summary>The last step in which this group read the history.</summary>
     public long LastStep { get; set; }
 
     public bool IsEmpty => _index.Count == 0;
@@ -35,7 +35,7 @@ internal sealed class UnsyncedGroup(long next)
         _index.Remove(watcher);
     }
 
-    /// <summary>Merges two groups that need the same revision. Moves the watchers of the smaller one.</summary>
+    /// <summary>Merges two groups that need the same revision by moving the watchers from the smaller group to the larger one.</summary>
     public static UnsyncedGroup Merge(UnsyncedGroup left, UnsyncedGroup right)
     {
         var (larger, smaller) = left._index.Count >= right._index.Count ? (left, right) : (right, left);
@@ -45,7 +45,7 @@ internal sealed class UnsyncedGroup(long next)
         return larger;
     }
 
-    /// <summary>Adds all watchers that need a change to a list.</summary>
+    /// <summary>Appends the watchers that need the given change to the list.</summary>
     public void Find(ReadOnlySpan<byte> key, long revision, bool isDelete, List<Watcher> found)
     {
         var count = found.Count;

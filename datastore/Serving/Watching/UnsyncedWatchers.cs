@@ -3,7 +3,7 @@
 namespace Raft.Serving.Watching;
 
 /// <summary>
-/// Watchers that read their events from the history until they have caught up. The lock of <see cref="WatchHub"/> protects this class.
+/// Watchers that read their events from the history until they have caught up. The <see cref="WatchHub"/> lock protects this class.
 /// </summary>
 /// <remarks>
 /// <para>
@@ -11,24 +11,24 @@ namespace Raft.Serving.Watching;
 /// reads a limited number of changes for one group at a time.
 /// </para>
 /// <para>
-/// Every other step belongs to a sweep. A sweep starts with the group that needs the oldest revision and merges with all groups that it
-/// reaches, until it arrives at the revision that was current at its start. The history is therefore read about once, regardless of the
-/// number of watchers and their start revisions, and no watcher waits for more than two sweeps, even if new ones are added continuously.
-/// The remaining steps belong to the group that has waited longest, so that watchers of recent revisions do not wait for a sweep over the
-/// entire history.
+/// Every second step advances a sweep. A sweep starts with the group that needs the oldest revision and merges with all groups that it
+/// reaches, until it arrives at the revision that was current when the sweep began. The history is therefore read about once, regardless of
+/// the number of watchers and their start revisions, and no watcher waits for more than two sweeps, even if new watchers are added
+/// continuously. The remaining steps serve the group that has waited longest, so that watchers of recent revisions do not wait for a sweep
+/// over the entire history.
 /// </para>
 /// </remarks>
 /// <param name="synced">Receives the watchers that have caught up.</param>
-/// <param name="wake">Called when a group waits to read.</param>
+/// <param name="wake">Called when a group is ready to read the history.</param>
 internal sealed class UnsyncedWatchers(WatchLimits limits, SyncedWatchers synced, Action wake)
 {
-    /// <summary>The groups that wait to read, sorted by <see cref="UnsyncedGroup.Next"/>, which is unique.</summary>
+    /// <summary>The groups waiting to read, sorted by <see cref="UnsyncedGroup.Next"/>, which is unique.</summary>
     private readonly List<UnsyncedGroup> _waiting = [];
 
     /// <summary>Watchers that were canceled while their group was reading.</summary>
     private readonly List<Watcher> _canceled = [];
 
-    /// <summary>The group that is reading, outside the lock. Only the reader changes it.</summary>
+    /// <summary>The group that is currently reading the history outside the lock. Only the catch-up thread modifies this group.</summary>
     private UnsyncedGroup? _reading;
 
     private long _steps;
@@ -76,7 +76,7 @@ internal sealed class UnsyncedWatchers(WatchLimits limits, SyncedWatchers synced
     }
 
     /// <summary>Selects the next group to read. Returns null if none is waiting.</summary>
-    /// <param name="until">The last revision to read, so that the group does not overtake the next one.</param>
+    /// <param name="until">The last revision to read, so that the group does not overtake the next group.</param>
     public UnsyncedGroup? BeginStep(out long until)
     {
         until = long.MaxValue;
@@ -92,7 +92,7 @@ internal sealed class UnsyncedWatchers(WatchLimits limits, SyncedWatchers synced
         return _reading;
     }
 
-    /// <summary>Cancels the watchers of the reading group that need compacted revisions.</summary>
+    /// <summary>Cancels the watchers in the current group that need compacted revisions.</summary>
     public void CancelCompacted(long compacted)
     {
         var group = _reading!;
@@ -105,10 +105,10 @@ internal sealed class UnsyncedWatchers(WatchLimits limits, SyncedWatchers synced
         group.Next = compacted;
     }
 
-    /// <summary>Ends a step: sends the events, and decides for each watcher whether it has caught up.</summary>
+    /// <summary>Completes a step: sends the events, and decides for each watcher whether it has caught up.</summary>
     /// <param name="reader">The staged events and the overflowed watchers.</param>
     /// <param name="last">The last revision that the group has received completely.</param>
-    /// <param name="isCurrent">Whether this is the current revision of the view.</param>
+    /// <param name="isCurrent">Whether the group has reached the current revision of the view.</param>
     public void EndStep(HistoryReader reader, long last, bool isCurrent)
     {
         var group = _reading!;
@@ -128,7 +128,7 @@ internal sealed class UnsyncedWatchers(WatchLimits limits, SyncedWatchers synced
             watcher.Channel.CatchUp(watcher);
     }
 
-    /// <summary>Ends a step after an error. Closes the channels of the group, because their watchers cannot receive all events.</summary>
+    /// <summary>Aborts a step after an error. Closes the group's channels, because their watchers cannot receive all events.</summary>
     public void FailStep(Exception error)
     {
         var group = _reading!;

@@ -2,7 +2,7 @@
 
 namespace Raft.Serving.Watching;
 
-/// <summary>Tracks the resources that watches use, and applies their limits. Thread-safe.</summary>
+/// <summary>Tracks the resources that watches use, and enforces their limits. Thread-safe.</summary>
 internal sealed class WatchBudget(WatchLimits limits)
 {
     private int _watchers;
@@ -13,7 +13,7 @@ internal sealed class WatchBudget(WatchLimits limits)
 
     public int Watchers => Volatile.Read(ref _watchers);
 
-    /// <summary>The size of the unsent events of all channels, in bytes. An event counts once for each channel.</summary>
+    /// <summary>The total size of unsent events across all channels, in bytes. An event counts once for each channel.</summary>
     public long QueuedBytes => Volatile.Read(ref _queuedBytes);
 
     /// <summary>The current maximum size of a channel's unsent events, in bytes.</summary>
@@ -36,6 +36,6 @@ internal sealed class WatchBudget(WatchLimits limits)
         Interlocked.Add(ref _watchedBytes, -range.Bytes);
     }
 
-    /// <summary>Adds unsent events, or removes sent ones if the number is negative.</summary>
+    /// <summary>Adjusts the total size of unsent events. A negative value accounts for events that have been sent.</summary>
     public void AddQueuedBytes(long bytes) => Interlocked.Add(ref _queuedBytes, bytes);
 }

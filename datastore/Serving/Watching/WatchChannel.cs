@@ -6,7 +6,8 @@ using Raft.Protocol.Etcd;
 namespace Raft.Serving.Watching;
 
 /// <summary>
-/// The watchers of one client and the messages for it. Thread-safe, except that only one thread at a time can call <see cref="TryTake"/>.
+/// The watchers and outgoing messages of one watch stream. Thread-safe, except that only one thread at a time can call
+/// <see cref="TryTake"/>.
 /// </summary>
 public sealed class WatchChannel : IDisposable
 {
@@ -18,7 +19,7 @@ public sealed class WatchChannel : IDisposable
         (_hub, _watchers, _queue) = (hub, watchers, queue);
 
     /// <summary>
-    /// The number of unsent messages. If there are too many, the client should receive them before it sends further requests.
+    /// The number of unsent messages. If there are too many, the caller should apply backpressure by not reading further requests.
     /// </summary>
     public int PendingCount => _queue.Count;
 
@@ -32,17 +33,19 @@ public sealed class WatchChannel : IDisposable
     public void Cancel(long watchId) => _hub.Cancel(_watchers, watchId);
 
     /// <summary>
-    /// Requests a progress notification for all watchers of this channel, with the ID <see cref="WatchMessage.NoWatch"/>. It is sent when
-    /// all of them have received all events up to its revision.
+    /// Requests a progress notification for all watchers of this channel, with the ID <see cref="WatchMessage.NoWatch"/>. It is sent once
+    /// every watcher has received all events up to its revision.
     /// </summary>
     public void RequestProgress() => _hub.RequestProgress(_watchers);
 
     /// <summary>
-    /// Sends progress notifications to the watchers that requested periodic ones and have not received events since the last call.
+    /// Sends periodic progress notifications to the watchers that requested them and have not received events since the last call.
     /// </summary>
     public void SendProgress() => _hub.SendProgress(_watchers);
 
-    /// <summary>Takes the next message. The previous one counts as unsent until this call, so send it first.</summary>
+    /// <summary>
+    /// Dequeues the next message. This call releases the budget held by the previous message, so send that message first.
+    /// </summary>
     /// <exception cref="IOException">The history cannot be read.</exception>
     /// <exception cref="InvalidDataException">The history is corrupt.</exception>
     public bool TryTake([NotNullWhen(true)] out WatchMessage? message)

@@ -8,8 +8,8 @@ namespace Raft.Serving.Watching;
 
 /// <summary>
 /// Sends the events of a store to its watchers (etcd: Watch). The writer publishes events without waiting for watchers. A synced watcher
-/// receives them from <see cref="Dispatch"/>; an unsynced one, which starts at an earlier revision or is a slow consumer, reads them from
-/// the history in <see cref="CatchUp"/>. The memory for each client is therefore limited. Thread-safe.
+/// receives them from <see cref="Dispatch"/>; an unsynced watcher, which starts at an earlier revision or is a slow consumer, reads them
+/// from the history in <see cref="CatchUp"/>. This bounds the memory used per client. Thread-safe.
 /// </summary>
 /// <remarks>
 /// <para>
@@ -88,10 +88,10 @@ public sealed class WatchHub
         }
     }
 
-    /// <summary>The number of events sent to synced watchers since the start.</summary>
+    /// <summary>The number of events sent to synced watchers since startup.</summary>
     public long EventsSent => _synced.EventsSent;
 
-    /// <summary>The size of the unsent events of all channels, in bytes. An event counts once for each channel.</summary>
+    /// <summary>The total size of unsent events across all channels, in bytes. An event counts once for each channel.</summary>
     public long QueuedBytes => _budget.QueuedBytes;
 
     /// <summary>Opens a channel for a client. Dispose of it when the client disconnects.</summary>
@@ -127,7 +127,7 @@ public sealed class WatchHub
     {
         lock (_lock)
         {
-            // Takes the events inside the lock, so that a concurrent call cannot dispatch later events first.
+            // Take the events inside the lock, so that a concurrent call cannot dispatch later events first.
             var batches = _published.TakeAll(out var isIncomplete);
             if (isIncomplete)
             {
@@ -140,7 +140,7 @@ public sealed class WatchHub
     }
 
     /// <summary>Reads a limited part of the history for unsynced watchers. Only one thread at a time can call this method.</summary>
-    /// <returns>Whether there were watchers that could read. If so, call the method again.</returns>
+    /// <returns>Whether any watcher was ready to catch up. If so, call this method again.</returns>
     public bool CatchUp()
     {
         UnsyncedGroup? group;
@@ -204,7 +204,7 @@ public sealed class WatchHub
 
     internal void RequestProgress(ChannelWatchers channel)
     {
-        // The notification contains the revision up to which events have been dispatched, which should be a recent one.
+        // Dispatch pending events first, because the notification reports the last dispatched revision, which should be up to date.
         Dispatch();
         lock (_lock)
             channel.RequestProgress();
@@ -218,7 +218,7 @@ public sealed class WatchHub
     }
 
     /// <summary>
-    /// Resumes the paused watchers of a channel. Does not acquire the lock, because the thread that sends messages calls it.
+    /// Resumes the paused watchers of a channel. Does not acquire the lock, so that the thread that sends messages is never blocked.
     /// </summary>
     internal void Resume(ChannelWatchers channel)
     {

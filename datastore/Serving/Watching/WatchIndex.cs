@@ -6,12 +6,12 @@ using Raft.KeyValue.Reading;
 namespace Raft.Serving.Watching;
 
 /// <summary>
-/// Finds the watchers of a key. A hash table contains the watchers of single keys, and an interval tree those of ranges, so a search does
-/// not visit watchers of other keys.
+/// Finds the watchers of a key. Single-key watchers are kept in a hash table and range watchers in an interval tree, so a search does not
+/// visit watchers of other keys.
 /// </summary>
 /// <remarks>
-/// The tree is a sorted array, in which each node contains the greatest end of the ranges in its subtree. It is rebuilt at the next search
-/// after the set of ranges has changed. This is rare, because all watchers of the same range share a node.
+/// The tree is a sorted array, in which each node contains the maximum range end in its subtree. The tree is rebuilt on the next search
+/// after the set of ranges has changed. Rebuilds are rare, because all watchers of the same range share a node.
 /// </remarks>
 internal sealed class WatchIndex
 {
@@ -70,7 +70,7 @@ internal sealed class WatchIndex
         Count--;
     }
 
-    /// <summary>Adds all watchers of a key to a list.</summary>
+    /// <summary>Appends the watchers of the given key to the list.</summary>
     public void Find(ReadOnlySpan<byte> key, List<Watcher> found)
     {
         if (_keysBySpan.TryGetValue(key, out var watchers))
@@ -106,7 +106,7 @@ internal sealed class WatchIndex
         return tree;
     }
 
-    /// <returns>The greatest end in a subtree, or null if it contains a range without an end.</returns>
+    /// <returns>The maximum range end in the subtree, or null if the subtree contains an open-ended range.</returns>
     private static ByteString? SetGreatestEnds(RangeNode[] tree, int start, int end)
     {
         if (start >= end)
@@ -126,7 +126,7 @@ internal sealed class WatchIndex
 
         public HashSet<Watcher> Watchers => watchers;
 
-        /// <summary>The greatest end in the subtree of this node, or null if it contains a range without an end.</summary>
+        /// <summary>The maximum range end in this node's subtree, or null if the subtree contains an open-ended range.</summary>
         public ByteString? GreatestEnd { get; set; }
     }
 }

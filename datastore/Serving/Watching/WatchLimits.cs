@@ -4,10 +4,10 @@ namespace Raft.Serving.Watching;
 
 public sealed record WatchLimits
 {
-    /// <summary>The maximum number of watchers of this member.</summary>
+    /// <summary>The maximum number of watchers on this member.</summary>
     public int WatchersMax { get; init; } = 1_000_000;
 
-    /// <summary>The maximum size of the keys and range ends of all watchers, in bytes.</summary>
+    /// <summary>The maximum total size of all watched keys and range ends, in bytes.</summary>
     public long WatchedBytesMax { get; init; } = 64L * 1024 * 1024;
 
     public int ChannelWatchersMax { get; init; } = 1_000_000;
@@ -16,8 +16,8 @@ public sealed record WatchLimits
     public int ChannelBytesMax { get; init; } = 4 * 1024 * 1024;
 
     /// <summary>
-    /// The maximum size of the unsent events of all channels, in bytes. Beyond it, <see cref="ReducedChannelBytesMax"/> applies to each
-    /// channel.
+    /// The maximum total size of unsent events across all channels, in bytes. Beyond this limit, <see cref="ReducedChannelBytesMax"/>
+    /// applies to each channel.
     /// </summary>
     public long QueuedBytesMax { get; init; } = 128L * 1024 * 1024;
 

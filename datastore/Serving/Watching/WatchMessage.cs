@@ -22,23 +22,23 @@ public sealed class WatchMessage
     public bool IsCanceled { get; init; }
 
     /// <summary>
-    /// If the watcher was canceled because it needs compacted revisions: the oldest revision at which a new one can start.
+    /// The oldest revision at which a new watcher can start. Set only if the watcher was canceled because it needs compacted revisions.
     /// </summary>
     public long CompactRevision { get; init; }
 
-    /// <summary>The reason of the cancellation, with etcd's text.</summary>
+    /// <summary>The reason for the cancellation, worded as in etcd.</summary>
     public string CancelReason { get; init; } = "";
 
     /// <summary>Whether the client accepts a response in several fragments.</summary>
     public bool MayFragment { get; init; }
 
-    /// <summary>The encoded events: fields <c>WatchResponse.events</c>, including their tags.</summary>
+    /// <summary>The events, each encoded as a <c>WatchResponse.events</c> field including its tag.</summary>
     public IReadOnlyList<ReadOnlyMemory<byte>> Events => _events;
 
     /// <summary>The size of the events, in bytes.</summary>
     public int EventBytes { get; private set; }
 
-    /// <summary>Whether the message is complete, so that later events go into another one.</summary>
+    /// <summary>Whether the message is complete. If so, later events go into a new message.</summary>
     internal bool IsClosed { get; private set; }
 
     internal void Close() => IsClosed = true;

@@ -6,17 +6,17 @@ using Raft.KeyValue.Reading;
 namespace Raft.Serving.Watching;
 
 /// <summary>
-/// The keys of a watcher, selected as in a range request (see <see cref="KeyRange"/>). Only for watches, an empty key selects the smallest
-/// possible key.
+/// The watched keys, specified as in a range request (see <see cref="KeyRange"/>). Unlike in a range request, an empty key selects the
+/// smallest possible key.
 /// </summary>
-/// <param name="First">The first key, or the only one.</param>
+/// <param name="First">The first key in the range.</param>
 /// <param name="End">The exclusive end, or null if there is none.</param>
 /// <param name="IsSingleKey">Whether the range consists of a single key.</param>
 internal readonly record struct WatchedRange(ByteString First, ByteString? End, bool IsSingleKey)
 {
     private static readonly ByteString Zero = ByteString.CopyFrom(0);
 
-    /// <summary>The size of the key and the end, in bytes.</summary>
+    /// <summary>The size of the key and the range end, in bytes.</summary>
     public int Bytes => First.Length + (End?.Length ?? 0);
 
     public bool IsEmpty => !IsSingleKey && End is { } end && First.Span.SequenceCompareTo(end.Span) >= 0;
@@ -30,7 +30,7 @@ internal readonly record struct WatchedRange(ByteString First, ByteString? End, 
         ? key.SequenceEqual(First.Span)
         : key.SequenceCompareTo(First.Span) >= 0 && (End is null || key.SequenceCompareTo(End.Span) < 0);
 
-    /// <summary>Uses the seeded hash function of <see cref="KeyComparer"/>, because clients choose the keys.</summary>
+    /// <summary>Hashes the range with the seeded hash function of <see cref="KeyComparer"/>, because clients choose the keys.</summary>
     public override int GetHashCode() =>
         HashCode.Combine(KeyComparer.Instance.GetHashCode(First), KeyComparer.Instance.GetHashCode(End ?? ByteString.Empty));
 }

@@ -5,7 +5,7 @@ using Raft.Protocol.Etcd;
 namespace Raft.Serving.Watching;
 
 /// <summary>
-/// A watcher of a stream. The lock of <see cref="WatchHub"/> protects its mutable state, except where a comment names another owner.
+/// A single watcher on a channel. The <see cref="WatchHub"/> lock protects its mutable state, except where a comment names another owner.
 /// </summary>
 internal sealed class Watcher(long id, WatchedRange range, WatchCreateRequest request, ChannelWatchers channel)
 {
@@ -19,7 +19,7 @@ internal sealed class Watcher(long id, WatchedRange range, WatchCreateRequest re
 
     public ChannelWatchers Channel => channel;
 
-    /// <summary>Whether events contain the previous pair.</summary>
+    /// <summary>Whether events contain the previous key-value pair.</summary>
     public bool WithPrevious { get; } = request.PrevKv;
 
     /// <summary>Whether the client requested periodic progress notifications.</summary>
@@ -31,7 +31,7 @@ internal sealed class Watcher(long id, WatchedRange range, WatchCreateRequest re
     /// </summary>
     public long Next { get; set; }
 
-    /// <summary>Whether the watcher receives events when they are committed. Otherwise, it reads them from the history.</summary>
+    /// <summary>Whether the watcher receives events as they are committed. Otherwise, it reads them from the history.</summary>
     public bool IsSynced { get; set; }
 
     /// <summary>The group of an unsynced watcher. Null while its channel is paused.</summary>
@@ -40,8 +40,8 @@ internal sealed class Watcher(long id, WatchedRange range, WatchCreateRequest re
     public bool IsCanceled { get; set; }
 
     /// <summary>
-    /// Whether the channel became full while the history was read, so that the watcher must not receive later events of the same step.
-    /// Owned by <see cref="HistoryReader"/>.
+    /// Whether the channel became full while the history was being read. If so, the watcher must not receive further events in the same
+    /// step. Owned by <see cref="HistoryReader"/>.
     /// </summary>
     public bool HasOverflowed { get; set; }
 

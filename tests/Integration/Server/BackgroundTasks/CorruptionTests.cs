@@ -48,7 +48,7 @@ public sealed class CorruptionTests
 
         await cluster.WaitUntilReadyAsync(intact);
         Assert.Contains(
-            "The data of other members differs from that of this member and the majority", intact.Process.Output, StringComparison.Ordinal);
+            "This member's data matches the majority, but some peers may be corrupt", intact.Process.Output, StringComparison.Ordinal);
     }
 
     [Fact]

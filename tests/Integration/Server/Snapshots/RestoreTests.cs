@@ -149,7 +149,7 @@ public sealed class RestoreTests : IDisposable
     [InlineData("flipped bit in the SHA-256", "is damaged: its content has the SHA-256")]
     [InlineData("empty", "is not a snapshot of this server")]
     [InlineData("text file", "is not a snapshot of this server")]
-    [InlineData("snapshot of etcd", "is a snapshot of etcd, which")]
+    [InlineData("snapshot of etcd", "is an etcd snapshot, which")]
     public async Task Rejects_invalid_snapshots_and_writes_nothing(string damage, string expected)
     {
         await SaveAsync();
