@@ -11,11 +11,11 @@ source tests/prerequisites.sh
 
 [ $# -eq 1 ] || { sed -n '4,/^set /{/^set /d;s/^# \{0,1\}//;p;}' "$0" >&2; exit 2; }
 packages=artifacts/charts
-need_kubernetes_tools
+need_tools helm
 rm -rf "$packages"
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
-cp -r charts/*/ "$work"
+for chart in charts/*/; do cp -R "${chart%/}" "$work"; done
 for chart in "$work"/*/; do
   # The alerts link to the runbooks in the repository that publishes the chart.
   [ -z "${GITHUB_REPOSITORY:-}" ] || echo "home: ${GITHUB_SERVER_URL:-https://github.com}/$GITHUB_REPOSITORY" >> "$chart/Chart.yaml"

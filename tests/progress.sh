@@ -15,7 +15,8 @@ with_progress() {
   shift
   log=$(mktemp)
   progress "$what"
-  report_progress "$what" "$log" &
+  # Its last sleep must not keep the lock of lock_cache.
+  report_progress "$what" "$log" 9>&- &
   reporter=$!
   "$@" > "$log" 2>&1 || code=$?
   kill "$reporter" 2> /dev/null || true

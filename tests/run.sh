@@ -74,15 +74,21 @@ need_api_servers() {
   tests/Integration/Operator/crd-server/build.sh
 }
 
+# kubectl 1.20, the version of Debian 12, cannot find custom resources on a current server.
+need_current_kubectl() { [[ $(kubectl version --client) != *v1.20.* ]] || use_cached_tool kubectl; }
+
+# Node.js packages from other sources contain npm and conflict with the one of Debian.
+need_npm() { command -v npm > /dev/null || need_packages npm; }
+
 install_prerequisites() {
   local folder
   for folder in "${folders[@]}"; do
     case ${folder##*/} in
       Differential) tests/etcd.sh > /dev/null ;;
-      Documentation) need_packages golang-go golang-etcd-server-dev python3-etcd3 ;;
+      Documentation) need_packages golang-go golang-etcd-server-dev python3-etcd3; need_npm ;;
       KeyValue) tests/etcd.sh > /dev/null ;;
       Lab) need_packages chromium fonts-dejavu-core; tests/Lab/build.sh > /dev/null ;;
-      Operator) need_packages jq openssl prometheus; need_kubernetes_tools; need_api_servers ;;
+      Operator) need_packages jq openssl prometheus; need_kubernetes_tools; need_current_kubectl; need_api_servers ;;
       Robustness) [ "$(id -u)" != 0 ] || need_packages iproute2 iptables gcc libc6-dev ;;
       Scripts) [ "$(id -u)" != 0 ] || need_packages iproute2 iptables ;;
       Server) need_packages etcd-client curl jq openssl python3-grpcio prometheus; tests/etcd.sh > /dev/null ;;

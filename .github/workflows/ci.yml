@@ -15,6 +15,7 @@ jobs:
       - uses: actions/checkout@v4
       - uses: actions/setup-dotnet@v4
         with: {global-json-file: global.json}
+      - uses: mamba-org/setup-micromamba@v2
       - run: make lint
   test:
     runs-on: ubuntu-24.04

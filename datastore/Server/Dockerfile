@@ -6,7 +6,7 @@ ARG BASE=mcr.microsoft.com/dotnet/runtime-deps:10.0-noble-chiseled
 # This stage keeps only the files that `dotnet restore` reads, so that the restore layer stays cached until a dependency changes.
 FROM ${SDK} AS projects
 COPY . /source/
-RUN find /source -type f ! -name '*.csproj' ! -name '*.props' ! -name '*.json' -delete
+RUN find /source -type f ! -name '*.csproj' ! -name '*.props' ! -name '*.json' -delete && find /source -type d -empty -delete
 
 FROM ${SDK} AS build
 WORKDIR /source

@@ -11,4 +11,4 @@ if [ -z "${RAFT_CLUSTER:-}" ] && [ -f "$access/cluster" ]; then
   export RAFT_CLUSTER
 fi
 "$here/cluster/cluster" down
-[ -z "${WIPE:-}" ] || rm -rf "$access"
+[ "${WIPE:-}" != 1 ] || rm -rf "$access"

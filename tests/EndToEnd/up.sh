@@ -17,6 +17,14 @@ local_port=${LOCAL_PORT:-12379}
 # Certificates and settings for clients.
 access=$repository/.run/up
 
+target() { kubectl config view --minify -o 'jsonpath={.contexts[0].name} at {.clusters[0].cluster.server}'; }
+
+# The user can select another context in another terminal while a step takes minutes.
+require_same_target() {
+  [ "$RAFT_CLUSTER" != given ] || [ "$(target)" = "$first_target" ] ||
+    { echo "the context of kubectl has changed from $first_target to $(target)" >&2; return 1; }
+}
+
 install_operator() {
   helm upgrade --install raft-operator "$repository/charts/raft-operator" --namespace raft-system --create-namespace \
     --set "image.repository=${1%:*},image.tag=${1##*:}" --wait --timeout 5m
@@ -24,8 +32,9 @@ install_operator() {
 
 # If the sample cluster already exists, only its image is updated, so that the user's changes are preserved.
 apply_sample() {
-  local name=${1%:*} tag=${1##*:}
-  if kubectl get raftcluster "$sample" > /dev/null 2>&1; then
+  local name=${1%:*} tag=${1##*:} existing
+  existing=$(kubectl get raftcluster "$sample" --ignore-not-found -o name)
+  if [ -n "$existing" ]; then
     kubectl patch raftcluster "$sample" --type merge --patch "{\"spec\": {\"image\": \"$name\", \"version\": \"$tag\"}}"
   else
     sed -e "s|^  image: .*|  image: $name|" -e "s|^  version: .*|  version: \"$tag\"|" "$repository/docs/examples/raftcluster.yaml" | kubectl apply -f -
@@ -38,7 +47,8 @@ await_available() {
   while [ $SECONDS -lt $deadline ]; do
     # A request may fail while the API server starts.
     IFS='|' read -r generation observed version phase details <<< "$(kubectl get raftcluster "$sample" -o 'jsonpath={.metadata.generation}|{.status.observedGeneration}|{.status.currentVersion}|{.status.phase}|{.status.readyReplicas} of {.spec.replicas} members are ready. {.status.conditions[?(@.type=="Progressing")].message}')"
-    if [ -n "$phase" ] && { [ "$phase $details" != "$last" ] || [ $((SECONDS - shown)) -ge 10 ]; }; then
+    [ -n "$phase" ] || phase='no status' details='waiting for the operator'
+    if [ "$phase $details" != "$last" ] || [ $((SECONDS - shown)) -ge 10 ]; then
       progress "$sample: $phase: ${details% }"
       last="$phase $details" shown=$SECONDS
     fi
@@ -63,7 +73,7 @@ export ETCDCTL_API=3 ETCDCTL_ENDPOINTS=https://localhost:$local_port
 export ETCDCTL_CACERT='$access/ca.crt' ETCDCTL_CERT='$access/tls.crt' ETCDCTL_KEY='$access/tls.key'
 ENV
   # Add the cached kubectl to PATH only if the user has no working kubectl.
-  [[ $(command -v kubectl) != "$raft_cache"/* ]] || echo "export PATH='$raft_cache/path/kubectl':\$PATH" >> "$access/env"
+  [[ $(command -v kubectl) != "$raft_cache"/* ]] || echo "export PATH='$raft_cache/conda-forge/kubectl':\$PATH" >> "$access/env"
 }
 
 # The JSON gateway expects keys and values in Base64.
@@ -84,6 +94,8 @@ write_value() {
     kubectl port-forward "service/$sample-client" "$local_port:2379" &
     forward=$!
     request put "{\"key\": \"$key\", \"value\": \"$value\"}" && request range "{\"key\": \"$key\"}" | grep "\"value\": *\"$value\"" && written=1
+    # If another program uses the port, the request fails before kubectl has reported this.
+    [ -n "$written" ] || sleep 1
     stop_forwarding
   done
   [ -n "$written" ]
@@ -99,19 +111,25 @@ progress "starting Kubernetes (RAFT_CLUSTER=$RAFT_CLUSTER)"
 "$cluster" up
 KUBECONFIG=$("$cluster" kubeconfig)
 export KUBECONFIG
+[ "$RAFT_CLUSTER" != given ] || first_target=$(target)
 
 images=$("$here/images/build.sh" dev-%)
 datastore=$(grep /raft-datastore: <<< "$images")
 operator=$(grep /raft-operator: <<< "$images")
 "$cluster" load "$datastore" "$operator"
 
+require_same_target
 with_progress 'installing the operator' install_operator "$operator"
+require_same_target
 progress 'applying docs/examples/raftcluster.yaml'
 apply_sample "$datastore"
 await_available "${datastore##*:}"
+require_same_target
 save_access
 if command -v curl > /dev/null; then
   with_progress 'writing and reading a value' write_value
+else
+  progress 'curl is not installed, so no value is written'
 fi
 # Check again: if the nodes were just restarted, the first check may have seen a stale status.
 await_available "${datastore##*:}"

@@ -69,7 +69,7 @@ delete_cluster() { kind delete cluster --name "$cluster_name" --kubeconfig "$kin
 cluster_down() {
   docker_answers || { echo 'Docker does not respond, so the kind cluster cannot be stopped or deleted' >&2; return 1; }
   cluster_exists || return 0
-  if [ -n "${WIPE:-}" ]; then
+  if [ "${WIPE:-}" = 1 ]; then
     with_progress 'deleting the kind cluster and its data' delete_cluster
   else
     # shellcheck disable=SC2046

@@ -24,7 +24,10 @@ cluster_problems() {
   [ "$(id -u)" = 0 ] || problem root 'is required for network namespaces and mounts; without it, start Docker and install kind'
   missing apt-get 'only Debian 12 is supported; elsewhere, start Docker and install kind'
   missing dotnet https://dotnet.microsoft.com/download
-  if ! usable_kubectl || ! usable_helm; then missing npm 'it fetches kubectl and helm; or install both'; fi
+  if ! can_provide kubectl || ! can_provide helm; then
+    missing_kubernetes_tools
+    echo "  or install micromamba, with which this script fetches kubectl and helm: $(instructions_for micromamba)"
+  fi
   [ "${STORE:-$(store)}" = "$(store)" ] || echo "  STORE=$STORE is not possible, because the cluster was created with STORE=$(store); to delete it: make down WIPE=1"
 }
 
@@ -45,7 +48,7 @@ cluster_down() {
   for number in $(node_numbers); do node_down "$number"; done
   control_plane_down
   network_down
-  if [ -n "${WIPE:-}" ]; then rm -rf "$state"; fi
+  if [ "${WIPE:-}" = 1 ]; then rm -rf "$state"; fi
 }
 
 cluster_running() { is_running api-server; }

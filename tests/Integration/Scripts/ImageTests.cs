@@ -27,6 +27,21 @@ public sealed class ImageTests
             package => others.TryGetValue(package.Key, out var version) && version != package.Value);
     }
 
+    /// <summary>A restore takes long and requires the network.</summary>
+    [Theory]
+    [InlineData("datastore/Server")]
+    [InlineData("operator/Host")]
+    public async Task A_new_source_folder_does_not_change_the_input_of_the_restore(string project)
+    {
+        using var machine = new SimulatedMachine();
+        var filter = SimulatedMachine.Read($"{project}/Dockerfile").Split('\n')
+            .Single(line => line.StartsWith("RUN find /source ", StringComparison.Ordinal))["RUN ".Length..].Replace("/source", "source");
+
+        var (_, output) = await machine.ShellAsync($"mkdir -p source/A/B; touch source/A.csproj source/A/B/C.cs; {filter}; ls source");
+
+        Assert.Equal("A.csproj\n", output);
+    }
+
     [Fact]
     public void Builds_for_a_cluster_leave_no_compiler_server_running()
     {

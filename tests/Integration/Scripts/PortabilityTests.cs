@@ -15,12 +15,23 @@ public sealed partial class PortabilityTests
         [.. SimulatedMachine.ScriptsOf("tests")
             .Concat(SimulatedMachine.ScriptsOf("datastore"))
             .Concat(SimulatedMachine.ScriptsOf("operator"))
+            .Concat(SimulatedMachine.ScriptsOf("charts"))
             .Where(script => !DebianOnly.Any(folder => script.StartsWith(folder, StringComparison.Ordinal)))];
 
     [Theory]
     [MemberData(nameof(Scripts))]
     public void Uses_no_features_of_newer_bash_versions(string script) =>
         Assert.DoesNotMatch(LaterBash(), SimulatedMachine.Read(script));
+
+    /// <summary>For bash 3.2, the parenthesis after a pattern ends the substitution, which is a syntax error.</summary>
+    [Fact]
+    public void Uses_no_case_statement_in_a_command_substitution() =>
+        Assert.DoesNotContain(AllScripts(), static script => SubstitutedCase().IsMatch(SimulatedMachine.Read(script)));
+
+    /// <summary>If the name of a folder ends with a slash, `cp` of macOS copies its content instead of the folder.</summary>
+    [Fact]
+    public void Copies_folders_without_a_trailing_slash() =>
+        Assert.DoesNotContain(AllScripts(), static script => CopyWithSlash().IsMatch(SimulatedMachine.Read(script)));
 
     /// <summary>
     /// With `set -u`, bash before 4.4 treats an empty array as an unset variable, unless its expansion is written as ${a[@]+"${a[@]}"}.
@@ -74,6 +85,12 @@ public sealed partial class PortabilityTests
 
     private static string[] AllScripts() =>
         [.. new[] { ".ci", "charts", "datastore", "operator", "tests" }.SelectMany(SimulatedMachine.ScriptsOf)];
+
+    [GeneratedRegex(@"[$<]\(([^()]|\([^()]*\))*\bcase \S+ in\b")]
+    private static partial Regex SubstitutedCase();
+
+    [GeneratedRegex(@"\bcp -[a-zA-Z]*[rRa] \S+/""? ")]
+    private static partial Regex CopyWithSlash();
 
     [GeneratedRegex(@"\| *(grep -[a-zA-Z]*[qm]|head)\b")]
     private static partial Regex EarlyExit();

@@ -12,7 +12,7 @@ namespace Raft.Scripts.Tests;
 internal sealed class SimulatedMachine : IDisposable
 {
     private const string BasicCommands =
-        "awk base64 basename bash cat chmod cp cut date dirname env grep head ln ls mkdir mktemp mv printf rm sed sha256sum sleep sort tail tee touch tr uname wc xargs";
+        "awk base64 basename bash cat chmod cp cut date dirname env find grep head ln ls mkdir mktemp mv printf rm sed sha256sum sleep sort tail tee touch tr uname wc xargs";
 
     private static readonly DirectoryInfo Repository = FindRepository();
     private readonly string _folder = Directory.CreateTempSubdirectory("raft-scripts-").FullName;
@@ -64,6 +64,12 @@ internal sealed class SimulatedMachine : IDisposable
         File.Copy(PathOf("bin/id"), PathOf($"{folder}/{program}"), overwrite: true);
         File.WriteAllText(PathOf($"{folder}/{program}"), $"#!/bin/bash\n{script}\n");
     }
+
+    /// <summary>Runs a script at the start of each call of a simulated program.</summary>
+    public void Intercept(string program, string script) => Install(program, $"{script}\n{File.ReadAllText(PathOf($"bin/{program}"))}");
+
+    /// <summary>Runs shell commands in the copy of the repository.</summary>
+    public Task<(int ExitCode, string Output)> ShellAsync(string commands) => RunAsync("--norc", ["-euc", commands]);
 
     /// <summary>Sets a flag for the simulated tools: <c>is-root</c>, <c>is-offline</c> or <c>docker-is-stopped</c>.</summary>
     public void Set(string condition) => File.WriteAllText(PathOf($"state/{condition}"), "");

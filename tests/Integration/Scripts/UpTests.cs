@@ -30,6 +30,7 @@ public sealed class UpTests : IDisposable
         var (exitCode, output) = await _machine.UpAsync();
 
         Assert.True(exitCode == 0, output);
+        Assert.Contains("no value is written", output);
     }
 
     /// <summary>Regression test: Docker assigns a new image ID on every build, so every run used to roll out new images.</summary>
@@ -155,6 +156,67 @@ public sealed class UpTests : IDisposable
         Assert.Contains(_machine.Calls, call => call.StartsWith("kind delete cluster --name raft", StringComparison.Ordinal));
     }
 
+    [Theory]
+    [InlineData("WIPE=0")]
+    [InlineData("WIPE=false")]
+    public async Task Down_keeps_the_data_with_other_values_of_wipe(string setting)
+    {
+        await _machine.UpAsync();
+
+        await _machine.DownAsync(setting);
+
+        Assert.DoesNotContain(_machine.Calls, call => call.Contains("delete cluster"));
+        Assert.True(File.Exists(_machine.PathOf("repository/.run/up/env")));
+    }
+
+    [Fact]
+    public async Task Stops_if_the_user_selects_another_context_during_the_build()
+    {
+        _machine.Intercept("kubectl", """if [ "$1" = config ] && grep -q 'docker build' "$STATE/calls"; then echo other; exit; fi""");
+
+        var (exitCode, output) = await _machine.UpAsync("RAFT_CLUSTER=given", "RAFT_REGISTRY=registry.example.com");
+
+        Assert.Equal(1, exitCode);
+        Assert.Contains("the context of kubectl has changed", output);
+        Assert.DoesNotContain(_machine.Calls, call => call.Contains("helm upgrade"));
+    }
+
+    /// <summary>The example would remove the members that the user has added.</summary>
+    [Fact]
+    public async Task A_failed_request_does_not_replace_the_sample_with_the_example()
+    {
+        await _machine.UpAsync();
+        _machine.ForgetCalls();
+        _machine.Intercept("kubectl", """if [ "$2" = raftcluster ] && mkdir "$STATE/failed"; then exit 1; fi""");
+
+        await _machine.UpAsync();
+
+        Assert.DoesNotContain(_machine.Calls, call => call.Contains("kubectl apply"));
+    }
+
+    [Fact]
+    public async Task Prints_progress_while_the_sample_has_no_status()
+    {
+        _machine.Intercept("kubectl", """if [[ $* == *.status.phase* ]] && mkdir "$STATE/asked"; then echo '1||||'; exit; fi""");
+
+        var (_, output) = await _machine.UpAsync();
+
+        Assert.Contains("waiting for the operator", output);
+    }
+
+    [Fact]
+    public async Task Pauses_after_a_failed_write()
+    {
+        _machine.Intercept("curl", """if mkdir "$STATE/failed"; then exit 35; fi""");
+        _machine.Remove("sleep");
+        _machine.Install("sleep", """echo "sleep $1" >> "$STATE/calls"; exec /bin/sleep "$1" """);
+
+        var (exitCode, output) = await _machine.UpAsync();
+
+        Assert.True(exitCode == 0, output);
+        Assert.Contains("sleep 1", _machine.Calls);
+    }
+
     [Fact]
     public async Task Reports_all_missing_prerequisites_together_and_changes_nothing()
     {
@@ -171,6 +233,9 @@ public sealed class UpTests : IDisposable
     public async Task Docker_without_kind_does_not_select_another_cluster()
     {
         _machine.Remove("kind");
+        _machine.Set("is-root");
+        _machine.Install("apt-get", "exit 1");
+        _machine.Install("dotnet", "exit 1");
 
         var (exitCode, output) = await _machine.UpAsync();
 
@@ -251,7 +316,7 @@ public sealed class UpTests : IDisposable
     [Fact]
     public async Task Prefers_tools_installed_by_the_user()
     {
-        var fetched = _machine.PathOf("home/.cache/raft/tools");
+        var fetched = _machine.PathOf("home/.cache/raft/conda-forge/helm");
         Directory.CreateDirectory(fetched);
         File.Copy("/bin/false", Path.Combine(fetched, "helm"));
 
