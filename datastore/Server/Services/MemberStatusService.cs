@@ -37,7 +37,9 @@ internal sealed class MemberStatusService(MemberHost host, ServerOptions options
         {
             do
             {
-                var current = GetStatus();
+                // The first message must not come from the shared snapshot. If a member that has just been initialized still reported an
+                // empty data directory, the operator would conclude that it has lost its volume and remove it.
+                var current = sent is null ? CreateStatus() : GetStatus(notBefore: sentAt);
                 if (sent is not null && !HasChanged(sent, current) && time.GetElapsedTime(sentAt) < MessageInterval)
                 {
                     continue;
@@ -46,7 +48,7 @@ internal sealed class MemberStatusService(MemberHost host, ServerOptions options
                 await responseStream.WriteAsync(current, ended.Token);
                 (sent, sentAt) = (current, time.GetTimestamp());
             }
-            while (await timer.WaitForNextTickAsync(ended.Token));
+            while (!request.Once && await timer.WaitForNextTickAsync(ended.Token));
         }
         catch (OperationCanceledException) when (host.Stopping.IsCancellationRequested)
         {
@@ -62,14 +64,12 @@ internal sealed class MemberStatusService(MemberHost host, ServerOptions options
         !sent.Identity.Equals(current.Identity) || sent.Term != current.Term || sent.Leader != current.Leader
         || sent.IsLearner != current.IsLearner || !sent.Alarms.Equals(current.Alarms);
 
-    /// <summary>
-    /// Returns the current status. It is cached briefly and shared by all streams, because any client can open a large number of streams.
-    /// </summary>
-    private WatchStatusResponse GetStatus()
+    /// <summary>All streams share a status, because any client can open a large number of them.</summary>
+    private WatchStatusResponse GetStatus(long notBefore)
     {
         lock (_lock)
         {
-            if (_latest.Identity is null || time.GetElapsedTime(_createdAt) >= CheckInterval / 2)
+            if (_createdAt < notBefore || time.GetElapsedTime(_createdAt) >= CheckInterval / 2)
             {
                 (_latest, _createdAt) = (CreateStatus(), time.GetTimestamp());
             }
