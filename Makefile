@@ -8,7 +8,7 @@ export DOTNET_CLI_TELEMETRY_OPTOUT := 1
 export DOTNET_NOLOGO := 1
 
 .DEFAULT_GOAL := help
-.PHONY: help build up down run test quick scenarios-update docs-update e2e scale sim lab robustness differential bench images charts crds lint
+.PHONY: help build up down run test quick scenarios-update docs-update e2e scale scale-faults sim lab robustness differential bench images charts crds lint
 
 help: ## show this list
 	@awk 'BEGIN { FS = ":.*## " } /^[a-z0-9-]+:.*## / { printf "  make %-18s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -43,6 +43,9 @@ e2e: ## run the end-to-end tests on Kubernetes (FILTER=Scaling selects tests, ST
 scale: ## run one operator with 1,000 simulated clusters on a real API server, and print its API and memory usage (CLUSTERS=200)
 	@SCALE_CLUSTERS=$(or $(CLUSTERS),1000) tests/run.sh Operator -- -class Raft.Operator.Host.Tests.Scale.ScaleTests; \
 		code=$$?; cat artifacts/scale.txt; exit $$code
+
+scale-faults: ## run the same clusters with delayed and expired watches, API server restarts and a lost lease (CLUSTERS=200)
+	@FAULT_CLUSTERS=$(or $(CLUSTERS),1000) tests/run.sh Operator -- -class Raft.Operator.Host.Tests.Scale.FaultTests
 
 sim: ## run the simulator (SEED=42 replays a run, SEEDS=1000 FROM=5000 runs many, MUTATIONS=1 breaks each rule, MUTATION=quorum breaks one)
 	@tests/Simulation/run.sh $(if $(SEED),--seed $(SEED)) $(if $(SEEDS),--seeds $(SEEDS)) $(if $(FROM),--from $(FROM)) \

@@ -36,13 +36,18 @@ public sealed class MetricSet
     public void ObserveGauge(string name, string help, Func<double?> read) =>
         _families.Add(new ObservedMetric(name, "gauge", help, () => Unlabeled(read)));
 
+    /// <summary>Adds a gauge family whose series are read on each scrape, so that series can also disappear.</summary>
+    public void ObserveGauges(string name, string help, string[] labels, Func<IEnumerable<(string[] LabelValues, double Value)>> read) =>
+        _families.Add(new ObservedMetric(
+            name, "gauge", help, () => read().Select(series => (LabelFormatter.Format(labels, series.LabelValues), series.Value))));
+
     /// <summary>
     /// Adds an info metric: a gauge that is always 1 and carries a string in its label. It is omitted while <paramref name="read"/> returns
     /// null.
     /// </summary>
     public void ObserveInfo(string name, string help, string label, Func<string?> read) =>
         _families.Add(
-            new ObservedMetric(name, "gauge", help, () => read() is { } text ? (LabelFormatter.Format([label], [text]), 1) : null));
+            new ObservedMetric(name, "gauge", help, () => read() is { } text ? [(LabelFormatter.Format([label], [text]), 1)] : []));
 
     /// <summary>Adds a counter whose value is read on each scrape. It is omitted while <paramref name="read"/> returns null.</summary>
     public void ObserveCounter(string name, string help, Func<double?> read) =>
@@ -58,7 +63,7 @@ public sealed class MetricSet
         }
     }
 
-    private static (string Labels, double Value)? Unlabeled(Func<double?> read) => read() is { } value ? ("", value) : null;
+    private static (string Labels, double Value)[] Unlabeled(Func<double?> read) => read() is { } value ? [("", value)] : [];
 
     private MetricFamily<T> Add<T>(string name, string help, string[] labels, Func<T> create)
         where T : ISeries

@@ -2,14 +2,19 @@
 
 namespace Raft.Metrics;
 
-/// <summary>A single-series metric whose value is read on each scrape.</summary>
-internal sealed class ObservedMetric(string name, string type, string help, Func<(string Labels, double Value)?> read) : MetricFamily(name)
+/// <summary>A metric whose series are read on each scrape. It is omitted while it has no series.</summary>
+internal sealed class ObservedMetric(string name, string type, string help, Func<IEnumerable<(string Labels, double Value)>> read)
+    : MetricFamily(name)
 {
     internal override void Write(MetricWriter writer)
     {
-        if (read() is var (labels, value))
+        foreach (var (index, (labels, value)) in read().Index())
         {
-            writer.Header(Name, type, help);
+            if (index == 0)
+            {
+                writer.Header(Name, type, help);
+            }
+
             writer.Sample(Name, labels, value);
         }
     }

@@ -9,9 +9,12 @@ namespace Raft.Operator.Api;
 [Description("Desired state of the cluster.")]
 public sealed class RaftClusterSpec
 {
+    /// <summary>The largest supported number of members.</summary>
+    public const int ReplicasMax = 9;
+
     [Description("Number of voting members. Prefer odd numbers: 4 members tolerate no more failures than 3.")]
     [RangeMinimum(1)]
-    [RangeMaximum(9)]
+    [RangeMaximum(ReplicasMax)]
     [DefaultValue(3)]
     public int Replicas { get; set; } = 3;
 

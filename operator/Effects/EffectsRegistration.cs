@@ -20,6 +20,7 @@ internal static class EffectsRegistration
         .AddSingleton<KubernetesFeatureReader>()
         .AddSingleton<LiveObjects>()
         .AddSingleton<CachedObjects>()
+        .AddSingleton<IObjectReader>(provider => provider.GetRequiredService<CachedObjects>())
         .AddSingleton<PodReader>()
         .AddSingleton<MemberObserver>()
         .AddSingleton<IClusterObserver, ClusterObserver>()

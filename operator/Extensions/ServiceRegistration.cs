@@ -43,6 +43,7 @@ internal static class ServiceRegistration
             .AddSingleton<CacheService>()
             .AddHostedService(provider => provider.GetRequiredService<CacheService>())
             .AddSingleton(new ResyncPeriod(resyncPeriod))
+            .AddHostedService<DeletionNotifier<T>>()
             .AddSingleton<EntityTriggers<T>>()
             .AddHostedService(provider => provider.GetRequiredService<EntityTriggers<T>>());
         return builder.AddInformer<T>(new ObjectScope(builder.Settings.Namespace), entity => entity.Metadata.Name);
@@ -55,18 +56,20 @@ internal static class ServiceRegistration
     /// <param name="builder">The operator builder.</param>
     /// <param name="label">Name of the label.</param>
     /// <param name="metadataOnly">Whether to cache only the metadata.</param>
+    /// <param name="trim">Removes unused fields from an object before it is cached.</param>
     /// <param name="fallbackVersions">API versions to try, newest first, if the server does not serve the type's own version.</param>
     public static IOperatorBuilder AddOwnedCache<T>(
-        this IOperatorBuilder builder, string label, bool metadataOnly = false, params string[] fallbackVersions)
+        this IOperatorBuilder builder, string label, bool metadataOnly = false, Action<T>? trim = null, params string[] fallbackVersions)
         where T : IKubernetesObject<V1ObjectMeta> => builder.AddInformer<T>(
-            new ObjectScope(builder.Settings.Namespace, label, metadataOnly, fallbackVersions), owned => owned.GetLabel(label));
+            new ObjectScope(builder.Settings.Namespace, label, metadataOnly, fallbackVersions), owned => owned.GetLabel(label), trim);
 
-    private static IOperatorBuilder AddInformer<T>(this IOperatorBuilder builder, ObjectScope scope, Func<T, string?> getOwner)
+    private static IOperatorBuilder AddInformer<T>(
+        this IOperatorBuilder builder, ObjectScope scope, Func<T, string?> getOwner, Action<T>? trim = null)
         where T : IKubernetesObject<V1ObjectMeta>
     {
         builder.Services
             .AddSingleton(provider => new Informer<T>(
-                new ObjectSource<T>(provider.GetRequiredService<IKubernetes>(), scope),
+                new ObjectSource<T>(provider.GetRequiredService<IKubernetes>(), scope) { Trim = trim },
                 getOwner,
                 provider.GetRequiredService<TimeProvider>(),
                 provider.GetRequiredService<CacheMetrics>(),

@@ -13,6 +13,7 @@ WORKDIR /source
 COPY --from=projects /source/ ./
 RUN dotnet restore operator/Host -p:ForImage=true
 COPY datastore/Consensus/ datastore/Consensus/
+COPY datastore/Metrics/ datastore/Metrics/
 COPY datastore/Protocol/ datastore/Protocol/
 COPY operator/ operator/
 # Reset the timestamps, so that the layer digest depends only on the file contents.
@@ -24,6 +25,9 @@ ARG VERSION=dev
 LABEL org.opencontainers.image.title="raft-operator" org.opencontainers.image.version="${VERSION}"
 # Disables diagnostics sockets and dumps, because the root file system of a pod is read-only.
 ENV DOTNET_EnableDiagnostics=0
+# Limits the fragmentation of native memory, most of which belongs to TLS connections.
+# With this mmap threshold, the unused parts of their 16 KiB buffers do not become resident.
+ENV MALLOC_ARENA_MAX=1 MALLOC_MMAP_THRESHOLD_=16384 MALLOC_TOP_PAD_=0
 COPY --from=build /image/ /
 USER 65532:65532
 ENTRYPOINT ["/app/Raft.Operator.Host"]

@@ -1,14 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 
-using System.Diagnostics.Metrics;
 using k8s;
 using k8s.Models;
 using KubeOps.Abstractions.Builder;
 using KubeOps.Operator;
-using OpenTelemetry.Metrics;
+using Raft.Metrics;
 using Raft.Operator.Api;
 using Raft.Operator.Effects;
+using Raft.Operator.Effects.Certificates;
 using Raft.Operator.Effects.Members;
+using Raft.Operator.Effects.Observation;
 using Raft.Operator.Extensions;
 using Raft.Operator.Extensions.Caching;
 using Raft.Operator.Extensions.LeaderElection;
@@ -40,16 +41,16 @@ internal static class OperatorHost
         builder.WebHost.UseUrls(options.Listen.ToString().Replace("[::]", "*", StringComparison.Ordinal));
         // Allow enough time to cancel running reconciliations and release the lease.
         builder.Services.Configure<HostOptions>(host => host.ShutdownTimeout = TimeSpan.FromSeconds(20));
+        builder.Services.AddSingleton<MetricSet>();
         builder.Services.AddSingleton<ApiRequestCounter>();
         builder.Services.AddSingleton(provider => (createClient ?? CreateClient)([provider.GetRequiredService<ApiRequestCounter>()]));
         AddOperator(builder.Services, options);
-        builder.Services.AddOpenTelemetry().WithMetrics(metrics => metrics
-            .AddMeter(ClusterMetrics.MeterName, "System.Runtime", "System.Net.Http")
-            .AddPrometheusExporter());
 
         var application = builder.Build();
         application.MapHealth(application.Services.GetRequiredService<CacheService>());
-        application.MapPrometheusScrapingEndpoint("/metrics");
+        // Register the cluster metrics now, because a standby replica never creates a controller.
+        application.Services.GetRequiredService<ClusterMetrics>();
+        application.MapMetrics(application.Services.GetRequiredService<MetricSet>());
         var triggers = application.Services.GetRequiredService<EntityTriggers<RaftCluster>>();
         application.Services.GetRequiredService<LeaderWatches>().Changed += cluster => triggers.Enqueue(cluster);
         return application;
@@ -79,7 +80,7 @@ internal static class OperatorHost
         services.AddSingleton<VolumeGuard>();
         services.AddSingleton<RetryBackoff>();
         services.AddSingleton(provider => new ClusterMetrics(
-            provider.GetRequiredService<IMeterFactory>(), () => provider.GetRequiredService<Leadership>().IsHeld));
+            provider.GetRequiredService<MetricSet>(), () => provider.GetRequiredService<Leadership>().IsHeld));
         services.AddSingleton(options);
         services.AddSingleton<RolloutLimiter>();
         services
@@ -99,11 +100,11 @@ internal static class OperatorHost
             .AddFinalizer<RaftClusterFinalizer, RaftCluster>(RaftClusterFinalizer.Identifier)
             .AddEntityCache<RaftCluster>(options.Resync)
             .AddOwnedCache<V1StatefulSet>(Labels.Cluster)
-            .AddOwnedCache<V1Pod>(Labels.Cluster)
+            .AddOwnedCache<V1Pod>(Labels.Cluster, trim: PodReader.Trim)
             .AddOwnedCache<V1PersistentVolumeClaim>(Labels.Cluster)
             .AddOwnedCache<V1Service>(Labels.Cluster)
             .AddOwnedCache<V1ServiceAccount>(Labels.Cluster)
-            .AddOwnedCache<V1Secret>(Labels.Cluster, metadataOnly: true)
+            .AddOwnedCache<V1Secret>(Labels.Cluster, metadataOnly: true, trim: SecretStore.Trim)
             .AddOwnedCache<V1PodDisruptionBudget>(Labels.Cluster, fallbackVersions: "v1beta1");
     }
 

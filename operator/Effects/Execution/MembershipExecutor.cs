@@ -16,7 +16,11 @@ namespace Raft.Operator.Effects.Execution;
 /// Changes the membership, transfers leadership and disarms alarms. Membership changes are idempotent because they read the member list
 /// first: if the response to an earlier attempt was lost, the list shows that the change has already been made.
 /// </summary>
-internal sealed class MembershipExecutor(MemberClients clients, MemberObserver observer, PodReader podReader)
+/// <remarks>
+/// Pod addresses come from the cache. A stale address can only make a request fail: the member list is accepted only with the right
+/// cluster ID, and a leadership transfer names its target by member ID.
+/// </remarks>
+internal sealed class MembershipExecutor(MemberClients clients, MemberObserver observer, PodReader podReader, IObjectReader objects)
 {
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(10);
 
@@ -46,7 +50,8 @@ internal sealed class MembershipExecutor(MemberClients clients, MemberObserver o
         }
 
         var credentials = await clients.ReadCredentialsAsync(cluster, cancellationToken).ConfigureAwait(false);
-        await clients.GetOrCreate(cluster, step.Pod, address, credentials).Bootstrap.InitializeAsync(
+        using var client = MemberClients.CreateForPeerPort(cluster, step.Pod, address, credentials);
+        await client.Bootstrap.InitializeAsync(
             request, deadline: DateTime.UtcNow + RequestTimeout, cancellationToken: cancellationToken).ConfigureAwait(false);
     }
 
@@ -93,7 +98,7 @@ internal sealed class MembershipExecutor(MemberClients clients, MemberObserver o
     public async Task MoveLeaderAsync(RaftCluster cluster, Step.MoveLeader step, CancellationToken cancellationToken)
     {
         var credentials = await clients.ReadCredentialsAsync(cluster, cancellationToken).ConfigureAwait(false);
-        var pods = await podReader.ReadAsync(ClusterNames.Of(cluster), cancellationToken).ConfigureAwait(false);
+        var pods = await podReader.ReadAsync(ClusterNames.Of(cluster), objects, cancellationToken).ConfigureAwait(false);
         if (pods.FirstOrDefault(pod => pod.Name == step.FromPod)?.Ip is not { } address)
             throw new StepRejectedException($"pod {step.FromPod} has no IP address");
         await clients.GetOrCreate(cluster, step.FromPod, address, credentials).Maintenance.MoveLeaderAsync(
@@ -130,7 +135,7 @@ internal sealed class MembershipExecutor(MemberClients clients, MemberObserver o
         RaftCluster cluster, CancellationToken cancellationToken)
     {
         var credentials = await clients.ReadCredentialsAsync(cluster, cancellationToken).ConfigureAwait(false);
-        var pods = await podReader.ReadAsync(ClusterNames.Of(cluster), cancellationToken).ConfigureAwait(false);
+        var pods = await podReader.ReadAsync(ClusterNames.Of(cluster), objects, cancellationToken).ConfigureAwait(false);
         var problem = "no pod has an IP address";
         var candidates = pods.Where(pod => pod is { Ip: not null, Terminating: false });
         foreach (var pod in candidates.OrderByDescending(pod => pod.Ready).ThenBy(pod => pod.Ordinal))

@@ -27,24 +27,16 @@ internal sealed class LeaderWatches(TimeProvider time) : IDisposable
 
     private sealed class Watch(MemberClient leader)
     {
-        private volatile bool _isUnsupported;
-
         public MemberClient Leader => leader;
 
         public CancellationTokenSource Stop { get; } = new();
-
-        public bool IsUnsupported
-        {
-            get => _isUnsupported;
-            set => _isUnsupported = value;
-        }
     }
 
     /// <summary>Raised when the state of a cluster may have changed.</summary>
     public event Action<ObjectKey>? Changed;
 
-    /// <summary>Whether the cluster has an active status stream.</summary>
-    public bool IsActive(ObjectKey cluster) => _watches.TryGetValue(cluster, out var watch) && !watch.IsUnsupported;
+    /// <summary>Returns the connection that carries the cluster's status stream, or null if no stream is open.</summary>
+    public MemberClient? FindConnection(ObjectKey cluster) => _watches.GetValueOrDefault(cluster)?.Leader;
 
     /// <summary>Opens a status stream to the given leader, unless one is already open.</summary>
     public void Start(ObjectKey cluster, MemberClient leader)
@@ -71,7 +63,6 @@ internal sealed class LeaderWatches(TimeProvider time) : IDisposable
 
     private async Task RunAsync(ObjectKey cluster, Watch watch)
     {
-        watch.Leader.HasStream = true;
         try
         {
             using var stream = watch.Leader.Status.Watch(new WatchStatusRequest(), cancellationToken: watch.Stop.Token);
@@ -84,18 +75,9 @@ internal sealed class LeaderWatches(TimeProvider time) : IDisposable
                 previous = current;
             }
         }
-        catch (RpcException error) when (error.StatusCode == StatusCode.Unimplemented)
-        {
-            watch.IsUnsupported = true;
-            return;
-        }
         catch (Exception error) when (error is RpcException or TimeoutException or ObjectDisposedException or HttpRequestException or IOException)
         {
             // Ignore the error; the next observation determines whether the member is reachable.
-        }
-        finally
-        {
-            watch.Leader.HasStream = false;
         }
 
         if (watch.Stop.IsCancellationRequested)

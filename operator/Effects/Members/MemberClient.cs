@@ -3,57 +3,32 @@
 using System.Net.Security;
 using System.Net.Sockets;
 using Grpc.Net.Client;
-using Raft.Operator.Planning;
 
 namespace Raft.Operator.Effects.Members;
 
-/// <summary>The connections to a member's client port and peer port. <see cref="Bootstrap"/> is served only on the peer port.</summary>
-internal sealed class MemberClient : IDisposable
+/// <summary>A connection to one port of a member. It is established by the first call.</summary>
+/// <param name="host">DNS name in the member's certificates.</param>
+/// <param name="address">
+/// IP address of the pod. The channel does not resolve <paramref name="host"/>, because a new pod's DNS record may not exist yet.
+/// </param>
+/// <param name="port">The client port or the peer port.</param>
+/// <param name="credentials">Credentials for this port, or null if the cluster does not use TLS.</param>
+internal sealed class MemberClient(string host, string address, int port, TlsCredentials? credentials) : IDisposable
 {
-    private readonly GrpcChannel _clientPort;
-    private readonly GrpcChannel _peerPort;
-    private volatile bool _hasStream;
+    private readonly GrpcChannel _channel = CreateChannel(host, address, port, credentials);
 
-    /// <summary>Creates the channels. They connect on their first call.</summary>
-    /// <param name="host">DNS name in the member's certificates.</param>
-    /// <param name="address">
-    /// IP address of the pod. The channels do not resolve <paramref name="host"/>, because a new pod's DNS record may not exist yet.
-    /// </param>
-    /// <param name="credentials">Credentials for both ports, or null if the cluster does not use TLS.</param>
-    public MemberClient(string host, string address, MemberCredentials? credentials)
-    {
-        _clientPort = CreateChannel(host, address, ClusterNames.ClientPort, credentials?.Client);
-        _peerPort = CreateChannel(host, address, ClusterNames.PeerPort, credentials?.Peer);
-        Bootstrap = new(_peerPort);
-        Cluster = new(_clientPort);
-        Maintenance = new(_clientPort);
-        Status = new(_clientPort);
-    }
+    public string Address { get; } = address;
 
-    /// <summary>Reads and sets the identity of the member.</summary>
-    public Protocol.V1.Bootstrap.BootstrapClient Bootstrap { get; }
+    /// <summary>Reads and sets the member's identity. This is the only service that requires the peer port.</summary>
+    public Protocol.V1.Bootstrap.BootstrapClient Bootstrap => new(_channel);
 
-    /// <summary>Reads and changes the membership of the cluster.</summary>
-    public Protocol.Etcd.Cluster.ClusterClient Cluster { get; }
+    public Protocol.Etcd.Cluster.ClusterClient Cluster => new(_channel);
 
-    /// <summary>Reports the identity and the state of the member.</summary>
-    public Protocol.V1.MemberStatus.MemberStatusClient Status { get; }
+    public Protocol.V1.MemberStatus.MemberStatusClient Status => new(_channel);
 
-    /// <summary>Transfers leadership and disarms alarms.</summary>
-    public Protocol.Etcd.Maintenance.MaintenanceClient Maintenance { get; }
+    public Protocol.Etcd.Maintenance.MaintenanceClient Maintenance => new(_channel);
 
-    /// <summary>Whether <see cref="LeaderWatches"/> has a stream open on this connection.</summary>
-    public bool HasStream
-    {
-        get => _hasStream;
-        set => _hasStream = value;
-    }
-
-    public void Dispose()
-    {
-        _clientPort.Dispose();
-        _peerPort.Dispose();
-    }
+    public void Dispose() => _channel.Dispose();
 
     private static GrpcChannel CreateChannel(string host, string address, int port, TlsCredentials? credentials)
     {
@@ -62,12 +37,16 @@ internal sealed class MemberClient : IDisposable
             ConnectTimeout = TimeSpan.FromSeconds(2),
             // Close idle connections early: there can be 1,000 clusters, and a settled cluster is queried only every few minutes.
             PooledConnectionIdleTimeout = TimeSpan.FromSeconds(15),
+            UseProxy = false,
+            UseCookies = false,
             ConnectCallback = (_, token) => ConnectAsync(address, port, token),
         };
         if (credentials is not null)
             handler.SslOptions = new SslClientAuthenticationOptions
             {
                 ClientCertificateContext = credentials.Certificate,
+                // Session resumption would keep a native TLS context per client certificate for the lifetime of the process.
+                AllowTlsResume = false,
                 CertificateChainPolicy = credentials.CreateChainPolicy(),
             };
         return GrpcChannel.ForAddress(

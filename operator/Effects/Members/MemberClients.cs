@@ -3,29 +3,16 @@
 using System.Collections.Concurrent;
 using Raft.Operator.Api;
 using Raft.Operator.Effects.Certificates;
+using Raft.Operator.Extensions.Caching;
 using Raft.Operator.Planning;
 using Raft.Operator.Planning.Certificates;
 
 namespace Raft.Operator.Effects.Members;
 
-/// <summary>Pools the connections to members across reconciliations, and closes those that have been idle for a minute.</summary>
-internal sealed class MemberClients(SecretStore secrets, TimeProvider time) : IDisposable
+/// <summary>Pools the connections to the members' client ports across reconciliations.</summary>
+internal sealed class MemberClients(SecretStore secrets) : IDisposable
 {
-    private static readonly TimeSpan IdleTimeout = TimeSpan.FromMinutes(1);
-    private static readonly TimeSpan CleanupInterval = TimeSpan.FromSeconds(10);
-
-    private readonly ConcurrentDictionary<ClientKey, PooledClient> _clients = new();
-    private readonly ConcurrentDictionary<string, WeakReference<MemberCredentials>> _credentials = new(StringComparer.Ordinal);
-    private DateTimeOffset _nextCleanup;
-
-    // The key includes the address and the credentials, because a change to either requires a new connection.
-    private sealed record ClientKey(string Namespace, string Pod, string Address, string? CredentialsDigest);
-
-    private sealed class PooledClient(MemberClient client)
-    {
-        public MemberClient Client => client;
-        public DateTimeOffset LastUsed { get; set; }
-    }
+    private readonly ConcurrentDictionary<ObjectKey, ClusterConnections> _clusters = new();
 
     /// <summary>Reads the Secrets that the operator uses to authenticate to a cluster's members.</summary>
     /// <exception cref="StepRejectedException">A Secret is missing or incomplete.</exception>
@@ -50,54 +37,63 @@ internal sealed class MemberClients(SecretStore secrets, TimeProvider time) : ID
         }
     }
 
-    /// <summary>Returns the connections to the member on a pod.</summary>
-    public MemberClient GetOrCreate(RaftCluster cluster, string pod, string address, CredentialSecrets credentials)
+    /// <summary>Returns the pooled connection to the client port of a pod.</summary>
+    public MemberClient GetOrCreate(RaftCluster cluster, string pod, string address, CredentialSecrets credentials) => _clusters
+        .GetOrAdd(ObjectKey.Of(cluster), _ => new ClusterConnections())
+        .GetOrCreate(ClusterNames.Of(cluster).Host(pod), address, credentials);
+
+    /// <summary>Creates a connection to the peer port of a pod. It is not pooled, because each member is initialized only once.</summary>
+    public static MemberClient CreateForPeerPort(RaftCluster cluster, string pod, string address, CredentialSecrets credentials) =>
+        new(ClusterNames.Of(cluster).Host(pod), address, ClusterNames.PeerPort, TlsCredentials.Parse(credentials.Peer));
+
+    /// <summary>Closes all connections to a cluster's members, optionally keeping one open.</summary>
+    public void Close(ObjectKey cluster, MemberClient? keep = null)
     {
-        CloseIdleClients();
-        var names = ClusterNames.Of(cluster);
-        var pooled = _clients.GetOrAdd(
-            new ClientKey(names.Namespace, pod, address, credentials.Digest),
-            _ => new PooledClient(new MemberClient(names.Host(pod), address, Parse(credentials))));
-        pooled.LastUsed = time.GetUtcNow();
-        return pooled.Client;
+        if (keep is null ? _clusters.TryRemove(cluster, out var connections) : _clusters.TryGetValue(cluster, out connections))
+            connections.Close(keep);
     }
 
     public void Dispose()
     {
-        foreach (var pooled in _clients.Values)
-            pooled.Client.Dispose();
+        foreach (var cluster in _clusters.Keys)
+            Close(cluster);
     }
 
-    /// <summary>Parses the credentials. Parsing is slow, so the result is cached and shared by all connections to a cluster.</summary>
-    private MemberCredentials? Parse(CredentialSecrets secrets)
+    /// <summary>The connections to one cluster. They share their credentials, because parsing certificates is slow.</summary>
+    private sealed class ClusterConnections
     {
-        if (secrets.Digest is not { } digest)
-            return null;
-        if (_credentials.TryGetValue(digest, out var reference) && reference.TryGetTarget(out var known))
-            return known;
-        var parsed = secrets.Parse()!;
-        _credentials[digest] = new WeakReference<MemberCredentials>(parsed);
-        return parsed;
-    }
+        private readonly Lock _lock = new();
+        private readonly Dictionary<string, MemberClient> _byHost = [];
+        private CredentialSecrets _secrets = CredentialSecrets.None;
+        private TlsCredentials? _credentials;
 
-    private void CloseIdleClients()
-    {
-        var now = time.GetUtcNow();
-        if (now < _nextCleanup)
-            return;
-        _nextCleanup = now + CleanupInterval;
-        foreach (var (key, pooled) in _clients)
+        public MemberClient GetOrCreate(string host, string address, CredentialSecrets secrets)
         {
-            // Another thread may have just added the client and not set LastUsed yet.
-            var isNew = pooled.LastUsed == default;
-            if (!isNew && !pooled.Client.HasStream && now - pooled.LastUsed > IdleTimeout && _clients.TryRemove(key, out var removed))
-                removed.Client.Dispose();
+            lock (_lock)
+            {
+                if (!secrets.HasSameClientCredentials(_secrets))
+                {
+                    (_credentials, _secrets) = (TlsCredentials.Parse(secrets.Client), secrets);
+                    Close(keep: null);
+                }
+
+                if (_byHost.TryGetValue(host, out var client) && client.Address == address)
+                    return client;
+                client?.Dispose();
+                return _byHost[host] = new MemberClient(host, address, ClusterNames.ClientPort, _credentials);
+            }
         }
 
-        foreach (var (digest, reference) in _credentials)
+        public void Close(MemberClient? keep)
         {
-            if (!reference.TryGetTarget(out _))
-                _credentials.TryRemove(digest, out _);
+            lock (_lock)
+            {
+                foreach (var (host, client) in _byHost.Where(entry => entry.Value != keep).ToList())
+                {
+                    _byHost.Remove(host);
+                    client.Dispose();
+                }
+            }
         }
     }
 }

@@ -8,47 +8,30 @@ using System.Text;
 namespace Raft.Operator.Effects.Members;
 
 /// <summary>The raw Secret data for connecting to one cluster. It is parsed only when a new connection needs it.</summary>
-internal sealed class CredentialSecrets
+/// <param name="Client">The operator's own certificate, for the client port. Null if TLS is disabled.</param>
+/// <param name="Peer">The certificate that the members themselves use, for the peer port. Null if TLS is disabled.</param>
+internal sealed record CredentialSecrets(IDictionary<string, byte[]>? Client, IDictionary<string, byte[]>? Peer)
 {
     /// <summary>Keys that each Secret must contain.</summary>
     public static readonly string[] Keys = ["tls.crt", "tls.key", "ca.crt"];
 
     /// <summary>Credentials of a cluster without TLS.</summary>
-    public static readonly CredentialSecrets None = new();
+    public static readonly CredentialSecrets None = new(null, null);
 
-    private readonly IDictionary<string, byte[]>? _client;
-    private readonly IDictionary<string, byte[]>? _peer;
-
-    /// <summary>Stores the Secret data for the client port and the peer port.</summary>
-    public CredentialSecrets(IDictionary<string, byte[]> client, IDictionary<string, byte[]> peer)
-    {
-        (_client, _peer) = (client, peer);
-        Digest = Convert.ToHexString(SHA256.HashData([.. new[] { client, peer }.SelectMany(data => Keys.SelectMany(key => data[key]))]));
-    }
-
-    private CredentialSecrets()
-    {
-    }
-
-    /// <summary>The SHA-256 digest of all certificates and keys, or null if TLS is disabled.</summary>
-    public string? Digest { get; }
-
-    /// <summary>Parses the certificates. Returns null if TLS is disabled.</summary>
-    /// <exception cref="CryptographicException">A certificate or key is invalid.</exception>
-    public MemberCredentials? Parse() =>
-        _client is null || _peer is null ? null : new MemberCredentials(TlsCredentials.Parse(_client), TlsCredentials.Parse(_peer));
+    public bool HasSameClientCredentials(CredentialSecrets other) => Client is null || other.Client is null
+        ? Client == other.Client
+        : Keys.All(key => Client[key].AsSpan().SequenceEqual(other.Client[key]));
 }
-
-/// <summary>The operator's credentials for the client port and the peer port.</summary>
-/// <param name="Client">The operator's own certificate, for the client port.</param>
-/// <param name="Peer">The certificate that the members themselves use, for the peer port.</param>
-internal sealed record MemberCredentials(TlsCredentials Client, TlsCredentials Peer);
 
 /// <summary>A client certificate with its key and intermediate certificates, and the CAs that may sign the server's certificate.</summary>
 internal sealed record TlsCredentials(SslStreamCertificateContext Certificate, X509Certificate2Collection Authorities)
 {
-    public static TlsCredentials Parse(IDictionary<string, byte[]> data)
+    /// <summary>Parses the data of a Secret. Returns null if <paramref name="data"/> is null, which means that TLS is disabled.</summary>
+    /// <exception cref="CryptographicException">A certificate or key is invalid.</exception>
+    public static TlsCredentials? Parse(IDictionary<string, byte[]>? data)
     {
+        if (data is null)
+            return null;
         var chain = Encoding.UTF8.GetString(data["tls.crt"]);
         var certificate = X509Certificate2.CreateFromPem(chain, Encoding.UTF8.GetString(data["tls.key"]));
         // Windows and macOS cannot use an ephemeral key loaded from PEM for TLS. Work around this with a (slow) PKCS#12 round trip.
@@ -60,6 +43,7 @@ internal sealed record TlsCredentials(SslStreamCertificateContext Certificate, X
 
         var intermediates = new X509Certificate2Collection();
         intermediates.ImportFromPem(chain);
+        intermediates[0].Dispose();
         intermediates.RemoveAt(0);
         var authorities = new X509Certificate2Collection();
         authorities.ImportFromPem(Encoding.UTF8.GetString(data["ca.crt"]));

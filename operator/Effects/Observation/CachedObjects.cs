@@ -15,12 +15,16 @@ internal sealed class CachedObjects(IEnumerable<IInformer> informers, LiveObject
 {
     private readonly Dictionary<Type, IInformer> _informers = informers.ToDictionary(informer => informer.ObjectType);
 
-    public Task<IEnumerable<T>> ListAsync<T>(ClusterNames names, CancellationToken cancellationToken)
+    public Task<IEnumerable<T>> ListAsync<T>(ClusterNames names, Func<int, string> getName, CancellationToken cancellationToken)
         where T : IKubernetesObject<V1ObjectMeta> => Task.FromResult(CacheOf<T>().List(new ObjectKey(names.Namespace, names.Cluster)));
 
     public async Task<T?> GetAsync<T>(ClusterNames names, string name, CancellationToken cancellationToken)
         where T : IKubernetesObject<V1ObjectMeta> => CacheOf<T>().Get(new ObjectKey(names.Namespace, names.Cluster), name)
         ?? await live.GetAsync<T>(names, name, cancellationToken).ConfigureAwait(false);
+
+    public bool Contains<T>(ClusterNames names, string name)
+        where T : IKubernetesObject<V1ObjectMeta> =>
+        CacheOf<T>().GetVersion(new ObjectKey(names.Namespace, names.Cluster), name) is not null;
 
     private ObjectCache<T> CacheOf<T>()
         where T : IKubernetesObject<V1ObjectMeta> => ((Informer<T>)_informers[typeof(T)]).Cache;

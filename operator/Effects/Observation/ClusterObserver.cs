@@ -29,43 +29,53 @@ internal sealed class ClusterObserver(
     KubernetesFeatureReader featureReader,
     PodReader podReader,
     MemberObserver memberObserver,
+    MemberClients clients,
     LeaderWatches leaderWatches) : IClusterObserver
 {
-    public async Task<ClusterObservation?> ObserveAsync(RaftCluster cluster, CancellationToken cancellationToken)
+    /// <summary>How long a reconciliation waits for a watch event before it frees its worker for other clusters.</summary>
+    private static readonly TimeSpan CacheTimeout = TimeSpan.FromMilliseconds(500);
+
+    public async Task<ClusterObservation?> ObserveAsync(
+        RaftCluster cluster, ClusterObservation? previous, CancellationToken cancellationToken)
     {
         await caches.Synchronized.WaitAsync(cancellationToken).ConfigureAwait(false);
         return await expectations.AreFulfilledAsync(ObjectKey.Of(cluster), cancellationToken).ConfigureAwait(false)
-            ? await ObserveAsync(cluster, cached, cancellationToken).ConfigureAwait(false)
+            ? await ObserveAsync(cluster, cached, previous, cancellationToken).ConfigureAwait(false)
             : null;
     }
 
     public Task<ClusterObservation> ObserveLiveAsync(RaftCluster cluster, CancellationToken cancellationToken) =>
-        ObserveAsync(cluster, live, cancellationToken);
+        ObserveAsync(cluster, live, previous: null, cancellationToken);
 
-    public bool IsOutdated(RaftCluster cluster) => expectations.ArePending(ObjectKey.Of(cluster));
+    public Task<bool> WaitForCachesAsync(RaftCluster cluster, CancellationToken cancellationToken) =>
+        expectations.WaitAsync(ObjectKey.Of(cluster), CacheTimeout, cancellationToken);
 
-    public bool IsWatched(RaftCluster cluster) => leaderWatches.IsActive(ObjectKey.Of(cluster));
+    public bool IsWatched(RaftCluster cluster) => leaderWatches.FindConnection(ObjectKey.Of(cluster)) is not null;
+
+    public void CloseIdleConnections(RaftCluster cluster) =>
+        clients.Close(ObjectKey.Of(cluster), keep: leaderWatches.FindConnection(ObjectKey.Of(cluster)));
 
     public void Forget(RaftCluster cluster)
     {
         leaderWatches.Stop(ObjectKey.Of(cluster));
+        clients.Close(ObjectKey.Of(cluster));
         expectations.Forget(ObjectKey.Of(cluster));
         secrets.Forget(cluster);
     }
 
-    private async Task<ClusterObservation> ObserveAsync(RaftCluster cluster, IObjectReader objects, CancellationToken cancellationToken)
+    private async Task<ClusterObservation> ObserveAsync(
+        RaftCluster cluster, IObjectReader objects, ClusterObservation? previous, CancellationToken cancellationToken)
     {
         var names = ClusterNames.Of(cluster);
         var features = await featureReader.ReadAsync(cancellationToken).ConfigureAwait(false);
 
         // Read the pods before the PVCs. Otherwise, a new pod's PVC could be missing from the result and appear to have been deleted.
-        var pods = await podReader.ConvertAsync(
-            await objects.ListAsync<V1Pod>(names, cancellationToken).ConfigureAwait(false), names, cancellationToken).ConfigureAwait(false);
+        var pods = await podReader.ReadAsync(names, objects, cancellationToken).ConfigureAwait(false);
         var observingMembers = memberObserver.ObserveAsync(cluster, pods, cancellationToken);
-        var readingStatefulSet = objects.GetAsync<V1StatefulSet>(names, names.StatefulSet, cancellationToken);
+        var readingStatefulSet = GetAsync<V1StatefulSet>(names, names.StatefulSet, objects, previous, cancellationToken);
         var readingVolumes = ReadVolumesAsync(cluster, names, objects, cancellationToken);
-        var readingObjects = ReadObjectsAsync(names, objects, cancellationToken);
-        var readingSecrets = ReadSecretsAsync(cluster, cancellationToken);
+        var readingObjects = ReadObjectsAsync(names, objects, previous, cancellationToken);
+        var readingSecrets = ReadSecretsAsync(cluster, previous, cancellationToken);
         await Task.WhenAll(observingMembers, readingStatefulSet, readingVolumes, readingObjects, readingSecrets).ConfigureAwait(false);
 
         var (members, probes) = await observingMembers.ConfigureAwait(false);
@@ -86,7 +96,7 @@ internal sealed class ClusterObserver(
     private async Task<ImmutableArray<VolumeView>> ReadVolumesAsync(
         RaftCluster cluster, ClusterNames names, IObjectReader objects, CancellationToken cancellationToken)
     {
-        var claims = await objects.ListAsync<V1PersistentVolumeClaim>(names, cancellationToken).ConfigureAwait(false);
+        var claims = await objects.ListAsync<V1PersistentVolumeClaim>(names, names.Claim, cancellationToken).ConfigureAwait(false);
         var desiredSize = SpecValidator.Validate(cluster).Count == 0 ? new ResourceQuantity(cluster.Spec.Storage.Size).ToDecimal() : 0;
         var volumes = ImmutableArray.CreateBuilder<VolumeView>();
         foreach (var volume in claims.Select(claim => VolumeView.From(claim, names)).OfType<VolumeView>())
@@ -116,13 +126,13 @@ internal sealed class ClusterObserver(
         }
     }
 
-    private static async Task<ImmutableArray<IKubernetesObject<V1ObjectMeta>>> ReadObjectsAsync(
-        ClusterNames names, IObjectReader objects, CancellationToken cancellationToken)
+    private async Task<ImmutableArray<IKubernetesObject<V1ObjectMeta>>> ReadObjectsAsync(
+        ClusterNames names, IObjectReader objects, ClusterObservation? previous, CancellationToken cancellationToken)
     {
-        var account = objects.GetAsync<V1ServiceAccount>(names, names.Cluster, cancellationToken);
-        var peers = objects.GetAsync<V1Service>(names, names.PeerService, cancellationToken);
-        var client = objects.GetAsync<V1Service>(names, names.ClientService, cancellationToken);
-        var budget = objects.GetAsync<V1PodDisruptionBudget>(names, names.Cluster, cancellationToken);
+        var account = GetAsync<V1ServiceAccount>(names, names.Cluster, objects, previous, cancellationToken);
+        var peers = GetAsync<V1Service>(names, names.PeerService, objects, previous, cancellationToken);
+        var client = GetAsync<V1Service>(names, names.ClientService, objects, previous, cancellationToken);
+        var budget = GetAsync<V1PodDisruptionBudget>(names, names.Cluster, objects, previous, cancellationToken);
         await Task.WhenAll(account, peers, client, budget).ConfigureAwait(false);
         IKubernetesObject<V1ObjectMeta>?[] found =
         [
@@ -132,14 +142,33 @@ internal sealed class ClusterObserver(
         return [.. found.OfType<IKubernetesObject<V1ObjectMeta>>()];
     }
 
-    private async Task<ImmutableArray<SecretView>> ReadSecretsAsync(RaftCluster cluster, CancellationToken cancellationToken)
+    private async Task<ImmutableArray<SecretView>> ReadSecretsAsync(
+        RaftCluster cluster, ClusterObservation? previous, CancellationToken cancellationToken)
     {
         if (!cluster.Spec.Tls.Enabled)
             return [];
-        var stored = await Task.WhenAll(
-            CertificateNames.Of(cluster).All.Select(name => secrets.ReadAsync(cluster, name, cancellationToken))).ConfigureAwait(false);
+        var stored = await Task.WhenAll(CertificateNames.Of(cluster).All
+            .Where(name => MayExist<V1Secret>(ClusterNames.Of(cluster), name, previous))
+            .Select(name => secrets.ReadAsync(cluster, name, cancellationToken))).ConfigureAwait(false);
         return [.. stored.OfType<StoredSecret>().Select(secret => secret.View)];
     }
+
+    private async Task<T?> GetAsync<T>(
+        ClusterNames names, string name, IObjectReader objects, ClusterObservation? previous, CancellationToken cancellationToken)
+        where T : IKubernetesObject<V1ObjectMeta> =>
+        MayExist<T>(names, name, previous) ? await objects.GetAsync<T>(names, name, cancellationToken).ConfigureAwait(false) : default;
+
+    /// <summary>
+    /// Returns false if the object is not cached and the previous observation has just confirmed that it does not exist. Skipping the
+    /// lookup is safe, because the step that creates an object fails if the name has been taken in the meantime.
+    /// </summary>
+    private bool MayExist<T>(ClusterNames names, string name, ClusterObservation? previous)
+        where T : IKubernetesObject<V1ObjectMeta> =>
+        previous is null
+        || cached.Contains<T>(names, name)
+        || previous.StatefulSet is T
+        || previous.Objects.Any(existing => existing is T && existing.Metadata.Name == name)
+        || previous.Secrets.Any(secret => secret.Name == name);
 
     /// <summary>Creates a random non-zero ID.</summary>
     private static ulong CreateId()

@@ -11,7 +11,12 @@ internal interface IClusterObserver
     /// Reads a cluster's Kubernetes objects from the caches and queries its members. Returns null if the caches do not yet reflect all of
     /// the operator's writes; the pending watch event then triggers another reconciliation.
     /// </summary>
-    Task<ClusterObservation?> ObserveAsync(RaftCluster cluster, CancellationToken cancellationToken);
+    /// <param name="cluster">The cluster.</param>
+    /// <param name="previous">
+    /// The previous observation in the same reconciliation, if any. Objects that did not exist then are not looked up live again.
+    /// </param>
+    /// <param name="cancellationToken">Cancels the requests.</param>
+    Task<ClusterObservation?> ObserveAsync(RaftCluster cluster, ClusterObservation? previous, CancellationToken cancellationToken);
 
     /// <summary>
     /// Observes the cluster by reading its objects directly from the API server. Throws if the API server is unreachable, whereas
@@ -19,10 +24,11 @@ internal interface IClusterObserver
     /// </summary>
     Task<ClusterObservation> ObserveLiveAsync(RaftCluster cluster, CancellationToken cancellationToken);
 
-    /// <summary>
-    /// Whether the caches lag behind the operator's own writes. If so, the pending watch event will trigger a reconciliation.
-    /// </summary>
-    bool IsOutdated(RaftCluster cluster);
+    /// <summary>Waits briefly for the caches to reflect the operator's own writes. Returns false if they still lag behind.</summary>
+    Task<bool> WaitForCachesAsync(RaftCluster cluster, CancellationToken cancellationToken);
+
+    /// <summary>Closes the connections to a cluster's members, except the one that carries the leader's status stream.</summary>
+    void CloseIdleConnections(RaftCluster cluster);
 
     /// <summary>Whether member state changes trigger a reconciliation. If not, the operator has to poll the members.</summary>
     bool IsWatched(RaftCluster cluster);

@@ -9,8 +9,11 @@ namespace Raft.Operator.Effects.Observation;
 /// <summary>Reads the Kubernetes objects of a cluster.</summary>
 internal interface IObjectReader
 {
-    /// <summary>Returns the objects of a type that have the cluster labels.</summary>
-    Task<IEnumerable<T>> ListAsync<T>(ClusterNames names, CancellationToken cancellationToken)
+    /// <summary>Returns the cluster's pods or PVCs.</summary>
+    /// <param name="names">The cluster.</param>
+    /// <param name="getName">Returns the object name for an ordinal.</param>
+    /// <param name="cancellationToken">Cancels the requests.</param>
+    Task<IEnumerable<T>> ListAsync<T>(ClusterNames names, Func<int, string> getName, CancellationToken cancellationToken)
         where T : IKubernetesObject<V1ObjectMeta>;
 
     /// <summary>Returns the named object, or null if it does not exist. The cluster does not necessarily own it.</summary>

@@ -5,6 +5,7 @@ using k8s;
 using k8s.Autorest;
 using k8s.Models;
 using KubeOps.KubernetesClient;
+using Raft.Operator.Api;
 using Raft.Operator.Planning;
 
 namespace Raft.Operator.Effects.Observation;
@@ -12,9 +13,25 @@ namespace Raft.Operator.Effects.Observation;
 /// <summary>Reads objects from the API server.</summary>
 internal sealed class LiveObjects(IKubernetesClient kubernetes, KubernetesFeatureReader featureReader) : IObjectReader
 {
-    public async Task<IEnumerable<T>> ListAsync<T>(ClusterNames names, CancellationToken cancellationToken)
-        where T : IKubernetesObject<V1ObjectMeta> =>
-        await kubernetes.ListAsync<T>(names.Namespace, Labels.SelectorText(names), cancellationToken: cancellationToken).ConfigureAwait(false);
+    /// <remarks>
+    /// Reads the objects by name. To serve a consistent list with a label selector, the API server would scan the whole namespace, so the
+    /// total cost would grow quadratically with the number of clusters.
+    /// </remarks>
+    public async Task<IEnumerable<T>> ListAsync<T>(ClusterNames names, Func<int, string> getName, CancellationToken cancellationToken)
+        where T : IKubernetesObject<V1ObjectMeta>
+    {
+        var objects = await Task.WhenAll(Enumerable.Range(0, RaftClusterSpec.ReplicasMax)
+            .Select(ordinal => GetAsync<T>(names, getName(ordinal), cancellationToken))).ConfigureAwait(false);
+        // The last ordinal is in use, so a user may have scaled the StatefulSet beyond it.
+        if (objects[^1] is not null)
+        {
+            return await kubernetes.ListAsync<T>(names.Namespace, Labels.SelectorText(names), cancellationToken: cancellationToken)
+                .ConfigureAwait(false);
+        }
+
+        var selector = Labels.Selector(names);
+        return objects.OfType<T>().Where(found => selector.All(label => found.GetLabel(label.Key) == label.Value));
+    }
 
     public async Task<T?> GetAsync<T>(ClusterNames names, string name, CancellationToken cancellationToken)
         where T : IKubernetesObject<V1ObjectMeta>

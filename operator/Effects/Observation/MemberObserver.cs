@@ -23,6 +23,9 @@ internal sealed class MemberObserver(MemberClients clients, LeaderWatches leader
     /// <summary>Timeout for each request. A member that does not respond in time counts as unreachable in this observation.</summary>
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(2);
 
+    /// <summary>How long to wait for the first pod's member list before also sending the request to the other pods.</summary>
+    private static readonly TimeSpan HedgingDelay = TimeSpan.FromMilliseconds(500);
+
     /// <summary>Observes the members on all pods that have an IP address.</summary>
     public async Task<(MemberList Members, ImmutableDictionary<string, MemberProbe> Probes)> ObserveAsync(
         RaftCluster cluster, IReadOnlyCollection<PodView> pods, CancellationToken cancellationToken)
@@ -55,16 +58,26 @@ internal sealed class MemberObserver(MemberClients clients, LeaderWatches leader
         return (members, probes.ToImmutableDictionary(probe => probe.Name, probe => probe.Probe));
     }
 
-    /// <summary>Sends a linearizable read of the member list to all pods, and returns the first successful response.</summary>
+    /// <summary>Reads the member list with a hedged linearizable request, and returns the first successful response.</summary>
     public async Task<MemberList> ReadMemberListAsync(
         RaftCluster cluster, IReadOnlyCollection<PodView> pods, CredentialSecrets credentials, CancellationToken cancellationToken)
     {
         if (ClusterId.Parse(cluster.Status?.ClusterId) is not { } clusterId)
             return new MemberList.Unknown("the cluster has no ID yet");
-        using var otherRequests = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         var problem = "no pod has an IP address";
-        var requests = pods.Where(pod => pod.Ip is not null)
-            .Select(pod => RequestMemberListAsync(cluster, pod, clusterId, credentials, otherRequests.Token)).ToList();
+        var candidates = pods.Where(pod => pod.Ip is not null)
+            .OrderByDescending(pod => pod is { Ready: true, Terminating: false }).ThenBy(pod => pod.Ordinal).ToList();
+        if (candidates.Count == 0)
+            return new MemberList.Unknown(problem);
+
+        using var otherRequests = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        var first = RequestMemberListAsync(cluster, candidates[0], clusterId, credentials, otherRequests.Token);
+        await ((Task)first).WaitAsync(HedgingDelay, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (first.IsCompleted && await first.ConfigureAwait(false) is MemberList.Known known)
+            return known;
+
+        var requests = candidates.Skip(1)
+            .Select(pod => RequestMemberListAsync(cluster, pod, clusterId, credentials, otherRequests.Token)).Prepend(first).ToList();
         await foreach (var response in Task.WhenEach(requests).WithCancellation(cancellationToken).ConfigureAwait(false))
         {
             var members = await response.ConfigureAwait(false);
@@ -109,17 +122,11 @@ internal sealed class MemberObserver(MemberClients clients, LeaderWatches leader
         {
             var client = clients.GetOrCreate(cluster, pod.Name, pod.Ip, credentials);
             using var stream = client.Status.Watch(
-                new WatchStatusRequest(), deadline: DateTime.UtcNow + RequestTimeout, cancellationToken: cancellationToken);
-            try
-            {
-                return await stream.ResponseStream.MoveNext(cancellationToken).ConfigureAwait(false)
-                    ? Convert(stream.ResponseStream.Current)
-                    : new MemberProbe.Unreachable("the member closed the stream");
-            }
-            catch (RpcException error) when (error.StatusCode == StatusCode.Unimplemented)
-            {
-                return await PollAsync(client, cancellationToken).ConfigureAwait(false);
-            }
+                new WatchStatusRequest { Once = true }, deadline: DateTime.UtcNow + RequestTimeout, cancellationToken: cancellationToken);
+            MemberProbe probe = new MemberProbe.Unreachable("the member closed the stream");
+            while (await stream.ResponseStream.MoveNext(cancellationToken).ConfigureAwait(false))
+                probe = Convert(stream.ResponseStream.Current);
+            return probe;
         }
         catch (Exception error) when (IsUnreachable(error))
         {
@@ -149,34 +156,6 @@ internal sealed class MemberObserver(MemberClients clients, LeaderWatches leader
     /// <summary>Formats an alarm as it appears in the errors field of etcd's status response.</summary>
     private static string Format(AlarmMember alarm) =>
         (alarm.MemberID == 0 ? "" : $"memberID:{alarm.MemberID} ") + $"alarm:{alarm.Alarm.ToString().ToUpperInvariant()} ";
-
-    /// <summary>Reads the state of a member that does not support status streams.</summary>
-    private static async Task<MemberProbe> PollAsync(MemberClient client, CancellationToken cancellationToken)
-    {
-        var identity = await client.Bootstrap.IdentityAsync(
-            new IdentityRequest(), deadline: DateTime.UtcNow + RequestTimeout, cancellationToken: cancellationToken).ConfigureAwait(false);
-        var status = identity.State == IdentityResponse.Types.State.Initialized
-            ? await ReadStatusAsync(client, cancellationToken).ConfigureAwait(false)
-            : null;
-        return Convert(identity, status);
-    }
-
-    private static async Task<MemberReport?> ReadStatusAsync(MemberClient client, CancellationToken cancellationToken)
-    {
-        try
-        {
-            var status = await client.Maintenance.StatusAsync(
-                new StatusRequest(), deadline: DateTime.UtcNow + RequestTimeout, cancellationToken: cancellationToken)
-                .ConfigureAwait(false);
-            return new MemberReport(
-                status.Leader == 0 ? null : new MemberId(status.Leader), status.RaftTerm, status.RaftIndex, status.RaftAppliedIndex,
-                status.IsLearner, [.. status.Errors], status.DbSize, status.DbSizeQuota);
-        }
-        catch (Exception error) when (IsUnreachable(error))
-        {
-            return null;
-        }
-    }
 
     // Invalid credentials or an untrusted server mark only this member as unreachable; they do not fail the whole observation.
     private static bool IsUnreachable(Exception error) =>

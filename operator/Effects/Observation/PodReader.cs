@@ -11,20 +11,19 @@ using Raft.Operator.Planning.Observation;
 
 namespace Raft.Operator.Effects.Observation;
 
-/// <summary>Reads the pods of a cluster from the API server.</summary>
+/// <summary>Reads the pods of a cluster. For each terminating pod, also checks whether its node is lost.</summary>
 internal sealed class PodReader(IKubernetesClient kubernetes)
 {
-    public async Task<ImmutableArray<PodView>> ReadAsync(ClusterNames names, CancellationToken cancellationToken)
+    /// <summary>Removes the parts of the pod spec that <see cref="PodView"/> does not need, before the pod is cached.</summary>
+    public static void Trim(V1Pod pod) => pod.Spec = new V1PodSpec
     {
-        var pods = await kubernetes.ListAsync<V1Pod>(
-            names.Namespace, Labels.SelectorText(names), cancellationToken: cancellationToken).ConfigureAwait(false);
-        return await ConvertAsync(pods, names, cancellationToken).ConfigureAwait(false);
-    }
+        NodeName = pod.Spec?.NodeName,
+        Containers = [.. (pod.Spec?.Containers ?? []).Select(each => new V1Container { Name = each.Name, Image = each.Image })],
+    };
 
-    /// <summary>Converts pods to views. For each terminating pod, also checks whether its node is lost.</summary>
-    public async Task<ImmutableArray<PodView>> ConvertAsync(
-        IEnumerable<V1Pod> pods, ClusterNames names, CancellationToken cancellationToken)
+    public async Task<ImmutableArray<PodView>> ReadAsync(ClusterNames names, IObjectReader objects, CancellationToken cancellationToken)
     {
+        var pods = await objects.ListAsync<V1Pod>(names, names.Pod, cancellationToken).ConfigureAwait(false);
         var views = await Task.WhenAll(pods.Select(async pod =>
             PodView.From(pod, names, await IsNodeLostAsync(pod, cancellationToken).ConfigureAwait(false)))).ConfigureAwait(false);
         return [.. views.OfType<PodView>()];

@@ -10,8 +10,8 @@ internal interface IStatusWriter
     /// <param name="cluster">The cluster with its previous status.</param>
     /// <param name="status">The new status.</param>
     /// <param name="isTransient">
-    /// Whether another status update will follow immediately. If so, the write is skipped when only the description of the current step has
-    /// changed.
+    /// Whether another status update will follow immediately. If so, the write is skipped when only messages and other
+    /// informational fields have changed.
     /// </param>
     /// <param name="cancellationToken">Cancels the request.</param>
     Task<bool> WriteAsync(RaftCluster cluster, RaftClusterStatus status, bool isTransient, CancellationToken cancellationToken);

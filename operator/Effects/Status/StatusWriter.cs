@@ -18,9 +18,7 @@ internal sealed class StatusWriter(IKubernetesClient kubernetes) : IStatusWriter
 
     public async Task<bool> WriteAsync(RaftCluster cluster, RaftClusterStatus status, bool isTransient, CancellationToken cancellationToken)
     {
-        var derived = Derived(status);
-        if (cluster.Status is { } previous
-            && JsonNode.DeepEquals(Comparable(Derived(previous), isTransient), Comparable(Derived(status), isTransient)))
+        if (cluster.Status is { } previous && JsonNode.DeepEquals(Comparable(previous, isTransient), Comparable(status, isTransient)))
             return false;
         var patch = new JsonObject
         {
@@ -32,7 +30,7 @@ internal sealed class StatusWriter(IKubernetesClient kubernetes) : IStatusWriter
                 ["namespace"] = cluster.Metadata.NamespaceProperty,
                 ["uid"] = cluster.Metadata.Uid,
             },
-            ["status"] = derived,
+            ["status"] = Derived(status),
         };
         await kubernetes.ApiClient.CustomObjects.PatchNamespacedCustomObjectStatusAsync<RaftCluster>(
             new V1Patch(patch.ToJsonString(), V1Patch.PatchType.ApplyPatch), RaftCluster.Group, RaftCluster.Version,
@@ -42,14 +40,21 @@ internal sealed class StatusWriter(IKubernetesClient kubernetes) : IStatusWriter
     }
 
     /// <summary>
-    /// Prepares a status for comparison. For a transient status, removes the <c>Progressing=True</c> condition, so that a change to this
-    /// condition alone does not cause a write.
+    /// Prepares a status for comparison. For a transient status, removes the informational fields, so that they do not cause a write
+    /// before every step. The member IDs and the condition reasons remain, because later plans depend on them.
     /// </summary>
-    private static JsonObject Comparable(JsonObject status, bool isTransient)
+    private static JsonObject Comparable(RaftClusterStatus status, bool isTransient)
     {
-        if (isTransient && status["conditions"] is JsonArray conditions)
-            conditions.RemoveAll(condition => (string?)condition!["type"] == ConditionTypes.Progressing && (string?)condition["status"] == "True");
-        return status;
+        var json = Derived(status);
+        if (!isTransient)
+            return json;
+        foreach (var informational in (string[])["replicas", "readyReplicas", "updatedReplicas", "currentVersion"])
+            json.Remove(informational);
+        json["members"] = string.Join(',', (status.Members ?? []).Select(member => member.Id).OfType<string>());
+        json["conditions"] = string.Join(',', (status.Conditions ?? [])
+            .Where(condition => condition is not { Type: ConditionTypes.Progressing, Status: "True" })
+            .Select(condition => $"{condition.Type} {condition.Status} {condition.Reason}"));
+        return json;
     }
 
     private static JsonObject Derived(RaftClusterStatus status)

@@ -1,27 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 
-using System.Diagnostics.Metrics;
+using Raft.Metrics;
 
 namespace Raft.Operator.Extensions.Caching;
 
 /// <summary>Counts watch restarts and expired expectations.</summary>
-internal sealed class CacheMetrics
+internal sealed class CacheMetrics(MetricSet metrics)
 {
-    private readonly Counter<long> _watchRestarts;
-    private readonly Counter<long> _expiredExpectations;
+    private readonly MetricFamily<Counter> _watchRestarts = metrics.Counters(
+        "raft_operator_watch_restarts_total", "API server watches that failed and were restarted.", "type", "reason");
 
-    public CacheMetrics(IMeterFactory factory)
-    {
-        var meter = factory.Create("Raft.Operator");
-        _watchRestarts = meter.CreateCounter<long>(
-            "raft.operator.watch.restarts", description: "Watches of the API server that failed and were restarted, by type and reason.");
-        _expiredExpectations = meter.CreateCounter<long>(
-            "raft.operator.expectations.expired",
-            description: "Writes of the operator that its caches had not received after 30 seconds, by type.");
-    }
+    private readonly MetricFamily<Counter> _expiredExpectations = metrics.Counters(
+        "raft_operator_expectations_expired_total", "Writes that the operator's caches did not reflect within 30 seconds.", "type");
 
-    public void WatchRestarted(string type, string reason) =>
-        _watchRestarts.Add(1, new KeyValuePair<string, object?>("type", type), new KeyValuePair<string, object?>("reason", reason));
+    public void WatchRestarted(string type, string reason) => _watchRestarts.With(type, reason).Add(1);
 
-    public void ExpectationExpired(string type) => _expiredExpectations.Add(1, new KeyValuePair<string, object?>("type", type));
+    public void ExpectationExpired(string type) => _expiredExpectations.With(type).Add(1);
 }

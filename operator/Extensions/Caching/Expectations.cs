@@ -16,10 +16,16 @@ internal sealed class Expectations(IEnumerable<IInformer> informers, CacheMetric
     /// <summary>How long to wait for the watch to report a write before relisting the objects.</summary>
     public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
 
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(10);
+
     private readonly Dictionary<Type, IInformer> _informers = informers.ToDictionary(informer => informer.ObjectType);
     private readonly ConcurrentDictionary<ObjectKey, ImmutableList<Expectation>> _pending = new();
 
-    private sealed record Expectation(IInformer Informer, DateTimeOffset Since, Func<IInformer, bool> IsFulfilled);
+    private sealed record Expectation(IInformer Informer, long Since, Func<IInformer, bool> HasBeenSeen)
+    {
+        // A list that started after the write reflects it, even if the list returned a later version of the object.
+        public bool IsFulfilled => Informer.ListedAt > Since || HasBeenSeen(Informer);
+    }
 
     /// <summary>Records an expectation for a write, given the object that the API server returned.</summary>
     public void AddWritten(ObjectKey owner, IKubernetesObject<V1ObjectMeta> written)
@@ -32,21 +38,27 @@ internal sealed class Expectations(IEnumerable<IInformer> informers, CacheMetric
     public void AddDeleted<T>(ObjectKey owner, string name, string uid)
         where T : IKubernetesObject<V1ObjectMeta> => Add(owner, typeof(T), informer => informer.HasSeenDeletion(owner, name, uid));
 
-    /// <summary>
-    /// Whether the caches have yet to observe a write to one of the owner's objects. The watch event for that write will trigger a
-    /// reconciliation.
-    /// </summary>
-    public bool ArePending(ObjectKey owner) =>
-        _pending.TryGetValue(owner, out var pending) && !pending.TrueForAll(expectation => expectation.IsFulfilled(expectation.Informer));
+    /// <summary>Waits until the caches reflect all writes to the owner's objects. Returns false if the timeout expires first.</summary>
+    public async Task<bool> WaitAsync(ObjectKey owner, TimeSpan timeout, CancellationToken cancellationToken)
+    {
+        var started = time.GetTimestamp();
+        while (_pending.TryGetValue(owner, out var pending) && !pending.TrueForAll(expectation => expectation.IsFulfilled))
+        {
+            if (time.GetElapsedTime(started) >= timeout)
+                return false;
+            await Task.Delay(PollInterval, time, cancellationToken).ConfigureAwait(false);
+        }
+
+        return true;
+    }
 
     /// <summary>Returns whether the caches reflect all writes to the owner's objects. Relists if an expectation has timed out.</summary>
     public async Task<bool> AreFulfilledAsync(ObjectKey owner, CancellationToken cancellationToken)
     {
         if (!_pending.TryGetValue(owner, out var pending))
             return true;
-        var remaining = pending.RemoveAll(expectation => expectation.IsFulfilled(expectation.Informer));
-        var now = time.GetUtcNow();
-        foreach (var expired in remaining.Where(expectation => now - expectation.Since >= Timeout))
+        var remaining = pending.RemoveAll(expectation => expectation.IsFulfilled);
+        foreach (var expired in remaining.Where(expectation => time.GetElapsedTime(expectation.Since) >= Timeout))
         {
             metrics.ExpectationExpired(expired.Informer.ObjectType.Name);
             await expired.Informer.RefreshAsync(cancellationToken).ConfigureAwait(false);
@@ -64,11 +76,11 @@ internal sealed class Expectations(IEnumerable<IInformer> informers, CacheMetric
     /// <summary>Removes the expectations of a deleted owner.</summary>
     public void Forget(ObjectKey owner) => _pending.TryRemove(owner, out _);
 
-    private void Add(ObjectKey owner, Type type, Func<IInformer, bool> isFulfilled)
+    private void Add(ObjectKey owner, Type type, Func<IInformer, bool> hasBeenSeen)
     {
         if (!_informers.TryGetValue(type, out var informer))
             return;
-        var expectation = new Expectation(informer, time.GetUtcNow(), isFulfilled);
+        var expectation = new Expectation(informer, time.GetTimestamp(), hasBeenSeen);
         _pending.AddOrUpdate(owner, [expectation], (_, pending) => pending.Add(expectation));
     }
 }

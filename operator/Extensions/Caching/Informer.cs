@@ -16,6 +16,9 @@ internal interface IInformer
     /// <summary>Completes when the cache contains all existing objects.</summary>
     Task Synchronized { get; }
 
+    /// <summary>When the latest completed list started, as a <see cref="TimeProvider"/> timestamp.</summary>
+    long ListedAt { get; }
+
     /// <summary>Raised for each owner whose objects have changed. Handlers block the watch, so they must return quickly.</summary>
     event Action<ObjectKey>? Changed;
 
@@ -51,8 +54,14 @@ internal sealed class Informer<T>(
     private readonly TaskCompletionSource _synchronized = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private CancellationTokenSource? _watch;
     private TaskCompletionSource? _refreshed;
+    private long _listedAt;
 
     public event Action<ObjectKey>? Changed;
+
+    /// <summary>Raised when the API server is reachable again after repeated failures.</summary>
+    public event Action? Reconnected;
+
+    public long ListedAt => Volatile.Read(ref _listedAt);
 
     public ObjectCache<T> Cache { get; } = new(getOwner, time);
 
@@ -75,6 +84,8 @@ internal sealed class Informer<T>(
             {
                 version = BeginWatch(watch) ? null : version;
                 version ??= await ListAsync(cancellationToken).ConfigureAwait(false);
+                if (failures > 1)
+                    Reconnected?.Invoke();
                 watch.CancelAfter(WatchTimeout);
                 await foreach (var (type, target) in source.WatchAsync(version, watch.Token).ConfigureAwait(false))
                 {
@@ -141,8 +152,11 @@ internal sealed class Informer<T>(
         TaskCompletionSource? refreshed;
         lock (_lock)
             refreshed = _refreshed;
+        var started = time.GetTimestamp();
         var (objects, version) = await source.ListAsync(cancellationToken).ConfigureAwait(false);
-        Report(Cache.Replace(objects));
+        var changed = Cache.Replace(objects);
+        Volatile.Write(ref _listedAt, started);
+        Report(changed);
         _synchronized.TrySetResult();
         lock (_lock)
         {

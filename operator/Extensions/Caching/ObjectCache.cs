@@ -2,6 +2,7 @@
 
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
+using System.IO.Compression;
 using System.Text;
 using k8s;
 using k8s.Models;
@@ -9,7 +10,7 @@ using k8s.Models;
 namespace Raft.Operator.Extensions.Caching;
 
 /// <summary>The cached objects of one type, grouped by their owner. Only the informer modifies the cache; any thread can read it.</summary>
-/// <remarks>Objects are stored as JSON, which takes a fifth of the memory of deserialized objects. Each read returns a new copy.</remarks>
+/// <remarks>Objects are stored as compressed JSON to save memory. Each read returns a new copy.</remarks>
 /// <param name="getOwner">Returns the name of an object's owner in the same namespace, or null if it has no owner.</param>
 /// <param name="time">The clock.</param>
 internal sealed class ObjectCache<T>(Func<T, string?> getOwner, TimeProvider time)
@@ -23,14 +24,17 @@ internal sealed class ObjectCache<T>(Func<T, string?> getOwner, TimeProvider tim
     private readonly ConcurrentDictionary<(ObjectKey Key, string Version), bool> _superseded = new();
     private readonly Queue<(DateTimeOffset Time, (ObjectKey Key, string Version) Version)> _supersededOrder = new();
 
-    private sealed record Entry(byte[] Json, string Uid, string Version, bool IsBeingDeleted)
+    private sealed record Entry(byte[] CompressedJson, string Uid, string Version, bool IsBeingDeleted)
     {
         public T Read()
         {
-            using var stream = new MemoryStream(Json);
+            using var stream = new BrotliStream(new MemoryStream(CompressedJson), CompressionMode.Decompress);
             return KubernetesJson.Deserialize<T>(stream);
         }
     }
+
+    /// <summary>Raised with the last cached state of an object when it is removed. Handlers block the watch.</summary>
+    public event Action<T>? Removed;
 
     /// <summary>Returns the owner's object with the given name, or null if it is not cached.</summary>
     public T? Get(ObjectKey owner, string name) => OfOwner(owner).TryGetValue(name, out var entry) ? entry.Read() : default;
@@ -98,8 +102,7 @@ internal sealed class ObjectCache<T>(Func<T, string?> getOwner, TimeProvider tim
         {
             _ownerOf[key] = next;
             _owners[next] = OfOwner(next).SetItem(key.Name, new Entry(
-                Encoding.UTF8.GetBytes(KubernetesJson.Serialize((object)target)), target.Metadata.Uid, target.Metadata.ResourceVersion,
-                target.Metadata.DeletionTimestamp is not null));
+                Compress(target), target.Metadata.Uid, target.Metadata.ResourceVersion, target.Metadata.DeletionTimestamp is not null));
             if (next != previous)
                 changed.Add(next);
         }
@@ -107,11 +110,22 @@ internal sealed class ObjectCache<T>(Func<T, string?> getOwner, TimeProvider tim
         return changed;
     }
 
+    private static byte[] Compress(T target)
+    {
+        // Deflate is unsuitable: its large native allocations fragmented the heap of glibc by more than 100 MiB with 1,000 clusters.
+        var json = Encoding.UTF8.GetBytes(KubernetesJson.Serialize((object)target));
+        var buffer = new byte[BrotliEncoder.GetMaxCompressedLength(json.Length)];
+        return BrotliEncoder.TryCompress(json, buffer, out var length, quality: 1, window: 12)
+            ? buffer[..length]
+            : throw new InvalidOperationException($"failed to compress {ObjectKey.Of(target)}");
+    }
+
     private ImmutableDictionary<string, Entry> OfOwner(ObjectKey owner) =>
         _owners.GetValueOrDefault(owner) ?? ImmutableDictionary<string, Entry>.Empty;
 
     private void Remove(ObjectKey owner, string name)
     {
+        Removed?.Invoke(OfOwner(owner)[name].Read());
         var remaining = OfOwner(owner).Remove(name);
         if (remaining.IsEmpty)
             _owners.TryRemove(owner, out _);

@@ -24,7 +24,7 @@ internal sealed record ObjectScope(string? Namespace, string? Label = null, bool
 internal sealed class ObjectSource<T>
     where T : IKubernetesObject<V1ObjectMeta>
 {
-    private const int PageSize = 500;
+    private const int PageSize = 250;
     private const string Json = "application/json";
     private const string Metadata = "application/json;as=PartialObjectMetadata;g=meta.k8s.io;v=v1,application/json";
     private const string ListMetadata = "application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1,application/json";
@@ -46,6 +46,9 @@ internal sealed class ObjectSource<T>
         _fallbackVersions = new(scope.FallbackVersions);
     }
 
+    /// <summary>Removes unused fields from each received object.</summary>
+    public Action<T>? Trim { get; init; }
+
     /// <summary>Returns all objects and the resource version at which to start watching.</summary>
     public async Task<(IReadOnlyCollection<T> Objects, string Version)> ListAsync(CancellationToken cancellationToken)
     {
@@ -54,10 +57,10 @@ internal sealed class ObjectSource<T>
         do
         {
             var page = await ListPageAsync(next, cancellationToken).ConfigureAwait(false);
-            objects.AddRange(page.Items ?? []);
+            objects.AddRange((page.Items ?? []).Select(Prepare));
             next = page.Metadata?.ContinueProperty;
             if (string.IsNullOrEmpty(next))
-                return (objects.ConvertAll(Prepare), page.Metadata?.ResourceVersion ?? string.Empty);
+                return (objects, page.Metadata?.ResourceVersion ?? string.Empty);
         }
         while (true);
     }
@@ -95,6 +98,8 @@ internal sealed class ObjectSource<T>
             try
             {
                 using var response = await OpenAsync(query, _scope.MetadataOnly ? ListMetadata : Json, cancellationToken).ConfigureAwait(false);
+                // The deserializer reads synchronously and would otherwise block a thread-pool thread on the network.
+                await response.Content.LoadIntoBufferAsync(cancellationToken).ConfigureAwait(false);
                 var stream = await response.Content.ReadAsStreamAsync(cancellationToken).ConfigureAwait(false);
                 await using var _ = stream.ConfigureAwait(false);
                 return KubernetesJson.Deserialize<Page>(stream);
@@ -131,6 +136,7 @@ internal sealed class ObjectSource<T>
         target.ApiVersion = string.IsNullOrEmpty(_type.Group) ? _apiVersion : $"{_type.Group}/{_apiVersion}";
         target.Kind = _type.Kind;
         target.Metadata.ManagedFields = null;
+        Trim?.Invoke(target);
         return target;
     }
 

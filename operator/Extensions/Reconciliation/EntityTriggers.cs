@@ -22,6 +22,9 @@ internal sealed class EntityTriggers<T>(
     /// <summary>Debounce delay that coalesces bursts of changes, for example to the pods of a StatefulSet.</summary>
     private static readonly TimeSpan ChangeDelay = TimeSpan.FromMilliseconds(50);
 
+    /// <summary>The period over which reconciliations are spread after an API server outage.</summary>
+    private static readonly TimeSpan RecoveryPeriod = TimeSpan.FromSeconds(20);
+
     /// <summary>
     /// Enqueues an entity for reconciliation if this replica holds the lease. KubeOps does not perform this check itself.
     /// </summary>
@@ -39,6 +42,8 @@ internal sealed class EntityTriggers<T>(
         // Skip the entity informer, because KubeOps already watches the entities.
         foreach (var informer in informers.Where(informer => informer != entities))
             informer.Changed += key => Enqueue(key, ChangeDelay);
+        // KubeOps drops an entity from its queue when it has been unable to read the entity for about a minute.
+        entities.Reconnected += () => EnqueueAll(RecoveryPeriod);
         return base.StartAsync(cancellationToken);
     }
 
@@ -48,13 +53,16 @@ internal sealed class EntityTriggers<T>(
         try
         {
             while (await timer.WaitForNextTickAsync(stoppingToken).ConfigureAwait(false))
-            {
-                foreach (var entity in entities.Cache.ListAll())
-                    Enqueue(ObjectKey.Of(entity), resync.Period * Random.Shared.NextDouble());
-            }
+                EnqueueAll(resync.Period);
         }
         catch (OperationCanceledException) when (stoppingToken.IsCancellationRequested)
         {
         }
+    }
+
+    private void EnqueueAll(TimeSpan period)
+    {
+        foreach (var entity in entities.Cache.ListAll())
+            Enqueue(ObjectKey.Of(entity), period * Random.Shared.NextDouble());
     }
 }

@@ -6,6 +6,7 @@ using k8s.Models;
 using KubeOps.Abstractions.Rbac;
 using KubeOps.Abstractions.Reconciliation;
 using KubeOps.Abstractions.Reconciliation.Controller;
+using KubeOps.KubernetesClient;
 using Raft.Operator.Api;
 using Raft.Operator.Effects.Execution;
 using Raft.Operator.Effects.Observation;
@@ -13,6 +14,7 @@ using Raft.Operator.Effects.Status;
 using Raft.Operator.Extensions.LeaderElection;
 using Raft.Operator.Host.Metrics;
 using Raft.Operator.Planning;
+using Raft.Operator.Planning.Observation;
 
 namespace Raft.Operator.Host.Controllers;
 
@@ -38,6 +40,7 @@ namespace Raft.Operator.Host.Controllers;
 [EntityRbac(typeof(V1PersistentVolume), Verbs = RbacVerb.Get | RbacVerb.Patch)]
 [EntityRbac(typeof(Corev1Event), Verbs = RbacVerb.Get | RbacVerb.Create | RbacVerb.Patch)]
 internal sealed class RaftClusterController(
+    IKubernetesClient client,
     IClusterObserver observer,
     IStepExecutor executor,
     IStatusWriter status,
@@ -50,11 +53,17 @@ internal sealed class RaftClusterController(
     TimeProvider time,
     ILogger<RaftClusterController> logger) : IEntityController<RaftCluster>
 {
-    /// <summary>Interval at which a settled cluster is reconciled if its leader does not support status streams.</summary>
+    /// <summary>Maximum number of steps in one reconciliation, so that a busy cluster cannot starve the others.</summary>
+    private const int StepsMax = 16;
+
+    /// <summary>Requeue interval for a settled cluster without a status stream.</summary>
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(10);
 
     /// <summary>Requeue interval while the caches lag behind the operator's own writes. A watch event usually arrives sooner.</summary>
-    private static readonly TimeSpan CacheInterval = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan CacheInterval = TimeSpan.FromSeconds(15);
+
+    /// <summary>Delay after <see cref="StepsMax"/> steps. It prevents a busy loop if a step has no effect.</summary>
+    private static readonly TimeSpan BusyInterval = TimeSpan.FromSeconds(2);
 
     public Task<ReconciliationResult<RaftCluster>> ReconcileAsync(RaftCluster entity, CancellationToken cancellationToken) =>
         leadership.RunAsync(entity, ReconcileAsLeaderAsync, cancellationToken);
@@ -101,16 +110,57 @@ internal sealed class RaftClusterController(
         backoff.Reset(entity);
         observer.Forget(entity);
         rollouts.Forget(entity);
-        logger.LogInformation("{Namespace}/{Cluster} has been deleted", entity.Metadata.NamespaceProperty, entity.Metadata.Name);
-        metrics.Remove(entity);
+        if (metrics.Remove(entity))
+            logger.LogInformation("{Namespace}/{Cluster} has been deleted", entity.Metadata.NamespaceProperty, entity.Metadata.Name);
         return Task.FromResult(ReconciliationResult<RaftCluster>.Success(entity));
     }
 
-    /// <summary>Runs one reconciliation. Returns the error if the step failed, and otherwise the requeue interval.</summary>
+    /// <summary>Executes steps until the cluster has to wait. Returns either the error of a step or the requeue interval.</summary>
+    /// <remarks>
+    /// Each step is planned from a new observation. Requeueing the cluster after each step would be equally correct, but with a long queue,
+    /// all clusters would then be in progress at the same time, each with open connections to its members.
+    /// </remarks>
     private async Task<(string? Error, TimeSpan RequeueAfter)> RunAsync(RaftCluster entity, CancellationToken cancellationToken)
     {
-        if (await observer.ObserveAsync(entity, cancellationToken) is not { } observation)
-            return (null, CacheInterval);
+        ClusterObservation? observation = null;
+        for (var steps = 0; steps < StepsMax; steps++)
+        {
+            observation = await observer.ObserveAsync(entity, observation, cancellationToken);
+            if (observation is null)
+                return (null, CacheInterval);
+            var plan = await PlanAsync(entity, observation, cancellationToken);
+            await ReportAsync(entity, observation, plan, cancellationToken);
+            if (plan.Step is Step.Nothing)
+                observer.CloseIdleConnections(entity);
+            if (!plan.Step.Changes)
+                return (null, GetInterval(entity, plan));
+            if (IsAvailable(plan.Status) && !IsAvailable(entity.Status))
+            {
+                // The cluster now serves clients. Move it to the end of the queue, behind the clusters that may still be unavailable.
+                observer.CloseIdleConnections(entity);
+                return (null, TimeSpan.Zero);
+            }
+
+            if (await ExecuteAsync(entity, plan, cancellationToken) is { } error)
+                return (error, default);
+            if (!await observer.WaitForCachesAsync(entity, cancellationToken))
+                return (null, CacheInterval);
+
+            // The next plan needs the new status. If a user has changed or deleted the cluster, start a new reconciliation instead.
+            var current = await client.GetAsync<RaftCluster>(entity.Name(), entity.Namespace(), cancellationToken);
+            if (current is null || current.Uid() != entity.Uid() || current.Generation() != entity.Generation())
+                return (null, TimeSpan.Zero);
+            entity = current;
+        }
+
+        return (null, BusyInterval);
+    }
+
+    private static bool IsAvailable(RaftClusterStatus? status) =>
+        status?.Conditions?.Any(condition => condition is { Type: ConditionTypes.Available, Status: "True" }) == true;
+
+    private async Task<Plan> PlanAsync(RaftCluster entity, ClusterObservation observation, CancellationToken cancellationToken)
+    {
         var (desired, now) = (new DesiredState(entity), time.GetUtcNow());
         var plan = Planner.Plan(desired, observation, now);
         if (plan.Step.IsDestructive)
@@ -130,26 +180,33 @@ internal sealed class RaftClusterController(
             }
         }
 
+        return plan;
+    }
+
+    private async Task ReportAsync(RaftCluster entity, ClusterObservation observation, Plan plan, CancellationToken cancellationToken)
+    {
         // This patch requires the observed resource version, so it must precede the status update, which changes the version.
         await guard.UpdateFinalizerAsync(entity, plan.Step, cancellationToken);
         metrics.Update(entity, plan.Status, observation.Secrets);
         if (await status.WriteAsync(entity, plan.Status, isTransient: plan.Step.Changes, cancellationToken))
             await events.PublishConditionsAsync(entity, plan.Status, cancellationToken);
-        if (!plan.Step.Changes)
-            return (null, GetInterval(entity, plan));
+    }
 
+    /// <summary>Executes the planned step. Returns the error message, or null if the step succeeded.</summary>
+    private async Task<string?> ExecuteAsync(RaftCluster entity, Plan plan, CancellationToken cancellationToken)
+    {
         var error = await executor.ExecuteAsync(entity, plan.Step, cancellationToken);
         await events.PublishStepAsync(entity, plan.Step, error, cancellationToken);
         if (error is not null)
         {
             await status.WriteAsync(entity, plan.Status, isTransient: false, cancellationToken);
-            return ($"{plan.Step.GetType().Name} failed: {error}", default);
+            return $"{plan.Step.GetType().Name} failed: {error}";
         }
 
         logger.LogInformation(
             "Executed {Step} for {Namespace}/{Cluster}: {Reason}",
             plan.Step.GetType().Name, entity.Metadata.NamespaceProperty, entity.Metadata.Name, plan.Step.Reason);
-        return (null, observer.IsOutdated(entity) ? CacheInterval : plan.RequeueAfter);
+        return null;
     }
 
     /// <summary>Returns the delay until the next reconciliation. Jitter spreads the load from settled clusters over time.</summary>
@@ -158,7 +215,7 @@ internal sealed class RaftClusterController(
         if (plan.Step is not Step.Nothing)
             return plan.RequeueAfter;
         return observer.IsWatched(cluster) || cluster.Metadata.DeletionTimestamp is not null
-            ? plan.RequeueAfter * (0.75 + Random.Shared.NextDouble() / 2)
+            ? plan.RequeueAfter * (1 - Random.Shared.NextDouble() / 3)
             : PollInterval;
     }
 }

@@ -1,19 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 
-using System.Diagnostics.Metrics;
+using Raft.Metrics;
 
 namespace Raft.Operator.Host.Metrics;
 
 /// <summary>Counts the requests to the API server by verb and resource, with the names that RBAC rules use.</summary>
-internal sealed class ApiRequestCounter(IMeterFactory factory) : DelegatingHandler
+internal sealed class ApiRequestCounter(MetricSet metrics) : DelegatingHandler
 {
-    private readonly Counter<long> _requests = factory.Create(ClusterMetrics.MeterName).CreateCounter<long>(
-        "raft.operator.api.requests", description: "Requests to the API server, by verb and resource.");
+    private readonly MetricFamily<Counter> _requests = metrics.Counters(
+        "raft_operator_api_requests_total", "Requests to the API server.", "verb", "resource");
 
     protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
     {
         var (verb, resource) = Describe(request.Method, request.RequestUri!);
-        _requests.Add(1, new KeyValuePair<string, object?>("verb", verb), new KeyValuePair<string, object?>("resource", resource));
+        _requests.With(verb, resource).Add(1);
         return base.SendAsync(request, cancellationToken);
     }
 

@@ -19,6 +19,8 @@ internal sealed class ApiConnection(IKubernetes kubernetes)
         HttpMethod method, string path, string? body, string contentType, CancellationToken cancellationToken)
     {
         using var response = await OpenAsync(method, path, body, contentType, cancellationToken).ConfigureAwait(false);
+        // The deserializer reads synchronously and would otherwise block a thread-pool thread on the network.
+        await response.Content.LoadIntoBufferAsync(cancellationToken).ConfigureAwait(false);
         var stream = await response.Content.ReadAsStreamAsync(cancellationToken).ConfigureAwait(false);
         await using var _ = stream.ConfigureAwait(false);
         return KubernetesJson.Deserialize<T>(stream);

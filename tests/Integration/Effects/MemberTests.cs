@@ -31,10 +31,11 @@ public sealed class MemberTests
         var secrets = tls ? new IssuedSecrets(cluster, IssuedSecrets.NewAuthority("clients"), IssuedSecrets.NewAuthority("peers")) : null;
         await using var process = new MemberProcess(cluster, "store-0", address, secrets);
         var kubernetes = secrets is null ? KnownObjects.Create(Pod(address)) : KnownObjects.Create(Pod(address), secrets.Client, secrets.Peer);
-        using var clients = new MemberClients(new SecretStore(kubernetes, []), TimeProvider.System);
+        using var clients = new MemberClients(new SecretStore(kubernetes, []));
         using var watches = new LeaderWatches(TimeProvider.System);
         var observer = new MemberObserver(clients, watches);
-        var membership = new MembershipExecutor(clients, observer, new PodReader(kubernetes));
+        var objects = new LiveObjects(kubernetes, new KubernetesFeatureReader(kubernetes));
+        var membership = new MembershipExecutor(clients, observer, new PodReader(kubernetes), objects);
         var pod = PodView.From(Pod(address), ClusterNames.Of(cluster), null)!;
 
         await Until(async () => await Probe() is MemberProbe.Uninitialized);
@@ -53,6 +54,17 @@ public sealed class MemberTests
         await Twice(() => membership.DisarmNoSpaceAlarmAsync(cluster, cancellation));
         await Until(async () => await Probe() is MemberProbe.Initialized { Status.HasNoSpaceAlarm: false });
 
+        // A probe must reflect every change that completed before it, even if another probe ran a moment ago.
+        for (var round = 0; round < 10; round++)
+        {
+            var isActive = round % 2 == 0;
+            var action = isActive ? AlarmRequest.Types.AlarmAction.Activate : AlarmRequest.Types.AlarmAction.Deactivate;
+            await clients.GetOrCreate(cluster, "store-0", address, credentials).Maintenance.AlarmAsync(
+                new AlarmRequest { Action = action, Alarm = AlarmType.Nospace, MemberID = First.Value }, cancellationToken: cancellation);
+            if (await Probe() is MemberProbe.Initialized { Status: { } report })
+                Assert.Equal(isActive, report.HasNoSpaceAlarm);
+        }
+
         var removed = new MemberId(0x99);
         await clients.GetOrCreate(cluster, "store-0", address, credentials).Maintenance.AlarmAsync(
             new AlarmRequest { Action = AlarmRequest.Types.AlarmAction.Activate, Alarm = AlarmType.Corrupt, MemberID = removed.Value },
@@ -61,12 +73,12 @@ public sealed class MemberTests
         await Twice(() => membership.DisarmCorruptAlarmAsync(cluster, cancellation));
         await Until(async () => await Probe() is MemberProbe.Initialized { Status: { } status } && !status.CorruptMembers.Any());
 
-        var add = new Step.AddLearner("test", "store-1", "https://store-1.store-peers.space.svc:2380", "data-store-1", "claim");
+        var add = new Step.AddLearner("test", "store-1", "https://127.0.0.82:2380", "data-store-1", "claim");
         await Twice(() => membership.AddLearnerAsync(cluster, add, cancellation));
         var learner = Assert.Single(await membership.ReadMemberListAsync(cluster, cancellation), member => member.IsLearner);
         Assert.Equal((false, add.PeerUrl), (learner.Started, learner.PeerUrls[0]));
 
-        Assert.True(watches.IsActive(Extensions.Caching.ObjectKey.Of(cluster)));
+        Assert.NotNull(watches.FindConnection(Extensions.Caching.ObjectKey.Of(cluster)));
 
         var remove = new Step.RemoveMember("test", "store-1", learner.Id);
         await Twice(() => membership.RemoveAsync(cluster, remove, cancellation));
@@ -129,7 +141,7 @@ public sealed class MemberTests
         };
         await using var process = new MemberProcess(cluster, "store-0", address, mounted);
         using var memberClients = new MemberClients(
-            new SecretStore(KnownObjects.Create(current.Client, current.Peer), []), TimeProvider.System);
+            new SecretStore(KnownObjects.Create(current.Client, current.Peer), []));
         var credentials = await memberClients.ReadCredentialsAsync(cluster, TestContext.Current.CancellationToken);
 
         var deadline = DateTime.UtcNow + TimeSpan.FromMinutes(3);
@@ -137,13 +149,12 @@ public sealed class MemberTests
         {
             try
             {
-                var client = memberClients.GetOrCreate(cluster, "store-0", address, credentials);
+                using var client = MemberClients.CreateForPeerPort(cluster, "store-0", address, credentials);
                 await client.Bootstrap.IdentityAsync(new(), cancellationToken: TestContext.Current.CancellationToken);
                 break;
             }
-            catch (RpcException error) when (DateTime.UtcNow < deadline)
+            catch (RpcException) when (DateTime.UtcNow < deadline)
             {
-                Assert.True(process.Output is not null, error.Message);
                 await Task.Delay(50, TestContext.Current.CancellationToken);
             }
         }
@@ -161,7 +172,7 @@ public sealed class MemberTests
 
     private static V1Pod Pod(string address) => new()
     {
-        Metadata = new V1ObjectMeta { Name = "store-0", Uid = "pod" },
+        Metadata = new V1ObjectMeta { Name = "store-0", Uid = "pod", Labels = Labels.All(NewCluster(tls: false)) },
         Spec = new V1PodSpec { Containers = [] },
         Status = new V1PodStatus { PodIP = address },
     };

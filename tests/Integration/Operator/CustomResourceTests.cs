@@ -64,7 +64,7 @@ public sealed class CustomResourceTests
         var created = await CreateAsync("minimal", MinimalSpec);
         Assert.Equal(
             """
-            {"disruptionBudget":{"enabled":true},"image":"raft-datastore","imagePullPolicy":"IfNotPresent","paused":false,"recovery":{"lostPodSeconds":300},
+            {"disruptionBudget":{"enabled":true},"image":"raft-datastore","imagePullPolicy":"IfNotPresent","paused":false,"recovery":{"keepLostVolumes":true,"lostPodSeconds":300},
             "replicas":3,"storage":{"retention":{"whenDeleted":"Retain","whenScaled":"Delete"},"size":"8Gi"},
             "tls":{"authorityDays":3650,"certificateDays":90,"enabled":true},"updates":{"hold":false},"version":"1"}
             """.ReplaceLineEndings(string.Empty),

@@ -1,11 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using System.Collections.Concurrent;
-using System.Diagnostics.Metrics;
 using System.Net;
 using k8s;
 using k8s.Models;
-using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging.Abstractions;
 using Raft.Operator.Extensions.Caching;
 using Raft.Operator.Host.Tests.Kubernetes;
@@ -19,7 +17,6 @@ public sealed class InformerTests(ApiServer server) : IAsyncLifetime
     private readonly WatchFaults _faults = new();
     private readonly CancellationTokenSource _stop = new();
     private string _namespace = null!;
-    private ServiceProvider _services = null!;
     private IKubernetes _client = null!;
     private Task _running = Task.CompletedTask;
 
@@ -28,7 +25,6 @@ public sealed class InformerTests(ApiServer server) : IAsyncLifetime
     public async ValueTask InitializeAsync()
     {
         _namespace = await server.NewNamespaceAsync();
-        _services = new ServiceCollection().AddMetrics().BuildServiceProvider();
         _client = server.NewAdminClient(_faults);
     }
 
@@ -44,7 +40,6 @@ public sealed class InformerTests(ApiServer server) : IAsyncLifetime
         }
 
         _client.Dispose();
-        await _services.DisposeAsync();
         _stop.Dispose();
         _faults.Dispose();
     }
@@ -102,7 +97,7 @@ public sealed class InformerTests(ApiServer server) : IAsyncLifetime
             new ObjectSource<V1ConfigMap>(_client, new ObjectScope(_namespace)),
             map => map.Metadata.Name,
             new ShortDelays(),
-            new CacheMetrics(_services.GetRequiredService<IMeterFactory>()),
+            new CacheMetrics(new()),
             NullLogger<Informer<V1ConfigMap>>.Instance);
         var uids = new Dictionary<string, string>();
         informer.Changed += owner =>

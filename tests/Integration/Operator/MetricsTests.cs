@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using System.Buffers;
+using Raft.Metrics;
+using Raft.Operator.Api;
 using Raft.Operator.Host.Metrics;
 using Raft.Operator.Host.Tests.Kubernetes;
 
@@ -27,7 +30,6 @@ public sealed class MetricsTests(ApiServer server)
         await clusters.DeleteAsync("db");
         await Until.TrueAsync("the metrics of the cluster are removed", async () => (await SeriesAsync()).Count == 0);
 
-        // Filter by namespace, because other operators in this process export the same metrics.
         async Task<List<string>> SeriesAsync() =>
             [.. (await running.ScrapeAsync()).Where(each => each.Contains($"namespace=\"{space}\"", StringComparison.Ordinal))];
     }
@@ -49,8 +51,38 @@ public sealed class MetricsTests(ApiServer server)
             await Until.TrueAsync($"{name} exists", async () => (await running.ScrapeAsync()).Any(each => Matches(each, name, labels)));
         }
 
-        Assert.Contains(
-            await running.ScrapeAsync(), each => Matches(each, "raft_operator_leading") && each.Contains("} 1", StringComparison.Ordinal));
+        Assert.Contains("raft_operator_leading 1", await running.ScrapeAsync());
+    }
+
+    [Fact]
+    public void Reports_thousands_of_clusters()
+    {
+        var set = new MetricSet();
+        var metrics = new ClusterMetrics(set, () => true);
+        for (var number = 0; number < 5000; number++)
+            metrics.Update(new RaftCluster { Metadata = new() { Name = $"db-{number}" } }, new() { Phase = Phases.Running }, []);
+
+        var output = new ArrayBufferWriter<byte>();
+        MetricSet.Write(output, set);
+
+        Assert.Equal(5000, output.WrittenSpan.Count("raft_cluster_phase{"u8));
+    }
+
+    [Fact]
+    public async Task Stops_reporting_a_cluster_that_was_deleted_while_the_API_server_was_unreachable()
+    {
+        var space = await server.NewNamespaceAsync();
+        var clusters = new Clusters(server, space);
+        using var faults = new ApiFaults();
+        await using var running = await RunningOperator.StartAsync(server, space, handlers: faults);
+        await clusters.CreateAsync("db");
+        await Until.TrueAsync("the cluster is reported", IsReportedAsync);
+
+        await faults.DisconnectDuringAsync(() => clusters.DeleteAsync("db"));
+
+        await Until.TrueAsync("the cluster is no longer reported", async () => !await IsReportedAsync());
+
+        async Task<bool> IsReportedAsync() => (await running.ScrapeAsync()).Any(each => Matches(each, "raft_cluster_phase"));
     }
 
     [Theory]

@@ -1,11 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
-using System.Diagnostics.Metrics;
 using System.Reflection;
 using k8s.Models;
 using KubeOps.Abstractions.Reconciliation;
 using KubeOps.KubernetesClient;
-using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging.Abstractions;
 using Raft.Operator.Api;
 using Raft.Operator.Effects.Execution;
@@ -21,13 +19,15 @@ using Raft.Operator.Planning.Observation;
 namespace Raft.Operator.Host.Tests;
 
 /// <summary>Tests single reconciliations with fakes that record the call order.</summary>
-public sealed class RaftClusterControllerTests : IClusterObserver, IStepExecutor, IStatusWriter, IDisposable
+public sealed class RaftClusterControllerTests : IClusterObserver, IStepExecutor, IStatusWriter
 {
-    private readonly ServiceProvider _services = new ServiceCollection().AddMetrics().BuildServiceProvider();
     private readonly List<string> _calls = [];
     private readonly List<string> _steps = [];
     private readonly RaftClusterController _controller;
     private ClusterObservation? _cached = new();
+
+    /// <summary>The resource that the API server returns after a step. If null, the caches never catch up with the step.</summary>
+    private RaftCluster? _stored;
     private string? _stepError;
     private Exception? _observationError;
 
@@ -35,16 +35,16 @@ public sealed class RaftClusterControllerTests : IClusterObserver, IStepExecutor
     {
         var client = DispatchProxy.Create<IKubernetesClient, PatchRecorder>();
         ((PatchRecorder)client).Patched = patch => _calls.Add(patch);
+        ((PatchRecorder)client).Read = () => _stored;
         var events = new ClusterEvents((_, _, _, _, _) => Task.CompletedTask);
         var leadership = new Leadership();
         leadership.Acquire();
         _controller = new RaftClusterController(
-            this, this, this, new VolumeGuard(client), events, new ClusterMetrics(_services.GetRequiredService<IMeterFactory>(), () => true),
+            client, this, this, this, new VolumeGuard(client), events,
+            new ClusterMetrics(new(), () => true),
             new RetryBackoff(), leadership, new RolloutLimiter(client, new OperatorOptions(), TimeProvider.System), TimeProvider.System,
             NullLogger<RaftClusterController>.Instance);
     }
-
-    public void Dispose() => _services.Dispose();
 
     /// <summary>
     /// The finalizer patch requires the observed resource version, which a status update changes. Under load, the status changes in each
@@ -113,6 +113,29 @@ public sealed class RaftClusterControllerTests : IClusterObserver, IStepExecutor
         Assert.Equal(["CreateObject"], _steps);
     }
 
+    [Fact]
+    public async Task Executes_a_bounded_number_of_steps_in_one_reconciliation()
+    {
+        _stored = NewCluster();
+
+        var result = await ReconcileAsync();
+
+        Assert.Equal(16, _steps.Count);
+        Assert.True(result.RequeueAfter > TimeSpan.Zero);
+    }
+
+    [Fact]
+    public async Task Starts_a_new_reconciliation_if_the_spec_changes_between_two_steps()
+    {
+        _stored = NewCluster();
+        _stored.Metadata.Generation = 2;
+
+        var result = await ReconcileAsync();
+
+        Assert.Single(_steps);
+        Assert.Equal(TimeSpan.Zero, result.RequeueAfter);
+    }
+
     private Task<ReconciliationResult<RaftCluster>> ReconcileAsync() =>
         _controller.ReconcileAsync(NewCluster(), TestContext.Current.CancellationToken);
 
@@ -128,7 +151,8 @@ public sealed class RaftClusterControllerTests : IClusterObserver, IStepExecutor
         return cluster;
     }
 
-    Task<ClusterObservation?> IClusterObserver.ObserveAsync(RaftCluster cluster, CancellationToken cancellationToken) => _observationError is null
+    Task<ClusterObservation?> IClusterObserver.ObserveAsync(
+        RaftCluster cluster, ClusterObservation? previous, CancellationToken cancellationToken) => _observationError is null
         ? Task.FromResult(_cached)
         : Task.FromException<ClusterObservation?>(_observationError);
 
@@ -138,7 +162,12 @@ public sealed class RaftClusterControllerTests : IClusterObserver, IStepExecutor
         return Task.FromResult(new ClusterObservation());
     }
 
-    bool IClusterObserver.IsOutdated(RaftCluster cluster) => false;
+    Task<bool> IClusterObserver.WaitForCachesAsync(RaftCluster cluster, CancellationToken cancellationToken) =>
+        Task.FromResult(_stored is not null);
+
+    void IClusterObserver.CloseIdleConnections(RaftCluster cluster)
+    {
+    }
 
     bool IClusterObserver.IsWatched(RaftCluster cluster) => true;
 
@@ -159,13 +188,17 @@ public sealed class RaftClusterControllerTests : IClusterObserver, IStepExecutor
         return Task.FromResult(false);
     }
 
-    /// <summary>A fake client that records RaftCluster patches and supports no other requests.</summary>
+    /// <summary>A client that can only read and patch RaftClusters.</summary>
     public class PatchRecorder : DispatchProxy
     {
         public Action<string> Patched { get; set; } = null!;
 
+        internal Func<RaftCluster?> Read { get; set; } = null!;
+
         protected override object? Invoke(MethodInfo? targetMethod, object?[]? args)
         {
+            if (targetMethod?.Name == nameof(IKubernetesClient.GetAsync))
+                return Task.FromResult(Read());
             Assert.Equal(nameof(IKubernetesClient.PatchAsync), targetMethod?.Name);
             Patched((string)((V1Patch)args![0]!).Content);
             return Task.FromResult(new RaftCluster());

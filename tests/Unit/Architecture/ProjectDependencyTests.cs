@@ -21,7 +21,7 @@ public sealed class ProjectDependencyTests
         ["Raft.Transport"] = ["Raft.Metrics", "Raft.Node", "Raft.Protocol"],
         ["Raft.Server"] = ["Raft.Metrics", "Raft.Node", "Raft.Storage", "Raft.Transport", "Raft.Protocol"],
         ["Raft.Operator.KubeOps"] = [],
-        ["Raft.Operator.Extensions"] = ["Raft.Operator.KubeOps"],
+        ["Raft.Operator.Extensions"] = ["Raft.Operator.KubeOps", "Raft.Metrics"],
         ["Raft.Operator.Api"] = ["Raft.Operator.KubeOps"],
         ["Raft.Operator.Planning"] = ["Raft.Operator.Api", "Raft.Consensus"],
         ["Raft.Operator.Effects"] = ["Raft.Operator.Planning", "Raft.Operator.Extensions", "Raft.Protocol"],

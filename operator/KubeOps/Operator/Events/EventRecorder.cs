@@ -25,7 +25,7 @@ internal sealed class EventRecorder(IKubernetesClient client, OperatorSettings s
 {
     /// <summary>Minimum interval between two writes of the same event.</summary>
     private static readonly TimeSpan RepeatInterval = TimeSpan.FromSeconds(30);
-    private const int RememberedEventsMax = 10_000;
+    private const int RememberedEventsMax = 4096;
     private const int MessageLengthMax = 1024;
 
     private readonly ConcurrentDictionary<string, (DateTimeOffset Written, int Suppressed)> _recent = new(StringComparer.Ordinal);

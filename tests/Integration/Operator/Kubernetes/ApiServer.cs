@@ -110,6 +110,21 @@ public sealed class ApiServer : IAsyncLifetime
         return created.Metadata.Name;
     }
 
+    /// <summary>Kills and restarts the API server. All tests share it, so only a test that runs alone may call this.</summary>
+    public async Task RestartAsync()
+    {
+        await _processes.RestartLastAsync();
+        await Until.TrueAsync("the API server is ready", StartTimeout, ReadyAsync);
+    }
+
+    /// <summary>Writes the service account files that the kubelet would mount into the operator's pod.</summary>
+    public void WriteServiceAccount(string directory)
+    {
+        File.WriteAllText(Path.Combine(directory, "token"), OperatorToken);
+        File.WriteAllText(Path.Combine(directory, "namespace"), OperatorNamespace);
+        File.Copy(_processes.Inside("certificates/apiserver.crt"), Path.Combine(directory, "ca.crt"));
+    }
+
     public async ValueTask DisposeAsync()
     {
         Admin?.Dispose();

@@ -36,6 +36,8 @@ internal sealed class ServerProcesses : IAsyncDisposable
         // The shell redirects the output and then replaces itself with the binary.
         var name = Path.GetFileName(program);
         var start = new ProcessStartInfo("/bin/sh") { WorkingDirectory = _folder.FullName };
+        // Trade memory for CPU time, which these servers share with the operator under test.
+        start.Environment["GOGC"] = "400";
         foreach (var argument in (string[])["-c", $"exec \"$0\" \"$@\" > '{name}.log' 2>&1", program, .. arguments])
             start.ArgumentList.Add(argument);
         _processes.Add((name, Process.Start(start)!));
@@ -64,6 +66,18 @@ internal sealed class ServerProcesses : IAsyncDisposable
         clusters: [{name: test, cluster: {server: "https://127.0.0.1:{{{Port}}}", insecure-skip-tls-verify: true}}]
         users: [{name: admin, user: {token: {{{token}}}}}]
         """);
+
+    /// <summary>Kills the process that was started last, and starts it again with the same arguments.</summary>
+    public async Task RestartLastAsync()
+    {
+        var (name, process) = _processes[^1];
+        using (process)
+        {
+            process.Kill();
+            await process.WaitForExitAsync();
+            _processes[^1] = (name, Process.Start(process.StartInfo)!);
+        }
+    }
 
     public string Inside(string name) => Path.Combine(_folder.FullName, name);
 

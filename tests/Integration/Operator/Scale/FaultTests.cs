@@ -9,17 +9,28 @@ using Raft.Operator.Host.Tests.Kubernetes;
 namespace Raft.Operator.Host.Tests.Scale;
 
 /// <summary>
-/// The operator creates and updates clusters while its caches are stale, watches expire, the API server restarts and the lease is lost. No
-/// step may be executed twice, and no step may be unsafe. FAULT_DELAY sets the cache lag in seconds.
+/// The operator creates and upgrades clusters while its caches are stale, watches expire, the API server is unreachable and the lease is
+/// lost. No step may be executed twice, and no step may be unsafe.
 /// </summary>
+/// <remarks>
+/// <c>make scale-faults</c> sets FAULT_CLUSTERS and runs this test alone. Watch events are then delayed by 30 seconds, and the API server
+/// process is killed and restarted.
+/// </remarks>
 [Collection(nameof(SimulatedMembers))]
 public sealed class FaultTests(ApiServer server)
 {
-    private const int Count = 10;
-    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(30);
+    private static readonly string? RequestedCount = Environment.GetEnvironmentVariable("FAULT_CLUSTERS");
+    private static readonly bool RunsAlone = RequestedCount is not null;
+    private static readonly int Count = int.Parse(RequestedCount ?? "10", CultureInfo.InvariantCulture);
 
-    private static readonly TimeSpan Delay = TimeSpan.FromSeconds(double.Parse(
-        Environment.GetEnvironmentVariable("FAULT_DELAY") ?? "0.5", CultureInfo.InvariantCulture));
+    /// <summary>Only five clusters can be upgraded at a time, which takes minutes if every event is delayed by 30 seconds.</summary>
+    private static readonly int UpgradedCount = Math.Min(Count, RunsAlone ? 5 : 10);
+
+    private static readonly TimeSpan Delay = TimeSpan.FromSeconds(RunsAlone ? 30 : 0.5);
+    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(RunsAlone ? 60 : 8);
+
+    /// <summary>Time between two faults. It must exceed <see cref="Delay"/>; otherwise, no watch would ever deliver an event.</summary>
+    private static readonly TimeSpan FaultInterval = TimeSpan.FromSeconds(RunsAlone ? 100 : 5);
 
     private static CancellationToken Stop => TestContext.Current.CancellationToken;
 
@@ -38,36 +49,48 @@ public sealed class FaultTests(ApiServer server)
         var clusters = new Clusters(server, @namespace);
         for (var number = 0; number < Count; number++)
             await clusters.CreateAsync($"db-{number}");
-        await SettledAsync("v1");
-        for (var number = 0; number < Count; number++)
-            await clusters.PatchAsync($"db-{number}", """{"spec":{"version":"v2"}}""");
-        await SettledAsync("v2");
+        await SettledAsync("v1", Count);
+        for (var number = 0; number < UpgradedCount; number++)
+            await Until.TrueAsync("the upgrade is requested", Timeout, () => TryUpgradeAsync(clusters, $"db-{number}"));
+        await SettledAsync("v2", UpgradedCount);
 
         await stopFaults.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => injecting);
         Assert.Empty(nodes.Members.Clusters.SelectMany(cluster => cluster.Violations));
         Assert.Empty(faults.RepeatedWrites);
 
-        Task SettledAsync(string version) => Until.TrueAsync($"all clusters run {version}", Timeout, async () =>
+        Task SettledAsync(string version, int count) => Until.TrueAsync($"{count} clusters run {version}", Timeout, async () =>
         {
             await Task.Delay(500, Stop);
-            var all = await Task.WhenAll(Enumerable.Range(0, Count).Select(number => clusters.GetAsync($"db-{number}")));
-            return all.All(cluster => cluster.Status?.CurrentVersion == version
+            return count == nodes.Clusters.Count(cluster => cluster.Status?.CurrentVersion == version
                 && Clusters.Condition(cluster, ConditionTypes.Available) == "True"
                 && Clusters.Condition(cluster, ConditionTypes.UpToDate) == "True"
                 && Clusters.Condition(cluster, ConditionTypes.Progressing) == "False");
         });
     }
 
+    private static async Task<bool> TryUpgradeAsync(Clusters clusters, string name)
+    {
+        try
+        {
+            await clusters.PatchAsync(name, """{"spec":{"version":"v2"}}""");
+            return true;
+        }
+        catch (Exception restarting) when (restarting is HttpRequestException or k8s.Autorest.HttpOperationException)
+        {
+            return false;
+        }
+    }
+
     private async Task InjectAsync(ApiFaults faults, string @namespace, CancellationToken cancellationToken)
     {
         while (true)
         {
-            await Task.Delay(TimeSpan.FromSeconds(3), cancellationToken);
+            await Task.Delay(FaultInterval, cancellationToken);
             faults.Expire(watches: 8);
-            await Task.Delay(TimeSpan.FromSeconds(3), cancellationToken);
-            await faults.RestartAsync(TimeSpan.FromSeconds(2), cancellationToken);
-            await Task.Delay(TimeSpan.FromSeconds(3), cancellationToken);
+            await Task.Delay(FaultInterval, cancellationToken);
+            await faults.DisconnectDuringAsync(RunsAlone ? server.RestartAsync : () => Task.Delay(2000, cancellationToken));
+            await Task.Delay(FaultInterval, cancellationToken);
             await StealLeaseAsync(@namespace, cancellationToken);
         }
     }

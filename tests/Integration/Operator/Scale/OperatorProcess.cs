@@ -11,25 +11,49 @@ namespace Raft.Operator.Host.Tests.Scale;
 /// <summary>Runs the operator in a separate process, so that its memory use and API requests can be measured.</summary>
 internal sealed class OperatorProcess : IAsyncDisposable
 {
+    /// <summary>
+    /// Starts the operator with a service account, as in a pod. This requires a mount namespace; without the necessary privileges, the
+    /// operator uses a kubeconfig instead, and needs more memory because it loads a YAML parser.
+    /// </summary>
+    private const string StartScript = """
+        exec > operator.log 2>&1
+        unshare --mount true || exec "$0" "$@"
+        unset KUBECONFIG
+        exec unshare --mount sh -ec 'mount -t tmpfs none /var/run; mkdir -p /var/run/secrets/kubernetes.io
+          ln -s "$PWD" /var/run/secrets/kubernetes.io/serviceaccount; exec "$0" "$@"' "$0" "$@"
+        """;
+
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("raft-operator-");
     private readonly HttpClient _http;
     private readonly Process _process;
 
-    private readonly int _apiServerPort;
-
-    private OperatorProcess(string kubeconfig, int apiServerPort, string @namespace)
+    private OperatorProcess(ApiServer server, string kubeconfig, string @namespace)
     {
-        _apiServerPort = apiServerPort;
         using (var listener = new TcpListener(IPAddress.Loopback, 0))
         {
             listener.Start();
             _http = new HttpClient { BaseAddress = new Uri($"http://{listener.LocalEndpoint}") };
         }
 
-        var start = new ProcessStartInfo("/bin/sh") { WorkingDirectory = _folder.FullName, Environment = { ["KUBECONFIG"] = kubeconfig } };
+        server.WriteServiceAccount(_folder.FullName);
+        var start = new ProcessStartInfo("/bin/sh")
+        {
+            WorkingDirectory = _folder.FullName,
+            Environment =
+            {
+                ["HOME"] = _folder.FullName,
+                ["KUBECONFIG"] = kubeconfig,
+                ["KUBERNETES_SERVICE_HOST"] = "127.0.0.1",
+                ["KUBERNETES_SERVICE_PORT"] = server.Port.ToString(CultureInfo.InvariantCulture),
+                // The operator image sets the same values.
+                ["MALLOC_ARENA_MAX"] = "1",
+                ["MALLOC_MMAP_THRESHOLD_"] = "16384",
+                ["MALLOC_TOP_PAD_"] = "0",
+            },
+        };
         foreach (var argument in (string[])
             [
-                "-c", "exec \"$0\" \"$@\" > operator.log 2>&1", Path.Combine(AppContext.BaseDirectory, "Raft.Operator.Host"),
+                "-c", StartScript, Path.Combine(AppContext.BaseDirectory, "Raft.Operator.Host"),
                 "--namespace", @namespace, "--lease-namespace", @namespace, "--listen", _http.BaseAddress.ToString(),
                 "--log-level", "warning",
             ])
@@ -52,6 +76,16 @@ internal sealed class OperatorProcess : IAsyncDisposable
         }
     }
 
+    /// <summary>Peak resident memory in MiB.</summary>
+    public double PeakMemory
+    {
+        get
+        {
+            _process.Refresh();
+            return _process.PeakWorkingSet64 / 1024.0 / 1024;
+        }
+    }
+
     public TimeSpan ProcessorTime
     {
         get
@@ -64,18 +98,20 @@ internal sealed class OperatorProcess : IAsyncDisposable
     public static async Task<OperatorProcess> StartAsync(ApiServer server, string @namespace)
     {
         await server.PermitLeasesAsync(@namespace);
-        var process = new OperatorProcess(await server.WriteOperatorKubeconfigAsync(), server.Port, @namespace);
+        var process = new OperatorProcess(server, await server.WriteOperatorKubeconfigAsync(), @namespace);
         await Until.TrueAsync("the operator is ready", process.IsReadyAsync);
         return process;
     }
 
-    /// <summary>Returns the number of API requests since the operator started.</summary>
-    public async Task<double> CountRequestsAsync()
+    /// <summary>Returns the number of requests to the API server since the start.</summary>
+    public Task<double> CountRequestsAsync() => SumMetricAsync("raft_operator_api_requests_total");
+
+    /// <summary>Returns the sum of all series of a metric that have the given labels.</summary>
+    public async Task<double> SumMetricAsync(string name, params string[] labels)
     {
         var metrics = await _http.GetStringAsync(new Uri("/metrics", UriKind.Relative));
         return metrics.Split('\n')
-            .Where(line => line.StartsWith("http_client_request_duration_seconds_count{", StringComparison.Ordinal)
-                && line.Contains($"server_port=\"{_apiServerPort}\"", StringComparison.Ordinal))
+            .Where(line => line.StartsWith(name + "{", StringComparison.Ordinal) && labels.All(line.Contains))
             .Sum(line => double.Parse(line.Split("} ")[1].Split(' ')[0], CultureInfo.InvariantCulture));
     }
 

@@ -35,9 +35,17 @@ public sealed class ScaleTests(ApiServer server)
         await using var nodes = await SimulatedNodes.StartAsync(server, @namespace);
         await using var process = await OperatorProcess.StartAsync(server, @namespace);
 
+        var manifests = Enumerable.Range(0, Count).Select(number => $$"""
+            apiVersion: raft.io/v1alpha1
+            kind: RaftCluster
+            metadata: {name: db-{{number}}}
+            spec: {version: v1}
+
+            """);
         var clock = Stopwatch.StartNew();
-        var clusters = new Clusters(server, @namespace);
-        await Parallel.ForAsync(0, Count, Stop, async (number, _) => await clusters.CreateAsync($"db-{number}"));
+        await Tool.RunAsync(
+            "kubectl", ["--kubeconfig", server.Kubeconfig, "--namespace", @namespace, "apply", "--validate=false", "--filename=-"],
+            string.Join("---\n", manifests));
         var creating = clock.Elapsed;
         await Until.TrueAsync($"95 % of the clusters are Available\n{process.Log}", 3 * AvailableMax, async () =>
         {
@@ -62,13 +70,13 @@ public sealed class ScaleTests(ApiServer server)
 
         var report = string.Create(CultureInfo.InvariantCulture, $"""
             {Count} clusters with {3 * Count} members
-            created by the user after        {creating.TotalSeconds:0} s
+            kubectl apply finished after     {creating.TotalSeconds:0} s
             95 % Available after             {available.TotalSeconds:0} s
             all settled after                {settled.TotalSeconds:0} s
             API requests for the creation    {requestsForCreation / Count:0} per cluster
-            processor time for the creation  {processorForCreation.TotalSeconds:0} s
+            CPU time for the creation        {processorForCreation.TotalSeconds:0} s
             API requests while idle          {requests:0.0} per second
-            memory of the operator           {memory:0} MiB
+            memory of the operator           {memory:0} MiB (peak: {process.PeakMemory:0} MiB)
 
             """);
         var folder = Directory.CreateDirectory(Repository.Find("artifacts"));
@@ -76,6 +84,7 @@ public sealed class ScaleTests(ApiServer server)
         TestContext.Current.TestOutputHelper!.WriteLine(report);
 
         Assert.Empty(nodes.Members.Clusters.SelectMany(cluster => cluster.Violations));
+        Assert.Equal(Count, await process.SumMetricAsync("raft_cluster_condition", "type=\"Available\"", "status=\"True\""));
         Assert.InRange(available, TimeSpan.Zero, AvailableMax);
         Assert.InRange(requests, 0, ConstantRequestsMax + ((RequestsMax - ConstantRequestsMax) * Count / 1000));
         Assert.InRange(memory, 0, MemoryMax);

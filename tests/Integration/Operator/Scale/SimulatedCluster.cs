@@ -40,7 +40,7 @@ internal sealed class SimulatedCluster(string name, Action changed)
 
     private IEnumerable<string> RunningVoters => Voters.Where(pod => _running.Contains(pod) && _initialized.Contains(pod));
 
-    private int QuorumSize => (Voters.Count() / 2) + 1;
+    private int QuorumSize => Consensus.Quorum.Size(Voters.Count());
 
     public bool IsReady(string pod)
     {

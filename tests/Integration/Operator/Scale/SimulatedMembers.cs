@@ -133,21 +133,14 @@ internal sealed class SimulatedMembers(IKubernetes kubernetes) : IAsyncDisposabl
             WatchStatusRequest request, IServerStreamWriter<WatchStatusResponse> responseStream, ServerCallContext context)
         {
             var (pod, cluster) = members.Find(context);
-            while (true)
+            while (!context.CancellationToken.IsCancellationRequested)
             {
                 var (status, change) = cluster.GetStatus(pod);
                 await responseStream.WriteAsync(status);
-                try
-                {
-                    await change.WaitAsync(TimeSpan.FromSeconds(10), context.CancellationToken);
-                }
-                catch (TimeoutException)
-                {
-                }
-                catch (OperationCanceledException)
-                {
+                if (request.Once)
                     return;
-                }
+                await change.WaitAsync(TimeSpan.FromSeconds(10), context.CancellationToken)
+                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         }
     }

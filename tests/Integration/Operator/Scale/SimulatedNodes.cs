@@ -1,14 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using System.Collections.Concurrent;
-using System.Diagnostics.Metrics;
 using System.Globalization;
 using System.Net;
 using System.Threading.Channels;
 using k8s;
 using k8s.Autorest;
 using k8s.Models;
-using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging.Abstractions;
 using Raft.Operator.Api;
 using Raft.Operator.Extensions.Caching;
@@ -22,15 +20,18 @@ internal sealed class SimulatedNodes : IAsyncDisposable
 {
     private const int Workers = 8;
 
-    private readonly ServiceProvider _services = new ServiceCollection().AddMetrics().BuildServiceProvider();
     private readonly CancellationTokenSource _stop = new();
     private readonly IKubernetes _kubernetes;
     private readonly Informer<V1StatefulSet> _statefulSets;
     private readonly Informer<V1Pod> _pods;
     private readonly Informer<RaftCluster> _clusters;
+    private readonly ConcurrentDictionary<ObjectKey, RaftCluster> _latest = new();
 
     /// <summary>The UID and readiness of each cluster's pods. They are tracked here because the caches can be stale.</summary>
     private readonly ConcurrentDictionary<ObjectKey, Dictionary<string, (string Uid, bool Ready)>> _created = new();
+
+    /// <summary>Pods that have stopped, but whose final deletion the API server has not confirmed yet.</summary>
+    private readonly ConcurrentDictionary<ObjectKey, bool> _stopped = new();
 
     /// <summary>One queue per worker. A cluster always maps to the same queue, so its changes are processed in order.</summary>
     private readonly Channel<ObjectKey>[] _queues = [.. Enumerable.Range(0, Workers).Select(_ => Channel.CreateUnbounded<ObjectKey>())];
@@ -47,14 +48,15 @@ internal sealed class SimulatedNodes : IAsyncDisposable
 
     public SimulatedMembers Members { get; }
 
-    /// <summary>The RaftClusters as seen through a watch.</summary>
-    public IEnumerable<RaftCluster> Clusters => _clusters.Cache.ListAll();
+    /// <summary>The RaftClusters, as a user watches them.</summary>
+    public IEnumerable<RaftCluster> Clusters => _latest.Values;
 
     public static async Task<SimulatedNodes> StartAsync(ApiServer server, string @namespace)
     {
         var nodes = new SimulatedNodes(server, @namespace);
         await nodes.Members.StartAsync();
         nodes._statefulSets.Changed += nodes.Enqueue;
+        nodes._clusters.Changed += key => nodes._latest[key] = nodes._clusters.Cache.Get(key, key.Name)!;
         nodes._pods.Changed += nodes.Enqueue;
         nodes._running = Task.WhenAll(
             nodes._queues.Select(queue => nodes.ProcessAsync(queue.Reader))
@@ -68,7 +70,6 @@ internal sealed class SimulatedNodes : IAsyncDisposable
         await _stop.CancelAsync();
         await _running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await Members.DisposeAsync();
-        await _services.DisposeAsync();
         _kubernetes.Dispose();
         _stop.Dispose();
     }
@@ -78,7 +79,7 @@ internal sealed class SimulatedNodes : IAsyncDisposable
             new ObjectSource<T>(_kubernetes, new ObjectScope(@namespace)),
             target => target.GetLabel(Labels.Cluster) ?? target.Metadata.Name,
             TimeProvider.System,
-            new CacheMetrics(_services.GetRequiredService<IMeterFactory>()),
+            new CacheMetrics(new()),
             NullLogger<Informer<T>>.Instance);
 
     private void Enqueue(ObjectKey cluster) => _queues[(uint)cluster.GetHashCode() % Workers].Writer.TryWrite(cluster);
@@ -91,7 +92,7 @@ internal sealed class SimulatedNodes : IAsyncDisposable
             {
                 await SynchronizeAsync(cluster);
             }
-            catch (Exception error) when (error is HttpOperationException or HttpRequestException && !_stop.IsCancellationRequested)
+            catch (Exception error) when (error is HttpOperationException or HttpRequestException or IOException or TaskCanceledException)
             {
                 _ = Task.Delay(500).ContinueWith(_ => Enqueue(cluster), TaskScheduler.Default);
             }
@@ -109,17 +110,24 @@ internal sealed class SimulatedNodes : IAsyncDisposable
             if (pod.Metadata.DeletionTimestamp is null || !created.TryGetValue(pod.Metadata.Name, out var known) || known.Uid != pod.Metadata.Uid)
                 continue;
             cluster.StopPod(pod.Metadata.Name);
-            await _kubernetes.CoreV1.DeleteNamespacedPodAsync(pod.Metadata.Name, key.Namespace, gracePeriodSeconds: 0, cancellationToken: _stop.Token);
+            _stopped[ObjectKey.Of(pod)] = true;
             created.Remove(pod.Metadata.Name);
         }
 
         for (var ordinal = 0; ordinal < statefulSet.Spec.Replicas; ordinal++)
         {
             var name = $"{key.Name}-{ordinal}";
+            if (_stopped.ContainsKey(key with { Name = name }))
+            {
+                await EnsureAsync(_kubernetes.CoreV1.DeleteNamespacedPodAsync(
+                    name, key.Namespace, gracePeriodSeconds: 0, cancellationToken: _stop.Token));
+                _stopped.TryRemove(key with { Name = name }, out _);
+            }
+
             if (!created.TryGetValue(name, out var pod))
             {
-                created[name] = pod = (await CreatePodAsync(statefulSet, name, key.Namespace), false);
-                await ReportAsync(name, key.Namespace, ready: false);
+                await CreatePodAsync(statefulSet, name, key.Namespace);
+                created[name] = pod = ((await ReportAsync(name, key.Namespace, ready: false)).Uid(), false);
                 cluster.StartPod(name);
             }
 
@@ -132,21 +140,14 @@ internal sealed class SimulatedNodes : IAsyncDisposable
         }
     }
 
-    private async Task<string> CreatePodAsync(V1StatefulSet statefulSet, string name, string @namespace)
+    private async Task CreatePodAsync(V1StatefulSet statefulSet, string name, string @namespace)
     {
         var template = KubernetesJson.Deserialize<V1PodTemplateSpec>(KubernetesJson.Serialize(statefulSet.Spec.Template));
         var claim = KubernetesJson.Deserialize<V1PersistentVolumeClaim>(KubernetesJson.Serialize(statefulSet.Spec.VolumeClaimTemplates[0]));
         var volume = claim.Metadata.Name;
         claim.Metadata.Name = $"{volume}-{name}";
         claim.Status = null;
-        try
-        {
-            await _kubernetes.CoreV1.CreateNamespacedPersistentVolumeClaimAsync(claim, @namespace, cancellationToken: _stop.Token);
-        }
-        catch (HttpOperationException error) when (error.Response.StatusCode == HttpStatusCode.Conflict)
-        {
-            // Reuse the previous pod's PVC.
-        }
+        await EnsureAsync(_kubernetes.CoreV1.CreateNamespacedPersistentVolumeClaimAsync(claim, @namespace, cancellationToken: _stop.Token));
 
         template.Spec.NodeName = "node";
         template.Spec.Volumes ??= [];
@@ -156,9 +157,20 @@ internal sealed class SimulatedNodes : IAsyncDisposable
             PersistentVolumeClaim = new V1PersistentVolumeClaimVolumeSource { ClaimName = claim.Metadata.Name },
         });
         template.Metadata.Name = name;
-        var pod = await _kubernetes.CoreV1.CreateNamespacedPodAsync(
-            new V1Pod { Metadata = template.Metadata, Spec = template.Spec }, @namespace, cancellationToken: _stop.Token);
-        return pod.Metadata.Uid;
+        await EnsureAsync(_kubernetes.CoreV1.CreateNamespacedPodAsync(
+            new V1Pod { Metadata = template.Metadata, Spec = template.Spec }, @namespace, cancellationToken: _stop.Token));
+    }
+
+    /// <summary>Awaits a request that creates or deletes an object. Succeeds if an earlier request has already done so.</summary>
+    private static async Task EnsureAsync(Task request)
+    {
+        try
+        {
+            await request;
+        }
+        catch (HttpOperationException error) when (error.Response.StatusCode is HttpStatusCode.Conflict or HttpStatusCode.NotFound)
+        {
+        }
     }
 
     private Task<V1Pod> ReportAsync(string pod, string @namespace, bool ready)

@@ -1,33 +1,28 @@
 // SPDX-License-Identifier: Apache-2.0
 
-using System.Diagnostics.Metrics;
 using k8s;
 using k8s.Models;
-using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Time.Testing;
 using Raft.Operator.Extensions.Caching;
 
 namespace Raft.Operator.Extensions.Tests.Caching;
 
 /// <summary>Tests the expectations that keep the operator from planning until the caches reflect its own writes.</summary>
-public sealed class ExpectationsTests : IDisposable
+public sealed class ExpectationsTests
 {
     private static readonly ObjectKey Owner = new("space", "owner");
 
     private readonly FakeTimeProvider _time = new();
-    private readonly ServiceProvider _services = new ServiceCollection().AddMetrics().BuildServiceProvider();
     private readonly DelayedInformer _informer;
     private readonly Expectations _expectations;
 
     public ExpectationsTests()
     {
         _informer = new DelayedInformer(_time);
-        _expectations = new Expectations([_informer], new CacheMetrics(_services.GetRequiredService<IMeterFactory>()), _time);
+        _expectations = new Expectations([_informer], new CacheMetrics(new()), _time);
     }
 
     private static CancellationToken Stop => TestContext.Current.CancellationToken;
-
-    public void Dispose() => _services.Dispose();
 
     [Fact]
     public async Task A_write_is_expected_until_the_cache_contains_its_version_or_a_later_one()
@@ -66,6 +61,18 @@ public sealed class ExpectationsTests : IDisposable
         Assert.Equal(1, _informer.Refreshes);
     }
 
+    [Fact]
+    public async Task A_list_fulfills_only_the_expectations_that_precede_it()
+    {
+        _expectations.AddWritten(Owner, ObjectCacheTests.Object("a", "2"));
+        _time.Advance(TimeSpan.FromSeconds(1));
+        _informer.ListedAt = _time.GetTimestamp();
+        Assert.True(await _expectations.AreFulfilledAsync(Owner, Stop));
+
+        _expectations.AddWritten(Owner, ObjectCacheTests.Object("a", "4"));
+        Assert.False(await _expectations.AreFulfilledAsync(Owner, Stop));
+    }
+
     private sealed class DelayedInformer(TimeProvider time) : IInformer
     {
         public event Action<ObjectKey>? Changed
@@ -75,6 +82,8 @@ public sealed class ExpectationsTests : IDisposable
         }
 
         public ObjectCache<V1ConfigMap> Cache { get; } = new(target => target.GetLabel("owner"), time);
+
+        public long ListedAt { get; set; }
 
         public int Refreshes { get; private set; }
 

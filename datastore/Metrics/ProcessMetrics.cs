@@ -2,12 +2,11 @@
 
 using System.Diagnostics;
 using System.Globalization;
-using Raft.Metrics;
 
-namespace Raft.Server.Metrics;
+namespace Raft.Metrics;
 
 /// <summary>Process and .NET runtime metrics. The process metrics use the standard Prometheus names.</summary>
-internal static class ProcessMetrics
+public static class ProcessMetrics
 {
     private const string Limits = "/proc/self/limits";
     private const string OpenFiles = "/proc/self/fd";

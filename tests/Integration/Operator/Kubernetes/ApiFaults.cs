@@ -5,7 +5,7 @@ using System.IO.Pipelines;
 using System.Net;
 using System.Text.Json;
 
-namespace Raft.Operator.Host.Tests.Scale;
+namespace Raft.Operator.Host.Tests.Kubernetes;
 
 /// <summary>
 /// Injects faults between the operator and the API server: delayed watch events, 410 Gone, and outages. It also records successful writes,
@@ -34,12 +34,12 @@ internal sealed class ApiFaults : DelegatingHandler
         EndConnections();
     }
 
-    /// <summary>Simulates an API server restart by closing all connections and failing requests for the given duration.</summary>
-    public async Task RestartAsync(TimeSpan duration, CancellationToken cancellationToken)
+    /// <summary>Interrupts all connections, and rejects requests until the given action has completed.</summary>
+    public async Task DisconnectDuringAsync(Func<Task> action)
     {
         _isDown = true;
         EndConnections();
-        await Task.Delay(duration, cancellationToken);
+        await action();
         _isDown = false;
     }
 
@@ -53,6 +53,9 @@ internal sealed class ApiFaults : DelegatingHandler
             return new HttpResponseMessage(HttpStatusCode.Gone) { Content = new StringContent("{}") };
         var write = await DescribeAsync(request);
         var response = await base.SendAsync(request, cancellationToken);
+        if (!isWatch)
+            await response.Content.LoadIntoBufferAsync(cancellationToken);
+        cancellationToken.ThrowIfCancellationRequested();
         // Do not count a write whose response was lost, because the operator has to retry it.
         if (connection.IsCancellationRequested)
             throw new HttpRequestException("the API server has closed the connection");
@@ -79,6 +82,9 @@ internal sealed class ApiFaults : DelegatingHandler
             || path.Contains("/leases", StringComparison.Ordinal) || path.Contains("/raftclusters", StringComparison.Ordinal)
             || path.Contains("/poddisruptionbudgets", StringComparison.Ordinal))
             return null;
+        // Annotating a PVC is only the first half of a step, which is retried if it is interrupted. The simulated members check the second.
+        if (request.Method == HttpMethod.Patch && path.Contains("/persistentvolumeclaims", StringComparison.Ordinal))
+            return null;
         await request.Content.LoadIntoBufferAsync();
         var body = await request.Content.ReadAsStringAsync();
         if (!path.Contains("/secrets", StringComparison.Ordinal))
@@ -92,6 +98,7 @@ internal sealed class ApiFaults : DelegatingHandler
     private StreamContent Delay(HttpContent content, CancellationToken connection)
     {
         var pipe = new Pipe(new PipeOptions(pauseWriterThreshold: 0));
+        var isClosed = false;
         _ = Task.Run(
             async () =>
             {
@@ -100,7 +107,7 @@ internal sealed class ApiFaults : DelegatingHandler
                 {
                     using var reader = new StreamReader(await content.ReadAsStreamAsync(connection));
                     var previous = Task.CompletedTask;
-                    while (await reader.ReadLineAsync(connection) is { } line)
+                    while (!isClosed && await reader.ReadLineAsync(connection) is { } line)
                     {
                         var (before, delay) = (previous, Task.Delay(WatchDelay, connection));
                         previous = DeliverAsync(before, delay, line);
@@ -122,7 +129,7 @@ internal sealed class ApiFaults : DelegatingHandler
         {
             await before;
             await delay;
-            await pipe.Writer.WriteAsync(System.Text.Encoding.UTF8.GetBytes(line + "\n"), connection);
+            isClosed = (await pipe.Writer.WriteAsync(System.Text.Encoding.UTF8.GetBytes(line + "\n"), connection)).IsCompleted;
         }
     }
 }
