@@ -3,4 +3,8 @@
 namespace Raft.Server;
 
 /// <summary>The member cannot start or cannot participate in its cluster. The message contains the reason and the remedy.</summary>
-internal sealed class CannotStartException(string message) : Exception(message);
+internal sealed class CannotStartException(string message) : Exception(message)
+{
+    /// <summary>Whether the member's data is known to be damaged, so that the member must be replaced.</summary>
+    public bool IsDataDamaged { get; init; }
+}

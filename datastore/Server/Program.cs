@@ -69,12 +69,13 @@ catch (Exception error) when (error is CannotStartException or DataDirectoryExce
     or IOException or SocketException)
 {
     startLogger.CannotStart(error.Message);
-    return DataDamage.IsReportedBy(error) ? DataDamaged : CannotStart;
+    return error is CannotStartException { IsDataDamaged: true } || DataDamage.IsReportedBy(error) ? DataDamaged : CannotStart;
 }
 
 return host.Failure switch
 {
     null => 0,
+    CannotStartException { IsDataDamaged: true } => DataDamaged,
     CannotStartException => CannotStart,
     var failure when DataDamage.IsReportedBy(failure) => DataDamaged,
     _ => Failed,

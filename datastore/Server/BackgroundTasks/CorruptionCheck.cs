@@ -57,7 +57,11 @@ internal sealed class CorruptionCheck(Node.Node node, StateHashing hashing, Peer
                 $"The data on this member ({new MemberId(self)}) differs from that of other members and may be corrupt: {differences}. If "
                 + "the other members agree with each other, remove this member (etcdctl member remove), delete its data directory and add "
                 + "it again; it then copies the data from the leader. Otherwise, first determine which member is correct (etcdctl endpoint "
-                + "hashkv --cluster). --initial-corrupt-check=false starts the member without this check.");
+                + "hashkv --cluster). --initial-corrupt-check=false starts the member without this check.")
+            {
+                // Without a majority against it, this member may be the one with the correct data.
+                IsDataDamaged = CorruptionVerdict.FindCorruptMembers(self, comparisons).Contains(self),
+            };
         }
 
         if (differences.Length > 0)

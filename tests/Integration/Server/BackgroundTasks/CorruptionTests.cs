@@ -25,7 +25,7 @@ public sealed class CorruptionTests
 
         cluster.Start(corrupt);
 
-        Assert.Equal(ServerCommand.Failed, await corrupt.Process.WaitForExitAsync());
+        Assert.Equal(ServerCommand.DataDamaged, await corrupt.Process.WaitForExitAsync());
         Assert.Contains("differs from that of other members", corrupt.Process.Output, StringComparison.Ordinal);
         Assert.Contains("etcdctl member remove", corrupt.Process.Output, StringComparison.Ordinal);
         // The other members keep accepting writes.
