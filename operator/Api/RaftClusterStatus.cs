@@ -93,6 +93,19 @@ public sealed class MemberStatus
 
     [Description("Node that the pod is scheduled on.")]
     public string? Node { get; set; }
+
+    [Description("Recent exits of the server that may indicate damaged data.")]
+    public MemberFailure? Failure { get; set; }
+}
+
+/// <summary>Consecutive exits of a server with the same exit code.</summary>
+public sealed class MemberFailure
+{
+    [Description("Exit code of the server.")]
+    public int ExitCode { get; set; }
+
+    [Description("Restart count of the container when the operator first observed this exit code.")]
+    public int SinceRestart { get; set; }
 }
 
 /// <summary>A condition in the format of <c>metav1.Condition</c>.</summary>

@@ -66,6 +66,10 @@ internal sealed class ClusterView
 
     public int HealthyVoters => Slots.Count(slot => slot is { IsVoter: true, Healthy: true });
 
+    /// <summary>Whether all desired members are healthy voters that have caught up.</summary>
+    public bool IsComplete =>
+        Slots.All(slot => slot.Ordinal >= Desired.Replicas || slot is { IsVoter: true, Healthy: true, CaughtUp: true });
+
     public bool HasQuorum => MembersKnown && Leader is not null && HealthyVoters >= Quorum.Size(VoterCount);
 
     /// <summary>The StatefulSet's desired replica count.</summary>

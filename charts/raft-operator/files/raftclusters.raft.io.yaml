@@ -792,6 +792,18 @@ spec:
                       node:
                         type: string
                         description: Node that the pod is scheduled on.
+                      failure:
+                        type: object
+                        properties:
+                          exitCode:
+                            type: integer
+                            format: int32
+                            description: Exit code of the server.
+                          sinceRestart:
+                            type: integer
+                            format: int32
+                            description: Restart count of the container when the operator first observed this exit code.
+                        description: Recent exits of the server that may indicate damaged data.
                     required:
                       - name
                   description: Members and pods of the cluster.

@@ -57,6 +57,7 @@ internal static class StatusReport
                     PodUid = slot.Pod?.Uid,
                     VolumeUid = slot.Volume?.Uid,
                     Node = slot.Pod?.Node,
+                    Failure = FailureHistory.Find(view, slot.Pod),
                 }),
         ];
     }

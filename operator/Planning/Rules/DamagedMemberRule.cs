@@ -16,25 +16,19 @@ internal static class DamagedMemberRule
     public const int DataDamaged = 74;
 
     /// <summary>The server's exit code for a disk failure or an invariant violation. The data may still be intact.</summary>
-    private const int Failed = 70;
+    public const int Failed = 70;
 
-    /// <summary>Minimum number of restarts before the data is considered damaged, because read errors can be transient.</summary>
-    private const int RestartsMin = 2;
-
-    /// <summary>
-    /// How long a pod must be unready before its data is considered damaged. The restart count alone is not enough, because it includes
-    /// earlier failures. This duration covers three kubelet restarts, with backoffs of 0, 10 and 20 seconds.
-    /// </summary>
+    /// <summary>How long a pod must be unready before its data is considered damaged, because read errors can be transient.</summary>
     private static readonly TimeSpan FailureTime = TimeSpan.FromSeconds(30);
 
     public static Step? Decide(ClusterView view)
     {
         var damaged = view.Slots.Where(slot => slot.IsVoter && FindDamage(view, slot) is not null).ToList();
-        if (view.Slots.FirstOrDefault(slot => slot is { IsVoter: true, Pod.ReplacementRequested: true }) is { } requested)
-            return Replace(view, requested, "a user has requested its replacement");
+        if (damaged.Find(IsRequested) is { } selected)
+            return Replace(view, selected, FindDamage(view, selected)!);
         return damaged switch
         {
-            [] => null,
+            [] => SelectRequest(view) is { } requested ? Replace(view, requested, "a user has requested its replacement") : null,
             [var member] => Replace(view, member, FindDamage(view, member)!),
             _ => new Step.Wait(
                 $"several members have damaged data; annotate the pod to replace with {Labels.Replace}=true: {Describe(view)}",
@@ -65,17 +59,38 @@ internal static class DamagedMemberRule
             return null;
         if (view.CorruptMembers.Contains(member.Id))
             return "the corruption check found different data";
-        if (slot.Pod is not { Ready: false, Terminating: false, Problem: not null, Restarts: >= RestartsMin } pod
-            || view.Now - (pod.ReadyChangedAt ?? pod.CreatedAt) < FailureTime)
+        if (slot.Pod is not { Ready: false, Terminating: false, Problem: not null } pod
+            || view.Now - (pod.ReadyChangedAt ?? pod.CreatedAt) < FailureTime || !FailureHistory.IsRepeated(view, pod))
             return null;
-        var otherVoters = view.VoterCount - (slot.IsVoter ? 1 : 0);
         return pod.ExitCode switch
         {
             DataDamaged => "its data is damaged",
-            Failed when view.HealthyVotersWithout(slot) == otherVoters => "it cannot start because of a failed disk or invalid data",
+            Failed when IsVolumeAtFault(view, slot) => "it cannot start because of a failed disk or invalid data",
             // Other exit codes may be unrelated to the volume, for example if a certificate has expired.
             _ => null,
         };
+    }
+
+    /// <summary>
+    /// Whether the volume is the likely cause of a failure. If a learner fails on its new volume, or no other pod uses the same template,
+    /// the image may be the cause, and each replacement would fail as well.
+    /// </summary>
+    private static bool IsVolumeAtFault(ClusterView view, MemberSlot slot) =>
+        slot.IsVoter && view.HealthyVotersWithout(slot) == view.VoterCount - 1
+        && view.Slots.Any(other => other.Healthy && other.Pod!.TemplateHash == slot.Pod!.TemplateHash);
+
+    private static bool IsRequested(MemberSlot slot) => slot is { IsVoter: true, Pod.ReplacementRequested: true };
+
+    /// <summary>
+    /// Selects the next member to replace on request. A healthy member is removed only from a complete cluster. Until then, the request is
+    /// skipped, so that later rules can finish the previous replacement.
+    /// </summary>
+    private static MemberSlot? SelectRequest(ClusterView view)
+    {
+        var requested = view.Slots.Where(slot => IsRequested(slot) && view.CanRemove(slot) && (view.IsComplete || !slot.Healthy)).ToList();
+        // New members copy the leader's data, so first transfer leadership to a member that the user wants to keep.
+        var hasSuccessor = TransferTarget.Select(view, mustBeUpdated: false) is { } target && !IsRequested(target);
+        return requested.Find(slot => slot.IsLeader && hasSuccessor) ?? requested.Find(slot => !slot.IsLeader);
     }
 
     private static Step Replace(ClusterView view, MemberSlot member, string reason)

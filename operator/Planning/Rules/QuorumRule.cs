@@ -20,7 +20,7 @@ internal static class QuorumRule
         if (view.CorruptMembers.Contains(null))
         {
             return "the members have different data, but the corruption check could not identify the corrupt one: find it with "
-                + "etcdctl endpoint hashkv --cluster, remove it, then clear the alarm with etcdctl alarm disarm";
+                + "etcdctl endpoint hashkv --cluster, and follow the RaftDataCorrupt runbook";
         }
 
         return view.HasQuorum

@@ -6,8 +6,8 @@ namespace Raft.Operator.Planning.Rules;
 internal static class TransferTarget
 {
     /// <summary>
-    /// Returns a healthy voter that has caught up, or null if there is none. Prefers members with the current pod template, then the
-    /// lowest ordinal, which is removed last when the cluster is scaled in.
+    /// Returns a healthy voter that has caught up, or null if there is none. Prefers members that will not be replaced, then
+    /// those with the current pod template, then the lowest ordinal, which is removed last when the cluster is scaled in.
     /// </summary>
     /// <param name="view">The cluster.</param>
     /// <param name="mustBeUpdated">Whether the target must have the current pod template.</param>
@@ -16,7 +16,8 @@ internal static class TransferTarget
         view.Slots
             .Where(slot => slot is { IsVoter: true, IsLeader: false, Healthy: true, CaughtUp: true })
             .Where(slot => slot.Ordinal < (below ?? view.Desired.Replicas) && !(mustBeUpdated && view.IsOutdated(slot)))
-            .OrderBy(view.IsOutdated)
+            .OrderBy(slot => slot.Pod!.ReplacementRequested)
+            .ThenBy(view.IsOutdated)
             .ThenBy(slot => slot.Ordinal)
             .FirstOrDefault();
 }

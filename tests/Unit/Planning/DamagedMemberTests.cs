@@ -87,6 +87,77 @@ public sealed class DamagedMemberTests
         Assert.Contains("etcdctl endpoint hashkv", Assert.IsType<Step.Wait>(plan.Step).Reason, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("alarm:CORRUPT ")]
+    [InlineData("memberID:2 alarm:CORRUPT ", "memberID:3 alarm:CORRUPT ")]
+    public void Does_not_report_corruption_as_quorum_loss(params string[] alarms)
+    {
+        var builder = Cluster().WithCorruptAlarms(alarms);
+        builder.Cluster.Status = builder.Plan().Status;
+        builder.Now += TimeSpan.FromHours(1);
+
+        var status = builder.Plan().Status;
+
+        Assert.Equal("False", status.Condition(ConditionTypes.QuorumLost).Status);
+        Assert.Equal("Corrupt", status.Condition(ConditionTypes.Available).Reason);
+        Assert.Equal("DataDamaged", status.Condition(ConditionTypes.Degraded).Reason);
+    }
+
+    [Fact]
+    public void Counts_only_consecutive_exits_with_the_same_code()
+    {
+        var builder = Cluster().WithFailedStarts(2, CannotStart, restarts: 10);
+        for (var exits = 1; exits <= 3; exits++)
+        {
+            var plan = builder.WithPod(2, pod => pod with { ExitCode = Failed, Restarts = pod.Restarts + 1 }).Plan();
+            Assert.Equal(exits == 3, plan.Step is Step.RemoveMember);
+            builder.Cluster.Status = plan.Status;
+        }
+
+        builder.WithStatus(2).WithPod(2, pod => pod with { Ready = true, Problem = null });
+        Assert.Null(builder.Plan().Status.Members![2].Failure);
+    }
+
+    [Fact]
+    public void Keeps_a_member_if_the_image_may_be_the_cause_of_its_failure()
+    {
+        Cluster().WithMember(2, learner: true).WithFailedStarts(2, Failed).PlanStep<Step.Wait>();
+        Cluster().WithOutdatedPods(0, 1).WithFailedStarts(2, Failed).PlanStep<Step.Wait>();
+    }
+
+    [Fact]
+    public void Completes_each_requested_replacement_before_it_starts_the_next()
+    {
+        var builder = Cluster().WithPod(0, Annotate).WithPod(1, Annotate).WithPod(2, Annotate);
+        Assert.Equal("store-1", builder.PlanStep<Step.RemoveMember>().Name);
+
+        builder.WithoutMember(1).PlanStep<Step.DeleteVolumeClaim>();
+        builder.WithUninitializedMember(1).WithPod(1, pod => pod with { ReplacementRequested = false }).PlanStep<Step.AddLearner>();
+
+        builder.WithMember(1).WithStatus(1).WithPod(1, pod => pod with { Ready = true });
+        Assert.Equal("store-1", builder.PlanStep<Step.MoveLeader>().ToName);
+    }
+
+    [Fact]
+    public void A_replacement_request_does_not_block_other_steps()
+    {
+        Assert.Equal("store-2", Cluster().WithPod(1, Annotate).WithFailedStarts(2, DataDamaged).PlanStep<Step.RemoveMember>().Name);
+        Cluster(1).WithPod(0, Annotate).WithOutdatedPods(0).PlanStep<Step.DeletePod>();
+    }
+
+    [Fact]
+    public void Replaces_an_unhealthy_member_on_request()
+    {
+        Cluster().WithUnreachableMember(2).WithPod(2, Annotate).PlanStep<Step.RemoveMember>();
+        Cluster(5).WithFailedStarts(1, DataDamaged).WithFailedStarts(2, DataDamaged).WithPod(2, Annotate).PlanStep<Step.RemoveMember>();
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public void Transfers_leadership_to_a_remaining_member_before_it_replaces_others(int leader) =>
+        Assert.Equal("store-2", Cluster().WithLeader(leader).WithPod(0, Annotate).WithPod(1, Annotate).PlanStep<Step.MoveLeader>().ToName);
+
     [Fact]
     public void Removes_a_learner_with_damaged_data() =>
         Cluster().WithMember(2, learner: true).WithFailedStarts(2, DataDamaged).PlanStep<Step.RemoveMember>();
@@ -130,6 +201,8 @@ public sealed class DamagedMemberTests
 
         Assert.Contains("most advanced first: store-1 (last entry: term 7, index 150), store-0", message, StringComparison.Ordinal);
     }
+
+    private static PodView Annotate(PodView pod) => pod with { ReplacementRequested = true };
 
     private static MemberProbe.Initialized Survivor(int ordinal, ulong term, ulong lastLogTerm, ulong lastLogIndex) => new(
         ObservationBuilder.ClusterId, ObservationBuilder.Id(ordinal), "1",

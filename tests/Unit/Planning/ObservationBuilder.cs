@@ -166,6 +166,13 @@ internal sealed class ObservationBuilder
     public ObservationBuilder WithFailedStarts(int ordinal, int exitCode, int restarts = 3)
     {
         WithUnreachableMember(ordinal, "CrashLoopBackOff");
+        (Cluster.Status.Members ??= []).Add(new MemberStatus
+        {
+            Name = Names.Pod(ordinal),
+            Id = Id(ordinal).ToString(),
+            PodUid = _pods[ordinal]!.Uid,
+            Failure = new MemberFailure { ExitCode = exitCode },
+        });
         return WithPod(ordinal, pod => pod with { ExitCode = exitCode, Restarts = restarts });
     }
 

@@ -1,0 +1,35 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using Raft.Operator.Api;
+using Raft.Operator.Planning.Observation;
+using Raft.Operator.Planning.Rules;
+
+namespace Raft.Operator.Planning;
+
+/// <summary>
+/// Tracks exits that may indicate damaged data. Kubernetes reports only the last exit code and the total number of restarts, so the
+/// operator records in the status when it first observed the code.
+/// </summary>
+internal static class FailureHistory
+{
+    /// <summary>Two restarts after the first failure correspond to three exits.</summary>
+    private const int RestartsMin = 2;
+
+    /// <summary>How long a pod must be ready before its earlier failures no longer count.</summary>
+    private static readonly TimeSpan RecoveryTime = TimeSpan.FromMinutes(5);
+
+    /// <summary>Returns the failure to record in the status, or null if there is none.</summary>
+    public static MemberFailure? Find(ClusterView view, PodView? pod)
+    {
+        if (pod is not { ExitCode: DamagedMemberRule.DataDamaged or DamagedMemberRule.Failed }
+            || (pod.Ready && view.Now - pod.ReadyChangedAt >= RecoveryTime))
+            return null;
+        var previous = view.Status.Members?.FirstOrDefault(member => member.PodUid == pod.Uid)?.Failure;
+        return previous?.ExitCode == pod.ExitCode
+            ? previous
+            : new MemberFailure { ExitCode = pod.ExitCode.Value, SinceRestart = pod.Restarts };
+    }
+
+    /// <summary>Whether the server has exited at least three times in a row with its current exit code.</summary>
+    public static bool IsRepeated(ClusterView view, PodView pod) => pod.Restarts - Find(view, pod)?.SinceRestart >= RestartsMin;
+}
