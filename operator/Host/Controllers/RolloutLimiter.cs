@@ -51,11 +51,13 @@ internal sealed class RolloutLimiter(IKubernetesClient client, OperatorOptions o
                 return true;
             if (time.GetUtcNow() < _fullUntil)
                 return false;
+            // Copy the permits first. A permit can be released during the request, after a status update that the list does not include.
+            var permitted = _permitted.Keys.ToList();
             var clusters = await client.ListAsync<RaftCluster>(options.Namespace, cancellationToken: cancellationToken);
             var rolling = clusters
                 .Where(other => other.Metadata.DeletionTimestamp is null && Rollout.IsActive(other.Status))
                 .Select(other => other.Metadata.Uid)
-                .Union(_permitted.Keys);
+                .Union(permitted);
             if (rolling.Count() < options.MaxRollingClusters)
             {
                 _permitted[cluster.Metadata.Uid] = true;

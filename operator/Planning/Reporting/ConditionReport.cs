@@ -31,7 +31,7 @@ internal static class ConditionReport
     public static List<ClusterCondition> Create(ClusterView view, Rule rule, Step step)
     {
         var specProblems = PreconditionRule.FindProblems(view);
-        var quorumProblem = view.Bootstrapped ? QuorumRule.FindProblem(view) : null;
+        var quorumProblem = FindQuorumProblem(view);
         var quorumLost = QuorumLost(view, quorumProblem);
         return
         [
@@ -45,17 +45,24 @@ internal static class ConditionReport
                 : new Finding(false, "Invalid", string.Join("; ", specProblems))),
             Condition(view, ConditionTypes.ObjectsOwned, ObjectsOwned(view)),
             Condition(view, ConditionTypes.StorageResized, StorageResized(view)),
-            Condition(view, ConditionTypes.UpToDate, RolloutReport.Create(view)),
+            Condition(view, ConditionTypes.UpToDate, RolloutReport.Create(view, rule, step)),
         ];
     }
 
     /// <summary>Returns the time at which the cluster lost quorum, or null if it has a quorum or has not been bootstrapped.</summary>
     public static DateTimeOffset? QuorumMissingSince(ClusterView view)
     {
-        if (!view.Bootstrapped || QuorumRule.FindProblem(view) is null)
+        if (FindQuorumProblem(view) is null)
             return null;
         return view.Status.QuorumMissingSince is { } time ? Utc(time) : view.Now;
     }
+
+    /// <summary>
+    /// Returns why no quorum responds, or null. Corrupt members are unhealthy, but they do not cause quorum loss: the alarms are known only
+    /// if there is a leader and a quorum has confirmed the member list.
+    /// </summary>
+    private static string? FindQuorumProblem(ClusterView view) =>
+        view.Bootstrapped && !view.CorruptMembers.Any() ? QuorumRule.FindProblem(view) : null;
 
     private static Finding Available(ClusterView view, string? quorumProblem, bool quorumLost)
     {
@@ -93,6 +100,8 @@ internal static class ConditionReport
 
         if (DamagedMemberRule.Describe(view) is { } damage)
             return new Finding(true, "DataDamaged", damage);
+        if (view.CorruptMembers.Contains(null))
+            return new Finding(true, "DataDamaged", "the members have different data, and the corrupt member is unknown");
         if (quorumProblem is not null)
             return new Finding(true, "NoQuorum", quorumProblem);
         if (incomplete.Count == 0)
@@ -119,6 +128,8 @@ internal static class ConditionReport
     {
         if (!view.Bootstrapped)
             return new Finding(null, Creating, "the cluster has not been created yet");
+        if (view.CorruptMembers.Any())
+            return new Finding(false, "Corrupt", "a quorum responds, but a CORRUPT alarm is active");
         if (quorumProblem is null)
             return new Finding(false, "QuorumHealthy", CountHealthy(view));
         return view.Now - QuorumMissingSince(view) >= QuorumGrace

@@ -2,15 +2,16 @@
 
 using Raft.Operator.Api;
 using Raft.Operator.Planning.Objects;
+using Raft.Operator.Planning.Rules;
 
 namespace Raft.Operator.Planning.Reporting;
 
 /// <summary>Reports rolling updates in the <see cref="ConditionTypes.UpToDate"/> condition.</summary>
 internal static class RolloutReport
 {
-    public static Finding Create(ClusterView view)
+    public static Finding Create(ClusterView view, Rule rule, Step step)
     {
-        if (view.Desired.Problems.Count > 0)
+        if (PreconditionRule.FindProblems(view).Count > 0)
             return new Finding(null, "Invalid", "the spec is invalid");
         // Unlike ClusterView.IsOutdated, this compares with the desired template even while updates are on hold.
         var hash = TemplateHash.Of(view.Template);
@@ -18,14 +19,24 @@ internal static class RolloutReport
             .Where(slot => slot.Pod is { } pod && pod.TemplateHash != hash)
             .Select(slot => slot.Name)
             .ToList();
+        var isHeld = view.Desired.Cluster.Spec is { Updates.Hold: true } or { Paused: true };
+        var isActive = Rollout.IsActive(view.Status) && !isHeld;
         if (outdated.Count == 0)
-            return new Finding(true, "UpToDate", "every pod has the current template");
+        {
+            // The update counts towards the rollout limit until the last pod has shown that the template works.
+            return isActive && !view.IsComplete
+                ? new Finding(false, Rollout.Rolling, "waiting for the updated members to become healthy")
+                : new Finding(true, "UpToDate", "every pod has the current template");
+        }
+
         var pods = string.Join(", ", outdated);
-        var spec = view.Desired.Cluster.Spec;
-        if (spec.Updates.Hold || spec.Paused)
+        if (isHeld)
             return new Finding(false, "Held", $"updates are postponed: {pods}");
-        return view.CanRoll
+        if (!view.CanRoll)
+            return new Finding(false, "Queued", $"the update is queued behind other clusters; pods with an outdated template: {pods}");
+        // The update starts with its first step, so a cluster that cannot take this step does not delay other clusters.
+        return isActive || (view.IsComplete && rule.Phase == Phases.Updating && step.Changes)
             ? new Finding(false, Rollout.Rolling, $"pods with an outdated template: {pods}")
-            : new Finding(false, "Queued", $"the update is queued behind other clusters; pods with an outdated template: {pods}");
+            : new Finding(false, "Pending", $"the cluster is not ready for the update; pods with an outdated template: {pods}");
     }
 }

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using Raft.Operator.Api;
+
 namespace Raft.Operator.Planning.Rules;
 
 /// <summary>
@@ -12,6 +14,8 @@ namespace Raft.Operator.Planning.Rules;
 /// </remarks>
 internal static class RollingUpdateRule
 {
+    private static readonly TimeSpan LongQueueTime = TimeSpan.FromMinutes(5);
+
     public static Step? Decide(ClusterView view)
     {
         var outdated = view.Slots.Where(view.IsOutdated).ToList();
@@ -43,8 +47,15 @@ internal static class RollingUpdateRule
     /// limit contains the damage if the new template is broken.
     /// </summary>
     public static Step? WaitForOtherClusters(ClusterView view) => !view.CanRoll && view.Slots.Any(view.IsOutdated)
-        ? new Step.Wait("the rolling update is queued behind other clusters", RequeueIntervals.Medium)
+        ? new Step.Wait("the rolling update is queued behind other clusters", QueueInterval(view))
         : null;
+
+    /// <summary>Returns the polling interval of a queued cluster. A long wait implies a long queue, so the interval increases.</summary>
+    private static TimeSpan QueueInterval(ClusterView view)
+    {
+        var outdated = view.Status.Conditions?.FirstOrDefault(condition => condition is { Type: ConditionTypes.UpToDate, Status: "False" });
+        return view.Now.UtcDateTime - outdated?.LastTransitionTime > LongQueueTime ? RequeueIntervals.Long : RequeueIntervals.Medium;
+    }
 
     private static MemberSlot? FindUnhealthyMember(ClusterView view) => view.Slots.FirstOrDefault(
         slot => slot.Ordinal < view.Desired.Replicas && slot is not { Healthy: true, CaughtUp: true });

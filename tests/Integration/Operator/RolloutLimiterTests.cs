@@ -68,15 +68,29 @@ public sealed class RolloutLimiterTests
         Assert.False(await limiter.PermitAsync(_clusters[^1], Rolling, Stop));
     }
 
+    [Fact]
+    public async Task The_limit_includes_an_update_whose_status_is_written_during_the_list_request()
+    {
+        Action? duringList = null;
+        using var limiter = NewLimiter(() => duringList?.Invoke());
+        foreach (var cluster in _clusters.Take(Limit))
+            await limiter.PermitAsync(cluster, Rolling, Stop);
+
+        duringList = () => limiter.Forget(_clusters[0]);
+
+        Assert.False(await limiter.PermitAsync(_clusters[^1], Rolling, Stop));
+    }
+
     private static RaftClusterStatus Status(string status, string reason) => new()
     {
         Conditions = [new ClusterCondition { Type = ConditionTypes.UpToDate, Status = status, Reason = reason }],
     };
 
-    private RolloutLimiter NewLimiter()
+    private RolloutLimiter NewLimiter(Action? duringList = null)
     {
         var client = DispatchProxy.Create<IKubernetesClient, ClusterList>();
         ((ClusterList)client).Clusters = _clusters;
+        ((ClusterList)client).DuringList = duringList;
         return new RolloutLimiter(client, new OperatorOptions { MaxRollingClusters = Limit }, _time);
     }
 
@@ -85,9 +99,12 @@ public sealed class RolloutLimiterTests
     {
         public IList<RaftCluster> Clusters { get; set; } = null!;
 
+        public Action? DuringList { get; set; }
+
         protected override object? Invoke(MethodInfo? targetMethod, object?[]? args)
         {
             Assert.Equal(nameof(IKubernetesClient.ListAsync), targetMethod?.Name);
+            DuringList?.Invoke();
             return Task.FromResult(Clusters);
         }
     }

@@ -128,6 +128,48 @@ public sealed class RollingUpdateTests
     }
 
     [Fact]
+    public void An_update_counts_towards_the_limit_until_the_last_pod_is_healthy()
+    {
+        var builder = Cluster(1).WithOutdatedPods(0);
+        builder.Cluster.Status = builder.Plan().Status;
+
+        Assert.True(Rollout.IsActive(builder.WithPod(0, _ => null).Plan().Status));
+        Assert.True(Rollout.IsActive(builder.WithUnreachableMember(0, "ImagePullBackOff").Plan().Status));
+
+        builder.Cluster.Spec.Updates.Hold = true;
+        Assert.False(Rollout.IsActive(builder.Plan().Status));
+
+        builder.Cluster.Spec.Updates.Hold = false;
+        builder.WithStatus(0).WithPod(0, pod => pod with { Ready = true, Problem = null });
+        Assert.Equal("True", builder.Plan().Status.Condition(ConditionTypes.UpToDate).Status);
+    }
+
+    [Fact]
+    public void An_update_that_cannot_start_does_not_count_towards_the_limit()
+    {
+        var (conflicting, invalid) = (Cluster(), Cluster());
+        conflicting.StatefulSet!.Metadata.OwnerReferences = null;
+        invalid.Cluster.Spec.Storage.StorageClassName = "another";
+
+        Assert.All(
+            [conflicting, invalid, Cluster().WithUnknownMemberList(), Cluster().WithUnreachableMember(2, "Unschedulable")],
+            builder => Assert.False(Rollout.IsActive(builder.WithOutdatedPods(0, 1, 2).Plan().Status)));
+    }
+
+    [Fact]
+    public void A_cluster_in_a_long_queue_polls_less_often()
+    {
+        var builder = Cluster().WithOutdatedPods(0, 1, 2);
+        builder.CanStartRollout = false;
+        var first = builder.Plan();
+        builder.Cluster.Status = first.Status;
+
+        builder.Now += TimeSpan.FromMinutes(10);
+
+        Assert.True(builder.Plan().RequeueAfter > first.RequeueAfter);
+    }
+
+    [Fact]
     public void Kubectl_rollout_restart_restarts_every_pod_once()
     {
         var builder = Cluster();
