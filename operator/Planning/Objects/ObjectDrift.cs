@@ -12,6 +12,13 @@ namespace Raft.Operator.Planning.Objects;
 /// </summary>
 internal static class ObjectDrift
 {
+    /// <summary>
+    /// Lists that server-side apply merges by key. It preserves the items of other field managers, so an update could never remove them.
+    /// If the operator drops one of its own items from the pod template, the template hash reveals the change.
+    /// </summary>
+    private static readonly HashSet<string> KeyedLists =
+        ["containers", "env", "imagePullSecrets", "ownerReferences", "ports", "topologySpreadConstraints", "volumeMounts", "volumes"];
+
     /// <summary>Whether any desired field is missing from the existing object or has a different value.</summary>
     public static bool Differs(IKubernetesObject<V1ObjectMeta> desired, IKubernetesObject<V1ObjectMeta> existing)
     {
@@ -60,8 +67,8 @@ internal static class ObjectDrift
                 return false;
             }
 
-            var matches = field.Name == "ownerReferences"
-                ? ContainsOwners(value, field.Value)
+            var matches = field.Value.ValueKind == JsonValueKind.Array && KeyedLists.Contains(field.Name)
+                ? ContainsKeyedItems(value, field.Value)
                 : Contains(value, field.Value, isQuantity || field.Name is "requests" or "limits");
             if (!matches)
                 return false;
@@ -70,10 +77,10 @@ internal static class ObjectDrift
         return true;
     }
 
-    /// <summary>Whether all expected owner references are present. Additional owners are allowed.</summary>
-    private static bool ContainsOwners(JsonElement actual, JsonElement expected) =>
+    /// <summary>Whether all expected items are present, in any order. Additional items are allowed.</summary>
+    private static bool ContainsKeyedItems(JsonElement actual, JsonElement expected) =>
         actual.ValueKind == JsonValueKind.Array
-        && expected.EnumerateArray().All(owner => actual.EnumerateArray().Any(other => Contains(other, owner, isQuantity: false)));
+        && expected.EnumerateArray().All(item => actual.EnumerateArray().Any(other => Contains(other, item, isQuantity: false)));
 
     private static bool ContainsItems(JsonElement actual, JsonElement expected, bool isQuantity)
     {

@@ -68,6 +68,26 @@ public sealed class ObjectTests
     }
 
     [Fact]
+    public void Ignores_additional_list_items_only_if_an_update_would_keep_them()
+    {
+        var builder = Cluster();
+        var service = ObjectBuilder.ClientService(builder.Cluster);
+        service.Spec.Ports.Insert(0, new V1ServicePort { Name = "proxy", Port = 80 });
+        builder.Objects = [builder.Desired.ServiceAccount, builder.Desired.PeerService, service];
+        builder.StatefulSet!.Spec.Template = PodTemplateBuilder.Build(builder.Cluster);
+        var containers = builder.StatefulSet.Spec.Template.Spec.Containers;
+        containers[0].Env.Add(new V1EnvVar { Name = "X", Value = "1" });
+        containers.Add(new V1Container { Name = "proxy" });
+        builder.PlanStep<Step.Nothing>();
+
+        containers[0].Args.Add("--log-level=debug");
+        Assert.IsType<V1StatefulSet>(builder.PlanStep<Step.UpdateObject>().Target);
+
+        service.Spec.Ports.RemoveAt(1);
+        Assert.IsType<V1Service>(builder.PlanStep<Step.UpdateObject>().Target);
+    }
+
+    [Fact]
     public void Expands_volumes_without_a_quorum_and_then_replaces_the_stateful_set()
     {
         var builder = Cluster(configure: spec => spec.Storage.Size = "16Gi")
