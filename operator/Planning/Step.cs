@@ -52,7 +52,14 @@ internal abstract record Step(string Reason)
     public sealed record RecordClusterIdentity(string Reason, ClusterId ClusterId, MemberId FirstMemberId) : Step(Reason);
 
     /// <summary>Marks the cluster as bootstrapped in the status, which prevents a second bootstrap.</summary>
-    public sealed record RecordBootstrapped(string Reason, ClusterId ClusterId, MemberId FirstMemberId) : Step(Reason);
+    public sealed record RecordBootstrapped(string Reason, ClusterId ClusterId, MemberId FirstMemberId) : Step(Reason)
+    {
+        /// <summary>Whether the ID comes only from the members' responses, and is not in the status yet.</summary>
+        public bool IsNewIdentity { get; init; }
+
+        /// <summary>True for a new ID, because it is permanent, and a cached pod address may now belong to another cluster.</summary>
+        public override bool IsDestructive => IsNewIdentity;
+    }
 
     /// <summary>Records the member ID in a PVC annotation, then initializes the member.</summary>
     public sealed record InitializeMember(

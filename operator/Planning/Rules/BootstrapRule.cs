@@ -54,7 +54,10 @@ internal static class BootstrapRule
         }
 
         return new Step.RecordBootstrapped(
-            $"cluster {identity.ClusterId} exists", identity.ClusterId, MemberId.Parse(view.Status.FirstMemberId) ?? identity.MemberId);
+            $"cluster {identity.ClusterId} exists", identity.ClusterId, MemberId.Parse(view.Status.FirstMemberId) ?? identity.MemberId)
+        {
+            IsNewIdentity = view.ClusterId is null,
+        };
     }
 
     /// <summary>Adjusts the number of pods before the cluster is bootstrapped. Never removes a pod that may hold data.</summary>

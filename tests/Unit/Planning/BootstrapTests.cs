@@ -9,6 +9,15 @@ namespace Raft.Operator.Planning.Tests;
 public sealed class BootstrapTests
 {
     [Fact]
+    public void Confirms_the_ID_of_an_existing_cluster_against_the_live_state()
+    {
+        var builder = new ObservationBuilder(TestResources.Cluster(configure: spec => spec.DisruptionBudget.Enabled = false));
+        builder.Cluster.Status = new();
+
+        Assert.True(builder.PlanStep<Step.RecordBootstrapped>().IsDestructive);
+    }
+
+    [Fact]
     public void Records_the_IDs_before_initializing_the_first_member()
     {
         var builder = NewCluster(1).WithUninitializedMember(0);
