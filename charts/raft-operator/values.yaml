@@ -14,7 +14,7 @@ imagePullSecrets: []
 
 # Namespaces whose RaftClusters are managed, for example [team-a, team-b]. Default: all namespaces.
 # Each listed namespace gets its own Deployment. Permissions are limited to these namespaces, except for reading nodes and
-# storage classes and for setting the reclaim policy of persistent volumes.
+# storage classes and for patching persistent volumes to set their reclaim policy.
 watchNamespaces: []
 
 crds:

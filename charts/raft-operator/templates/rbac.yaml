@@ -38,7 +38,7 @@ If watchNamespaces is set, they are limited to those namespaces.
   verbs: [get, list, watch, patch, delete]
 - apiGroups: [""]
   resources: [events]
-  verbs: [get, create, patch]
+  verbs: [get, create, update, patch]
 {{- end }}
 {{- define "raft-operator.cluster-rules" }}
 - apiGroups: [""]

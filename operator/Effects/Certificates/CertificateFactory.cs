@@ -44,13 +44,22 @@ internal static class CertificateFactory
         request.CertificateExtensions.Add(new X509EnhancedKeyUsageExtension(
             [new Oid("1.3.6.1.5.5.7.3.1", "serverAuth"), new Oid("1.3.6.1.5.5.7.3.2", "clientAuth")], critical: false));
         request.CertificateExtensions.Add(new X509SubjectKeyIdentifierExtension(request.PublicKey, critical: false));
-        request.CertificateExtensions.Add(X509AuthorityKeyIdentifierExtension.CreateFromCertificate(issuer, true, false));
+        if (issuer.Extensions.OfType<X509SubjectKeyIdentifierExtension>().Any())
+            request.CertificateExtensions.Add(X509AuthorityKeyIdentifierExtension.CreateFromCertificate(issuer, true, false));
         if (SubjectAlternativeNames(subjectNames) is { } names)
             request.CertificateExtensions.Add(names);
 
         var notBefore = now - ClockTolerance < issuer.NotBefore ? issuer.NotBefore : now - ClockTolerance;
         var notAfter = now + lifetime > issuer.NotAfter ? issuer.NotAfter : now + lifetime;
-        using var certificate = request.Create(issuer, notBefore, notAfter, RandomNumberGenerator.GetBytes(16));
+        // An adopted CA can have an RSA key.
+        using var issuerKey = (AsymmetricAlgorithm?)issuer.GetECDsaPrivateKey() ?? issuer.GetRSAPrivateKey();
+        var signer = issuerKey switch
+        {
+            ECDsa ecdsa => X509SignatureGenerator.CreateForECDsa(ecdsa),
+            RSA rsa => X509SignatureGenerator.CreateForRSA(rsa, RSASignaturePadding.Pkcs1),
+            _ => throw new CryptographicException("the CA has neither an ECDSA key nor an RSA key"),
+        };
+        using var certificate = request.Create(issuer.SubjectName, signer, notBefore, notAfter, RandomNumberGenerator.GetBytes(16));
         return new Pair(certificate.ExportCertificatePem(), key.ExportPkcs8PrivateKeyPem());
     }
 

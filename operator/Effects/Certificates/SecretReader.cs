@@ -7,6 +7,7 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using k8s.Models;
+using Raft.Operator.Planning;
 using Raft.Operator.Planning.Observation;
 
 namespace Raft.Operator.Effects.Certificates;
@@ -37,6 +38,7 @@ internal static class SecretReader
         NextAuthority = View(secret, "next.crt"),
         TrustChangedAt = Time(secret, TrustChangedAt),
         CertificateChangedAt = Time(secret, CertificateChangedAt),
+        AuthorityProblem = secret.GetAnnotation(Labels.AdoptBy) is null ? null : AuthorityValidator.FindProblem(secret),
         Ownership = Ownership.Of(secret),
     };
 

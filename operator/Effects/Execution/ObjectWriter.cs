@@ -7,6 +7,7 @@ using k8s.Autorest;
 using k8s.Models;
 using KubeOps.KubernetesClient;
 using Raft.Operator.Api;
+using Raft.Operator.Effects.Observation;
 using Raft.Operator.Extensions.Caching;
 using Raft.Operator.Planning;
 using Raft.Operator.Planning.Objects;
@@ -15,14 +16,15 @@ using Raft.Operator.Planning.Observation;
 namespace Raft.Operator.Effects.Execution;
 
 /// <summary>Writes objects with server-side apply or merge patches, which preserve the fields owned by other field managers.</summary>
-internal sealed class ObjectWriter(IKubernetesClient kubernetes, Expectations expectations)
+internal sealed class ObjectWriter(IKubernetesClient kubernetes, LiveObjects live, Expectations expectations)
 {
     private const string FieldManager = "raft-operator";
 
     /// <summary>Creates an object. The operator becomes the owner of all fields that the object contains.</summary>
     /// <remarks>
     /// Server-side apply cannot require that the object does not exist yet. If another client creates the object after the existence check,
-    /// the API server still rejects conflicting values because the apply is not forced.
+    /// the API server still rejects conflicting values because the apply is not forced. A ServiceAccount has no such values, so it is
+    /// created with a POST request.
     /// </remarks>
     /// <exception cref="StepRejectedException">
     /// An object with this name already exists. It is left unchanged because it may have a different owner.
@@ -31,6 +33,13 @@ internal sealed class ObjectWriter(IKubernetesClient kubernetes, Expectations ex
     {
         try
         {
+            if (target is V1ServiceAccount account)
+            {
+                await ExpectAsync(kubernetes.ApiClient.CoreV1.CreateNamespacedServiceAccountAsync(
+                    account, account.Namespace(), fieldManager: FieldManager, cancellationToken: cancellationToken)).ConfigureAwait(false);
+                return;
+            }
+
             if (!await ExistsAsync(target, cancellationToken).ConfigureAwait(false))
             {
                 await ApplyAsync(target, uid: null, cancellationToken).ConfigureAwait(false);
@@ -54,7 +63,12 @@ internal sealed class ObjectWriter(IKubernetesClient kubernetes, Expectations ex
     /// </summary>
     public Task AdoptAsync(RaftCluster cluster, Ownership target, CancellationToken cancellationToken)
     {
-        var owners = target.Owners.Append(ObjectBuilder.Owner(cluster, controller: true));
+        var (owners, labels) = (target.Owners, Labels.All(cluster));
+        // Treat a PVC like one retained from an earlier cluster: it may contain data, and the retention policy determines its owner.
+        if (target.Kind == V1PersistentVolumeClaim.KubeKind)
+            labels.Remove(Labels.ClusterUid);
+        else
+            owners = owners.Add(ObjectBuilder.Owner(cluster, controller: true));
         var change = new JsonObject
         {
             ["metadata"] = new JsonObject
@@ -62,7 +76,7 @@ internal sealed class ObjectWriter(IKubernetesClient kubernetes, Expectations ex
                 ["uid"] = target.Uid,
                 ["resourceVersion"] = target.ResourceVersion,
                 ["ownerReferences"] = JsonNode.Parse(KubernetesJson.Serialize(owners)),
-                ["labels"] = JsonNode.Parse(KubernetesJson.Serialize(Labels.All(cluster))),
+                ["labels"] = JsonNode.Parse(KubernetesJson.Serialize(labels)),
                 ["annotations"] = new JsonObject { [Labels.AdoptBy] = null },
             },
         };
@@ -72,6 +86,7 @@ internal sealed class ObjectWriter(IKubernetesClient kubernetes, Expectations ex
             V1StatefulSet.KubeKind => MergeAsync<V1StatefulSet>(name, @namespace, change, cancellationToken),
             V1Service.KubeKind => MergeAsync<V1Service>(name, @namespace, change, cancellationToken),
             V1ServiceAccount.KubeKind => MergeAsync<V1ServiceAccount>(name, @namespace, change, cancellationToken),
+            V1PersistentVolumeClaim.KubeKind => MergeAsync<V1PersistentVolumeClaim>(name, @namespace, change, cancellationToken),
             V1Secret.KubeKind => MergeAsync<V1Secret>(name, @namespace, change, cancellationToken),
             V1PodDisruptionBudget.KubeKind => PatchBudgetAsync(
                 name, @namespace, target.ApiVersion, new V1Patch(change.ToJsonString(), V1Patch.PatchType.MergePatch), force: null,
@@ -99,18 +114,18 @@ internal sealed class ObjectWriter(IKubernetesClient kubernetes, Expectations ex
 
     private async Task<bool> ExistsAsync(IKubernetesObject<V1ObjectMeta> target, CancellationToken cancellationToken)
     {
+        var names = new ClusterNames(target.GetLabel(Labels.Cluster), target.Namespace());
         return target switch
         {
             V1StatefulSet => await GetAsync<V1StatefulSet>().ConfigureAwait(false),
             V1Service => await GetAsync<V1Service>().ConfigureAwait(false),
-            V1ServiceAccount => await GetAsync<V1ServiceAccount>().ConfigureAwait(false),
             V1PodDisruptionBudget => await GetAsync<V1PodDisruptionBudget>().ConfigureAwait(false),
             _ => throw new ArgumentException($"unsupported kind {target.Kind}", nameof(target)),
         };
 
         async Task<bool> GetAsync<T>()
-            where T : IKubernetesObject<V1ObjectMeta> => await kubernetes.GetAsync<T>(
-                target.Metadata.Name, target.Metadata.NamespaceProperty, cancellationToken).ConfigureAwait(false) is not null;
+            where T : IKubernetesObject<V1ObjectMeta> =>
+            await live.GetAsync<T>(names, target.Metadata.Name, cancellationToken).ConfigureAwait(false) is not null;
     }
 
     /// <param name="target">The fields to apply.</param>

@@ -79,7 +79,7 @@ internal sealed class ClusterObserver(
         await Task.WhenAll(observingMembers, readingStatefulSet, readingVolumes, readingObjects, readingSecrets).ConfigureAwait(false);
 
         var (members, probes) = await observingMembers.ConfigureAwait(false);
-        return new ClusterObservation
+        var observation = new ClusterObservation
         {
             StatefulSet = await readingStatefulSet.ConfigureAwait(false),
             Pods = pods,
@@ -90,6 +90,10 @@ internal sealed class ClusterObserver(
             Secrets = await readingSecrets.ConfigureAwait(false),
             Features = features,
             FreshIdentity = new FreshIdentity(new ClusterId(CreateId()), new MemberId(CreateId())),
+        };
+        return observation with
+        {
+            ForeignClaims = await ForeignClaimReader.ReadAsync(cluster, observation, objects, cancellationToken).ConfigureAwait(false),
         };
     }
 

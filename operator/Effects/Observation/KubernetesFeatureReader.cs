@@ -29,6 +29,6 @@ internal sealed class KubernetesFeatureReader(IKubernetesClient kubernetes)
         var server = await kubernetes.ApiClient.Version.GetCodeAsync(cancellationToken).ConfigureAwait(false);
         return _features = new KubernetesFeatures(
             PolicyV1: policy?.Versions.Any(version => version.Version == "v1") == true,
-            UnhealthyPodEvictionPolicy: IsAtLeast(server, minor: 31));
+            UnhealthyPodEvictionPolicy: IsAtLeast(server, minor: 27));
     }
 }

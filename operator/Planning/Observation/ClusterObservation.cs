@@ -20,6 +20,9 @@ internal sealed record ClusterObservation
     /// <summary>The PVCs, including those of removed members.</summary>
     public ImmutableArray<VolumeView> Volumes { get; init; } = [];
 
+    /// <summary>PVCs that new pods would mount, but that were not created for a RaftCluster with this name.</summary>
+    public ImmutableArray<Ownership> ForeignClaims { get; init; } = [];
+
     /// <summary>The result of querying each pod for its identity, keyed by pod name.</summary>
     public ImmutableDictionary<string, MemberProbe> Probes { get; init; } = ImmutableDictionary<string, MemberProbe>.Empty;
 
@@ -55,5 +58,5 @@ internal sealed record FreshIdentity(ClusterId ClusterId, MemberId MemberId);
 
 /// <summary>API features that only some of the supported Kubernetes versions provide.</summary>
 /// <param name="PolicyV1">Whether the API server supports <c>policy/v1</c>. Kubernetes before 1.21 supports only <c>v1beta1</c>.</param>
-/// <param name="UnhealthyPodEvictionPolicy">Whether PodDisruptionBudgets have this field (stable since Kubernetes 1.31).</param>
+/// <param name="UnhealthyPodEvictionPolicy">Whether PodDisruptionBudgets have this field (enabled since Kubernetes 1.27).</param>
 internal sealed record KubernetesFeatures(bool PolicyV1 = true, bool UnhealthyPodEvictionPolicy = true);

@@ -28,6 +28,9 @@ internal sealed record Ownership(
     /// <summary>The owner that manages the object, or null if there is none.</summary>
     public V1OwnerReference? Controller => Owners.FirstOrDefault(owner => owner.Controller == true);
 
+    /// <summary>Why the cluster could not use the object after adopting it, or null if no problem is known.</summary>
+    public string? Problem { get; init; }
+
     public static Ownership Of(IKubernetesObject<V1ObjectMeta> target) => new(
         target.ApiVersion, target.GetType().GetCustomAttribute<KubernetesEntityAttribute>()!.Kind, target.Metadata.Name, target.Metadata.Uid,
         target.Metadata.ResourceVersion, [.. target.Metadata.OwnerReferences ?? []], target.GetAnnotation(Labels.AdoptBy),
@@ -39,6 +42,6 @@ internal sealed record Ownership(
     public bool IsLeftoverOf(RaftCluster cluster) =>
         Controller is { Kind: RaftCluster.KindName } owner && owner.Name == cluster.Metadata.Name && owner.Uid != cluster.Metadata.Uid;
 
-    /// <summary>Whether the object has no controller and is annotated for adoption by this cluster.</summary>
-    public bool CanBeAdoptedBy(RaftCluster cluster) => Controller is null && AdoptBy == cluster.Metadata.Name;
+    /// <summary>Whether the object is usable, has no controller and is annotated for adoption by this cluster.</summary>
+    public bool CanBeAdoptedBy(RaftCluster cluster) => Problem is null && Controller is null && AdoptBy == cluster.Metadata.Name;
 }

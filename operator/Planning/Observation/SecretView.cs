@@ -24,6 +24,9 @@ internal sealed record SecretView
     /// <summary>When <see cref="Certificate"/> last changed.</summary>
     public DateTimeOffset? CertificateChangedAt { get; init; }
 
+    /// <summary>Why the Secret cannot be used as a CA. Set only for Secrets that are annotated for adoption.</summary>
+    public string? AuthorityProblem { get; init; }
+
     public required Ownership Ownership { get; init; }
 }
 

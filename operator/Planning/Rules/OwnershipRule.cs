@@ -38,11 +38,13 @@ internal static class OwnershipRule
     public static string Describe(ClusterView view, Ownership foreign)
     {
         var names = view.Desired.Names;
+        if (foreign.Problem is { } problem)
+            return $"{foreign.Kind} {foreign.Name} cannot be adopted: {problem}";
         return foreign.Controller is { } controller
             ? $"{foreign.Kind} {foreign.Name} belongs to {controller.Kind} {controller.Name}: use another name for the RaftCluster"
             : $"{foreign.Kind} {foreign.Name} was not created for this RaftCluster: delete it, use another name for the RaftCluster, or permit "
                 + $"the adoption with kubectl annotate -n {names.Namespace} {foreign.Kind.ToLowerInvariant()} {foreign.Name} "
-                + $"{Labels.AdoptBy}={names.Cluster}";
+                + $"{Labels.AdoptBy}={names.Cluster} (deleting the RaftCluster can then delete this object)";
     }
 
     private static IEnumerable<Ownership> FindObjects(ClusterView view)
@@ -56,10 +58,12 @@ internal static class OwnershipRule
 
         if (view.Observation.StatefulSet is { } statefulSet)
             yield return Ownership.Of(statefulSet);
+        foreach (var claim in view.Observation.ForeignClaims)
+            yield return claim;
         // Secrets named in the spec belong to the user and are only read, so they need no ownership check.
-        if (!desired.Cluster.Spec.Tls.Enabled || !CertificateNames.Of(desired.Cluster).IssuedByOperator)
+        if (!desired.Cluster.Spec.Tls.Enabled || CertificateNames.Of(desired.Cluster) is not { IssuedByOperator: true } names)
             yield break;
         foreach (var secret in view.Observation.Secrets)
-            yield return secret.Ownership;
+            yield return secret.Ownership with { Problem = names.Leaves.Contains(secret.Name) ? null : secret.AuthorityProblem };
     }
 }

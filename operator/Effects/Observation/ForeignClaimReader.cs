@@ -1,0 +1,27 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using System.Collections.Immutable;
+using k8s.Models;
+using Raft.Operator.Api;
+using Raft.Operator.Planning;
+using Raft.Operator.Planning.Observation;
+
+namespace Raft.Operator.Effects.Observation;
+
+/// <summary>Finds foreign PVCs that new pods would mount. A StatefulSet uses any existing PVC with the expected name.</summary>
+internal static class ForeignClaimReader
+{
+    public static async Task<ImmutableArray<Ownership>> ReadAsync(
+        RaftCluster cluster, ClusterObservation observation, IObjectReader objects, CancellationToken cancellationToken)
+    {
+        var names = ClusterNames.Of(cluster);
+        var missingPods = cluster.Spec.Replicas - observation.StatefulSetReplicas;
+        // These reads miss the cache, so skip them until pods are about to be created. The client Service precedes the StatefulSet.
+        if (missingPods <= 0 || observation.Objects.All(existing => existing.Metadata.Name != names.ClientService))
+            return [];
+        var claims = await Task.WhenAll(Enumerable.Range(observation.StatefulSetReplicas, missingPods).Select(
+            ordinal => objects.GetAsync<V1PersistentVolumeClaim>(names, names.Claim(ordinal), cancellationToken))).ConfigureAwait(false);
+        var foreign = claims.OfType<V1PersistentVolumeClaim>().Where(claim => claim.GetLabel(Labels.Cluster) != names.Cluster);
+        return [.. foreign.Select(Ownership.Of)];
+    }
+}
