@@ -30,15 +30,19 @@ jobs:
         if: failure()
         with: {name: test-logs, path: artifacts/tests}
   kubeops:
-    # Builds the operator against the published KubeOps packages. All other jobs use operator/KubeOps.
+    # Tests the operator on the published KubeOps packages. The test job runs the same tests on operator/KubeOps.
     runs-on: ubuntu-24.04
-    timeout-minutes: 30
+    timeout-minutes: 60
+    env: {UseKubeOpsPackage: "true"} # MSBuild reads environment variables as properties
     steps:
       - uses: actions/checkout@v4
       - uses: actions/setup-dotnet@v4
         with: {global-json-file: global.json}
-      - run: dotnet build Raft.sln -c Release -p:UseKubeOpsPackage=true
-      - run: tests/Unit/Extensions/bin/Release/net10.0/Raft.Operator.Extensions.Tests
+      - run: make build
+      - run: sudo --preserve-env=PATH,CI,DOTNET_ROOT,UseKubeOpsPackage make test PROJECT="Extensions Planning Operator"
+      - uses: actions/upload-artifact@v4
+        if: failure()
+        with: {name: kubeops-logs, path: artifacts/tests}
   e2e:
     runs-on: ubuntu-24.04
     timeout-minutes: 60

@@ -30,7 +30,12 @@ public sealed class FullQuota(EndToEndEnvironment environment)
             // One request cannot delete more than 16 MiB (docs/reference/limits.md).
             var revision = 0L;
             for (var number = 0; number < count; number++)
-                revision = (await leader.KeyValue.DeleteRangeAsync(new DeleteRangeRequest { Key = Text($"fill/{number}") })).Header.Revision;
+            {
+                var response = await leader.KeyValue.DeleteRangeAsync(new DeleteRangeRequest { Key = Text($"fill/{number}") });
+                Assert.True(response.Deleted == 1, $"the acknowledged write of fill/{number} was lost");
+                revision = response.Header.Revision;
+            }
+
             await leader.KeyValue.CompactAsync(new CompactionRequest { Revision = revision, Physical = true });
             foreach (var member in cluster.Membership.Reachable())
                 await member.Maintenance.DefragmentAsync(new DefragmentRequest());

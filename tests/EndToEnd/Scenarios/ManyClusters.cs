@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using Google.Protobuf;
+using Raft.Protocol.Etcd;
+
 namespace Raft.EndToEnd.Tests.Scenarios;
 
 /// <summary>One operator manages many clusters.</summary>
@@ -7,6 +10,7 @@ public sealed class ManyClusters(EndToEndEnvironment environment)
 {
     private const int Count = 8;
     private const int Limit = 2;
+    private static readonly ByteString Key = ByteString.CopyFromUtf8("before-the-update");
 
     /// <summary>An operator upgrade can change the pod template of every cluster. The test simulates this by changing all specs.</summary>
     [Fact]
@@ -16,6 +20,7 @@ public sealed class ManyClusters(EndToEndEnvironment environment)
         try
         {
             await Task.WhenAll(clusters.Select(cluster => cluster.CreateAsync(1)));
+            await Task.WhenAll(clusters.Select(WriteAsync));
             await environment.Operator.UninstallAsync();
             await Task.WhenAll(clusters.Select(cluster => cluster.PatchAsync("""{"podAnnotations": {"example.com/template": "2"}}""")));
             await environment.Operator.InstallAsync($"maxRollingClusters={Limit}");
@@ -31,6 +36,7 @@ public sealed class ManyClusters(EndToEndEnvironment environment)
                 return remaining == 0 && conditions.All(condition => (string?)condition!["status"] == "True") ? null : $"{remaining} pods remain";
             });
             Assert.InRange(maximum, 1, Limit);
+            await Task.WhenAll(clusters.Select(VerifyAsync));
         }
         finally
         {
@@ -38,4 +44,20 @@ public sealed class ManyClusters(EndToEndEnvironment environment)
             await Task.WhenAll(clusters.Select(cluster => cluster.DeleteAsync()));
         }
     }
+
+    private static Task WriteAsync(RaftClusterUnderTest cluster) =>
+        Until.NoProblemAsync($"a write to {cluster.Name}", TimeSpan.FromMinutes(1), async stop =>
+        {
+            var leader = await cluster.Membership.LeaderAsync();
+            await leader.KeyValue.PutAsync(new PutRequest { Key = Key }, cancellationToken: stop);
+            return null;
+        });
+
+    private static Task VerifyAsync(RaftClusterUnderTest cluster) =>
+        Until.NoProblemAsync($"the acknowledged write in {cluster.Name}", TimeSpan.FromMinutes(2), async stop =>
+        {
+            var leader = await cluster.Membership.LeaderAsync();
+            var response = await leader.KeyValue.RangeAsync(new RangeRequest { Key = Key }, cancellationToken: stop);
+            return response.Count == 1 ? null : "the key is missing";
+        });
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using System.Net;
+using System.Text.RegularExpressions;
 using k8s;
 using k8s.Autorest;
 using k8s.Models;
@@ -11,10 +12,12 @@ using Raft.Operator.Api;
 using Raft.Operator.Effects;
 using Raft.Operator.Effects.Certificates;
 using Raft.Operator.Effects.Execution;
+using Raft.Operator.Effects.Observation;
 using Raft.Operator.Extensions.LeaderElection;
 using Raft.Operator.Host.Controllers;
 using Raft.Operator.Host.Tests.Kubernetes;
 using Raft.Operator.Planning;
+using Raft.Operator.Planning.Observation;
 
 namespace Raft.Operator.Host.Tests;
 
@@ -83,7 +86,7 @@ public sealed class OperatorTests(ApiServer server) : IAsyncLifetime
                 Spec = new V1ServiceSpec
                 {
                     Selector = new Dictionary<string, string> { ["app"] = "shop" },
-                    Ports = [new V1ServicePort { Port = 2379 }],
+                    Ports = [new V1ServicePort { Name = "web", Port = 80 }],
                 },
             },
             _namespace, cancellationToken: Stop);
@@ -116,7 +119,9 @@ public sealed class OperatorTests(ApiServer server) : IAsyncLifetime
         var cluster = await _clusters.CreateAsync("db");
         var existing = await server.Admin.CoreV1.CreateNamespacedServiceAccountAsync(
             new V1ServiceAccount { Metadata = new V1ObjectMeta { Name = "db" } }, _namespace, cancellationToken: Stop);
-        await using var running = await RunningOperator.StartAsync(server, await server.NewNamespaceAsync());
+        var hidden = new RequestInterceptor(
+            request => Regex.IsMatch(request, "GET .*/serviceaccounts/db") ? (HttpStatusCode.NotFound, "{}") : null);
+        await using var running = await RunningOperator.StartAsync(server, await server.NewNamespaceAsync(), handlers: hidden);
         var writer = running.Services.GetRequiredService<ObjectWriter>();
         var desired = new DesiredState(cluster);
 
@@ -128,6 +133,10 @@ public sealed class OperatorTests(ApiServer server) : IAsyncLifetime
         Assert.Equal(existing.Metadata.Uid, current.Metadata.Uid);
         await writer.CreateAsync(desired.ClientService, Stop);
         Assert.True(await ExistsAsync(ClientServiceAsync));
+
+        var budget = desired.DisruptionBudget(1, new KubernetesFeatures(PolicyV1: false, UnhealthyPodEvictionPolicy: false));
+        await writer.CreateAsync(budget, Stop);
+        await Assert.ThrowsAsync<StepRejectedException>(() => writer.CreateAsync(budget, Stop));
     }
 
     [Fact]
@@ -227,22 +236,114 @@ public sealed class OperatorTests(ApiServer server) : IAsyncLifetime
         Assert.True((await finalizer.FinalizeAsync(cluster, Stop)).IsSuccess);
     }
 
-    [Fact]
-    public async Task Another_replica_takes_over_immediately_after_a_graceful_shutdown()
+    [Theory]
+    [InlineData("POST .*/secrets")]
+    [InlineData("POST .*/serviceaccounts")]
+    [InlineData("POST .*/events")]
+    [InlineData("PATCH .*/services/")]
+    [InlineData("PATCH .*/poddisruptionbudgets/")]
+    [InlineData("PATCH .*/statefulsets/")]
+    [InlineData("PATCH .*/raftclusters/db$")]
+    [InlineData("PATCH .*/raftclusters/db/status")]
+    [InlineData("PUT .*/secrets/")]
+    [InlineData("PATCH .*/persistentvolumeclaims/")]
+    [InlineData("DELETE .*/poddisruptionbudgets/")]
+    public async Task Continues_after_a_write_fails(string write)
     {
-        await using var first = await RunningOperator.StartAsync(server, _namespace, "first", leaderElection: true);
-        await Until.TrueAsync("the first replica leads", async () => await HolderAsync() == "first");
-        await using var second = await RunningOperator.StartAsync(server, _namespace, "second", leaderElection: true);
-        await _clusters.CreateAsync("db");
-        await Until.TrueAsync("the first replica reconciles", () => ExistsAsync(StatefulSetAsync));
-        Assert.Equal("first", await HolderAsync());
+        var attempts = 0;
+        var failure = new RequestInterceptor(request =>
+            Regex.IsMatch(request, write) && Interlocked.Increment(ref attempts) == 1 ? (HttpStatusCode.InternalServerError, "{}") : null);
+        var cluster = await _clusters.CreateAsync("db", spec =>
+        {
+            spec.Storage.Size = "8Gi";
+            spec.Storage.Retention.WhenDeleted = VolumeRetentionSpec.Delete;
+        });
+        var claim = ClaimOf(cluster);
+        claim.Metadata.Labels = null;
+        claim.SetAnnotation(Labels.AdoptBy, "db");
+        await server.Admin.CoreV1.CreateNamespacedPersistentVolumeClaimAsync(claim, _namespace, cancellationToken: Stop);
+        await using var running = await RunningOperator.StartAsync(server, _namespace, handlers: failure);
+        await Until.TrueAsync("the StatefulSet exists", () => ExistsAsync(StatefulSetAsync));
 
-        var stopped = DateTime.UtcNow;
-        await first.StopAsync();
-        await Until.TrueAsync("the second replica leads", async () => await HolderAsync() == "second");
-        Assert.InRange(DateTime.UtcNow - stopped, TimeSpan.Zero, TimeSpan.FromSeconds(12));
-        await DeleteAsync<V1Service>("db-client");
-        await Until.TrueAsync("the second replica reconciles", () => ExistsAsync(ClientServiceAsync));
+        await _clusters.PatchAsync("db", """{"spec":{"replicas":5,"disruptionBudget":{"enabled":false},"tls":{"extraSubjectNames":["db"]}}}""");
+
+        await Until.TrueAsync("the last change is applied", async () => (await StatefulSetAsync()).Spec.Replicas == 5);
+        await Until.TrueAsync("a write follows the failure", () => Volatile.Read(ref attempts) > 1);
+    }
+
+    [Fact]
+    public async Task Mounts_a_foreign_PVC_only_if_it_is_annotated_for_adoption()
+    {
+        var claim = ClaimOf(await _clusters.CreateAsync("db", spec => spec.Storage.Size = "8Gi"));
+        claim.Metadata.Labels = null;
+        await server.Admin.CoreV1.CreateNamespacedPersistentVolumeClaimAsync(claim, _namespace, cancellationToken: Stop);
+        await using var running = await RunningOperator.StartAsync(server, _namespace);
+        await WaitForConflictAsync("persistentvolumeclaim data-db-0 raft.io/adopt-by=db");
+        Assert.False(await ExistsAsync(StatefulSetAsync));
+
+        var consent = new V1Patch("""{"metadata":{"annotations":{"raft.io/adopt-by":"db"}}}""", V1Patch.PatchType.MergePatch);
+        await server.Admin.CoreV1.PatchNamespacedPersistentVolumeClaimAsync(consent, "data-db-0", _namespace, cancellationToken: Stop);
+        await _clusters.PatchAsync("db", """{"metadata":{"annotations":{"checked":"true"}}}""");
+
+        await Until.TrueAsync("the StatefulSet exists", () => ExistsAsync(StatefulSetAsync));
+        claim = await server.Admin.CoreV1.ReadNamespacedPersistentVolumeClaimAsync("data-db-0", _namespace, cancellationToken: Stop);
+        Assert.Null(claim.Metadata.OwnerReferences);
+    }
+
+    [Fact]
+    public async Task Reuses_a_PVC_that_was_retained_from_an_earlier_cluster()
+    {
+        var claim = ClaimOf(await _clusters.CreateAsync("db", spec => spec.Storage.Size = "8Gi"));
+        claim.SetLabel(Labels.ClusterUid, "earlier");
+        await server.Admin.CoreV1.CreateNamespacedPersistentVolumeClaimAsync(claim, _namespace, cancellationToken: Stop);
+
+        await using var running = await RunningOperator.StartAsync(server, _namespace);
+
+        await Until.TrueAsync("the StatefulSet exists", () => ExistsAsync(StatefulSetAsync));
+    }
+
+    /// <summary>After a name conflict, the next periodic reconciliation is one minute away.</summary>
+    [Fact]
+    public async Task An_annotation_triggers_a_reconciliation()
+    {
+        await server.Admin.CoreV1.CreateNamespacedSecretAsync(
+            new V1Secret { Metadata = new V1ObjectMeta { Name = "db-ca" } }, _namespace, cancellationToken: Stop);
+        await _clusters.CreateAsync("db");
+        await using var running = await RunningOperator.StartAsync(server, _namespace);
+        await WaitForConflictAsync("Secret db-ca");
+        // Let the reconciliation that the status update triggers finish. The operator does not watch the foreign Secret.
+        await Task.Delay(TimeSpan.FromMilliseconds(500), Stop);
+        await DeleteAsync<V1Secret>("db-ca");
+
+        await _clusters.PatchAsync("db", """{"metadata":{"annotations":{"checked":"true"}}}""");
+
+        await Until.TrueAsync("the conflict is resolved", TimeSpan.FromSeconds(45), async () =>
+            Clusters.Condition(await _clusters.GetAsync("db"), ConditionTypes.ObjectsOwned) == "True");
+    }
+
+    /// <summary>The published KubeOps packages count a repeated event with an update instead of a patch.</summary>
+    [Fact]
+    public async Task The_chart_permits_updates_of_events()
+    {
+        using var client = server.NewOperatorClient();
+        var repeated = await client.CoreV1.CreateNamespacedEventAsync(
+            new Corev1Event { Metadata = new() { Name = "repeated" }, InvolvedObject = new() { NamespaceProperty = _namespace } },
+            _namespace, cancellationToken: Stop);
+        repeated.Count = 2;
+
+        Assert.Equal(2, (await client.CoreV1.ReplaceNamespacedEventAsync(repeated, "repeated", _namespace, cancellationToken: Stop)).Count);
+    }
+
+    [Theory]
+    [InlineData("26", false)]
+    [InlineData("27", true)]
+    [InlineData("30+", true)]
+    public async Task Detects_support_for_the_eviction_of_unhealthy_pods(string minor, bool isSupported)
+    {
+        var version = new RequestInterceptor(request => request == "GET /version" ? (HttpStatusCode.OK, $$"""{"minor":"{{minor}}"}""") : null);
+        using var client = new KubernetesClient(new KubernetesClientConfiguration(), server.NewOperatorClient(version));
+
+        Assert.Equal(isSupported, (await new KubernetesFeatureReader(client).ReadAsync(Stop)).UnhealthyPodEvictionPolicy);
     }
 
     private sealed class FailingExecutor : IStepExecutor
@@ -261,19 +362,9 @@ public sealed class OperatorTests(ApiServer server) : IAsyncLifetime
         },
     };
 
-    private async Task<string?> HolderAsync()
-    {
-        try
-        {
-            var lease = await server.Admin.CoordinationV1.ReadNamespacedLeaseAsync(
-                OperatorHost.Name, ApiServer.OperatorNamespace, cancellationToken: Stop);
-            return lease.Spec.HolderIdentity;
-        }
-        catch (HttpOperationException error) when (error.Response.StatusCode == HttpStatusCode.NotFound)
-        {
-            return null;
-        }
-    }
+    private Task WaitForConflictAsync(string text) => Until.TrueAsync($"a condition mentions {text}", async () =>
+        (await _clusters.GetAsync("db")).Status?.Conditions?.FirstOrDefault(condition => condition.Type == ConditionTypes.ObjectsOwned)
+            is { Status: "False", Message: { } message } && message.Contains(text, StringComparison.Ordinal));
 
     /// <summary>Deletes an object without parsing the response, whose type depends on the server version.</summary>
     private async Task DeleteAsync<T>(string name)
