@@ -14,7 +14,7 @@ public class SimulationTests
         var seeds = RandomCases.Scale(20);
         for (var seed = (ulong)(batch * seeds); seed < (ulong)((batch + 1) * seeds); seed++)
         {
-            var failure = SimulatorCommand.GetFailure(() => new Simulator(seed).Run());
+            var failure = RunFailure.Of(() => new Simulator(seed).Run());
             Assert.True(failure is null, $"seed {seed}: {failure}");
         }
     }

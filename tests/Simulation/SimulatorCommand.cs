@@ -2,7 +2,6 @@
 
 using System.Diagnostics;
 using System.Globalization;
-using Raft.Consensus;
 using Raft.Simulation.Tests.Mutations;
 using Raft.Simulation.Tests.Timeline;
 using Raft.World.Checks;
@@ -79,25 +78,6 @@ internal sealed record SimulatorCommand
         return 2;
     }
 
-    /// <summary>Runs an action and returns a description of its failure, or null if it succeeds.</summary>
-    internal static string? GetFailure(Action run) => Catch(run) is { } failure ? Describe(failure) : null;
-
-    private static Exception? Catch(Action run)
-    {
-        try
-        {
-            run();
-            return null;
-        }
-        catch (Exception failure)
-        {
-            return failure;
-        }
-    }
-
-    private static string Describe(Exception failure) =>
-        failure is SafetyViolationException or InvariantViolationException ? failure.Message : failure.ToString();
-
     private int Replay(ulong seed)
     {
         var (simulator, failure, page) = Draw(seed, mutation: null);
@@ -117,7 +97,7 @@ internal sealed record SimulatorCommand
         Parallel.For(0, seeds, offset =>
         {
             var simulator = new Simulator(From + (ulong)offset);
-            var failure = GetFailure(simulator.Run);
+            var failure = RunFailure.Of(simulator.Run);
             lock (failed)
             {
                 total += simulator.Summary;
@@ -189,14 +169,14 @@ internal sealed record SimulatorCommand
     {
         var timeline = new TimelineRecorder(seed, (mutation is null ? "" : $"broken rule: {mutation.Name}; ") + Simulator.SettingsOf(seed));
         var simulator = new Simulator(seed, mutation?.Components, keepsTrace: true, timeline);
-        var failure = Catch(simulator.Run);
+        var failure = RunFailure.Catch(simulator.Run);
         if (failure is SafetyViolationException violation)
             timeline.Violation(simulator.Now, violation.Member, violation.Rule.Name, violation.Message);
         else if (failure is not null)
-            timeline.Violation(simulator.Now, null, failure.GetType().Name, Describe(failure));
+            timeline.Violation(simulator.Now, null, failure.GetType().Name, RunFailure.Describe(failure));
         var page = Path.GetFullPath(
             Path.Combine(Pages, $"seed-{seed}{(mutation is null ? "" : "-" + mutation.Name.Replace(' ', '-'))}.html"));
         timeline.WriteHtml(page);
-        return (simulator, failure is null ? null : Describe(failure), page);
+        return (simulator, failure is null ? null : RunFailure.Describe(failure), page);
     }
 }

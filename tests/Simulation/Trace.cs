@@ -3,7 +3,6 @@
 using System.Globalization;
 using System.Text;
 using Raft.Consensus;
-using Raft.Simulation.Tests.Network;
 using Raft.Simulation.Tests.Timeline;
 using Raft.World.Checks;
 

@@ -4,31 +4,32 @@ using Google.Protobuf;
 using Raft.KeyValue;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
+using Raft.Simulation.Tests.Members;
 using Raft.World;
 
 namespace Raft.Simulation.Tests.Clients;
 
 /// <summary>A client that changes several keys in one revision. Watchers must receive these changes together.</summary>
-internal sealed class BatchWriter(Simulator simulator, SeededRandom random)
+internal sealed class BatchWriter(SimulatedCluster cluster, SeededRandom random)
 {
     private const int Keys = 6;
     private const int RequestsAfterRecovery = 3;
 
-    private readonly ClientConnection _connection = new(simulator, random, isSticky: false);
+    private readonly ClientConnection _connection = new(cluster, random, isSticky: false);
     private int _lastValue;
     private int _servedAfterRecovery;
 
     /// <summary>Whether enough requests have succeeded during recovery.</summary>
     public bool IsDone => _servedAfterRecovery >= RequestsAfterRecovery;
 
-    public void Begin() => simulator.Schedule(random.Between(0, 500), Send);
+    public void Begin() => cluster.Scheduler.Schedule(random.Between(0, 500), Send);
 
     private void Send()
     {
         if (IsDone)
             return;
         var command = random.Below(5) == 0 ? Deletion() : Puts();
-        var knownBefore = simulator.Checker.KnownRevision;
+        var knownBefore = cluster.Checker.KnownRevision;
         _connection.Call(
             node => node.ProposeAsync(command),
             result =>
@@ -38,7 +39,7 @@ internal sealed class BatchWriter(Simulator simulator, SeededRandom random)
             },
             (_, reason) =>
             {
-                simulator.Trace.Note(_connection.Member?.Id, $"batch writer: {reason}");
+                cluster.Trace.Note(_connection.Member?.Id, $"batch writer: {reason}");
                 _connection.Disconnect();
                 SendNext();
             });
@@ -47,14 +48,14 @@ internal sealed class BatchWriter(Simulator simulator, SeededRandom random)
     private void OnResponse(CommandResult result, long knownBefore)
     {
         var revision = (result.Response as TxnResponse)?.Header.Revision ?? (result.Response as DeleteRangeResponse)?.Header.Revision ?? 0;
-        simulator.Trace.Note(_connection.Member?.Id, $"batch writer: {result.Error?.Message ?? "done"} at {revision}");
+        cluster.Trace.Note(_connection.Member?.Id, $"batch writer: {result.Error?.Message ?? "done"} at {revision}");
         if (result.Response is not null)
-            simulator.Checker.CheckResponse("a batch of writes", knownBefore, revision, _connection.Member?.Id);
-        if (simulator.IsHealing)
+            cluster.Checker.CheckResponse("a batch of writes", knownBefore, revision, _connection.Member?.Id);
+        if (cluster.IsHealing)
             _servedAfterRecovery++;
     }
 
-    private void SendNext() => simulator.Schedule(random.Between(1, 10 * simulator.Settings.ThinkMilliseconds), Send);
+    private void SendNext() => cluster.Scheduler.Schedule(random.Between(1, 10 * cluster.Settings.ThinkMilliseconds), Send);
 
     private Command Puts()
     {

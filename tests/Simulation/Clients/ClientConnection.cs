@@ -10,12 +10,12 @@ namespace Raft.Simulation.Tests.Clients;
 /// <summary>
 /// Sends the requests of one client, one at a time, to the member to which it is connected. This member may be a follower.
 /// </summary>
-/// <param name="simulator">The simulator that runs the client.</param>
+/// <param name="cluster">The simulator that runs the client.</param>
 /// <param name="random">The source of randomness.</param>
 /// <param name="isSticky">
 /// Whether the client stays connected to a leader as long as this member responds and considers itself the leader.
 /// </param>
-internal sealed class ClientConnection(Simulator simulator, SeededRandom random, bool isSticky)
+internal sealed class ClientConnection(SimulatedCluster cluster, SeededRandom random, bool isSticky)
 {
     private const int TimeoutMs = 9_000;
 
@@ -29,9 +29,9 @@ internal sealed class ClientConnection(Simulator simulator, SeededRandom random,
     /// Returns the members that clients may connect to: every member that ever existed during the fault phase, and only the current voters
     /// during recovery.
     /// </summary>
-    public static List<SimulatedMember> Known(Simulator simulator) => !simulator.IsHealing
-        ? [.. simulator.Members]
-        : [.. simulator.Members.Where(member => simulator.Membership.LatestConfiguration.Voters.Contains(member.Id))];
+    public static List<SimulatedMember> Known(SimulatedCluster cluster) => !cluster.IsHealing
+        ? [.. cluster.Members]
+        : [.. cluster.Members.Where(member => cluster.Membership.LatestConfiguration.Voters.Contains(member.Id))];
 
     /// <summary>Drops the connection, so that the next request selects a member again.</summary>
     public void Disconnect() => Member = null;
@@ -60,8 +60,8 @@ internal sealed class ClientConnection(Simulator simulator, SeededRandom random,
         }
 
         var (member, incarnation) = (Member, Member.Incarnation);
-        simulator.Schedule(TimeoutMs, () => Complete(() => onFailure(false, "timeout")));
-        simulator.OnCompleted(send(node), sent => Complete(() =>
+        cluster.Scheduler.Schedule(TimeoutMs, () => Complete(() => onFailure(false, "timeout")));
+        cluster.Scheduler.OnCompleted(send(node), sent => Complete(() =>
         {
             if (member.Incarnation != incarnation)
                 onFailure(false, "connection lost");
@@ -76,11 +76,11 @@ internal sealed class ClientConnection(Simulator simulator, SeededRandom random,
 
     private SimulatedMember Choose()
     {
-        var leaders = simulator.Leaders.ToList(); // Includes members that do not know yet that they were deposed.
-        if (isSticky && !simulator.IsHealing && leaders.Count > 0)
+        var leaders = cluster.Leaders.ToList(); // Includes members that do not know yet that they were deposed.
+        if (isSticky && !cluster.IsHealing && leaders.Count > 0)
             return Member is { IsUp: true, IsLeader: true } ? Member : random.Pick(leaders);
         if (Member is not { IsUp: true } || random.Below(20) == 0)
-            return random.Pick(Known(simulator));
-        return random.Chance(simulator.Settings.PrefersLeaderChance) && leaders.Count > 0 ? random.Pick(leaders) : Member;
+            return random.Pick(Known(cluster));
+        return random.Chance(cluster.Settings.PrefersLeaderChance) && leaders.Count > 0 ? random.Pick(leaders) : Member;
     }
 }

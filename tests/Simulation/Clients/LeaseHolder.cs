@@ -16,7 +16,7 @@ namespace Raft.Simulation.Tests.Clients;
 /// new one. It reports all responses to the <see cref="LeaseChecker"/>. During recovery, it either keeps renewing its last lease or
 /// abandons it.
 /// </summary>
-internal sealed class LeaseHolder(Simulator simulator, int number, SeededRandom random)
+internal sealed class LeaseHolder(SimulatedCluster cluster, int number, SeededRandom random)
 {
     private const int LeasesMax = 10_000;
     private const int Keys = 3;
@@ -24,7 +24,7 @@ internal sealed class LeaseHolder(Simulator simulator, int number, SeededRandom 
     private const int RenewalsAfterRecovery = 3;
     private const int StickyRenewalMs = 300;
 
-    private readonly ClientConnection _connection = new(simulator, random, isSticky: random.Chance(simulator.Settings.StickyChance));
+    private readonly ClientConnection _connection = new(cluster, random, isSticky: random.Chance(cluster.Settings.StickyChance));
     private readonly bool _keepsLastLease = random.Below(2) == 0;
     private readonly HashSet<string> _keys = [];
     private long _lease = (long)number * LeasesMax;
@@ -38,17 +38,17 @@ internal sealed class LeaseHolder(Simulator simulator, int number, SeededRandom 
     /// <summary>Whether this client keeps renewing the given lease until the end of the run.</summary>
     public bool Keeps(long lease) => _keepsLastLease && lease == _lease;
 
-    public void Begin() => simulator.Schedule(random.Between(0, 500), Grant);
+    public void Begin() => cluster.Scheduler.Schedule(random.Between(0, 500), Grant);
 
     private void Grant()
     {
-        if (simulator.IsHealing && !_keepsLastLease)
+        if (cluster.IsHealing && !_keepsLastLease)
             return;
         _lease++;
         _ttlSeconds = random.Between(1, TtlSecondsMax);
         _keys.Clear();
         var request = new LeaseGrantRequest { ID = _lease, TTL = _ttlSeconds };
-        var requestedAt = simulator.Now;
+        var requestedAt = cluster.Scheduler.Now;
         Send(
             $"grant {_lease} for {_ttlSeconds} s",
             node => node.ProposeAsync(new Command { LeaseGrant = request }),
@@ -73,7 +73,7 @@ internal sealed class LeaseHolder(Simulator simulator, int number, SeededRandom 
                 if (result.Error is null)
                     _keys.Add(key);
                 else if (result.Error == StoreError.LeaseNotFound)
-                    simulator.Leases.CheckMissing(_lease);
+                    cluster.Leases.CheckMissing(_lease);
                 Soon(Continue);
             },
             Continue);
@@ -82,14 +82,14 @@ internal sealed class LeaseHolder(Simulator simulator, int number, SeededRandom 
     /// <summary>Chooses the next request for the current lease.</summary>
     private void Continue()
     {
-        if (simulator.IsHealing && !_keepsLastLease)
+        if (cluster.IsHealing && !_keepsLastLease)
             return;
         switch (random.Below(_connection.IsSticky ? 100 : 20))
         {
-            case 0 when !simulator.IsHealing:
+            case 0 when !cluster.IsHealing:
                 Revoke();
                 break;
-            case 1 when !simulator.IsHealing:
+            case 1 when !cluster.IsHealing:
                 Soon(Grant); // Abandons the lease.
                 break;
             case 2 or 3:
@@ -109,7 +109,7 @@ internal sealed class LeaseHolder(Simulator simulator, int number, SeededRandom 
 
     private void KeepAlive()
     {
-        var requestedAt = simulator.Now;
+        var requestedAt = cluster.Scheduler.Now;
         var request = new LeaseKeepAliveRequest { ID = _lease };
         Send(
             $"renew {_lease}",
@@ -127,7 +127,7 @@ internal sealed class LeaseHolder(Simulator simulator, int number, SeededRandom 
                     ttl == _ttlSeconds, SafetyRule.Lease, $"lease {_lease} was granted for {_ttlSeconds} s, but renewed for {ttl} s",
                     _connection.Member?.Id);
                 OnRenewed(requestedAt, ttl);
-                _renewedAfterRecovery += simulator.IsHealing ? 1 : 0;
+                _renewedAfterRecovery += cluster.IsHealing ? 1 : 0;
                 Later();
             },
             Continue);
@@ -174,7 +174,7 @@ internal sealed class LeaseHolder(Simulator simulator, int number, SeededRandom 
             {
                 var found = ((RangeResponse)result.Response!).Count;
                 SafetyChecker.Verify(
-                    found >= expected || !simulator.Leases.MustExist(_lease),
+                    found >= expected || !cluster.Leases.MustExist(_lease),
                     SafetyRule.Lease,
                     $"lease {_lease} exists and has {expected} keys, but a member returns {found}",
                     _connection.Member?.Id);
@@ -185,17 +185,17 @@ internal sealed class LeaseHolder(Simulator simulator, int number, SeededRandom 
 
     private void Revoke()
     {
-        simulator.Leases.OnRevoking(_lease);
+        cluster.Leases.OnRevoking(_lease);
         var request = new LeaseRevokeRequest { ID = _lease };
         Send($"revoke {_lease}", node => node.ProposeAsync(new Command { LeaseRevoke = request }), _ => Soon(Grant), Grant);
     }
 
     private void OnRenewed(long requestedAt, long ttlSeconds) =>
-        simulator.Leases.OnRenewed(_lease, requestedAt, ttlSeconds, SimulatedMember.FastestTickMilliseconds);
+        cluster.Leases.OnRenewed(_lease, requestedAt, ttlSeconds, SimulatedMember.FastestTickMilliseconds);
 
     private void OnMissing()
     {
-        simulator.Leases.CheckMissing(_lease);
+        cluster.Leases.CheckMissing(_lease);
         Soon(Grant);
     }
 
@@ -204,21 +204,21 @@ internal sealed class LeaseHolder(Simulator simulator, int number, SeededRandom 
             send,
             result =>
             {
-                simulator.Trace.Note(_connection.Member?.Id, $"lease holder {number}: {request}: {result.Error?.Message ?? "done"}");
+                cluster.Trace.Note(_connection.Member?.Id, $"lease holder {number}: {request}: {result.Error?.Message ?? "done"}");
                 onResponse(result);
             },
             (_, reason) =>
             {
-                simulator.Trace.Note(_connection.Member?.Id, $"lease holder {number}: {request}: {reason}");
+                cluster.Trace.Note(_connection.Member?.Id, $"lease holder {number}: {request}: {reason}");
                 _connection.Disconnect();
                 Soon(onFailure);
             });
 
-    private void Soon(Action next) => simulator.Schedule(random.Between(1, 100), next);
+    private void Soon(Action next) => cluster.Scheduler.Schedule(random.Between(1, 100), next);
 
     /// <summary>Schedules the next request, usually well before the lease expires.</summary>
     private void Later() =>
-        simulator.Schedule(random.Between(1, _connection.IsSticky ? StickyRenewalMs : (int)_ttlSeconds * 600), Continue);
+        cluster.Scheduler.Schedule(random.Between(1, _connection.IsSticky ? StickyRenewalMs : (int)_ttlSeconds * 600), Continue);
 
     private static ByteString Bytes(string text) => ByteString.CopyFromUtf8(text);
 }

@@ -4,6 +4,7 @@ using Google.Protobuf;
 using Raft.KeyValue;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
+using Raft.Simulation.Tests.Members;
 using Raft.World;
 
 namespace Raft.Simulation.Tests.Clients;
@@ -11,7 +12,7 @@ namespace Raft.Simulation.Tests.Clients;
 /// <summary>
 /// A client that sends its requests sequentially to one member, which may be a follower. After a failure, it connects to another member.
 /// </summary>
-internal sealed class SimulatedClient(Simulator simulator, int number, bool hasSession, SeededRandom random)
+internal sealed class SimulatedClient(SimulatedCluster cluster, ClientHistory history, int number, bool hasSession, SeededRandom random)
 {
     private const int Keys = 4;
     private const int AttemptsMax = 8;
@@ -20,14 +21,14 @@ internal sealed class SimulatedClient(Simulator simulator, int number, bool hasS
 
     private readonly Dictionary<string, long> _modRevisions = [];
     private readonly ClientSession _session = new();
-    private readonly ClientConnection _connection = new(simulator, random, isSticky: random.Chance(simulator.Settings.StickyChance));
+    private readonly ClientConnection _connection = new(cluster, random, isSticky: random.Chance(cluster.Settings.StickyChance));
     private int _lastValue;
     private int _servedAfterRecovery;
 
     /// <summary>Whether enough requests have succeeded during recovery.</summary>
     public bool IsDone => _servedAfterRecovery >= RequestsAfterRecovery;
 
-    public void Begin() => simulator.Schedule(random.Between(0, 500), Send);
+    public void Begin() => cluster.Scheduler.Schedule(random.Between(0, 500), Send);
 
     private void Send()
     {
@@ -40,7 +41,7 @@ internal sealed class SimulatedClient(Simulator simulator, int number, bool hasS
         }
 
         var request = Draw();
-        Try(new Attempt(request, simulator.History.Invoke(number, request, simulator.Now), simulator.Checker.KnownRevision)
+        Try(new Attempt(request, history.Invoke(number, request, cluster.Scheduler.Now), cluster.Checker.KnownRevision)
         {
             Stamp = request.IsWrite && _session.IsOpen ? _session.Next() : null,
         });
@@ -53,14 +54,14 @@ internal sealed class SimulatedClient(Simulator simulator, int number, bool hasS
             node => node.ProposeAsync(command),
             result =>
             {
-                simulator.Trace.Note(_connection.Member?.Id, $"client {number}: session: {result.Error?.Message ?? "opened"}");
+                cluster.Trace.Note(_connection.Member?.Id, $"client {number}: session: {result.Error?.Message ?? "opened"}");
                 if (result.Response is OpenSessionResponse opened)
                     _session.Open(opened.Session);
                 SendNext();
             },
             (_, reason) =>
             {
-                simulator.Trace.Note(_connection.Member?.Id, $"client {number}: session: {reason}");
+                cluster.Trace.Note(_connection.Member?.Id, $"client {number}: session: {reason}");
                 _connection.Disconnect();
                 SendNext();
             });
@@ -97,12 +98,12 @@ internal sealed class SimulatedClient(Simulator simulator, int number, bool hasS
 
         var request = attempt.Request;
         var revision = RevisionOf(result.Response!);
-        simulator.Trace.Note(_connection.Member?.Id, $"client {number}: {request} at revision {revision}");
-        simulator.History.Return(attempt.Operation, result.Response!, simulator.Now);
+        cluster.Trace.Note(_connection.Member?.Id, $"client {number}: {request} at revision {revision}");
+        history.Return(attempt.Operation, result.Response!, cluster.Scheduler.Now);
         Learn(request.Key, result.Response!, revision);
         if (request.Kind != RequestKind.SerializableRead)
-            simulator.Checker.CheckResponse($"{request} of client {number}", attempt.KnownBefore, revision, _connection.Member?.Id);
-        if (simulator.IsHealing)
+            cluster.Checker.CheckResponse($"{request} of client {number}", attempt.KnownBefore, revision, _connection.Member?.Id);
+        if (cluster.IsHealing)
             _servedAfterRecovery++;
         SendNext();
     }
@@ -110,11 +111,11 @@ internal sealed class SimulatedClient(Simulator simulator, int number, bool hasS
     /// <summary>Handles a rejection by the state machine. The request is not retried.</summary>
     private void OnRejected(Attempt attempt, StoreError error)
     {
-        simulator.Trace.Note(_connection.Member?.Id, $"client {number}: {attempt.Request}: {error.Message}");
+        cluster.Trace.Note(_connection.Member?.Id, $"client {number}: {attempt.Request}: {error.Message}");
         if (error == StoreError.SessionNotFound)
             _session.Close();
         if (!attempt.IsRetry || !ClientSession.IsOutcomeUnknown(error))
-            simulator.History.Discard(attempt.Operation);
+            history.Discard(attempt.Operation);
         SendNext();
     }
 
@@ -123,10 +124,10 @@ internal sealed class SimulatedClient(Simulator simulator, int number, bool hasS
     /// </summary>
     private void OnFailure(Attempt attempt, bool isDefinite, string reason)
     {
-        simulator.Trace.Note(_connection.Member?.Id, $"client {number}: {attempt.Request}: {reason}");
+        cluster.Trace.Note(_connection.Member?.Id, $"client {number}: {attempt.Request}: {reason}");
         _connection.Disconnect();
         if (attempt.Stamp is not null && attempt.Number < AttemptsMax)
-            simulator.Schedule(random.Between(1, simulator.Settings.ThinkMilliseconds), () => Try(attempt.Retry(isDefinite)));
+            cluster.Scheduler.Schedule(random.Between(1, cluster.Settings.ThinkMilliseconds), () => Try(attempt.Retry(isDefinite)));
         else
             GiveUp(attempt, isDefinite);
     }
@@ -134,16 +135,16 @@ internal sealed class SimulatedClient(Simulator simulator, int number, bool hasS
     private void GiveUp(Attempt attempt, bool isDefinite)
     {
         if (isDefinite && !attempt.IsRetry)
-            simulator.History.Discard(attempt.Operation);
+            history.Discard(attempt.Operation);
         SendNext();
     }
 
-    private void SendNext() => simulator.Schedule(random.Between(1, simulator.Settings.ThinkMilliseconds), Send);
+    private void SendNext() => cluster.Scheduler.Schedule(random.Between(1, cluster.Settings.ThinkMilliseconds), Send);
 
     private ClientRequest Draw()
     {
         var key = $"k{random.Below(Keys)}";
-        return random.Chance(_connection.IsSticky ? StickyReadChance : simulator.Settings.ReadChance)
+        return random.Chance(_connection.IsSticky ? StickyReadChance : cluster.Settings.ReadChance)
             ? new ClientRequest { Kind = RequestKind.Read, Key = key }
             : random.Below(100) switch
             {
@@ -160,7 +161,7 @@ internal sealed class SimulatedClient(Simulator simulator, int number, bool hasS
                 {
                     Kind = RequestKind.Compact,
                     Key = "",
-                    Revision = Math.Max(1, simulator.Checker.KnownRevision - random.Below(20)),
+                    Revision = Math.Max(1, cluster.Checker.KnownRevision - random.Below(20)),
                 },
                 _ => new ClientRequest { Kind = RequestKind.SerializableRead, Key = key },
             };

@@ -22,7 +22,7 @@ internal sealed class SimulatedWatcher
     // Maximum delay between reads during recovery, so that even a slow watcher catches up in time.
     private const int RecoveryReadMsMax = 20;
 
-    private readonly Simulator _simulator;
+    private readonly SimulatedCluster _cluster;
     private readonly int _number;
     private readonly SeededRandom _random;
     private readonly WatchChecker _watch;
@@ -33,10 +33,10 @@ internal sealed class SimulatedWatcher
     private bool _isReading;
     private bool _hasProgressAfterRecovery;
 
-    public SimulatedWatcher(Simulator simulator, int number, SeededRandom random)
+    public SimulatedWatcher(SimulatedCluster cluster, int number, SeededRandom random)
     {
-        (_simulator, _number, _random) = (simulator, number, random);
-        _watch = new WatchChecker($"watcher {number}", simulator.Reference, Draw());
+        (_cluster, _number, _random) = (cluster, number, random);
+        _watch = new WatchChecker($"watcher {number}", cluster.Reference, Draw());
         _readMs = random.Pick([1, 20, 500]);
     }
 
@@ -47,26 +47,26 @@ internal sealed class SimulatedWatcher
 
     private bool IsConnected => _channel is not null && _member is { IsUp: true } && _member.Incarnation == _incarnation;
 
-    public void Begin() => _simulator.Schedule(_random.Between(0, 500), CheckConnection);
+    public void Begin() => _cluster.Scheduler.Schedule(_random.Between(0, 500), CheckConnection);
 
     private void CheckConnection()
     {
-        var mustLeave = _simulator.IsHealing && _member is not null
-            && !_simulator.Membership.LatestConfiguration.Voters.Contains(_member.Id);
-        if (!IsConnected || mustLeave || (!_simulator.IsHealing && _random.Below(30) == 0))
+        var mustLeave = _cluster.IsHealing && _member is not null
+            && !_cluster.Membership.LatestConfiguration.Voters.Contains(_member.Id);
+        if (!IsConnected || mustLeave || (!_cluster.IsHealing && _random.Below(30) == 0))
             Connect();
         else if (_random.Below(3) == 0)
             Send(static channel => channel.RequestProgress());
         else if (_random.Below(10) == 0)
             Send(static channel => channel.SendProgress());
-        _simulator.Schedule(_random.Between(1, CheckIntervalMsMax), CheckConnection);
+        _cluster.Scheduler.Schedule(_random.Between(1, CheckIntervalMsMax), CheckConnection);
     }
 
     private void Connect()
     {
         _channel?.Dispose();
         (_channel, _isReading) = (null, false);
-        _member = _random.Pick(ClientConnection.Known(_simulator));
+        _member = _random.Pick(ClientConnection.Known(_cluster));
         if (_member.Node is not { } node)
             return;
         (_incarnation, _watch.Member) = (_member.Incarnation, _member.Id);
@@ -80,7 +80,7 @@ internal sealed class SimulatedWatcher
         channel = node.Watches.OpenChannel(() => ReadSoon(channel));
         _channel = channel;
         var request = _watch.ToRequest();
-        _simulator.Trace.Note(_member.Id, $"watcher {_number} watches from revision {request.StartRevision}");
+        _cluster.Trace.Note(_member.Id, $"watcher {_number} watches from revision {request.StartRevision}");
         Send(opened => opened.Create(request));
     }
 
@@ -100,7 +100,7 @@ internal sealed class SimulatedWatcher
         if (_channel != channel || _isReading || !IsConnected)
             return;
         _isReading = true;
-        _member!.After(_random.Between(1, _simulator.IsHealing ? Math.Min(_readMs, RecoveryReadMsMax) : _readMs), () =>
+        _member!.After(_random.Between(1, _cluster.IsHealing ? Math.Min(_readMs, RecoveryReadMsMax) : _readMs), () =>
         {
             if (_channel != channel)
                 return;
@@ -126,7 +126,7 @@ internal sealed class SimulatedWatcher
 
     private void Handle(WatchMessage message)
     {
-        _simulator.Trace.Note(
+        _cluster.Trace.Note(
             _member!.Id,
             $"watcher {_number}: {message.Events.Count} events up to revision {message.Revision}{(message.IsCreated ? ", created" : "")}");
         if (message.IsCanceled)
@@ -143,7 +143,7 @@ internal sealed class SimulatedWatcher
         else if (message.WatchId == WatchMessage.NoWatch)
         {
             _watch.OnProgress(message.Revision);
-            _hasProgressAfterRecovery |= _simulator.IsHealing;
+            _hasProgressAfterRecovery |= _cluster.IsHealing;
         }
         else
         {

@@ -6,11 +6,11 @@ using Raft.World;
 namespace Raft.Simulation.Tests.Faults;
 
 /// <summary>Injects faults with the configured probabilities until recovery begins.</summary>
-internal sealed class Nemesis(Simulator simulator, SeededRandom random)
+internal sealed class Nemesis(SimulatedCluster cluster, MembershipNemesis membership, SeededRandom random)
 {
     private const int PeriodMs = 100;
 
-    private readonly RunSettings _settings = simulator.Settings;
+    private readonly RunSettings _settings = cluster.Settings;
     private long _leaderIsolatedUntil;
 
     public int Crashes { get; private set; }
@@ -19,19 +19,19 @@ internal sealed class Nemesis(Simulator simulator, SeededRandom random)
 
     public int Pauses { get; private set; }
 
-    public void Begin() => simulator.Schedule(0, InjectFaults);
+    public void Begin() => cluster.Scheduler.Schedule(0, InjectFaults);
 
     private void InjectFaults()
     {
-        if (simulator.IsHealing)
+        if (cluster.IsHealing)
             return;
         if (random.Chance(_settings.PartitionChance))
-            simulator.Network.ChangePartition(
-                [.. simulator.Members.Select(member => member.Id)], [.. simulator.Leaders.Select(leader => leader.Id)]);
-        if (random.Chance(_settings.SuspendedLeaderChance) && simulator.Now >= _leaderIsolatedUntil
-            && simulator.Leaders.ToList() is [_, ..] leaders)
+            cluster.Network.ChangePartition(
+                [.. cluster.Members.Select(member => member.Id)], [.. cluster.Leaders.Select(leader => leader.Id)]);
+        if (random.Chance(_settings.SuspendedLeaderChance) && cluster.Scheduler.Now >= _leaderIsolatedUntil
+            && cluster.Leaders.ToList() is [_, ..] leaders)
             SuspendLeader(random.Pick(leaders));
-        foreach (var member in simulator.Members.ToList())
+        foreach (var member in cluster.Members.ToList())
         {
             if (member.IsUp)
                 InjectFault(member);
@@ -39,7 +39,7 @@ internal sealed class Nemesis(Simulator simulator, SeededRandom random)
                 Restart(member);
         }
 
-        simulator.Schedule(PeriodMs, InjectFaults);
+        cluster.Scheduler.Schedule(PeriodMs, InjectFaults);
     }
 
     /// <summary>
@@ -52,8 +52,8 @@ internal sealed class Nemesis(Simulator simulator, SeededRandom random)
         var milliseconds = random.Between(2_000, 8_000);
         leader.Pause(milliseconds);
         milliseconds += random.Between(500, 3_000);
-        simulator.Network.Isolate(leader.Id, milliseconds);
-        _leaderIsolatedUntil = simulator.Now + milliseconds;
+        cluster.Network.Isolate(leader.Id, milliseconds);
+        _leaderIsolatedUntil = cluster.Scheduler.Now + milliseconds;
     }
 
     private void InjectFault(SimulatedMember member)
@@ -85,15 +85,15 @@ internal sealed class Nemesis(Simulator simulator, SeededRandom random)
 
     private void ReportRefusedConnection(SimulatedMember member)
     {
-        var other = random.Pick([.. simulator.Members]).Id;
-        simulator.Trace.Fault(member.Id, $"member {member.Id} receives a false report that member {other} refuses connections");
+        var other = random.Pick([.. cluster.Members]).Id;
+        cluster.Trace.Fault(member.Id, $"member {member.Id} receives a false report that member {other} refuses connections");
         member.Node?.ConnectionRefused(other);
     }
 
     private void ChangeClock(SimulatedMember member)
     {
         member.ClockOffsetMs = random.Between(-100_000, 100_000);
-        simulator.Trace.Fault(member.Id, $"the clock of member {member.Id} is off by {member.ClockOffsetMs} ms");
+        cluster.Trace.Fault(member.Id, $"the clock of member {member.Id} is off by {member.ClockOffsetMs} ms");
     }
 
     private void FailDisk(SimulatedMember member)
@@ -101,15 +101,15 @@ internal sealed class Nemesis(Simulator simulator, SeededRandom random)
         switch (random.Below(3))
         {
             case 0:
-                simulator.Trace.Fault(member.Id, $"the disk of member {member.Id} stalls");
-                member.Disk.StalledUntil = simulator.Now + random.Between(1_000, 20_000);
+                cluster.Trace.Fault(member.Id, $"the disk of member {member.Id} stalls");
+                member.Disk.StalledUntil = cluster.Scheduler.Now + random.Between(1_000, 20_000);
                 break;
             case 1:
-                simulator.Trace.Fault(member.Id, $"the disk of member {member.Id} will fail soon");
+                cluster.Trace.Fault(member.Id, $"the disk of member {member.Id} will fail soon");
                 member.Disk.Content.OperationsUntilFailure = random.Below(5);
                 break;
             default:
-                simulator.Trace.Fault(member.Id, $"the disk of member {member.Id} is full");
+                cluster.Trace.Fault(member.Id, $"the disk of member {member.Id} is full");
                 member.Disk.Content.CapacityBytes = 0;
                 break;
         }
@@ -118,7 +118,7 @@ internal sealed class Nemesis(Simulator simulator, SeededRandom random)
     private void Restart(SimulatedMember member)
     {
         member.Disk.Content.CapacityBytes = long.MaxValue;
-        if (random.Chance(_settings.BitFlipChance) && simulator.Membership.CanLose(member.Id))
+        if (random.Chance(_settings.BitFlipChance) && membership.CanLose(member.Id))
         {
             DiskFaults++;
             member.Disk.FlipBit();

@@ -8,7 +8,7 @@ using Raft.World.Checks;
 namespace Raft.Simulation.Tests.Members;
 
 /// <summary>The disk of one member. It survives crashes, and it can be slow, fail, be full, or contain a flipped bit.</summary>
-internal sealed class MemberDisk(Simulator simulator, SimulatedMember member)
+internal sealed class MemberDisk(SimulatedCluster cluster, SimulatedMember member)
 {
     public InMemoryDisk Content { get; private set; } = new();
 
@@ -19,7 +19,7 @@ internal sealed class MemberDisk(Simulator simulator, SimulatedMember member)
     public bool IsCorrupt { get; private set; }
 
     /// <summary>Returns a random duration for the next sync, including any remaining stall.</summary>
-    public int DrawSyncMs() => member.Random.Below(simulator.SyncMilliseconds + 1) + (int)Math.Max(0, StalledUntil - simulator.Now);
+    public int DrawSyncMs() => member.Random.Below(cluster.SyncMilliseconds + 1) + (int)Math.Max(0, StalledUntil - cluster.Scheduler.Now);
 
     /// <summary>Flips one bit in the part of the log that was already durable before the last sync.</summary>
     public void FlipBit()
@@ -36,7 +36,7 @@ internal sealed class MemberDisk(Simulator simulator, SimulatedMember member)
         bytes[bit / 8] ^= (byte)(1 << (bit % 8));
         Content[name] = bytes;
         IsCorrupt = true;
-        simulator.Trace.Fault(member.Id, $"member {member.Id}: bit {bit} of {name} flips");
+        cluster.Trace.Fault(member.Id, $"member {member.Id}: bit {bit} of {name} flips");
     }
 
     /// <summary>Runs an action that uses the disk. The member stops if it loses power during an operation or if the disk fails.</summary>

@@ -10,7 +10,7 @@ using Raft.World.Checks;
 namespace Raft.Simulation.Tests.Members;
 
 /// <summary>Observes one member through its ports and its status, and checks the rules that concern a single member.</summary>
-internal sealed class MemberMonitor(Simulator simulator, SimulatedMember member)
+internal sealed class MemberMonitor(SimulatedCluster cluster, SimulatedMember member)
 {
     /// <summary>
     /// How long a leader may go without hearing from a quorum: two election timeouts, plus a margin for delayed responses.
@@ -77,7 +77,7 @@ internal sealed class MemberMonitor(Simulator simulator, SimulatedMember member)
     {
         foreach (var entry in write.Entries)
         {
-            simulator.Checker.CheckLogged(member.Id, GetPrevious(write, entry), entry);
+            cluster.Checker.CheckLogged(member.Id, GetPrevious(write, entry), entry);
             SafetyChecker.Verify(
                 entry.Id.Index > _commit || write.Snapshot is not null || Memory.Holds(entry.Id),
                 SafetyRule.CommittedEntries,
@@ -97,8 +97,8 @@ internal sealed class MemberMonitor(Simulator simulator, SimulatedMember member)
             $"member {member.Id} installs a snapshot of index {last.Index} after it has applied index {_applied.Index}",
             member.Id);
         (_applied, _configuration) = (last, configuration);
-        simulator.Trace.Note(member.Id, $"member {member.Id} installs a snapshot of {last}");
-        simulator.Checker.SampleState(member.Id, last, () => StateHash.Of(member.Store.Present));
+        cluster.Trace.Note(member.Id, $"member {member.Id} installs a snapshot of {last}");
+        cluster.Checker.SampleState(member.Id, last, () => StateHash.Of(member.Store.Present));
     }
 
     /// <summary>Called after the member has applied more entries.</summary>
@@ -118,19 +118,19 @@ internal sealed class MemberMonitor(Simulator simulator, SimulatedMember member)
             SafetyChecker.Verify(
                 entry is not null, SafetyRule.ApplyOrder, $"member {member.Id} applies entry {index}, which its log does not contain",
                 member.Id);
-            var isFirst = index > simulator.Checker.LastApplied;
+            var isFirst = index > cluster.Checker.LastApplied;
             if (isFirst)
-                SafetyChecker.CheckDurableOnQuorum(member.Id, entry.Id, simulator.IsDurableOnQuorum(entry.Id));
-            simulator.Checker.CheckApplied(member.Id, _memory.HardState.Term, entry);
+                SafetyChecker.CheckDurableOnQuorum(member.Id, entry.Id, cluster.IsDurableOnQuorum(entry.Id));
+            cluster.Checker.CheckApplied(member.Id, _memory.HardState.Term, entry);
             if (isFirst)
-                simulator.Reference.Apply(entry);
+                cluster.Reference.Apply(entry);
             if (entry.Kind == EntryKind.ConfigurationChange)
             {
                 var change = ConfigurationChange.Decode(entry.Data);
                 _configuration = _configuration.Apply(change);
                 _quorumSince = _ticks;
-                simulator.Trace.Note(member.Id, $"member {member.Id} uses the configuration {_configuration}");
-                simulator.Membership.OnConfigurationApplied(index, _configuration);
+                cluster.Trace.Note(member.Id, $"member {member.Id} uses the configuration {_configuration}");
+                cluster.Membership.OnConfigurationApplied(index, _configuration);
             }
         }
 
@@ -140,7 +140,7 @@ internal sealed class MemberMonitor(Simulator simulator, SimulatedMember member)
             SafetyRule.Membership,
             $"after entry {last.Index}, member {member.Id} stores the configuration {configuration} instead of {_configuration}",
             member.Id);
-        simulator.Checker.SampleState(member.Id, last, () => StateHash.Of(member.Store.Present));
+        cluster.Checker.SampleState(member.Id, last, () => StateHash.Of(member.Store.Present));
     }
 
     public void OnTick() => _ticks++;
@@ -170,13 +170,13 @@ internal sealed class MemberMonitor(Simulator simulator, SimulatedMember member)
                 SafetyRule.CheckQuorum,
                 $"member {member.Id} remains leader of term {consensus.Term} after {SilentTicksMax} ticks without messages from a quorum",
                 member.Id);
-            simulator.Checker.CheckLeader(member.Id, consensus.Term, consensus.Last.Index, _memory.Holds);
+            cluster.Checker.CheckLeader(member.Id, consensus.Term, consensus.Last.Index, _memory.Holds);
             if (consensus.Configuration.Contains(member.Id))
-                simulator.Membership.OnChangeConfirmed(consensus.Applied);
+                cluster.Membership.OnChangeConfirmed(consensus.Applied);
         }
         else if (status.IsRemoved)
         {
-            simulator.Membership.OnChangeConfirmed(consensus.Applied);
+            cluster.Membership.OnChangeConfirmed(consensus.Applied);
         }
 
         var revision = member.Node!.Store.Revision;

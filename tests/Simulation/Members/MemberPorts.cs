@@ -9,7 +9,7 @@ using Message = Raft.Consensus.Message;
 namespace Raft.Simulation.Tests.Members;
 
 /// <summary>Connects a member's node to the simulated network and checks every message that the node sends.</summary>
-internal sealed class MemberPorts(Simulator simulator, SimulatedMember member) : IPeers, IForwarder
+internal sealed class MemberPorts(SimulatedCluster cluster, SimulatedMember member) : IPeers, IForwarder
 {
     public void Update(IReadOnlyDictionary<MemberId, IReadOnlyList<string>> peerUrls)
     {
@@ -20,21 +20,21 @@ internal sealed class MemberPorts(Simulator simulator, SimulatedMember member) :
         foreach (var message in messages)
         {
             member.CrashIfDue();
-            simulator.Checker.CheckSent(message, member.Monitor.Memory.HardState.Term, member.Log!.Durable.HardState, member.HoldsDurably);
-            simulator.Checker.CheckPreVote(message, member.Node!.Status.Consensus, member.Monitor.Configuration.Quorum);
-            simulator.Network.Send(message);
+            cluster.Checker.CheckSent(message, member.Monitor.Memory.HardState.Term, member.Log!.Durable.HardState, member.HoldsDurably);
+            cluster.Checker.CheckPreVote(message, member.Node!.Status.Consensus, member.Monitor.Configuration.Quorum);
+            cluster.Network.Send(message);
         }
     }
 
     public void SendSnapshot(Message message, IStateSnapshot snapshot, Action<bool> completed)
     {
         member.CrashIfDue();
-        simulator.Network.SendSnapshot(message, ((SimulatedStore.Snapshot)snapshot).Content, completed);
+        cluster.Network.SendSnapshot(message, ((SimulatedStore.Snapshot)snapshot).Content, completed);
     }
 
     public Task<ForwardResponse> ForwardAsync(MemberId leader, ForwardRequest request, CancellationToken cancellation) =>
-        simulator.Network.CallAsync(member.Id, leader, node => node.HandleForwardedAsync(request));
+        cluster.Network.CallAsync(member.Id, leader, node => node.HandleForwardedAsync(request));
 
     public Task<LogIndex> ReadIndexAsync(MemberId leader, CancellationToken cancellation) =>
-        simulator.Network.CallAsync(member.Id, leader, node => node.ReadIndexAsync());
+        cluster.Network.CallAsync(member.Id, leader, node => node.ReadIndexAsync());
 }

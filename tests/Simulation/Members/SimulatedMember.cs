@@ -6,6 +6,7 @@ using Raft.Node.Ports;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
 using Raft.Simulation.Tests.Disks;
+using Raft.Simulation.Tests.Network;
 using Raft.Storage.Log;
 using Raft.World;
 using Raft.World.Checks;
@@ -17,7 +18,7 @@ namespace Raft.Simulation.Tests.Members;
 /// A simulated member: the production node and log with a simulated disk, clock and network. It can crash at any step and restarts from the
 /// durable content of its disks.
 /// </summary>
-internal sealed class SimulatedMember
+internal sealed class SimulatedMember : INetworkHost
 {
     /// <summary>The tick interval of the fastest clock.</summary>
     public const int FastestTickMilliseconds = 90;
@@ -27,7 +28,7 @@ internal sealed class SimulatedMember
 
     private const int EpochSeconds = 1_700_000_000;
 
-    private readonly Simulator _simulator;
+    private readonly SimulatedCluster _cluster;
     private LogImage _durableAtCrash = new(new RecoveredLog(default, EntryId.Zero, []));
     private PendingAction _iteration = null!;
     private PendingAction _poll = null!;
@@ -41,16 +42,16 @@ internal sealed class SimulatedMember
     /// Creates a member and initializes its disk. <paramref name="initialMembers"/> are the members of a new cluster, or null if the member
     /// joins an existing one.
     /// </summary>
-    public SimulatedMember(Simulator simulator, MemberId id, IReadOnlyList<Member>? initialMembers, SeededRandom random)
+    public SimulatedMember(SimulatedCluster cluster, MemberId id, IReadOnlyList<Member>? initialMembers, SeededRandom random)
     {
-        _simulator = simulator;
+        _cluster = cluster;
         Random = random;
         Id = id;
-        Disk = new MemberDisk(simulator, this);
-        Ports = new MemberPorts(simulator, this);
-        Monitor = new MemberMonitor(simulator, this);
+        Disk = new MemberDisk(cluster, this);
+        Ports = new MemberPorts(cluster, this);
+        Monitor = new MemberMonitor(cluster, this);
         TickMilliseconds = random.Between(FastestTickMilliseconds, 110);
-        simulator.Trace.AddMember(id);
+        cluster.Trace.AddMember(id);
         SegmentedLog.Create(Disk.Content, LogOptions, Identity);
         if (initialMembers is not null)
             InitialState.WriteAsync(Store, initialMembers).GetAwaiter().GetResult();
@@ -75,7 +76,6 @@ internal sealed class SimulatedMember
     /// <summary>The write-ahead log, or null while the member is stopped.</summary>
     public SimulatedLog? Log { get; private set; }
 
-    /// <summary>The node, or null while the member is stopped.</summary>
     public Node.Node? Node { get; private set; }
 
     public bool IsUp => Node is not null;
@@ -83,7 +83,6 @@ internal sealed class SimulatedMember
     /// <summary>Whether the member was removed from the cluster and will not start again.</summary>
     public bool IsDecommissioned { get; private set; }
 
-    /// <summary>A counter that is incremented whenever the member starts or stops.</summary>
     public int Incarnation { get; private set; }
 
     /// <summary>The tick interval. It varies between members to simulate clock drift.</summary>
@@ -95,11 +94,11 @@ internal sealed class SimulatedMember
     public bool IsLeader => Node?.Status.IsLeader == true;
 
     private LogOptions LogOptions =>
-        new() { SegmentBytes = _simulator.Settings.SegmentBytes, FrameBytesMax = 4096, ZeroAhead = _simulator.Settings.ZeroAhead };
+        new() { SegmentBytes = _cluster.Settings.SegmentBytes, FrameBytesMax = 4096, ZeroAhead = _cluster.Settings.ZeroAhead };
 
     private LogImage DurableLog => Log?.Durable ?? _durableAtCrash;
 
-    private LogIdentity Identity => new(Simulator.ClusterId, Id);
+    private LogIdentity Identity => new(SimulatedCluster.ClusterId, Id);
 
     /// <summary>Whether the log contains the entry durably, or the durable state contains its effect.</summary>
     public bool HoldsDurably(EntryId entry) => DurableLog.Holds(entry) || entry.Index <= Store.DurablyApplied;
@@ -111,19 +110,19 @@ internal sealed class SimulatedMember
         _iteration = new PendingAction(this, () => Random.Below(4), RunIterations);
         _poll = new PendingAction(this, () => Random.Between(1, 5), () => Node!.SendDeferredCommit());
         // Use shorter delays during recovery, so that watchers catch up in time even if each step reads only one change.
-        _catchUp = new PendingAction(this, () => Random.Below(_simulator.IsHealing ? 4 : 20), CatchUp);
+        _catchUp = new PendingAction(this, () => Random.Below(_cluster.IsHealing ? 4 : 20), CatchUp);
         var dispatch = new PendingAction(this, () => Random.Below(20), () => Node!.Watches.Dispatch());
         Disk.Access(() =>
         {
-            var (log, recovered) = SegmentedLog.Open(_simulator.Components.Disk(Disk.Content), LogOptions, Identity);
-            recovered = _simulator.Components.Recovered(recovered);
+            var (log, recovered) = SegmentedLog.Open(_cluster.Components.Disk(Disk.Content), LogOptions, Identity);
+            recovered = _cluster.Components.Recovered(recovered);
             MemberMonitor.CheckRecovered(Id, _durableAtCrash, recovered);
             Log = new SimulatedLog(this, log, new LogImage(recovered));
             Monitor.OnStarting(recovered);
             var node = CreateNode(Log, recovered);
             var status = node.Status.Consensus;
             Monitor.OnStarted(status);
-            _simulator.Trace.MemberStarted(
+            _cluster.Trace.MemberStarted(
                 Id, $"member {Id} starts: {recovered.HardState}, log {recovered.Base}..{status.Last}, applied {status.Applied}");
             Node = node;
             node.Watches.WakeDispatch = dispatch.Schedule;
@@ -138,8 +137,8 @@ internal sealed class SimulatedMember
     /// <summary>Stops the member immediately, because of a power failure or because its process is killed.</summary>
     public void Crash(string reason)
     {
-        _simulator.Trace.MemberStopped(Id, $"member {Id} {reason}; {Log?.PendingWrites ?? 0} writes are pending");
-        _simulator.Network.OnStopped(Id, Incarnation);
+        _cluster.Trace.MemberStopped(Id, $"member {Id} {reason}; {Log?.PendingWrites ?? 0} writes are pending");
+        _cluster.Network.OnStopped(Id, Incarnation);
         _durableAtCrash = DurableLog;
         (Node, Log) = (null, null);
         Incarnation++;
@@ -159,8 +158,8 @@ internal sealed class SimulatedMember
     /// <summary>Suspends the member, as SIGSTOP does. Its events and messages are delayed until it resumes.</summary>
     public void Pause(int milliseconds)
     {
-        _simulator.Trace.Fault(Id, $"member {Id} is suspended for {milliseconds} ms");
-        _pausedUntil = Math.Max(_pausedUntil, _simulator.Now + milliseconds);
+        _cluster.Trace.Fault(Id, $"member {Id} is suspended for {milliseconds} ms");
+        _pausedUntil = Math.Max(_pausedUntil, _cluster.Scheduler.Now + milliseconds);
     }
 
     /// <summary>Makes the member lose power after a number of steps. A step writes to a disk or sends a message.</summary>
@@ -181,11 +180,10 @@ internal sealed class SimulatedMember
             throw new PowerLossException();
     }
 
-    /// <summary>Schedules an action that is cancelled if the member stops, and delayed while it is suspended.</summary>
     public void After(int milliseconds, Action action)
     {
         var incarnation = Incarnation;
-        _simulator.Schedule(milliseconds, () => Run(incarnation, action));
+        _cluster.Scheduler.Schedule(milliseconds, () => Run(incarnation, action));
     }
 
     public void Receive(Message message)
@@ -194,17 +192,17 @@ internal sealed class SimulatedMember
         Node!.Receive(message);
     }
 
-    public long UnixTimeMs() => (EpochSeconds * 1000L) + _simulator.Now + ClockOffsetMs;
+    public long UnixTimeMs() => (EpochSeconds * 1000L) + _cluster.Scheduler.Now + ClockOffsetMs;
 
     private Node.Node CreateNode(SimulatedLog log, RecoveredLog recovered)
     {
         var ports = new NodePorts(
-            _simulator.Components.Log(log), _simulator.Components.Store(Store), Ports, _simulator.Components.Forwarder(this),
+            _cluster.Components.Log(log), _cluster.Components.Store(Store), Ports, _cluster.Components.Forwarder(this),
             _iteration.Schedule,
             command => After(Random.Between(1, ExpensiveCommandMsMax), command), error => _failure = error);
         try
         {
-            return new Node.Node(_simulator.Components.Options(_simulator.CreateNodeOptions(this)), ports, recovered);
+            return new Node.Node(_cluster.Components.Options(_cluster.CreateNodeOptions(this)), ports, recovered);
         }
         catch (InvariantViolationException error)
         {
@@ -216,8 +214,8 @@ internal sealed class SimulatedMember
     {
         if (incarnation != Incarnation)
             return;
-        if (_simulator.Now < _pausedUntil)
-            _simulator.Schedule(_pausedUntil - _simulator.Now, () => Run(incarnation, action));
+        if (_cluster.Scheduler.Now < _pausedUntil)
+            _cluster.Scheduler.Schedule(_pausedUntil - _cluster.Scheduler.Now, () => Run(incarnation, action));
         else
             action();
     }
@@ -237,7 +235,7 @@ internal sealed class SimulatedMember
             return;
         _isPublishingName = true;
         var attributes = new MemberAttributes { MemberId = Id.Value, Name = $"m{Id}" };
-        _simulator.OnCompleted(Node.ProposeAsync(new Command { MemberAttributes = attributes }), _ => _isPublishingName = false);
+        _cluster.Scheduler.OnCompleted(Node.ProposeAsync(new Command { MemberAttributes = attributes }), _ => _isPublishingName = false);
     }
 
     private void CatchUp()
@@ -259,7 +257,7 @@ internal sealed class SimulatedMember
                 if (Node.DefersCommitUpdates)
                     _poll.Schedule();
                 Monitor.CheckStatus(Node.Status);
-                _simulator.Trace.MemberState(Node.Status.Consensus);
+                _cluster.Trace.MemberState(Node.Status.Consensus);
                 break;
             case PowerLossException:
                 Crash("loses power");

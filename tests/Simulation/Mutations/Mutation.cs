@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using Raft.Simulation.Tests.Members;
+
 namespace Raft.Simulation.Tests.Mutations;
 
 /// <summary>A deliberately broken rule. It proves that the simulator detects this kind of defect.</summary>
@@ -15,7 +17,7 @@ internal sealed record Mutation(string Name, Components Components)
     {
         for (var seed = from; seed < from + (ulong)seeds; seed++)
         {
-            var failure = SimulatorCommand.GetFailure(() => new Simulator(seed, Components).Run());
+            var failure = RunFailure.Of(() => new Simulator(seed, Components).Run());
             if (failure is not null)
                 return (seed, failure.Split('\n')[0]);
         }

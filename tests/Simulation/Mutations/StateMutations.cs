@@ -3,6 +3,7 @@
 using Raft.KeyValue.Ports;
 using Raft.Node.Ports;
 using Raft.Simulation.Tests.Disks;
+using Raft.Simulation.Tests.Members;
 
 namespace Raft.Simulation.Tests.Mutations;
 

@@ -5,13 +5,13 @@ using Raft.InMemory;
 using Raft.Node;
 using Raft.Node.Ports;
 using Raft.Simulation.Tests.Disks;
-using Raft.Simulation.Tests.Members;
 using Raft.World;
 
 namespace Raft.Simulation.Tests.Network;
 
 /// <summary>A network whose links lose, duplicate, delay and reorder messages. A link can be cut in one or both directions.</summary>
-internal sealed class SimulatedNetwork(Simulator simulator, SeededRandom random, RunSettings settings)
+internal sealed class SimulatedNetwork(
+    Scheduler scheduler, Trace trace, IReadOnlyCollection<INetworkHost> hosts, SeededRandom random, RunSettings settings)
 {
     private const int CallTimeoutMs = 3_000;
     private const int LargeSnapshotMs = 5_000;
@@ -38,7 +38,7 @@ internal sealed class SimulatedNetwork(Simulator simulator, SeededRandom random,
         var copies = !_isHealed && random.Chance(settings.DuplicationChance) ? 2 : 1;
         Repeated += copies - 1;
         for (; copies > 0; copies--)
-            Transmit(new Packet(message), extraMs: 0, () => simulator.FindRunning(message.To)?.Receive(message), () => { });
+            Transmit(new Packet(message), extraMs: 0, () => FindRunning(message.To)?.Receive(message), () => { });
     }
 
     /// <summary>
@@ -47,7 +47,7 @@ internal sealed class SimulatedNetwork(Simulator simulator, SeededRandom random,
     /// </summary>
     public void SendSnapshot(Message message, InMemoryOrderedStore content, Action<bool> completed)
     {
-        var sender = simulator.FindRunning(message.From)!;
+        var sender = FindRunning(message.From)!;
         var incarnation = sender.Incarnation;
         var isReported = false;
         void Report(bool delivered)
@@ -59,14 +59,14 @@ internal sealed class SimulatedNetwork(Simulator simulator, SeededRandom random,
 
         var isAbandoned = !_isHealed && random.Chance(settings.AbandonedSnapshotChance);
         if (isAbandoned)
-            simulator.Schedule(random.Between(1, AbandonMsMax), () => Report(delivered: false));
+            scheduler.Schedule(random.Between(1, AbandonMsMax), () => Report(delivered: false));
 
         Transmit(
             new Packet(message),
             extraMs: isAbandoned || (!_isHealed && random.Below(4) == 0) ? random.Between(0, LargeSnapshotMs) : 2 * Delay,
             () =>
             {
-                var receiver = simulator.FindRunning(message.To);
+                var receiver = FindRunning(message.To);
                 receiver?.Node!.ReceiveSnapshot(message, new SimulatedStore.Snapshot(content));
                 Report(receiver is not null);
             },
@@ -80,12 +80,12 @@ internal sealed class SimulatedNetwork(Simulator simulator, SeededRandom random,
     {
         var response = new TaskCompletionSource<T>();
         PendingCall call = null!;
-        call = new PendingCall(to, simulator.FindRunning(to)?.Incarnation ?? 0, Fail);
+        call = new PendingCall(to, FindRunning(to)?.Incarnation ?? 0, Fail);
         _calls.Add(call);
-        simulator.Schedule(CallTimeoutMs, () => Fail(false));
-        if (simulator.FindRunning(to) is null || IsInterrupted(from, to))
+        scheduler.Schedule(CallTimeoutMs, () => Fail(false));
+        if (FindRunning(to) is null || IsInterrupted(from, to))
         {
-            simulator.Schedule(random.Between(1, 100), () => Fail(true));
+            scheduler.Schedule(random.Between(1, 100), () => Fail(true));
             return response.Task;
         }
 
@@ -94,10 +94,10 @@ internal sealed class SimulatedNetwork(Simulator simulator, SeededRandom random,
 
         void Arrive()
         {
-            if (simulator.FindRunning(to) is not { } member)
+            if (FindRunning(to) is not { } member)
                 return;
             var incarnation = member.Incarnation;
-            simulator.OnCompleted(handle(member.Node!), handled =>
+            scheduler.OnCompleted(handle(member.Node!), handled =>
             {
                 if (member.Incarnation == incarnation)
                     Transmit(new Packet(to, from, "Response", null), extraMs: 0, () => Finish(handled), () => { });
@@ -129,17 +129,17 @@ internal sealed class SimulatedNetwork(Simulator simulator, SeededRandom random,
     {
         if (random.Below(2) == 0)
         {
-            foreach (var other in simulator.Members.Where(other => other.Id != member).ToList())
+            foreach (var other in hosts.Where(other => other.Id != member).ToList())
                 other.After(random.Between(1, 300), () => RefuseConnection(other, member));
         }
 
         foreach (var call in _calls.Where(call => call.To == member && call.Incarnation == incarnation).ToList())
-            simulator.Schedule(random.Between(1, 100), () => call.Fail(false));
+            scheduler.Schedule(random.Between(1, 100), () => call.Fail(false));
     }
 
-    private void RefuseConnection(SimulatedMember caller, MemberId member)
+    private void RefuseConnection(INetworkHost caller, MemberId member)
     {
-        if (simulator.FindRunning(member) is null && !IsInterrupted(caller.Id, member))
+        if (FindRunning(member) is null && !IsInterrupted(caller.Id, member))
             caller.Node?.ConnectionRefused(member);
     }
 
@@ -171,14 +171,14 @@ internal sealed class SimulatedNetwork(Simulator simulator, SeededRandom random,
             }
         }
 
-        simulator.Trace.Fault(null, Describe(partition, isolated));
+        trace.Fault(null, Describe(partition, isolated));
     }
 
     /// <summary>Isolates a member for some time, in addition to the current partition.</summary>
     public void Isolate(MemberId member, int milliseconds)
     {
-        _isolatedUntil[member] = simulator.Now + milliseconds;
-        simulator.Trace.Fault(null, $"network: member {member} is isolated for {milliseconds} ms");
+        _isolatedUntil[member] = scheduler.Now + milliseconds;
+        trace.Fault(null, $"network: member {member} is isolated for {milliseconds} ms");
     }
 
     public void Heal()
@@ -198,10 +198,12 @@ internal sealed class SimulatedNetwork(Simulator simulator, SeededRandom random,
         _ => $"network: no partition",
     };
 
+    private INetworkHost? FindRunning(MemberId id) => hosts.FirstOrDefault(host => host.Id == id && host.Node is not null);
+
     private bool IsInterrupted(MemberId from, MemberId to) =>
         _interrupted.Contains((from, to)) || (from != to && (IsIsolated(from) || IsIsolated(to)));
 
-    private bool IsIsolated(MemberId member) => simulator.Now < _isolatedUntil.GetValueOrDefault(member);
+    private bool IsIsolated(MemberId member) => scheduler.Now < _isolatedUntil.GetValueOrDefault(member);
 
     private int Delay => _isHealed ? 2 : settings.DelayMilliseconds;
 
@@ -209,25 +211,25 @@ internal sealed class SimulatedNetwork(Simulator simulator, SeededRandom random,
     private void Clog(MemberId from, MemberId to)
     {
         var milliseconds = random.Between(200, 5_000);
-        _cloggedUntil[(from, to)] = simulator.Now + milliseconds;
-        simulator.Trace.Fault(null, $"network: messages from member {from} to member {to} are delayed for {milliseconds} ms");
+        _cloggedUntil[(from, to)] = scheduler.Now + milliseconds;
+        trace.Fault(null, $"network: messages from member {from} to member {to} are delayed for {milliseconds} ms");
     }
 
     private void Transmit(Packet packet, int extraMs, Action onDelivered, Action onLost)
     {
         var (from, to) = (packet.From, packet.To);
-        var number = simulator.Trace.Sent(packet);
+        var number = trace.Sent(packet);
         if (IsInterrupted(from, to) || (!_isHealed && random.Chance(settings.LossChance)))
         {
             Lost++;
-            simulator.Trace.Lost(number, packet);
-            simulator.Schedule(1, onLost);
+            trace.Lost(number, packet);
+            scheduler.Schedule(1, onLost);
             return;
         }
 
         var link = (from, to);
         var order = _order++;
-        var at = Math.Max(simulator.Now, _cloggedUntil.GetValueOrDefault(link)) + random.Between(1, Delay) + extraMs;
+        var at = Math.Max(scheduler.Now, _cloggedUntil.GetValueOrDefault(link)) + random.Between(1, Delay) + extraMs;
         var last = _lastArrival.GetValueOrDefault(link);
         if (!settings.Reorders || _isHealed)
             at = Math.Max(at, last.At);
@@ -235,9 +237,9 @@ internal sealed class SimulatedNetwork(Simulator simulator, SeededRandom random,
             Reordered++;
         if (at >= last.At)
             _lastArrival[link] = (at, order);
-        simulator.Schedule(at - simulator.Now, () =>
+        scheduler.Schedule(at - scheduler.Now, () =>
         {
-            simulator.Trace.Delivered(number, packet);
+            trace.Delivered(number, packet);
             onDelivered();
         });
     }

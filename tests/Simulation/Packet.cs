@@ -2,7 +2,7 @@
 
 using Raft.Consensus;
 
-namespace Raft.Simulation.Tests.Network;
+namespace Raft.Simulation.Tests;
 
 /// <summary>A packet on the simulated network: a consensus message, a call between members, or the response to a call.</summary>
 /// <param name="From">The sender.</param>

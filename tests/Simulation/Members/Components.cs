@@ -4,10 +4,9 @@ using Raft.Consensus;
 using Raft.Node;
 using Raft.Node.Ports;
 using Raft.Simulation.Tests.Disks;
-using Raft.Simulation.Tests.Members;
 using Raft.Storage.Disk;
 
-namespace Raft.Simulation.Tests.Mutations;
+namespace Raft.Simulation.Tests.Members;
 
 /// <summary>The member components that a mutation can replace. Each mutation breaks one rule.</summary>
 internal class Components
