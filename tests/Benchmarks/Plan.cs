@@ -5,16 +5,6 @@ using Raft.Benchmarks.Servers;
 
 namespace Raft.Benchmarks;
 
-/// <summary>The members to which clients send requests.</summary>
-internal enum Target
-{
-    /// <summary>All members in turn, like clients with a list of all endpoints. A single client uses the leader.</summary>
-    All,
-
-    /// <summary>Only the leader.</summary>
-    Leader,
-}
-
 /// <summary>The servers and loads to run, and their duration.</summary>
 internal sealed record Plan
 {

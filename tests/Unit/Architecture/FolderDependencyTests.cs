@@ -5,27 +5,17 @@ namespace Raft.Architecture.Tests;
 /// <summary>The folders of each project form layers, so that a reader can start with the lowest one.</summary>
 public sealed class FolderDependencyTests
 {
-    public static TheoryData<string> Projects => [.. Repository.Projects().Select(Repository.NameOf)];
-
-    public static TheoryData<string> TestProjects => [.. Repository.TestProjects().Select(Repository.NameOf)];
+    public static TheoryData<string> Projects => [.. Repository.AllProjects().Select(Repository.NameOf)];
 
     [Theory]
     [MemberData(nameof(Projects))]
     public void Folders_have_no_dependency_cycles(string name)
     {
-        var project = Repository.Projects().Single(project => Repository.NameOf(project) == name);
+        var project = Repository.AllProjects().Single(project => Repository.NameOf(project) == name);
 
-        AssertHasNoCycle(project, SourceFile.ReadAll(project.Directory!));
-    }
+        var cycle = new FolderGraph(Repository.RootNamespaceOf(project), SourceFile.ReadAll(project.Directory!)).FindCycle();
 
-    /// <summary>Root files are exempt, because in a test project they often include both the entry point and the fixtures.</summary>
-    [Theory]
-    [MemberData(nameof(TestProjects))]
-    public void Test_folders_have_no_dependency_cycles_except_through_root_files(string name)
-    {
-        var project = Repository.TestProjects().Single(project => Repository.NameOf(project) == name);
-
-        AssertHasNoCycle(project, [.. SourceFile.ReadAll(project.Directory!).Where(static file => file.Folder.Length > 0)]);
+        Assert.True(cycle is null, $"The folders of {name} have a dependency cycle: {cycle}");
     }
 
     [Theory]
@@ -60,6 +50,20 @@ public sealed class FolderDependencyTests
         Assert.Equal("Upper -> Bridge.cs (Tower.cs) -> Upper (Bridge.cs)", graph.FindCycle());
     }
 
+    [Theory]
+    [InlineData("using Raft.Sample.Upper.Deep;\nclass Tower;")]
+    [InlineData("class Tower(Deep.Cellar cellar);")]
+    public void Finds_cycles_between_a_folder_and_its_parent(string parent)
+    {
+        var graph = new FolderGraph("Raft.Sample",
+        [
+            new("Upper/Tower.cs", parent),
+            new("Upper/Deep/Cellar.cs", "class Cellar(Tower tower);"),
+        ]);
+
+        Assert.Equal("Upper -> Upper.Deep (Tower.cs) -> Upper (Cellar.cs)", graph.FindCycle());
+    }
+
     [Fact]
     public void Ignores_comments_members_nested_types_and_other_projects()
     {
@@ -71,12 +75,5 @@ public sealed class FolderDependencyTests
         ]);
 
         Assert.Null(graph.FindCycle());
-    }
-
-    private static void AssertHasNoCycle(FileInfo project, IReadOnlyCollection<SourceFile> files)
-    {
-        var cycle = new FolderGraph(Repository.RootNamespaceOf(project), files).FindCycle();
-
-        Assert.True(cycle is null, $"The folders of {Repository.NameOf(project)} have a dependency cycle: {cycle}");
     }
 }

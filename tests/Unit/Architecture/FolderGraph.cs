@@ -20,20 +20,22 @@ internal sealed partial class FolderGraph
     public FolderGraph(string rootNamespace, IReadOnlyCollection<SourceFile> files)
     {
         _folders = new(files.Select(static file => file.Folder).Where(static folder => folder.Length > 0), StringComparer.Ordinal);
-        var nodes = files.GroupBy(static file => file.Node).ToDictionary(
-            static node => node.Key,
-            node => References(rootNamespace, node.First().Folder, [.. node.SelectMany(static file => file.DeclaredTypes)]));
+        var nodesByName = (
+            from file in files
+            from type in file.DeclaredTypes
+            select (Name: $"{NamespaceOf(file)}.{type}", file.Node)).ToLookup(static type => type.Name, static type => type.Node);
         foreach (var file in files)
         {
-            foreach (var (used, references) in nodes)
+            var imported = _folders.Where(folder => file.Code.Contains($"using {rootNamespace}.{folder};", StringComparison.Ordinal));
+            var named = PossibleTypeNames(file.Code, NamespaceOf(file)).SelectMany(name => nodesByName[name]);
+            foreach (var used in imported.Concat(named).Where(used => used != file.Node))
             {
-                if (used != file.Node && references.IsMatch(file.Code))
-                {
-                    _uses.TryAdd(file.Node, new(StringComparer.Ordinal));
-                    _uses[file.Node].TryAdd(used, file.Name);
-                }
+                _uses.TryAdd(file.Node, new(StringComparer.Ordinal));
+                _uses[file.Node].TryAdd(used, file.Name);
             }
         }
+
+        string NamespaceOf(SourceFile file) => $"{rootNamespace}.{file.Folder}".TrimEnd('.');
     }
 
     /// <summary>
@@ -42,16 +44,26 @@ internal sealed partial class FolderGraph
     /// </summary>
     public string? FindCycle() => _folders.Select(FindCycle).FirstOrDefault(static cycle => cycle is not null);
 
-    /// <summary>Returns a regex that matches references to a node's types.</summary>
-    private static Regex References(string rootNamespace, string folder, IReadOnlyCollection<string> types)
+    /// <summary>
+    /// Returns the full names of all types that the code may refer to without a using directive. C# looks up a name in every enclosing
+    /// namespace, so a nested folder can use the types of its parents.
+    /// </summary>
+    private static IEnumerable<string> PossibleTypeNames(string code, string ownNamespace)
     {
-        var root = Regex.Escape(rootNamespace);
-        var anyType = $"({string.Join('|', types.DefaultIfEmpty("(?!)"))})";
-        if (folder.Length == 0)
-            return new($@"(?<![\w.])({root}\.)?{anyType}\b");
-        var name = Regex.Escape(folder);
-        return new($@"\busing (static )?(\w+ = )?{root}\.{name}(\.{anyType}\b[\w.]*)?;|(?<![\w.])({root}\.)?{name}\.{anyType}\b");
+        string[] scopes = ["", .. Prefixes(ownNamespace).Select(static scope => scope + ".")];
+        return DottedName().Matches(code).SelectMany(static name => Prefixes(name.Value)).Distinct()
+            .SelectMany(name => scopes.Select(scope => scope + name));
     }
+
+    /// <summary>Returns <c>A</c>, <c>A.B</c> and <c>A.B.C</c> for <c>A.B.C</c>.</summary>
+    private static IEnumerable<string> Prefixes(string name)
+    {
+        var parts = name.Split('.');
+        return Enumerable.Range(1, parts.Length).Select(count => string.Join('.', parts[..count]));
+    }
+
+    [GeneratedRegex(@"(?<![\w.])[A-Z]\w*(\.\w+)*")]
+    private static partial Regex DottedName();
 
     private string? FindCycle(string start)
     {

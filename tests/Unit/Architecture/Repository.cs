@@ -20,6 +20,8 @@ internal static class Repository
     /// <summary>The test projects and their shared libraries.</summary>
     public static IEnumerable<FileInfo> TestProjects() => Files("tests", "*.csproj");
 
+    public static IEnumerable<FileInfo> AllProjects() => Projects().Concat(TestProjects());
+
     /// <summary>Returns the C# files under a directory.</summary>
     public static IEnumerable<FileInfo> Sources(string folder) => Files(folder, "*.cs");
 

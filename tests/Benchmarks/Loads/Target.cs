@@ -1,0 +1,13 @@
+// SPDX-License-Identifier: Apache-2.0
+
+namespace Raft.Benchmarks.Loads;
+
+/// <summary>The members to which clients send requests.</summary>
+internal enum Target
+{
+    /// <summary>All members in turn, like clients with a list of all endpoints. A single client uses the leader.</summary>
+    All,
+
+    /// <summary>Only the leader.</summary>
+    Leader,
+}
