@@ -32,7 +32,7 @@ public sealed class ProseTests
     [InlineData("// Which timeout applies, and what does the client see?", null)]
     public void Finds_phrases_in_comments_and_messages(string source, string? expected)
     {
-        var file = new FileInfo(Path.ChangeExtension(Path.GetTempFileName(), ".cs"));
+        var file = new FileInfo(Path.Combine(Path.GetTempPath(), $"{Guid.NewGuid():N}.cs"));
         try
         {
             File.WriteAllText(file.FullName, source, Encoding.UTF8);
