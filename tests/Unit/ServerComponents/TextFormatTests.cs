@@ -4,7 +4,7 @@ using System.Buffers;
 using System.Text;
 using Raft.Metrics;
 
-namespace Raft.Server.Tests.Metrics;
+namespace Raft.ServerComponents.Tests;
 
 public sealed class TextFormatTests
 {

@@ -9,7 +9,7 @@ using Raft.Protocol.V1;
 using Raft.Server.Authentication;
 using Raft.Serving;
 
-namespace Raft.Server.Tests.Authentication;
+namespace Raft.ServerComponents.Tests;
 
 /// <summary>
 /// The duration of a failed login must not reveal whether the user exists, so every failure performs the same hashing work.

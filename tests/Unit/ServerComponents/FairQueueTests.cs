@@ -2,7 +2,7 @@
 
 using Raft.Server.Admission;
 
-namespace Raft.Server.Tests.Admission;
+namespace Raft.ServerComponents.Tests;
 
 /// <summary>Tests the password hashing queue. Each test controls when the operations complete.</summary>
 public sealed class FairQueueTests : IDisposable

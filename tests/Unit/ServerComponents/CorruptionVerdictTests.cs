@@ -2,7 +2,7 @@
 
 using Raft.Server.BackgroundTasks;
 
-namespace Raft.Server.Tests.BackgroundTasks;
+namespace Raft.ServerComponents.Tests;
 
 /// <summary>Tests how hashes identify corrupt members. The local member has ID 1 and hash 10.</summary>
 public sealed class CorruptionVerdictTests

@@ -4,7 +4,7 @@ using System.Net;
 using Microsoft.Extensions.Time.Testing;
 using Raft.Server.Admission;
 
-namespace Raft.Server.Tests.Admission;
+namespace Raft.ServerComponents.Tests;
 
 /// <summary>Calls reserve memory from a budget of 1000 bytes.</summary>
 public sealed class MemoryBudgetTests

@@ -3,7 +3,7 @@
 using System.Collections.Concurrent;
 using Microsoft.Extensions.Logging;
 
-namespace Raft.Server.Tests.Fixtures;
+namespace Raft.ServerComponents.Tests;
 
 /// <summary>A logger that records each message's event name, which is the name of its logging method.</summary>
 internal sealed class EventLog : ILogger

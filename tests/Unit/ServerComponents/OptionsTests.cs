@@ -2,7 +2,7 @@
 
 using Raft.Server.Options;
 
-namespace Raft.Server.Tests.Options;
+namespace Raft.ServerComponents.Tests;
 
 /// <summary>Settings accept the values that etcd accepts.</summary>
 public sealed class OptionsTests : IDisposable

@@ -8,9 +8,11 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.Logging.Abstractions;
+using Raft.Processes;
+using Raft.Server;
 using Raft.Server.Tls;
 
-namespace Raft.Server.Tests.Tls;
+namespace Raft.ServerComponents.Tests;
 
 /// <summary>
 /// Verifies which certificate files the server accepts at startup and on reload, and which callers it trusts as a result.

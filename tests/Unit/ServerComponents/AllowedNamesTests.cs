@@ -6,7 +6,7 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Raft.Server.Tls;
 
-namespace Raft.Server.Tests.Tls;
+namespace Raft.ServerComponents.Tests;
 
 /// <summary>Certificates are restricted to permitted names as in etcd.</summary>
 public sealed class AllowedNamesTests : IDisposable

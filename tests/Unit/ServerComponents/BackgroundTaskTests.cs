@@ -6,10 +6,11 @@ using Raft.InMemory;
 using Raft.KeyValue.Auth;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
+using Raft.Server;
 using Raft.Server.BackgroundTasks;
 using Raft.Serving;
 
-namespace Raft.Server.Tests.BackgroundTasks;
+namespace Raft.ServerComponents.Tests;
 
 /// <summary>Tests a member's background tasks in isolation.</summary>
 public sealed class BackgroundTaskTests : IDisposable

@@ -6,7 +6,7 @@ using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Time.Testing;
 using Raft.Server.Admission;
 
-namespace Raft.Server.Tests.Admission;
+namespace Raft.ServerComponents.Tests;
 
 /// <summary>Responses reserve memory from a budget of 1,000,000 bytes.</summary>
 public sealed class ResponseBudgetTests : IDisposable
