@@ -5,11 +5,15 @@ using System.Buffers;
 namespace Raft.Metrics;
 
 /// <summary>The metrics of one component.</summary>
-/// <example><code>
+/// <example>
+/// <c>tests/Unit/ServerComponents/ExampleTests.cs</c> compiles and runs this example.
+/// <code>
 /// var metrics = new MetricSet();
 /// var requests = metrics.Counters("http_requests_total", "Requests by method.", "method");
 /// requests.With("GET").Add(1);
-/// </code></example>
+/// MetricSet.Write(output, metrics); // the Prometheus text format
+/// </code>
+/// </example>
 public sealed class MetricSet
 {
     private readonly List<MetricFamily> _families = [];

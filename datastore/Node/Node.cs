@@ -17,6 +17,22 @@ namespace Raft.Node;
 /// One member of a cluster. It has no thread, timer or clock of its own: the owner runs <see cref="RunIteration"/> after each wake-up, and
 /// calls <see cref="Tick"/> at regular intervals. All other methods and properties are thread-safe.
 /// </summary>
+/// <example>
+/// <c>tests/Unit/Node/ExampleTests.cs</c> compiles and runs this example.
+/// <code>
+/// var node = new Node(options, ports, recoveredLog);
+///
+/// var write = node.ProposeAsync(new Command { Put = new PutRequest { Key = key, Value = value } });
+/// while (!write.IsCompleted)
+/// {
+///     if (!node.RunIteration())
+///         node.Tick(); // a server waits for the next wake-up instead, and ticks on a timer
+/// }
+///
+/// using var view = node.Store.OpenView();
+/// var response = view.Range(new RangeRequest { Key = key }).Response!;
+/// </code>
+/// </example>
 public sealed class Node
 {
     private readonly EventLoop _loop;

@@ -24,6 +24,18 @@ namespace Raft.Storage;
 /// Initialization writes the identity file last. If a crash interrupts it, the directory has an <c>initializing</c> file but no identity,
 /// and the next initialization replaces everything in it.
 /// </remarks>
+/// <example>
+/// <c>tests/Unit/Storage/ExampleTests.cs</c> compiles and runs this example.
+/// <code>
+/// using var directory = DataDirectory.Open(path);
+/// if (directory.Identity is null)
+///     directory.Initialize(identity, options); // only on the first start
+///
+/// using var store = directory.OpenStore(new());
+/// var (log, recovered) = directory.OpenLog(options);
+/// log.Dispose(); // close the log and the store before the directory
+/// </code>
+/// </example>
 public sealed class DataDirectory : IDisposable
 {
     private const string LockName = "lock";

@@ -18,6 +18,16 @@ namespace Raft.Transport;
 /// Connects this member to its peers. For each peer, it keeps two connections open for Raft messages, and opens a third on demand for
 /// requests. Each snapshot uses a dedicated connection. Thread-safe.
 /// </summary>
+/// <example>
+/// <c>tests/Unit/Transport/ExampleTests.cs</c> compiles and runs this example.
+/// <code>
+/// await using var transport = new PeerTransport(options, inbox, logger);
+/// transport.Update(peerUrls); // connects in the background
+///
+/// transport.Send([heartbeat]); // does not block; the message may be lost
+/// var readIndex = await transport.ReadIndexAsync(leader.Id, cancellation);
+/// </code>
+/// </example>
 public sealed class PeerTransport : IPeers, IForwarder, IAsyncDisposable
 {
     private readonly PeerOptions _options;

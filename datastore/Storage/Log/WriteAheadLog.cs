@@ -15,6 +15,17 @@ namespace Raft.Storage.Log;
 /// A dedicated thread writes the batches. Under low load, another thread can write its own batch instead, which saves two context switches;
 /// see <see cref="TryWriteInline"/>.
 /// </remarks>
+/// <example>
+/// <c>tests/Unit/Storage/ExampleTests.cs</c> compiles and runs this example.
+/// <code>
+/// SegmentedLog.Create(disk, options, identity); // only on the first start
+/// var (log, recovered) = WriteAheadLog.Open(disk, options, identity);
+///
+/// var write = new LogWrite(Sequence: 1, hardState, Entries: [], Snapshot: null);
+/// log.Append(write, (_, error) => isDurable = error is null); // the callback runs after the sync
+/// log.Dispose(); // completes the pending writes
+/// </code>
+/// </example>
 public sealed class WriteAheadLog : IWriteAheadLog, IDisposable
 {
     /// <summary><see cref="TryWriteInline"/> permits an inline write only if the previous write took at most this long (2 ms).</summary>

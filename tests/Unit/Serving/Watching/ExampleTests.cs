@@ -2,7 +2,6 @@
 
 using Google.Protobuf;
 using Raft.InMemory;
-using Raft.KeyValue.Tests;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
 using Raft.Serving.Watching;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-namespace Raft.KeyValue.Tests;
+namespace Raft.Tests;
 
 /// <summary>Checks that the example in a documentation comment matches the code in a test.</summary>
 internal static class DocumentationExample
@@ -11,7 +11,8 @@ internal static class DocumentationExample
         while (!File.Exists(Path.Combine(root.FullName, "Raft.sln")))
             root = root.Parent!;
         var test = File.ReadAllLines(Path.Combine(root.FullName, testFile)).Select(static line => line.Trim());
-        var example = File.ReadAllText(Path.Combine(root.FullName, documentedFile)).Split("<code>")[1].Split("</code>")[0].Split('\n')
+        var example = File.ReadAllText(Path.Combine(root.FullName, documentedFile))
+            .Split("<example>")[1].Split("<code>")[1].Split("</code>")[0].Split('\n')
             .Select(static line => line.Replace("///", "", StringComparison.Ordinal).Trim())
             .Where(static line => line.Length > 0);
 
