@@ -47,7 +47,7 @@ internal static class LoadCommand
         {
             var isQuick = options.GetValue(quick);
             var (raftPath, etcdPath) = (ToFullPath(options.GetValue(raft)!), ToFullPath(options.GetValue(etcd)!));
-            var plan = new Plan
+            var plan = new BenchmarkPlan
             {
                 Servers = [.. options.GetValue(servers)!.Split(',').Select(name => ServerKind.Of(name, raftPath, etcdPath))],
                 Loads = LoadList.Matching(options.GetValue(only)),
@@ -60,7 +60,7 @@ internal static class LoadCommand
                 Data = options.GetValue(data)!,
             };
             var results = await new Suite(plan).RunAsync(stop);
-            var text = Markdown.Write(plan, results, await Machine.DescribeAsync(plan, options.GetValue(commit)!));
+            var text = Markdown.Write(plan, results, await MachineDescription.DescribeAsync(plan, options.GetValue(commit)!));
             Console.WriteLine(text);
             if (options.GetValue(report) is { } file)
             {

@@ -11,7 +11,7 @@ namespace Raft.Benchmarks;
 /// Runs the servers in alternating rounds, each time with empty data directories. Background load on the machine then affects all servers
 /// alike, and the medians filter out spikes.
 /// </summary>
-internal sealed class Suite(Plan plan)
+internal sealed class Suite(BenchmarkPlan plan)
 {
     private readonly Results _results = new();
     private readonly DataDisk _disk = new(plan.Data);
@@ -57,7 +57,7 @@ internal sealed class Suite(Plan plan)
     private async Task<Measurement> RunAsync(Load load, MeasuredCluster cluster, TimeSpan measured, CancellationToken stop)
     {
         using var connections = await Connections.OpenAsync(cluster, plan.Target, stop);
-        var observation = new Observation(cluster, _disk);
+        var observation = new MeasurementWindow(cluster, _disk);
         var measurement = load.Watchers > 0
             ? await new WatchFanOut(load, connections, observation, cluster.Kind).RunAsync(plan.WarmUp, measured, stop)
             : await new LoadRun(load, plan.Keys, connections, observation).RunAsync(plan.WarmUp, measured, stop);

@@ -25,7 +25,7 @@ internal sealed class RaftClusterUnderTest(EndToEndEnvironment environment, stri
 
     public string Name => name;
 
-    public Membership Membership { get; } = new(environment.Kubernetes, Namespace, name);
+    public MemberPods Membership { get; } = new(environment.Kubernetes, Namespace, name);
 
     /// <summary>All acknowledged writes with their values.</summary>
     public IReadOnlyDictionary<string, string> Acknowledged => _acknowledged;

@@ -25,7 +25,7 @@ internal sealed class Simulator
     private readonly ClientHistory _history;
     private readonly List<SimulatedClient> _clients = [];
     private readonly List<SimulatedWatcher> _watchers = [];
-    private readonly List<LeaseHolder> _holders = [];
+    private readonly List<SimulatedLeaseHolder> _holders = [];
     private readonly BatchWriter? _batches;
     private readonly SeededRandom _random;
     private readonly Nemesis _nemesis;
@@ -47,7 +47,7 @@ internal sealed class Simulator
         for (var watcher = 1; watcher <= settings.Watchers; watcher++)
             _watchers.Add(new SimulatedWatcher(_cluster, watcher, _random.Fork()));
         for (var holder = 1; holder <= settings.LeaseHolders; holder++)
-            _holders.Add(new LeaseHolder(_cluster, holder, _random.Fork()));
+            _holders.Add(new SimulatedLeaseHolder(_cluster, holder, _random.Fork()));
         if (settings.Watchers > 0)
             _batches = new BatchWriter(_cluster, _random.Fork());
     }

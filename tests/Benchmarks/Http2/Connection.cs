@@ -23,7 +23,7 @@ internal sealed unsafe class Connection : IDisposable
     private static readonly nint Callbacks = NewCallbacks();
 
     private readonly int _port;
-    private readonly List<Call> _calls = [];
+    private readonly List<LoadCall> _calls = [];
     private readonly GCHandle _self;
     private readonly RequestHeaders _headers;
     private readonly byte[] _unsent = GC.AllocateUninitializedArray<byte>(128 * 1024, pinned: true);
@@ -47,14 +47,14 @@ internal sealed unsafe class Connection : IDisposable
     /// <summary>Whether data remains that the socket has not accepted yet.</summary>
     public bool HasUnsent => _unsentTo > 0;
 
-    public void Add(Call call)
+    public void Add(LoadCall call)
     {
         call.Slot = _calls.Count;
         _calls.Add(call);
     }
 
     /// <summary>Starts a call. The next <see cref="Flush"/> sends it.</summary>
-    public void Start(Call call)
+    public void Start(LoadCall call)
     {
         call.Begin();
         if (_socket is null && !Open())
@@ -215,7 +215,7 @@ internal sealed unsafe class Connection : IDisposable
 
     private static Connection Of(nint userData) => (Connection)GCHandle.FromIntPtr(userData).Target!;
 
-    private Call? CallOf(int stream) =>
+    private LoadCall? CallOf(int stream) =>
         Nghttp2.StreamUserData(_session, stream) is var data and not 0 ? _calls[(int)data - 1] : null;
 
     [UnmanagedCallersOnly(CallConvs = [typeof(CallConvCdecl)])]

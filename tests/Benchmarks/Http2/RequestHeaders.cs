@@ -24,7 +24,7 @@ internal sealed unsafe class RequestHeaders
             ":method", "POST", ":scheme", "http", ":path", "/", ":authority", authority,
             "content-type", "application/grpc", "te", "trailers", "user-agent", "raft-benchmarks",
         ];
-        _texts = [.. texts.Select(Call.Pinned)];
+        _texts = [.. texts.Select(LoadCall.Pinned)];
         for (var header = 0; header < Count; header++)
         {
             var (name, value) = (_texts[2 * header], _texts[(2 * header) + 1]);

@@ -24,8 +24,8 @@ internal sealed class Connections : IDisposable
     private static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(60);
 
     private readonly Connection[] _connections;
-    private readonly PriorityQueue<Call, long> _paused = new();
-    private readonly Dictionary<Call, Connection> _connectionOf = [];
+    private readonly PriorityQueue<LoadCall, long> _paused = new();
+    private readonly Dictionary<LoadCall, Connection> _connectionOf = [];
 
     private Connections(IReadOnlyList<LocalMember> members)
     {
@@ -44,7 +44,7 @@ internal sealed class Connections : IDisposable
     }
 
     /// <summary>Assigns a client to its connection.</summary>
-    public void Add(int client, Call call)
+    public void Add(int client, LoadCall call)
     {
         var connection = _connections[client % _connections.Length];
         connection.Add(call);
@@ -52,14 +52,14 @@ internal sealed class Connections : IDisposable
     }
 
     /// <summary>Starts a call. Must run on the thread of <see cref="RunAsync"/>.</summary>
-    public void Start(Call call) => _connectionOf[call].Start(call);
+    public void Start(LoadCall call) => _connectionOf[call].Start(call);
 
     /// <summary>Starts a call after a delay. Failed calls must be restarted this way.</summary>
-    public void StartAfter(TimeSpan pause, Call call) =>
+    public void StartAfter(TimeSpan pause, LoadCall call) =>
         _paused.Enqueue(call, Stopwatch.GetTimestamp() + (long)(pause.TotalSeconds * Stopwatch.Frequency));
 
     /// <summary>Starts the calls and serves them on a separate thread until the load has ended.</summary>
-    public Task RunAsync(IEnumerable<Call> calls, Func<bool> hasEnded, CancellationToken stop) => Task.Factory.StartNew(
+    public Task RunAsync(IEnumerable<LoadCall> calls, Func<bool> hasEnded, CancellationToken stop) => Task.Factory.StartNew(
         () => Run(calls, hasEnded, stop), stop, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 
     public void Dispose()
@@ -70,7 +70,7 @@ internal sealed class Connections : IDisposable
         }
     }
 
-    private unsafe void Run(IEnumerable<Call> calls, Func<bool> hasEnded, CancellationToken stop)
+    private unsafe void Run(IEnumerable<LoadCall> calls, Func<bool> hasEnded, CancellationToken stop)
     {
         var buffer = GC.AllocateUninitializedArray<byte>(BufferBytes, pinned: true);
         var sockets = stackalloc Posix.PollEntry[_connections.Length];

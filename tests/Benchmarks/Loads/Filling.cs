@@ -52,7 +52,7 @@ internal sealed class Filling
         _done++;
     }
 
-    private sealed class Writer(Filling filling) : Call
+    private sealed class Writer(Filling filling) : LoadCall
     {
         private byte[] _request = [];
         private int _attempts;

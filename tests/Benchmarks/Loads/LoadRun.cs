@@ -12,13 +12,13 @@ internal sealed class LoadRun
     private readonly Load _load;
     private readonly int _keys;
     private readonly Connections _connections;
-    private readonly Observation _observation;
+    private readonly MeasurementWindow _observation;
     private readonly LatencyHistogram _latencies = new();
     private int _active;
     private int _failures;
     private string? _firstFailure;
 
-    public LoadRun(Load load, int keys, Connections connections, Observation observation) =>
+    public LoadRun(Load load, int keys, Connections connections, MeasurementWindow observation) =>
         (_load, _keys, _connections, _observation) = (load, keys, connections, observation);
 
     public async Task<Measurement> RunAsync(TimeSpan warmUp, TimeSpan measured, CancellationToken stop)
@@ -38,7 +38,7 @@ internal sealed class LoadRun
         return new(_latencies, sample, _failures) { FirstFailure = _firstFailure };
     }
 
-    private sealed class Client : Call
+    private sealed class Client : LoadCall
     {
         private readonly LoadRun _run;
         private readonly RequestTemplate[] _requests;

@@ -7,15 +7,15 @@ namespace Raft.Benchmarks.Loads;
 /// <summary>The HTTP/2 paths of etcd's methods.</summary>
 internal static class Paths
 {
-    public static byte[] Put { get; } = Call.PathOf("KV", "Put");
+    public static byte[] Put { get; } = LoadCall.PathOf("KV", "Put");
 
-    public static byte[] Range { get; } = Call.PathOf("KV", "Range");
+    public static byte[] Range { get; } = LoadCall.PathOf("KV", "Range");
 
-    public static byte[] Txn { get; } = Call.PathOf("KV", "Txn");
+    public static byte[] Txn { get; } = LoadCall.PathOf("KV", "Txn");
 
-    public static byte[] Watch { get; } = Call.PathOf("Watch", "Watch");
+    public static byte[] Watch { get; } = LoadCall.PathOf("Watch", "Watch");
 
-    public static byte[] LeaseGrant { get; } = Call.PathOf("Lease", "LeaseGrant");
+    public static byte[] LeaseGrant { get; } = LoadCall.PathOf("Lease", "LeaseGrant");
 
-    public static byte[] LeaseRevoke { get; } = Call.PathOf("Lease", "LeaseRevoke");
+    public static byte[] LeaseRevoke { get; } = LoadCall.PathOf("Lease", "LeaseRevoke");
 }

@@ -22,7 +22,7 @@ internal sealed class RequestTemplate
     /// <param name="responseBytesMin">The minimum size of a valid response.</param>
     public RequestTemplate(byte[] path, IMessage message, int responseBytesMin)
     {
-        (Path, Bytes, ResponseBytesMin) = (path, Call.Frame(message), responseBytesMin);
+        (Path, Bytes, ResponseBytesMin) = (path, LoadCall.Frame(message), responseBytesMin);
         var prefix = Encoding.ASCII.GetBytes(KeySpace.Prefix);
         for (var found = Find(prefix, 0); found >= 0; found = Find(prefix, found + 1))
         {

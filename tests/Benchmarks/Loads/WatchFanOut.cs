@@ -11,7 +11,7 @@ namespace Raft.Benchmarks.Loads;
 /// Measures the delivery of events. All watchers observe the same key, each on its own stream. A writer changes the key as soon
 /// as all watchers have received the previous change. Latencies start when the put is sent.
 /// </summary>
-internal sealed class WatchFanOut(Load load, Connections connections, Observation observation, ServerKind kind)
+internal sealed class WatchFanOut(Load load, Connections connections, MeasurementWindow observation, ServerKind kind)
 {
     private static readonly ByteString Key = ByteString.CopyFromUtf8("watched");
 
@@ -68,7 +68,7 @@ internal sealed class WatchFanOut(Load load, Connections connections, Observatio
         _writers.ForEach(connections.Start);
     }
 
-    private sealed class Watcher(WatchFanOut run) : Call
+    private sealed class Watcher(WatchFanOut run) : LoadCall
     {
         private bool _isCreated;
 
@@ -98,7 +98,7 @@ internal sealed class WatchFanOut(Load load, Connections connections, Observatio
             throw new InvalidOperationException($"the server has ended a watch: {Failure}");
     }
 
-    private sealed class Writer(WatchFanOut run) : Call
+    private sealed class Writer(WatchFanOut run) : LoadCall
     {
         public override byte[] Path => Paths.Put;
 

@@ -20,7 +20,7 @@ internal static class Markdown
         "resident MiB", "anonymous MiB", "written bytes/request",
     ];
 
-    public static string Write(Plan plan, Results results, IReadOnlyList<string> machine)
+    public static string Write(BenchmarkPlan plan, Results results, IReadOnlyList<string> machine)
     {
         var text = new StringBuilder();
         text.Append("# Benchmarks\n\n`make bench` generates this file. Do not edit it.\n\n");
@@ -53,14 +53,14 @@ internal static class Markdown
         return text.ToString();
     }
 
-    private static List<string> ComparisonHeader(Plan plan) =>
+    private static List<string> ComparisonHeader(BenchmarkPlan plan) =>
     [
         "load", "clients", .. plan.Servers.Select(static kind => $"{kind.Name}, requests/s"),
         .. Others(plan).Select(static other => $"requests/s, raft : {other.Name}"),
         .. DurableOthers(plan).SelectMany(static other => new[] { $"p99, raft : {other.Name}", $"server CPU, raft : {other.Name}" }),
     ];
 
-    private static List<string> ComparisonRow(Plan plan, Results results, Load load)
+    private static List<string> ComparisonRow(BenchmarkPlan plan, Results results, Load load)
     {
         double? Rate(ServerKind kind) => results.Median(kind, load, static one => one.PerSecond);
         string Rated(ServerKind kind) => results.Failures(kind, load) is var failed and > 0
@@ -77,7 +77,7 @@ internal static class Markdown
         ];
     }
 
-    private static List<string> DetailsRow(Plan plan, Results results, Load load)
+    private static List<string> DetailsRow(BenchmarkPlan plan, Results results, Load load)
     {
         string Each(Func<Measurement, double> value, string format) => string.Join(
             " / ", plan.Servers.Select(kind => results.Median(kind, load, value)?.ToString(format, Culture) ?? NotMeasured));
@@ -90,7 +90,7 @@ internal static class Markdown
         ];
     }
 
-    private static List<string> Row(Plan plan, List<ServerKind> durable, Results results, Moment moment) =>
+    private static List<string> Row(BenchmarkPlan plan, List<ServerKind> durable, Results results, Moment moment) =>
     [
         moment switch
         {
@@ -104,9 +104,9 @@ internal static class Markdown
     ];
 
     /// <summary>The servers with which this server is compared.</summary>
-    private static IEnumerable<ServerKind> Others(Plan plan) => plan.Servers[0].Name == ServerKind.Raft ? plan.Servers.Skip(1) : [];
+    private static IEnumerable<ServerKind> Others(BenchmarkPlan plan) => plan.Servers[0].Name == ServerKind.Raft ? plan.Servers.Skip(1) : [];
 
-    private static IEnumerable<ServerKind> DurableOthers(Plan plan) => Others(plan).Where(static other => other.IsDurable);
+    private static IEnumerable<ServerKind> DurableOthers(BenchmarkPlan plan) => Others(plan).Where(static other => other.IsDurable);
 
     private static void Table(StringBuilder text, List<string> header, IEnumerable<List<string>> rows)
     {

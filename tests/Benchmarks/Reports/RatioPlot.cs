@@ -15,7 +15,7 @@ internal static class RatioPlot
     private const int RowHeight = 24;
     private const int Margin = 30;
 
-    public static string Draw(Plan plan, Results results)
+    public static string Draw(BenchmarkPlan plan, Results results)
     {
         var bars = plan.Loads
             .Select(load => (load, Ratio: RatioOf(plan, results, load)))
@@ -51,7 +51,7 @@ internal static class RatioPlot
         return drawing.ToString();
     }
 
-    private static double? RatioOf(Plan plan, Results results, Load load)
+    private static double? RatioOf(BenchmarkPlan plan, Results results, Load load)
     {
         double? Rate(string name) => plan.Servers.FirstOrDefault(kind => kind.Name == name) is { } kind
             ? results.Median(kind, load, static one => one.PerSecond)

@@ -87,7 +87,7 @@ internal sealed class DifferentialCommand
     private static async Task<bool> RunScenariosAsync()
     {
         var isEqual = true;
-        foreach (var scenario in Scenario.All)
+        foreach (var scenario in ComparisonScenario.All)
         {
             var report = new ScenarioReport();
             await scenario.RunAsync(report);

@@ -68,7 +68,7 @@ internal sealed class DifferentialRun
     }
 
     /// <summary>Replays a sequence on fresh servers and shrinks it.</summary>
-    private async Task<string> RepeatAsync(IReadOnlyList<Step> steps)
+    private async Task<string> RepeatAsync(IReadOnlyList<SequenceStep> steps)
     {
         if (!Shrinks) return "";
         ServerPair? pair = null;
@@ -85,7 +85,7 @@ internal sealed class DifferentialRun
         }
 
         // After a difference, the servers may have diverged and cannot be reused.
-        async Task<Difference?> TryAsync(IReadOnlyList<Step> some)
+        async Task<Difference?> TryAsync(IReadOnlyList<SequenceStep> some)
         {
             pair ??= await ServerPair.StartAsync(StartRaft);
             var difference = await pair.RunAsync(some);

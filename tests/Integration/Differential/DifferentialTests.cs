@@ -34,15 +34,15 @@ public sealed class DifferentialTests
             new() { Action = DowngradeAction.Enable, Version = "3.4.7" }, canceling = new() { Action = DowngradeAction.Cancel };
         var difference = await pair.RunAsync(
         [
-            new Call(enabling),
-            new Call(enabling),
-            new Call(new DowngradeRequest { Version = "3.4.0" }),
-            new Call(new DowngradeRequest { Version = "3.3.0" }),
-            new Call(new DowngradeRequest { Version = "x" }),
-            new Call(new StatusRequest()),
-            new Call(new PutRequest { Key = KvRequests.Bytes("a") }),
-            new Call(canceling),
-            new Call(canceling),
+            new CallStep(enabling),
+            new CallStep(enabling),
+            new CallStep(new DowngradeRequest { Version = "3.4.0" }),
+            new CallStep(new DowngradeRequest { Version = "3.3.0" }),
+            new CallStep(new DowngradeRequest { Version = "x" }),
+            new CallStep(new StatusRequest()),
+            new CallStep(new PutRequest { Key = KvRequests.Bytes("a") }),
+            new CallStep(canceling),
+            new CallStep(canceling),
         ]);
         Assert.True(difference is null, difference?.ToString());
         // etcd 3.5 executes both requests, but does not respond.
@@ -57,14 +57,14 @@ public sealed class DifferentialTests
         Assert.NotNull(await run.RunAsync(firstSeed: 1, SequencesUntilDetected, RunMax));
     }
 
-    public static TheoryData<string> Scenarios => [.. Scenario.All.Select(scenario => scenario.Name)];
+    public static TheoryData<string> Scenarios => [.. ComparisonScenario.All.Select(scenario => scenario.Name)];
 
     [Theory]
     [MemberData(nameof(Scenarios))]
     public async Task Behaves_like_etcd_in_each_scenario(string subject)
     {
         var report = new ScenarioReport();
-        await Scenario.All.Single(scenario => scenario.Name == subject).RunAsync(report);
+        await ComparisonScenario.All.Single(scenario => scenario.Name == subject).RunAsync(report);
         Assert.True(report.Problems.Count == 0, string.Join('\n', report.Problems));
     }
 

@@ -53,7 +53,7 @@ internal sealed class ServerPair : IAsyncDisposable
             await Task.WhenAll(etcd, other);
             var pair = new ServerPair(await etcd, await other) { OnStep = onStep };
             // etcd treats negative revisions as compacted only after the first compaction.
-            if (await pair.RunStepAsync(new Call(new CompactionRequest { Revision = 1 })) is { } difference)
+            if (await pair.RunStepAsync(new CallStep(new CompactionRequest { Revision = 1 })) is { } difference)
                 throw new InvalidOperationException(difference.ToString());
             return pair;
         }
@@ -69,10 +69,10 @@ internal sealed class ServerPair : IAsyncDisposable
     /// <returns>
     /// The first difference, or null. After a difference, the pair must not be used again. A server exit counts as a difference.
     /// </returns>
-    public async Task<Difference?> RunAsync(IReadOnlyList<Step> steps)
+    public async Task<Difference?> RunAsync(IReadOnlyList<SequenceStep> steps)
     {
         _trace.Clear();
-        _hasAuth = steps.Any(step => step.User is not null || step is Call { Request: AuthEnableRequest });
+        _hasAuth = steps.Any(step => step.User is not null || step is CallStep { Request: AuthEnableRequest });
         try
         {
             foreach (var step in steps)
@@ -95,27 +95,27 @@ internal sealed class ServerPair : IAsyncDisposable
         await _raft.DisposeAsync();
     }
 
-    private async Task<Difference?> RunStepAsync(Step step)
+    private async Task<Difference?> RunStepAsync(SequenceStep step)
     {
         // Sync all watchers before a compaction or cancellation. Otherwise, the events that they receive would depend on timing.
-        if (step is Call { Request: CompactionRequest } or WatchStep { Request.CreateRequest: null }
+        if (step is CallStep { Request: CompactionRequest } or WatchStep { Request.CreateRequest: null }
             && await CatchUpAsync() is { } difference) return difference;
-        return step is Call call
+        return step is CallStep call
             ? await CompareAsync(call, server => server.CallAsync(call, _now))
             : await CompareAsync(step, server => server.WatchAsync((WatchStep)step, _now));
     }
 
-    private async Task<Difference?> CompareAsync(Step step, Func<ComparedServer, Task<RpcResult>> runAsync)
+    private async Task<Difference?> CompareAsync(SequenceStep step, Func<ComparedServer, Task<RpcResult>> runAsync)
     {
         var running = runAsync(_raft);
         var etcd = await runAsync(_etcd);
         var raft = await running;
         Comparisons++;
         Note($"{step} -> {etcd}");
-        if (etcd.Message?.Descriptor.FindFieldByName("header")?.Accessor.GetValue(etcd.Message) is ResponseHeader header && step is Call)
+        if (etcd.Message?.Descriptor.FindFieldByName("header")?.Accessor.GetValue(etcd.Message) is ResponseHeader header && step is CallStep)
             _now = Math.Max(_now, header.Revision);
         if (etcd.Equals(raft)) return null;
-        var request = (step as Call)?.Request ?? ((WatchStep)step).Request;
+        var request = (step as CallStep)?.Request ?? ((WatchStep)step).Request;
         if (KnownDifference.Find(request, etcd, raft) is not { } name) return new([.. _trace], etcd.ToString(), raft.ToString());
         KnownDifferences[name] = KnownDifferences.GetValueOrDefault(name) + 1;
         return null;
@@ -128,10 +128,10 @@ internal sealed class ServerPair : IAsyncDisposable
     private async Task<Difference?> CatchUpAsync()
     {
         if (!_etcd.HasStreams) return null;
-        if (_hasAuth && await RunStepAsync(new Call(AuthRequests.CreateLogin(AuthRequests.Root))) is { } rejected) return rejected;
+        if (_hasAuth && await RunStepAsync(new CallStep(AuthRequests.CreateLogin(AuthRequests.Root))) is { } rejected) return rejected;
         var before = _now;
         if (await RunStepAsync(
-            new Call(new PutRequest { Key = KvRequests.Bytes("fence") }, _hasAuth ? AuthRequests.Root : null)) is { } difference)
+            new CallStep(new PutRequest { Key = KvRequests.Bytes("fence") }, _hasAuth ? AuthRequests.Root : null)) is { } difference)
             return difference;
         return _now > before ? await WaitForWatchersAsync(isEnd: false) : null;
     }
@@ -151,21 +151,21 @@ internal sealed class ServerPair : IAsyncDisposable
     {
         Note("-- end of the sequence; the following requests delete its data");
         foreach (var request in Ending(_hasAuth))
-            if (await RunStepAsync(new Call(request, AuthRequests.Root)) is { } difference) return difference;
+            if (await RunStepAsync(new CallStep(request, AuthRequests.Root)) is { } difference) return difference;
 
         foreach (var listing in Listings(_hasAuth))
         {
-            var response = await _etcd.CallAsync(new Call(listing), _now);
+            var response = await _etcd.CallAsync(new CallStep(listing), _now);
             foreach (var removal in Removals(response.Message))
-                if (await RunStepAsync(new Call(removal)) is { } difference) return difference;
+                if (await RunStepAsync(new CallStep(removal)) is { } difference) return difference;
         }
 
         if (await RunStepAsync(
-            new Call(new DeleteRangeRequest { Key = KvRequests.Bytes("\0"), RangeEnd = KvRequests.Bytes("\0") })) is { } left) return left;
+            new CallStep(new DeleteRangeRequest { Key = KvRequests.Bytes("\0"), RangeEnd = KvRequests.Bytes("\0") })) is { } left) return left;
         // The revision must exceed the start revisions of all watchers, and each watcher with a valid range must receive an event.
         for (var i = 0; i <= WatchRequests.FutureRevisionsMax; i++)
-            if (await RunStepAsync(new Call(new PutRequest { Key = KvRequests.Bytes("a") })) is { } difference) return difference;
-        if (await RunStepAsync(new Call(new DeleteRangeRequest { Key = KvRequests.Bytes("a") })) is { } last) return last;
+            if (await RunStepAsync(new CallStep(new PutRequest { Key = KvRequests.Bytes("a") })) is { } difference) return difference;
+        if (await RunStepAsync(new CallStep(new DeleteRangeRequest { Key = KvRequests.Bytes("a") })) is { } last) return last;
         if (await WaitForWatchersAsync(isEnd: true) is { } unsettled) return unsettled;
         return await CompareStreamsAsync();
     }

@@ -12,7 +12,7 @@ internal static class Shrinking
     /// <param name="tryAsync">Runs a sequence on new servers and returns the difference or null.</param>
     /// <param name="attemptsMax">The maximum number of calls to <paramref name="tryAsync"/>.</param>
     public static async Task<Difference?> ShortenAsync(
-        IReadOnlyList<Step> steps, Func<IReadOnlyList<Step>, Task<Difference?>> tryAsync, int attemptsMax)
+        IReadOnlyList<SequenceStep> steps, Func<IReadOnlyList<SequenceStep>, Task<Difference?>> tryAsync, int attemptsMax)
     {
         Difference? shortest = null;
         var part = Math.Max(1, steps.Count / 2);
@@ -21,7 +21,7 @@ internal static class Shrinking
             var hasShrunk = false;
             for (var start = Math.Max(0, steps.Count - part); attemptsMax-- > 0;)
             {
-                List<Step> fewer = [.. steps.Take(start), .. steps.Skip(start + part)];
+                List<SequenceStep> fewer = [.. steps.Take(start), .. steps.Skip(start + part)];
                 if (fewer.Count < steps.Count && await tryAsync(fewer) is { } difference)
                     (steps, shortest, hasShrunk) = (fewer, difference, true);
                 if (start == 0) break;

@@ -13,7 +13,7 @@ public sealed class CheckTests
     private const long Second = 1_000_000;
 
     private readonly List<string> _violations = [];
-    private readonly LeaseChecker _leases;
+    private readonly LeaseHistoryChecker _leases;
 
     /// <summary>Revisions 11 to 14: two puts of a key, its deletion, and a write with an unknown outcome.</summary>
     private readonly List<Operation> _history =
@@ -24,7 +24,7 @@ public sealed class CheckTests
         new Operation(0, 6, Request.Put("b", "3")),
     ];
 
-    public CheckTests() => _leases = new LeaseChecker(_violations.Add);
+    public CheckTests() => _leases = new LeaseHistoryChecker(_violations.Add);
 
     [Fact]
     public void Accepts_complete_events_on_several_streams()
@@ -73,11 +73,11 @@ public sealed class CheckTests
         _leases.OnMissing(7, now: 3 * Second);
         Assert.Empty(_violations);
         _leases.OnRenewed(8, requestedAt: 0, ttlSeconds: 3);
-        _leases.OnEvents([Delete(LeaseChecker.KeyOf(8, 0), 11)], now: 2 * Second);
+        _leases.OnEvents([Delete(LeaseHistoryChecker.KeyOf(8, 0), 11)], now: 2 * Second);
         Assert.Single(_violations);
 
         // The response to the renewal arrives after the event.
-        _leases.OnEvents([Delete(LeaseChecker.KeyOf(9, 0), 12)], now: 2 * Second);
+        _leases.OnEvents([Delete(LeaseHistoryChecker.KeyOf(9, 0), 12)], now: 2 * Second);
         _leases.OnRenewed(9, requestedAt: Second, ttlSeconds: 3);
         Assert.Equal(2, _violations.Count);
     }
@@ -85,7 +85,7 @@ public sealed class CheckTests
     [Fact]
     public void Detects_keys_of_revoked_leases()
     {
-        var key = LeaseChecker.KeyOf(7, 0);
+        var key = LeaseHistoryChecker.KeyOf(7, 0);
         _leases.OnPut(7, key, "1");
         _leases.OnRevoking(7);
         _leases.OnRevoked(7, 12);
@@ -93,18 +93,18 @@ public sealed class CheckTests
         Assert.True(_leases.Explains(Delete(key, 12)));
         Assert.False(_leases.Explains(Put(key, "1", 13, lease: 7)));
         Assert.False(_leases.Explains(Put(key, "2", 11, lease: 7)));
-        Assert.Null(LeaseChecker.FindRemainingKey([Put(key, "1", 11, lease: 7), Delete(key, 12)]));
-        Assert.NotNull(LeaseChecker.FindRemainingKey([Delete(key, 12), Put(key, "1", 13, lease: 7)]));
+        Assert.Null(LeaseHistoryChecker.FindRemainingKey([Put(key, "1", 11, lease: 7), Delete(key, 12)]));
+        Assert.NotNull(LeaseHistoryChecker.FindRemainingKey([Delete(key, 12), Put(key, "1", 13, lease: 7)]));
     }
 
     [Fact]
     public void Accounts_for_the_revisions_created_by_leases()
     {
         var record = new WatchRecord("watcher", 11);
-        record.Take([.. AllEvents(), Put(LeaseChecker.KeyOf(7, 0), "1", 15, lease: 7), Delete(LeaseChecker.KeyOf(7, 0), 16)]);
+        record.Take([.. AllEvents(), Put(LeaseHistoryChecker.KeyOf(7, 0), "1", 15, lease: 7), Delete(LeaseHistoryChecker.KeyOf(7, 0), 16)]);
         var read = Operation.Completed(1, 7, 8, Request.Get("b"), Response.Got(new Observation("3", 1, 14), 16));
         List<Operation> history = [.. _history, read];
-        var leaseOperations = new WatchChecker([record], 10, 16).GetLeaseOperations(history).ToList();
+        var leaseOperations = new WatchHistoryChecker([record], 10, 16).GetLeaseOperations(history).ToList();
         Assert.Equal([15L, 16L], leaseOperations.Select(operation => operation.Response!.Revision));
         Assert.IsType<Verdict.Holds>(RevisionChecker.Check([.. history, .. leaseOperations], 10));
         Assert.IsType<Verdict.Broken>(RevisionChecker.Check(history, 10));
@@ -120,7 +120,7 @@ public sealed class CheckTests
             Assert.All(received, events => Assert.Null(record.Take(events)));
             return record;
         });
-        return new WatchChecker([.. records], 10, 14).Check(_history, _leases);
+        return new WatchHistoryChecker([.. records], 10, 14).Check(_history, _leases);
     }
 
     private static IEnumerable<Event> AllEvents() => [Put("a", "1", 11), Put("a", "2", 12, 11, 2), Delete("a", 13), Put("b", "3", 14)];

@@ -59,7 +59,7 @@ internal sealed record RobustnessCommand(double Minutes, int Seed)
 
     private static async Task<RunTotals> RunAsync(int seed, Func<RobustnessRun, Schedule, Task> rounds, Action<string> report, string logs)
     {
-        await using var cluster = await TestCluster.StartAsync(logs, report);
+        await using var cluster = await TestbedCluster.StartAsync(logs, report);
         using var interrupted = PosixSignalRegistration.Create(
             PosixSignal.SIGINT, _ => cluster.Network.RemoveAsync().GetAwaiter().GetResult());
         using var terminated = PosixSignalRegistration.Create(

@@ -17,7 +17,7 @@ namespace Raft.Robustness.Tests;
 /// must be served within a time limit, abandoned leases must expire, all members must have the same data, no member may have exited
 /// unexpectedly, and the responses and watch events must be consistent.
 /// </summary>
-internal sealed class RobustnessRun(TestCluster cluster, int seed, Action<string> report)
+internal sealed class RobustnessRun(TestbedCluster cluster, int seed, Action<string> report)
 {
     private const int Clients = 12;
     private static readonly TimeSpan RecoveryTimeout = TimeSpan.FromSeconds(120);
@@ -159,9 +159,9 @@ internal sealed class RobustnessRun(TestCluster cluster, int seed, Action<string
             await cluster.CallAnyMemberAsync(timeout, async member =>
             {
                 var keys =
-                    new RangeRequest { Key = ByteString.CopyFromUtf8(LeaseChecker.Prefix), RangeEnd = ByteString.CopyFromUtf8("lease0") };
-                var leases = await member.Leases.LeaseLeasesAsync(new LeaseLeasesRequest(), deadline: TestCluster.Deadline(2));
-                var found = await member.KeyValue.RangeAsync(keys, deadline: TestCluster.Deadline(2));
+                    new RangeRequest { Key = ByteString.CopyFromUtf8(LeaseHistoryChecker.Prefix), RangeEnd = ByteString.CopyFromUtf8("lease0") };
+                var leases = await member.Leases.LeaseLeasesAsync(new LeaseLeasesRequest(), deadline: TestbedCluster.Deadline(2));
+                var found = await member.KeyValue.RangeAsync(keys, deadline: TestbedCluster.Deadline(2));
                 remaining = string.Join(
                     ", ",
                     leases.Leases
@@ -179,7 +179,7 @@ internal sealed class RobustnessRun(TestCluster cluster, int seed, Action<string
         while (true)
         {
             var responses = await Task.WhenAll(
-                cluster.Members.Select(async member => (Member: member, Status: await TestCluster.StatusAsync(member))));
+                cluster.Members.Select(async member => (Member: member, Status: await TestbedCluster.StatusAsync(member))));
             if (responses.All(response => response.Status?.Header.Revision >= revision))
                 break;
             if (timeout.HasExpired)
@@ -190,7 +190,7 @@ internal sealed class RobustnessRun(TestCluster cluster, int seed, Action<string
         var hashes = new Dictionary<string, HashKVResponse>();
         foreach (var member in cluster.Members)
             hashes[member.Name] = await member.Maintenance.HashKVAsync(
-                new HashKVRequest { Revision = revision }, deadline: TestCluster.Deadline(10));
+                new HashKVRequest { Revision = revision }, deadline: TestbedCluster.Deadline(10));
         if (hashes.Values.Select(hash => (hash.Hash, hash.CompactRevision)).Distinct().Count() > 1)
             throw new RobustnessException(
                 $"the members have different data at revision {revision}: "
@@ -229,7 +229,7 @@ internal sealed class RobustnessRun(TestCluster cluster, int seed, Action<string
         await cluster.CallAnyMemberAsync(new ActiveTimeout(ProgressTimeout), async member =>
         {
             var any = new RangeRequest { Key = ByteString.CopyFromUtf8("any") };
-            revision = (await member.KeyValue.RangeAsync(any, deadline: TestCluster.Deadline(2))).Header.Revision;
+            revision = (await member.KeyValue.RangeAsync(any, deadline: TestbedCluster.Deadline(2))).Header.Revision;
         });
         return revision;
     }
@@ -240,7 +240,7 @@ internal sealed class RobustnessRun(TestCluster cluster, int seed, Action<string
             cluster.Members
                 .Select(
                     async member =>
-                        $"{member.Name}: {await TestCluster.StatusAsync(member)}\n    {string.Join("\n    ", member.GetRecentOutput())}"));
+                        $"{member.Name}: {await TestbedCluster.StatusAsync(member)}\n    {string.Join("\n    ", member.GetRecentOutput())}"));
         return string.Join('\n', responses);
     }
 }

@@ -22,7 +22,7 @@ internal sealed class KeyHistory(long firstRevision)
         new() { [firstRevision] = new KeyChange(firstRevision, null, null) { Version = 0 } };
     private readonly Dictionary<string, int> _witnessed = [];
 
-    public List<(Operation Operation, Step Step)> Unknown { get; } = [];
+    public List<(Operation Operation, KeyStep Step)> Unknown { get; } = [];
 
     public void Add(KeyChange change)
     {

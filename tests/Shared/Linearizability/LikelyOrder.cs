@@ -29,7 +29,7 @@ internal static class LikelyOrder
     private static (long Revision, bool IsRead) Hint(Operation operation, Dictionary<(string Key, string Value), long> witnesses) =>
         operation.Response is { } response
             ? (response.Revision > 0 ? response.Revision : long.MaxValue - 1, !response.Wrote(operation.Request))
-            : (operation.Request.Then.Concat(operation.Request.Else).OfType<Step.Put>()
+            : (operation.Request.Then.Concat(operation.Request.Else).OfType<KeyStep.Put>()
                 .Min(put => witnesses.GetValueOrDefault((put.Key, put.Value), long.MaxValue) as long?) ?? long.MaxValue, false);
 
     private static Dictionary<(string Key, string Value), long> Witnesses(IReadOnlyList<Operation> operations)

@@ -164,7 +164,7 @@ internal sealed class OrderSearch
                 [.. _events.CallsBeforeFirstReturn().Take(ReportedMax)]);
     }
 
-    private Violation Report()
+    private HistoryViolation Report()
     {
         var (blocked, state, before, pending) = _furthest!;
         var until = _operations[blocked].Returned;
@@ -173,7 +173,7 @@ internal sealed class OrderSearch
             .Append(blocked).Distinct()
             .Select(operation => _operations[operation])
             .OrderBy(operation => operation.Invoked);
-        return new Violation(
+        return new HistoryViolation(
             "Linearizability",
             _partition.Keys,
             $"no order explains the {_operations.Count(operation => operation.Invoked <= until)} operations until {until}. "

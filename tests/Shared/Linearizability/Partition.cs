@@ -28,7 +28,7 @@ internal sealed record Partition(IReadOnlyList<string> Keys, IReadOnlyList<Opera
             .Select(group => new Partition([.. group.SelectMany(operation => operation.Request.Keys).Distinct()], [.. group]));
     }
 
-    private static bool MayWrite(Request request) => request.Then.Concat(request.Else).Any(step => step is not Step.Get);
+    private static bool MayWrite(Request request) => request.Then.Concat(request.Else).Any(step => step is not KeyStep.Get);
 
     private static string Root(Dictionary<string, string> parents, string key)
     {

@@ -11,7 +11,7 @@ namespace Raft.Linearizability;
 /// <param name="If">The comparisons.</param>
 /// <param name="Then">The steps to execute if all comparisons are true.</param>
 /// <param name="Else">The steps to execute if any comparison is false.</param>
-public sealed record Request(ImmutableArray<Comparison> If, ImmutableArray<Step> Then, ImmutableArray<Step> Else)
+public sealed record Request(ImmutableArray<KeyCondition> If, ImmutableArray<KeyStep> Then, ImmutableArray<KeyStep> Else)
 {
     /// <summary>
     /// Whether this read may return stale data, like a serializable read in etcd. Only <see cref="RevisionChecker"/> checks it,
@@ -23,27 +23,27 @@ public sealed record Request(ImmutableArray<Comparison> If, ImmutableArray<Step>
     public IEnumerable<string> Keys =>
         If.Select(comparison => comparison.Key).Concat(Then.Select(step => step.Key)).Concat(Else.Select(step => step.Key)).Distinct();
 
-    public static Request Get(string key) => Of(new Step.Get(key));
+    public static Request Get(string key) => Of(new KeyStep.Get(key));
 
-    public static Request Put(string key, string value) => Of(new Step.Put(key, value));
+    public static Request Put(string key, string value) => Of(new KeyStep.Put(key, value));
 
-    public static Request Delete(string key) => Of(new Step.Delete(key));
+    public static Request Delete(string key) => Of(new KeyStep.Delete(key));
 
     /// <summary>
     /// Writes a key if it has the expected value, or if it does not exist and <paramref name="expected"/> is null. Otherwise,
     /// reads it.
     /// </summary>
     public static Request CompareAndSwap(string key, string? expected, string value) =>
-        CompareAndSwap(expected is null ? new Comparison.Version(key, 0) : new Comparison.Value(key, expected), value);
+        CompareAndSwap(expected is null ? new KeyCondition.Version(key, 0) : new KeyCondition.Value(key, expected), value);
 
     /// <summary>
     /// Writes a key if it has the expected mod revision, and reads it otherwise. A mod revision of 0 means that the key does not exist.
     /// </summary>
     public static Request CompareAndSwap(string key, long modRevision, string value) =>
-        CompareAndSwap(new Comparison.ModRevision(key, modRevision), value);
+        CompareAndSwap(new KeyCondition.ModRevision(key, modRevision), value);
 
     /// <summary>Returns the steps to execute for the given comparison result.</summary>
-    public ImmutableArray<Step> Branch(bool succeeded) => succeeded ? Then : Else;
+    public ImmutableArray<KeyStep> Branch(bool succeeded) => succeeded ? Then : Else;
 
     public override string ToString()
     {
@@ -52,49 +52,49 @@ public sealed record Request(ImmutableArray<Comparison> If, ImmutableArray<Step>
         return IsSerializable ? text + " (serializable)" : text;
     }
 
-    private static Request Of(Step step) => new([], [step], []);
+    private static Request Of(KeyStep step) => new([], [step], []);
 
-    private static Request CompareAndSwap(Comparison expected, string value) =>
-        new([expected], [new Step.Put(expected.Key, value)], [new Step.Get(expected.Key)]);
+    private static Request CompareAndSwap(KeyCondition expected, string value) =>
+        new([expected], [new KeyStep.Put(expected.Key, value)], [new KeyStep.Get(expected.Key)]);
 }
 
 /// <summary>A request step that accesses a single key.</summary>
-public abstract record Step(string Key)
+public abstract record KeyStep(string Key)
 {
-    public sealed record Get(string Key) : Step(Key)
+    public sealed record Get(string Key) : KeyStep(Key)
     {
         public override string ToString() => $"get {Key}";
     }
 
     /// <summary>Writes a key. The checks are strongest if each put in a history has a unique value.</summary>
-    public sealed record Put(string Key, string Value) : Step(Key)
+    public sealed record Put(string Key, string Value) : KeyStep(Key)
     {
         public override string ToString() => $"put {Key}={Value}";
     }
 
-    public sealed record Delete(string Key) : Step(Key)
+    public sealed record Delete(string Key) : KeyStep(Key)
     {
         public override string ToString() => $"delete {Key}";
     }
 }
 
 /// <summary>A comparison of one key, like etcd's <c>Compare</c> with <c>EQUAL</c>.</summary>
-public abstract record Comparison(string Key)
+public abstract record KeyCondition(string Key)
 {
     /// <summary>True if the key has this value.</summary>
-    public sealed record Value(string Key, string Expected) : Comparison(Key)
+    public sealed record Value(string Key, string Expected) : KeyCondition(Key)
     {
         public override string ToString() => $"{Key}={Expected}";
     }
 
     /// <summary>True if the key has this mod revision. 0 means that the key does not exist.</summary>
-    public sealed record ModRevision(string Key, long Expected) : Comparison(Key)
+    public sealed record ModRevision(string Key, long Expected) : KeyCondition(Key)
     {
         public override string ToString() => $"mod({Key})={Expected}";
     }
 
     /// <summary>True if the key has this version. 0 means that the key does not exist.</summary>
-    public sealed record Version(string Key, long Expected) : Comparison(Key)
+    public sealed record Version(string Key, long Expected) : KeyCondition(Key)
     {
         public override string ToString() => $"version({Key})={Expected}";
     }

@@ -31,7 +31,7 @@ public sealed record Response(bool Succeeded, long Revision, ImmutableArray<Step
     public bool Wrote(Request request) =>
         request.Branch(Succeeded)
             .Zip(Results)
-            .Any(part => part.First is Step.Put || (part.First is Step.Delete && part.Second.Deleted > 0));
+            .Any(part => part.First is KeyStep.Put || (part.First is KeyStep.Delete && part.Second.Deleted > 0));
 
     public override string ToString()
     {

@@ -61,7 +61,7 @@ internal static class RevisionOrder
         var sent = history
             .Where(
                 operation => operation.Response is null or { Revision: 0 }
-                    && operation.Request.Then.Concat(operation.Request.Else).Any(step => step is not Step.Get))
+                    && operation.Request.Then.Concat(operation.Request.Else).Any(step => step is not KeyStep.Get))
             .Select(operation => operation.Invoked).Order().ToList();
         var writes = completed.Count(operation => operation.Response!.Wrote(operation.Request));
         var candidates = sent.Count;
@@ -95,7 +95,7 @@ internal static class RevisionOrder
         return null;
     }
 
-    public static Verdict.Broken Broken(string rule, string explanation, params Operation[] operations) => new(new Violation(
+    public static Verdict.Broken Broken(string rule, string explanation, params Operation[] operations) => new(new HistoryViolation(
         rule, [.. operations.SelectMany(operation => operation.Request.Keys).Distinct()], explanation,
         [.. operations.OrderBy(operation => operation.Invoked)]));
 }

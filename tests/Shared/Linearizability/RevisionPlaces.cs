@@ -48,11 +48,11 @@ internal sealed class RevisionPlaces
     /// Whether a write with an unknown outcome cannot be placed next, because a remaining operation must still read the last
     /// completed write of its key.
     /// </summary>
-    public bool IsBarred(ImmutableArray<Step> steps)
+    public bool IsBarred(ImmutableArray<KeyStep> steps)
     {
         foreach (var step in steps)
         {
-            var isSureToWrite = step is Step.Put || (step is Step.Delete && steps.Length == 1);
+            var isSureToWrite = step is KeyStep.Put || (step is KeyStep.Delete && steps.Length == 1);
             if (isSureToWrite && _keys[step.Key] is var key && _pendingReadsOfWrite[key][_written[key]] > 0)
                 return true;
         }
@@ -91,7 +91,7 @@ internal sealed class RevisionPlaces
         if (operation.Response is not { Revision: > 0 } response)
             return [];
         var written = operation.Request.Branch(response.Succeeded).Zip(response.Results)
-            .Where(part => part.First is Step.Put || (part.First is Step.Delete && part.Second.Deleted > 0))
+            .Where(part => part.First is KeyStep.Put || (part.First is KeyStep.Delete && part.Second.Deleted > 0))
             .Select(part => part.First.Key).ToHashSet();
         // Omit the keys that a write transaction only reads, because it read them at the preceding revision.
         return [.. operation.Request.Keys

@@ -58,9 +58,9 @@ internal sealed class RevisionReplay
         _accounted.Add(response.Revision);
         foreach (var (step, result) in operation.Request.Branch(response.Succeeded).Zip(response.Results))
         {
-            if (step is Step.Put put)
+            if (step is KeyStep.Put put)
                 _keys[step.Key].Add(new KeyChange(response.Revision, put.Value, operation));
-            else if (step is Step.Delete && result.Deleted > 0)
+            else if (step is KeyStep.Delete && result.Deleted > 0)
                 _keys[step.Key].Add(new KeyChange(response.Revision, null, operation));
         }
     }
@@ -96,7 +96,7 @@ internal sealed class RevisionReplay
     {
         var key = _keys[name];
         var writers = key.Unknown
-            .Where(entry => entry.Step is Step.Put put && put.Value == value && entry.Operation.Invoked <= reader.Returned)
+            .Where(entry => entry.Step is KeyStep.Put put && put.Value == value && entry.Operation.Invoked <= reader.Returned)
             .Select(entry => entry.Operation).ToHashSet();
         var isNew = key.At(revision).Revision != revision;
         if (writers.Count > 0 && isNew && key.Witnessed(value) >= writers.Count)
@@ -144,31 +144,31 @@ internal sealed class RevisionReplay
                 return RevisionOrder.Broken(
                     "A read returns the state at its revision", $"at revision {revision}, {step.Key} was {Describe(expected)}",
                     GetInvolved(expected, operation));
-            if (step is Step.Delete && isCertain && (expected.Value is not null) != (result.Deleted > 0))
+            if (step is KeyStep.Delete && isCertain && (expected.Value is not null) != (result.Deleted > 0))
                 return RevisionOrder.Broken(
                     "A delete returns the number of deleted keys", $"at revision {revision}, {step.Key} was {Describe(expected)}",
                     GetInvolved(expected, operation));
-            if (step is Step.Put put)
+            if (step is KeyStep.Put put)
                 changed[step.Key] = new KeyChange(response.Revision, put.Value, operation)
                 {
                     Version = isCertain && expected.Version is { } version ? version + 1 : null,
                 };
-            else if (step is Step.Delete)
+            else if (step is KeyStep.Delete)
                 changed[step.Key] = new KeyChange(response.Revision, null, operation) { Version = 0 };
         }
         return null;
     }
 
-    private bool? Holds(Comparison comparison, long revision, Operation operation)
+    private bool? Holds(KeyCondition comparison, long revision, Operation operation)
     {
         var there = _keys[comparison.Key].At(revision);
         if (MayBeHidden(comparison.Key, there, revision, operation.Returned))
             return null;
         return comparison switch
         {
-            Comparison.Value value => there.Value == value.Expected,
-            Comparison.ModRevision mod => (there.Value is null ? 0 : there.Revision) == mod.Expected,
-            Comparison.Version version => there.Version is { } known ? known == version.Expected : null,
+            KeyCondition.Value value => there.Value == value.Expected,
+            KeyCondition.ModRevision mod => (there.Value is null ? 0 : there.Revision) == mod.Expected,
+            KeyCondition.Version version => there.Version is { } known ? known == version.Expected : null,
             _ => throw new ArgumentException($"unknown comparison: {comparison}", nameof(comparison)),
         };
     }
@@ -183,13 +183,13 @@ internal sealed class RevisionReplay
             return seen.Value is null || seen.Version is null || expected.Version is null || seen.Version == expected.Version;
         return !isCertain && seen.ModRevision is null or 0 && _keys[key].Unknown.Any(entry =>
             entry.Operation.Invoked <= operation.Returned
-                && (entry.Step is Step.Put put ? put.Value == seen.Value : entry.Step is Step.Delete && seen.Value is null));
+                && (entry.Step is KeyStep.Put put ? put.Value == seen.Value : entry.Step is KeyStep.Delete && seen.Value is null));
     }
 
     /// <summary>Whether a write with an unknown outcome may have changed a key after its last known change.</summary>
     private bool MayBeHidden(string key, KeyChange since, long revision, long until) =>
         Unaccounted(since.Revision, revision) > 0
-        && _keys[key].Unknown.Any(entry => entry.Step is not Step.Get && entry.Operation.Invoked <= until);
+        && _keys[key].Unknown.Any(entry => entry.Step is not KeyStep.Get && entry.Operation.Invoked <= until);
 
     /// <summary>Counts the revisions in the range (after, upTo] that no known operation explains.</summary>
     private long Unaccounted(long after, long upTo) => upTo - after - (Count(upTo) - Count(after));

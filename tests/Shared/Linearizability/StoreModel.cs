@@ -39,7 +39,7 @@ internal sealed class StoreModel
             _places.Add(key, _places.Count);
         foreach (var operation in partition.Operations)
         {
-            foreach (var comparison in operation.Request.If.OfType<Comparison.Value>())
+            foreach (var comparison in operation.Request.If.OfType<KeyCondition.Value>())
                 _values.TryAdd(comparison.Expected, _values.Count + 1);
             foreach (var seen in operation.Response is { } response ? response.Results.Select(result => result.Seen?.Value) : [])
             {
@@ -82,13 +82,13 @@ internal sealed class StoreModel
             StepResult? result = operation.Response is { } response && i < response.Results.Length ? response.Results[i] : null;
             if (result?.Seen is { } seen && !Explains(ref key, seen))
                 return null;
-            if (result is { } said && steps[i] is Step.Delete && key.IsAbsent != (said.Deleted == 0))
+            if (result is { } said && steps[i] is KeyStep.Delete && key.IsAbsent != (said.Deleted == 0))
                 return null;
-            if (steps[i] is Step.Get || (steps[i] is Step.Delete && key.IsAbsent))
+            if (steps[i] is KeyStep.Get || (steps[i] is KeyStep.Delete && key.IsAbsent))
                 continue;
             if (revision > 0 && revision <= before[place].ModRevision)
                 return null;
-            key = steps[i] is Step.Put put ? key.Put(ValueOf(put.Value), revision) : key.Delete(revision);
+            key = steps[i] is KeyStep.Put put ? key.Put(ValueOf(put.Value), revision) : key.Delete(revision);
             wrote = true;
         }
         return wrote || operation.Response is not null ? after : null;
@@ -103,7 +103,7 @@ internal sealed class StoreModel
         foreach (var comparison in request.If)
         {
             ref var key = ref state[_places[comparison.Key]];
-            if (comparison is Comparison.ModRevision { Expected: var revision } && !key.IsModRevisionKnown && revision > key.ModRevision)
+            if (comparison is KeyCondition.ModRevision { Expected: var revision } && !key.IsModRevisionKnown && revision > key.ModRevision)
             {
                 mayFail = true;
                 if (succeeded)
@@ -117,11 +117,11 @@ internal sealed class StoreModel
         return succeeded || mayFail;
     }
 
-    private bool Holds(KeyState key, Comparison comparison) => comparison switch
+    private bool Holds(KeyState key, KeyCondition comparison) => comparison switch
     {
-        Comparison.Value value => !key.IsAbsent && key.Value == ValueOf(value.Expected),
-        Comparison.Version version => key.Version == version.Expected,
-        Comparison.ModRevision mod => (key.IsAbsent ? 0 : key.ModRevision) == mod.Expected && key.IsModRevisionKnown,
+        KeyCondition.Value value => !key.IsAbsent && key.Value == ValueOf(value.Expected),
+        KeyCondition.Version version => key.Version == version.Expected,
+        KeyCondition.ModRevision mod => (key.IsAbsent ? 0 : key.ModRevision) == mod.Expected && key.IsModRevisionKnown,
         _ => throw new ArgumentException($"unknown comparison: {comparison}", nameof(comparison)),
     };
 
@@ -143,7 +143,7 @@ internal sealed class StoreModel
 
     private int ValueOf(string value) => _values.GetValueOrDefault(value, KeyState.Unobserved);
 
-    private string Signature(Step step) => step is Step.Put put ? $"put {put.Key}#{ValueOf(put.Value)}" : step.ToString();
+    private string Signature(KeyStep step) => step is KeyStep.Put put ? $"put {put.Key}#{ValueOf(put.Value)}" : step.ToString();
 
     private string Describe(KeyState key)
     {

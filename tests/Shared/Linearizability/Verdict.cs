@@ -11,7 +11,7 @@ public abstract record Verdict
     public sealed record Holds : Verdict;
 
     /// <summary>The history is invalid: no order of the operations explains all responses.</summary>
-    public sealed record Broken(Violation Violation) : Verdict
+    public sealed record Broken(HistoryViolation Violation) : Verdict
     {
         public override string ToString() => Violation.ToString();
     }
@@ -29,7 +29,7 @@ public abstract record Verdict
 /// <param name="Keys">The keys involved.</param>
 /// <param name="Explanation">A description of the observed behaviour.</param>
 /// <param name="Operations">The operations that show the violation, ordered by invocation time.</param>
-public sealed record Violation(string Rule, IReadOnlyList<string> Keys, string Explanation, IReadOnlyList<Operation> Operations)
+public sealed record HistoryViolation(string Rule, IReadOnlyList<string> Keys, string Explanation, IReadOnlyList<Operation> Operations)
 {
     public override string ToString()
     {

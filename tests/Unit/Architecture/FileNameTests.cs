@@ -11,8 +11,8 @@ public sealed partial class FileNameTests
     public void Files_are_named_after_a_concept()
     {
         var vague = new[] { "datastore", "operator", "tests" }
-            .SelectMany(Repository.Sources)
-            .Select(Repository.PathOf)
+            .SelectMany(SourceTree.Sources)
+            .Select(SourceTree.PathOf)
             .Where(path => Vague().IsMatch(path));
 
         Assert.Empty(vague);

@@ -5,15 +5,15 @@ namespace Raft.Architecture.Tests;
 /// <summary>The folders of each project form layers, so that a reader can start with the lowest one.</summary>
 public sealed class FolderDependencyTests
 {
-    public static TheoryData<string> Projects => [.. Repository.AllProjects().Select(Repository.NameOf)];
+    public static TheoryData<string> Projects => [.. SourceTree.AllProjects().Select(SourceTree.NameOf)];
 
     [Theory]
     [MemberData(nameof(Projects))]
     public void Folders_have_no_dependency_cycles(string name)
     {
-        var project = Repository.AllProjects().Single(project => Repository.NameOf(project) == name);
+        var project = SourceTree.AllProjects().Single(project => SourceTree.NameOf(project) == name);
 
-        var cycle = new FolderGraph(Repository.RootNamespaceOf(project), SourceFile.ReadAll(project.Directory!)).FindCycle();
+        var cycle = new FolderGraph(SourceTree.RootNamespaceOf(project), SourceFile.ReadAll(project.Directory!)).FindCycle();
 
         Assert.True(cycle is null, $"The folders of {name} have a dependency cycle: {cycle}");
     }

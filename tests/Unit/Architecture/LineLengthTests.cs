@@ -15,10 +15,10 @@ public sealed class LineLengthTests
     public void The_number_of_long_lines_does_not_grow(string folder, int known)
     {
         var lines =
-            from file in Repository.Sources(folder)
+            from file in SourceTree.Sources(folder)
             from line in File.ReadLines(file.FullName).Select(static (text, index) => (text.Length, Number: index + 1))
             where line.Length > ColumnsMax
-            select $"{Repository.PathOf(file)}:{line.Number}";
+            select $"{SourceTree.PathOf(file)}:{line.Number}";
 
         var found = lines.ToList();
 

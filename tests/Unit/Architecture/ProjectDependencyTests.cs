@@ -31,8 +31,8 @@ public sealed class ProjectDependencyTests
     [Fact]
     public void Projects_reference_only_the_allowed_projects()
     {
-        var actual = Repository.Projects().ToDictionary(
-            Repository.NameOf, project => Repository.References(project, "ProjectReference").Order().ToArray());
+        var actual = SourceTree.Projects().ToDictionary(
+            SourceTree.NameOf, project => SourceTree.References(project, "ProjectReference").Order().ToArray());
 
         Assert.Equal(Allowed.Keys.Order(), actual.Keys.Order());
         foreach (var (project, references) in Allowed)
@@ -50,9 +50,9 @@ public sealed class ProjectDependencyTests
     [Fact]
     public void The_published_packages_can_replace_the_bundled_runtime()
     {
-        var users = Repository.Files(".", "*.csproj")
-            .Where(project => Repository.References(project, "ProjectReference").Contains("Raft.Operator.KubeOps"))
-            .ToDictionary(Repository.NameOf, project => XDocument.Load(project.FullName));
+        var users = SourceTree.Files(".", "*.csproj")
+            .Where(project => SourceTree.References(project, "ProjectReference").Contains("Raft.Operator.KubeOps"))
+            .ToDictionary(SourceTree.NameOf, project => XDocument.Load(project.FullName));
         Assert.True(users.Remove("Raft.Operator.KubeOps.Tests"));
 
         foreach (var project in users.Values)
@@ -74,8 +74,8 @@ public sealed class ProjectDependencyTests
     [InlineData("Raft.Node")]
     public void Core_projects_reference_no_packages(string name)
     {
-        var project = Repository.Projects().Single(project => Repository.NameOf(project) == name);
+        var project = SourceTree.Projects().Single(project => SourceTree.NameOf(project) == name);
 
-        Assert.Empty(Repository.References(project, "PackageReference"));
+        Assert.Empty(SourceTree.References(project, "PackageReference"));
     }
 }

@@ -17,7 +17,7 @@ public sealed partial class PureProjectTests
     public void Pure_projects_have_no_clock_randomness_threads_locks_or_IO(string project)
     {
         var violations =
-            from file in Repository.Sources(project)
+            from file in SourceTree.Sources(project)
             from line in File.ReadLines(file.FullName).Select((text, index) => (text, number: index + 1))
             where !line.text.TrimStart().StartsWith("//", StringComparison.Ordinal) && IsImpure(line.text)
             select $"{file.Name}:{line.number}: {line.text.Trim()}";

@@ -25,7 +25,7 @@ internal sealed partial class SourceFile(string path, string source)
     /// <summary>Reads the C# files of a project.</summary>
     public static IReadOnlyList<SourceFile> ReadAll(DirectoryInfo project) =>
     [
-        .. Repository.Sources(Path.GetRelativePath(Repository.Root.FullName, project.FullName)).Select(file =>
+        .. SourceTree.Sources(Path.GetRelativePath(SourceTree.Root.FullName, project.FullName)).Select(file =>
             new SourceFile(Path.GetRelativePath(project.FullName, file.FullName).Replace('\\', '/'), File.ReadAllText(file.FullName))),
     ];
 

@@ -4,15 +4,16 @@ namespace Raft.Architecture.Tests;
 
 public sealed class TypeNameTests
 {
-    /// <summary>Searching for a type by name must yield a single result.</summary>
+    /// <summary>Searching for a type by name must yield a single result. Entry points and test classes are exempt.</summary>
     [Fact]
-    public void Production_types_have_unique_names()
+    public void Production_types_and_test_helpers_have_unique_names()
     {
         var duplicates =
-            from project in Repository.Projects()
+            from project in SourceTree.AllProjects()
             from file in SourceFile.ReadAll(project.Directory!)
             from type in file.DeclaredTypes
-            group $"{Repository.NameOf(project)}.{file.Folder}" by type into places
+            where type != "Program" && !type.EndsWith("Tests", StringComparison.Ordinal)
+            group $"{SourceTree.NameOf(project)}.{file.Folder}" by type into places
             where places.Distinct().Count() > 1
             select $"{places.Key}: {string.Join(", ", places.Distinct())}";
 

@@ -8,18 +8,18 @@ public class ElectionTests
     [Fact]
     public void A_member_campaigns_if_it_hears_from_no_leader_for_an_election_timeout_section_5_2()
     {
-        var cluster = new Cluster(3);
+        var cluster = new ModuleCluster(3);
 
         cluster.Tick(10);
 
         Assert.Equal(Role.Leader, cluster[1].Status.Role);
-        Assert.All(cluster.Members, member => Assert.Equal(Cluster.Id(1), member.Status.Leader));
+        Assert.All(cluster.Members, member => Assert.Equal(ModuleCluster.Id(1), member.Status.Leader));
     }
 
     [Fact]
     public void Heartbeats_prevent_elections_section_5_2()
     {
-        var cluster = new Cluster(3);
+        var cluster = new ModuleCluster(3);
         cluster.Elect(2);
 
         cluster.Tick(200);
@@ -31,7 +31,7 @@ public class ElectionTests
     [Fact]
     public void The_first_election_timeout_after_startup_is_shorter()
     {
-        var cluster = new Cluster(3);
+        var cluster = new ModuleCluster(3);
 
         cluster.Tick(2);
 
@@ -41,12 +41,12 @@ public class ElectionTests
     [Fact]
     public void Followers_elect_a_new_leader_within_a_tick_if_the_old_one_refuses_connections()
     {
-        var cluster = new Cluster(3);
+        var cluster = new ModuleCluster(3);
         cluster.Elect(2);
         cluster[2].Crash();
 
-        cluster[1].Module.ConnectionRefused(Cluster.Id(2));
-        cluster[3].Module.ConnectionRefused(Cluster.Id(2));
+        cluster[1].Module.ConnectionRefused(ModuleCluster.Id(2));
+        cluster[3].Module.ConnectionRefused(ModuleCluster.Id(2));
         cluster.Tick();
 
         Assert.Equal(Role.Leader, cluster[1].Status.Role);
@@ -55,22 +55,22 @@ public class ElectionTests
     [Fact]
     public void A_false_report_of_a_refused_connection_does_not_depose_the_leader()
     {
-        var cluster = new Cluster(3);
+        var cluster = new ModuleCluster(3);
         cluster.Elect(2);
 
-        cluster[1].Module.ConnectionRefused(Cluster.Id(2));
-        cluster[1].Module.ConnectionRefused(Cluster.Id(3));
+        cluster[1].Module.ConnectionRefused(ModuleCluster.Id(2));
+        cluster[1].Module.ConnectionRefused(ModuleCluster.Id(3));
         cluster.Tick(20);
 
         Assert.Equal(Role.Leader, cluster[2].Status.Role);
         Assert.Equal(new Term(1), cluster[2].Status.Term);
-        Assert.Equal(Cluster.Id(2), cluster[1].Status.Leader);
+        Assert.Equal(ModuleCluster.Id(2), cluster[1].Status.Leader);
     }
 
     [Fact]
     public void Simultaneous_pre_candidates_do_not_split_the_vote()
     {
-        var cluster = new Cluster(3);
+        var cluster = new ModuleCluster(3);
         cluster[3].Crash();
 
         cluster[1].Module.Campaign();
@@ -84,7 +84,7 @@ public class ElectionTests
     [Fact]
     public void A_member_votes_for_one_candidate_per_term_and_repeats_its_vote_section_5_2()
     {
-        var cluster = new Cluster(3);
+        var cluster = new ModuleCluster(3);
         cluster.Isolate(1);
 
         Assert.False(RequestVote(cluster, from: 2, term: 5).Reject);
@@ -96,7 +96,7 @@ public class ElectionTests
     [Fact]
     public void A_vote_survives_a_crash_section_5_2()
     {
-        var cluster = new Cluster(3);
+        var cluster = new ModuleCluster(3);
         cluster.Isolate(1);
         Assert.False(RequestVote(cluster, from: 2, term: 5).Reject);
 
@@ -115,7 +115,7 @@ public class ElectionTests
     public void A_member_votes_only_for_a_log_that_is_at_least_as_up_to_date_section_5_4_1(
         string candidate, ulong lastTerm, ulong lastIndex, bool isRejected)
     {
-        var cluster = new Cluster(3);
+        var cluster = new ModuleCluster(3);
         cluster.Isolate(1);
         cluster[1].RestartWith(new HardState(new Term(3), MemberId.None, LogIndex.Zero), 1, 2, 2);
 
@@ -127,7 +127,7 @@ public class ElectionTests
     [Fact]
     public void A_member_without_all_committed_entries_loses_the_election_section_5_4_1()
     {
-        var cluster = new Cluster(3);
+        var cluster = new ModuleCluster(3);
         cluster.Elect(1);
         cluster.Isolate(3);
         cluster.Propose("a");
@@ -145,23 +145,23 @@ public class ElectionTests
     [Fact]
     public void A_candidate_follows_the_leader_of_its_term_section_5_2()
     {
-        var cluster = new Cluster(3) { Delivers = message => message.Kind != MessageKind.VoteResponse };
+        var cluster = new ModuleCluster(3) { Delivers = message => message.Kind != MessageKind.VoteResponse };
         cluster[1].Module.Campaign();
         cluster.Settle();
         Assert.Equal(Role.Candidate, cluster[1].Status.Role);
 
         cluster.Inject(
-            new Message { Kind = MessageKind.HeartbeatRequest, From = Cluster.Id(2), To = Cluster.Id(1), Term = cluster[1].Status.Term });
+            new Message { Kind = MessageKind.HeartbeatRequest, From = ModuleCluster.Id(2), To = ModuleCluster.Id(1), Term = cluster[1].Status.Term });
         cluster.Settle();
 
         Assert.Equal(Role.Follower, cluster[1].Status.Role);
-        Assert.Equal(Cluster.Id(2), cluster[1].Status.Leader);
+        Assert.Equal(ModuleCluster.Id(2), cluster[1].Status.Leader);
     }
 
     [Fact]
     public void A_leader_steps_down_when_it_discovers_a_newer_term_section_5_1()
     {
-        var cluster = new Cluster(3);
+        var cluster = new ModuleCluster(3);
         cluster.Elect(1);
         cluster.Isolate(1);
         cluster.TickOnly(3, 10);
@@ -178,10 +178,10 @@ public class ElectionTests
     [Fact]
     public void A_member_stops_if_a_term_has_two_leaders_figure_3()
     {
-        var cluster = new Cluster(3);
+        var cluster = new ModuleCluster(3);
         cluster.Elect(1);
 
-        var heartbeat = new Message { Kind = MessageKind.HeartbeatRequest, From = Cluster.Id(2), To = Cluster.Id(3), Term = new Term(1) };
+        var heartbeat = new Message { Kind = MessageKind.HeartbeatRequest, From = ModuleCluster.Id(2), To = ModuleCluster.Id(3), Term = new Term(1) };
 
         Assert.Throws<InvariantViolationException>(() => cluster[3].Module.Receive(heartbeat));
     }
@@ -189,7 +189,7 @@ public class ElectionTests
     [Fact]
     public void A_partitioned_member_does_not_increase_its_term_or_depose_the_leader_when_it_returns_thesis_9_6()
     {
-        var cluster = new Cluster(3);
+        var cluster = new ModuleCluster(3);
         cluster.Elect(1);
         cluster.Isolate(3);
         cluster.Tick(200);
@@ -203,13 +203,13 @@ public class ElectionTests
 
         Assert.Equal(Role.Leader, cluster[1].Status.Role);
         Assert.Equal(new Term(1), cluster[1].Status.Term);
-        Assert.Equal(Cluster.Id(1), cluster[3].Status.Leader);
+        Assert.Equal(ModuleCluster.Id(1), cluster[3].Status.Leader);
     }
 
     [Fact]
     public void A_follower_with_a_live_leader_ignores_vote_requests_from_newer_terms_thesis_4_2_3()
     {
-        var cluster = new Cluster(3);
+        var cluster = new ModuleCluster(3);
         cluster.Elect(1);
 
         cluster.Inject(VoteRequest(from: 2, to: 3, new Term(9), new EntryId(new Term(9), new LogIndex(9))));
@@ -221,7 +221,7 @@ public class ElectionTests
     [Fact]
     public void A_leader_without_an_active_quorum_steps_down_within_two_election_timeouts_thesis_6_2()
     {
-        var cluster = new Cluster(5);
+        var cluster = new ModuleCluster(5);
         cluster.Elect(1);
         foreach (var id in new ulong[] { 3, 4, 5 })
             cluster.Isolate(id);
@@ -234,7 +234,7 @@ public class ElectionTests
     [Fact]
     public void A_leader_with_an_active_quorum_remains_the_leader_thesis_6_2()
     {
-        var cluster = new Cluster(5);
+        var cluster = new ModuleCluster(5);
         cluster.Elect(1);
         cluster.Isolate(4);
         cluster.Isolate(5);
@@ -248,7 +248,7 @@ public class ElectionTests
     [Fact]
     public void A_learner_never_campaigns_thesis_4_2_1()
     {
-        var cluster = new Cluster(2, learners: 1);
+        var cluster = new ModuleCluster(2, learners: 1);
 
         cluster.Isolate(3);
         cluster.TickOnly(3, 100);
@@ -259,7 +259,7 @@ public class ElectionTests
     [Fact]
     public void A_learner_votes_because_it_may_not_know_of_its_promotion_yet_thesis_4_2_2()
     {
-        var cluster = new Cluster(2, learners: 1);
+        var cluster = new ModuleCluster(2, learners: 1);
 
         cluster[3].Module.Receive(VoteRequest(from: 1, to: 3, new Term(4), EntryId.Zero));
 
@@ -272,7 +272,7 @@ public class ElectionTests
     [InlineData(5)]
     public void All_members_apply_the_commands_that_the_leader_accepts_section_5_3(int members)
     {
-        var cluster = new Cluster(members);
+        var cluster = new ModuleCluster(members);
         cluster.Elect(1);
 
         cluster.Propose("a");
@@ -281,7 +281,7 @@ public class ElectionTests
         Assert.All(cluster.Members, member => Assert.Equal(["a", "b"], member.Commands));
     }
 
-    private static Message RequestVote(Cluster cluster, ulong from, ulong term, EntryId? last = null)
+    private static Message RequestVote(ModuleCluster cluster, ulong from, ulong term, EntryId? last = null)
     {
         var sent = cluster.Sent.Count;
         cluster[1].Module.Receive(VoteRequest(from, to: 1, new Term(term), last ?? EntryId.Zero));
@@ -290,5 +290,5 @@ public class ElectionTests
     }
 
     private static Message VoteRequest(ulong from, ulong to, Term term, EntryId last) =>
-        new() { Kind = MessageKind.VoteRequest, From = Cluster.Id(from), To = Cluster.Id(to), Term = term, Log = last };
+        new() { Kind = MessageKind.VoteRequest, From = ModuleCluster.Id(from), To = ModuleCluster.Id(to), Term = term, Log = last };
 }

@@ -8,7 +8,7 @@ public class MembershipTests
     [Fact]
     public void A_new_member_catches_up_as_a_learner_before_its_promotion_thesis_4_2_1()
     {
-        var cluster = new Cluster(1);
+        var cluster = new ModuleCluster(1);
         cluster.Elect(1);
         cluster.Propose("a");
 
@@ -29,7 +29,7 @@ public class MembershipTests
     [Fact]
     public void The_leader_rejects_a_change_until_the_previous_one_is_applied_thesis_4_1()
     {
-        var cluster = new Cluster(3);
+        var cluster = new ModuleCluster(3);
         cluster.Elect(1);
         cluster.Isolate(1);
 
@@ -44,7 +44,7 @@ public class MembershipTests
     [Fact]
     public void A_new_leader_rejects_changes_until_it_has_committed_an_entry_of_its_term()
     {
-        var cluster = new Cluster(3) { Delivers = message => message.Entries.Count == 0 };
+        var cluster = new ModuleCluster(3) { Delivers = message => message.Entries.Count == 0 };
         cluster.Elect(1);
 
         Assert.Equal(ProposalOutcome.ChangeInProgress, cluster.Change(ConfigurationChangeKind.RemoveMember, 3).Outcome);
@@ -54,7 +54,7 @@ public class MembershipTests
     [Fact]
     public void Learners_do_not_count_towards_the_quorum()
     {
-        var cluster = new Cluster(3, learners: 2);
+        var cluster = new ModuleCluster(3, learners: 2);
         cluster.Elect(1);
         cluster.Isolate(2);
         cluster.Isolate(3);
@@ -68,7 +68,7 @@ public class MembershipTests
     [Fact]
     public void A_member_does_not_need_the_vote_of_a_removed_member_after_a_restart()
     {
-        var cluster = new Cluster(2);
+        var cluster = new ModuleCluster(2);
         cluster.Elect(2);
         cluster.Change(ConfigurationChangeKind.RemoveMember, 1);
         cluster[1].Crash();
@@ -84,13 +84,13 @@ public class MembershipTests
     [Fact]
     public void A_removed_leader_transfers_its_leadership_and_steps_down_thesis_4_2_2()
     {
-        var cluster = new Cluster(3);
+        var cluster = new ModuleCluster(3);
         cluster.Elect(1);
 
         cluster.Change(ConfigurationChangeKind.RemoveMember, 1);
 
         Assert.Equal(Role.Follower, cluster[1].Status.Role);
-        Assert.Equal(Cluster.Id(2), cluster.Leader.Id);
+        Assert.Equal(ModuleCluster.Id(2), cluster.Leader.Id);
         cluster.Propose("a");
         Assert.Equal(["a"], cluster[3].Commands);
         Assert.Empty(cluster[1].Commands);
@@ -99,12 +99,12 @@ public class MembershipTests
     [Fact]
     public void A_removed_leader_leads_again_after_a_restart_until_its_peers_know_of_its_removal()
     {
-        var cluster = new Cluster(2);
+        var cluster = new ModuleCluster(2);
         cluster.Elect(1);
         var removal = cluster[1].Status.Last.Index.Next;
 
         // Both members have the removal entry, but only the leader knows that it is committed. A later entry makes the leader's log longer.
-        cluster.Delivers = message => message.To != Cluster.Id(2) || (message.Commit < removal && message.Log.Index < removal);
+        cluster.Delivers = message => message.To != ModuleCluster.Id(2) || (message.Commit < removal && message.Log.Index < removal);
         Assert.Equal(ProposalOutcome.Accepted, cluster.Change(ConfigurationChangeKind.RemoveMember, 1).Outcome);
         cluster.Propose("a");
         cluster[1].Crash();
@@ -114,7 +114,7 @@ public class MembershipTests
         cluster.Delivers = _ => true;
         cluster.Tick(100);
 
-        Assert.Equal([Cluster.Id(2)], cluster[2].Status.Configuration.Voters);
+        Assert.Equal([ModuleCluster.Id(2)], cluster[2].Status.Configuration.Voters);
         Assert.Equal(Role.Leader, cluster[2].Status.Role);
         Assert.Equal(["a"], cluster[2].Commands);
     }
@@ -122,13 +122,13 @@ public class MembershipTests
     [Fact]
     public void A_removed_member_stops_campaigning()
     {
-        var cluster = new Cluster(3);
+        var cluster = new ModuleCluster(3);
         cluster.Elect(1);
 
         cluster.Change(ConfigurationChangeKind.RemoveMember, 3);
         cluster.TickOnly(3, 100);
 
-        Assert.False(cluster[3].Status.Configuration.Contains(Cluster.Id(3)));
+        Assert.False(cluster[3].Status.Configuration.Contains(ModuleCluster.Id(3)));
         Assert.Equal(Role.Follower, cluster[3].Status.Role);
         Assert.Equal(Role.Leader, cluster[1].Status.Role);
     }
@@ -136,7 +136,7 @@ public class MembershipTests
     [Fact]
     public void A_member_that_does_not_know_of_its_removal_cannot_depose_the_leader_thesis_4_2_3()
     {
-        var cluster = new Cluster(3);
+        var cluster = new ModuleCluster(3);
         cluster.Elect(1);
         cluster.Isolate(3);
         cluster.Change(ConfigurationChangeKind.RemoveMember, 3);
@@ -152,7 +152,7 @@ public class MembershipTests
     [Fact]
     public void After_a_removal_the_smaller_quorum_commits_entries()
     {
-        var cluster = new Cluster(4);
+        var cluster = new ModuleCluster(4);
         cluster.Elect(1);
         cluster.Isolate(4);
         cluster.Change(ConfigurationChangeKind.RemoveMember, 4);
@@ -172,7 +172,7 @@ public class MembershipTests
     [InlineData(ConfigurationChangeKind.AddLearner, 0UL)]
     public void The_leader_rejects_a_change_that_is_invalid_for_the_current_configuration(ConfigurationChangeKind kind, ulong member)
     {
-        var cluster = new Cluster(1, learners: 1);
+        var cluster = new ModuleCluster(1, learners: 1);
         cluster.Elect(1);
 
         Assert.Equal(ProposalOutcome.InvalidChange, cluster.Change(kind, member).Outcome);
@@ -181,7 +181,7 @@ public class MembershipTests
     [Fact]
     public void The_last_voter_cannot_be_removed()
     {
-        var cluster = new Cluster(1, learners: 1);
+        var cluster = new ModuleCluster(1, learners: 1);
         cluster.Elect(1);
 
         Assert.Equal(ProposalOutcome.InvalidChange, cluster.Change(ConfigurationChangeKind.RemoveMember, 1).Outcome);
@@ -190,7 +190,7 @@ public class MembershipTests
     [Fact]
     public void A_learner_with_a_replaced_disk_receives_the_log_again()
     {
-        var cluster = new Cluster(2, learners: 1);
+        var cluster = new ModuleCluster(2, learners: 1);
         cluster.Elect(1);
         cluster.Propose("a");
 
@@ -204,15 +204,15 @@ public class MembershipTests
     [Fact]
     public void A_voter_that_lost_acknowledged_entries_does_not_receive_them_again_and_stops()
     {
-        var cluster = new Cluster(3);
+        var cluster = new ModuleCluster(3);
         cluster.Elect(1);
         cluster.Propose("a");
-        cluster[3].RestartWith(new HardState(new Term(1), Cluster.Id(1), LogIndex.Zero));
+        cluster[3].RestartWith(new HardState(new Term(1), ModuleCluster.Id(1), LogIndex.Zero));
 
         // The next append request arrives before a heartbeat. The voter rejects it, because it lacks the preceding entries.
         cluster.Propose("b");
         Assert.Empty(cluster[3].DurableLog);
-        Assert.Equal(new LogIndex(2), cluster[1].Status.Progress[Cluster.Id(3)].Match);
+        Assert.Equal(new LogIndex(2), cluster[1].Status.Progress[ModuleCluster.Id(3)].Match);
 
         Assert.Throws<InvariantViolationException>(() => cluster.Tick(3));
     }
@@ -220,11 +220,11 @@ public class MembershipTests
     [Fact]
     public void A_voter_that_lost_acknowledged_entries_stops_at_the_next_heartbeat()
     {
-        var cluster = new Cluster(3);
+        var cluster = new ModuleCluster(3);
         cluster.Elect(1);
         cluster.Propose("a");
 
-        cluster[3].RestartWith(new HardState(new Term(1), Cluster.Id(1), LogIndex.Zero));
+        cluster[3].RestartWith(new HardState(new Term(1), ModuleCluster.Id(1), LogIndex.Zero));
 
         Assert.Throws<InvariantViolationException>(() => cluster.Tick(3));
     }

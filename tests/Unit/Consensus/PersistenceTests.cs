@@ -11,22 +11,22 @@ public class PersistenceTests
     [Fact]
     public void A_member_sends_its_vote_only_after_it_is_durable_figure_2()
     {
-        var cluster = new Cluster(3);
+        var cluster = new ModuleCluster(3);
         cluster[1].SyncsImmediately = false;
         cluster[1].Module.Receive(
-            new Message { Kind = MessageKind.VoteRequest, From = Cluster.Id(2), To = Cluster.Id(1), Term = new Term(1) });
+            new Message { Kind = MessageKind.VoteRequest, From = ModuleCluster.Id(2), To = ModuleCluster.Id(1), Term = new Term(1) });
 
         Assert.Empty(cluster[1].Work());
         cluster[1].Sync(1);
 
         Assert.Equal(MessageKind.VoteResponse, Assert.Single(cluster[1].Work()).Kind);
-        Assert.Equal(Cluster.Id(2), cluster[1].DurableState.Vote);
+        Assert.Equal(ModuleCluster.Id(2), cluster[1].DurableState.Vote);
     }
 
     [Fact]
     public void A_candidate_counts_its_own_vote_only_after_it_is_durable()
     {
-        var cluster = new Cluster(1);
+        var cluster = new ModuleCluster(1);
         cluster[1].SyncsImmediately = false;
         cluster[1].Module.Campaign();
         cluster.Settle();
@@ -40,7 +40,7 @@ public class PersistenceTests
     [Fact]
     public void A_follower_acknowledges_entries_only_after_they_are_durable_figure_2()
     {
-        var cluster = new Cluster(3);
+        var cluster = new ModuleCluster(3);
         cluster.Elect(1);
         cluster[2].SyncsImmediately = cluster[3].SyncsImmediately = false;
 
@@ -55,7 +55,7 @@ public class PersistenceTests
     [Fact]
     public void A_leader_can_commit_an_entry_before_its_own_write_completes_but_not_apply_it_thesis_10_2_1()
     {
-        var cluster = new Cluster(3);
+        var cluster = new ModuleCluster(3);
         cluster.Elect(1);
         cluster[1].SyncsImmediately = false;
 
@@ -71,7 +71,7 @@ public class PersistenceTests
     [Fact]
     public void A_leader_does_not_count_its_own_entry_until_it_is_durable_thesis_10_2_1()
     {
-        var cluster = new Cluster(3);
+        var cluster = new ModuleCluster(3);
         cluster.Elect(1);
         cluster.Isolate(3);
         cluster[1].SyncsImmediately = cluster[2].SyncsImmediately = false;
@@ -88,7 +88,7 @@ public class PersistenceTests
     [Fact]
     public void A_write_survives_a_crash_before_its_completion_is_reported()
     {
-        var cluster = new Cluster(3);
+        var cluster = new ModuleCluster(3);
         cluster.Elect(1);
         cluster[2].SyncsImmediately = false;
         cluster.Propose("a");
@@ -104,7 +104,7 @@ public class PersistenceTests
     [Fact]
     public void A_crash_during_a_write_loses_only_unacknowledged_entries()
     {
-        var cluster = new Cluster(3);
+        var cluster = new ModuleCluster(3);
         cluster.Elect(1);
         cluster.Isolate(3);
         cluster[2].SyncsImmediately = false;
@@ -123,7 +123,7 @@ public class PersistenceTests
     [Fact]
     public void A_completed_write_does_not_mark_entries_as_durable_if_they_have_since_been_replaced()
     {
-        var follower = new Member(Cluster.Id(1), new Configuration([Cluster.Id(1), Cluster.Id(2), Cluster.Id(3)], []), Options)
+        var follower = new ModuleHost(ModuleCluster.Id(1), new Configuration([ModuleCluster.Id(1), ModuleCluster.Id(2), ModuleCluster.Id(3)], []), Options)
         {
             SyncsImmediately = false,
         };
@@ -144,7 +144,7 @@ public class PersistenceTests
     [Fact]
     public void An_entry_that_was_removed_and_appended_again_is_durable_only_after_the_last_write()
     {
-        var follower = new Member(Cluster.Id(1), new Configuration([Cluster.Id(1), Cluster.Id(2), Cluster.Id(3)], []), Options)
+        var follower = new ModuleHost(ModuleCluster.Id(1), new Configuration([ModuleCluster.Id(1), ModuleCluster.Id(2), ModuleCluster.Id(3)], []), Options)
         {
             SyncsImmediately = false,
         };
@@ -165,7 +165,7 @@ public class PersistenceTests
     [Fact]
     public void A_write_issued_before_a_snapshot_does_not_mark_later_entries_as_durable()
     {
-        var follower = new Member(Cluster.Id(1), new Configuration([Cluster.Id(1), Cluster.Id(2), Cluster.Id(3)], []), Options)
+        var follower = new ModuleHost(ModuleCluster.Id(1), new Configuration([ModuleCluster.Id(1), ModuleCluster.Id(2), ModuleCluster.Id(3)], []), Options)
         {
             SyncsImmediately = false,
         };
@@ -178,8 +178,8 @@ public class PersistenceTests
         follower.Module.Receive(new Message
         {
             Kind = MessageKind.SnapshotRequest,
-            From = Cluster.Id(3),
-            To = Cluster.Id(1),
+            From = ModuleCluster.Id(3),
+            To = ModuleCluster.Id(1),
             Term = new Term(2),
             Snapshot = new SnapshotMetadata(new EntryId(new Term(2), new LogIndex(3)), follower.Status.Configuration),
         });
@@ -197,7 +197,7 @@ public class PersistenceTests
     [Fact]
     public void A_restarted_member_infers_the_commit_index_from_the_second_to_last_configuration_change()
     {
-        var change = new ConfigurationChange(ConfigurationChangeKind.AddLearner, Cluster.Id(9), default).Encode();
+        var change = new ConfigurationChange(ConfigurationChangeKind.AddLearner, ModuleCluster.Id(9), default).Encode();
         LogEntry[] log =
         [
             new(new EntryId(new Term(1), new LogIndex(1)), EntryKind.ConfigurationChange, change),
@@ -205,10 +205,10 @@ public class PersistenceTests
         ];
 
         var module = new ConsensusModule(
-            Options(Cluster.Id(1)),
+            Options(ModuleCluster.Id(1)),
             new RecoveredState(
                 new HardState(new Term(1), MemberId.None, LogIndex.Zero), EntryId.Zero, log, LogIndex.Zero,
-                new Configuration([Cluster.Id(1)], [])));
+                new Configuration([ModuleCluster.Id(1)], [])));
 
         Assert.Equal(new LogIndex(1), module.Status.Commit);
     }
@@ -218,12 +218,12 @@ public class PersistenceTests
     {
         var state = new RecoveredState(default, EntryId.Zero, [], new LogIndex(5), Configuration.Empty);
 
-        Assert.Throws<ArgumentException>(() => new ConsensusModule(Options(Cluster.Id(1)), state));
+        Assert.Throws<ArgumentException>(() => new ConsensusModule(Options(ModuleCluster.Id(1)), state));
     }
 
     private static ConsensusOptions Options(MemberId id) => new() { Id = id, Random = _ => 0 };
 
-    private static List<string> ApplyAll(Member member)
+    private static List<string> ApplyAll(ModuleHost member)
     {
         member.Work();
         return member.AppliedIds;
@@ -233,13 +233,13 @@ public class PersistenceTests
         ulong from, ulong term, (ulong Term, ulong Index) previous, ulong commit, params (ulong Term, ulong Index)[] entries) => new()
         {
             Kind = MessageKind.AppendRequest,
-            From = Cluster.Id(from),
-            To = Cluster.Id(1),
+            From = ModuleCluster.Id(from),
+            To = ModuleCluster.Id(1),
             Term = new Term(term),
             Log = new EntryId(new Term(previous.Term), new LogIndex(previous.Index)),
             Commit = new LogIndex(commit),
             Entries = [.. entries.Select(entry => new LogEntry(
             new EntryId(new Term(entry.Term), new LogIndex(entry.Index)), EntryKind.Command,
-            Cluster.Bytes($"{entry.Index}@{entry.Term}")))],
+            ModuleCluster.Bytes($"{entry.Index}@{entry.Term}")))],
         };
 }

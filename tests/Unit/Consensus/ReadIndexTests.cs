@@ -8,7 +8,7 @@ public class ReadIndexTests
     [Fact]
     public void A_read_is_released_at_the_commit_index_after_a_quorum_has_confirmed_the_leader_thesis_6_4()
     {
-        var cluster = new Cluster(3);
+        var cluster = new ModuleCluster(3);
         cluster.Elect(1);
         var entry = cluster.Propose("a");
 
@@ -21,7 +21,7 @@ public class ReadIndexTests
     [Fact]
     public void Pending_reads_share_a_round()
     {
-        var cluster = new Cluster(3);
+        var cluster = new ModuleCluster(3);
         cluster.Elect(1);
         var before = cluster.Sent.Count;
 
@@ -36,7 +36,7 @@ public class ReadIndexTests
     [Fact]
     public void Reads_that_arrive_during_a_round_share_the_next_one()
     {
-        var cluster = new Cluster(3);
+        var cluster = new ModuleCluster(3);
         cluster.Elect(1);
         cluster.Delivers = message => message.Kind != MessageKind.HeartbeatResponse;
         cluster[1].Module.RequestRead(1);
@@ -62,7 +62,7 @@ public class ReadIndexTests
     [Fact]
     public void A_partitioned_leader_drops_its_reads_when_it_steps_down()
     {
-        var cluster = new Cluster(3);
+        var cluster = new ModuleCluster(3);
         cluster.Elect(1);
         cluster.Isolate(1);
 
@@ -76,7 +76,7 @@ public class ReadIndexTests
     [Fact]
     public void A_new_leader_releases_reads_only_after_it_has_committed_an_entry_of_its_term_thesis_6_4()
     {
-        var cluster = new Cluster(3) { Delivers = message => message.Entries.Count == 0 };
+        var cluster = new ModuleCluster(3) { Delivers = message => message.Entries.Count == 0 };
         cluster.Elect(1);
 
         cluster[1].Module.RequestRead(7);
@@ -91,7 +91,7 @@ public class ReadIndexTests
     [Fact]
     public void A_delayed_response_does_not_confirm_a_later_round()
     {
-        var cluster = new Cluster(3);
+        var cluster = new ModuleCluster(3);
         cluster.Elect(1);
         cluster[1].Module.RequestRead(1);
         cluster.Settle();
@@ -109,7 +109,7 @@ public class ReadIndexTests
     [Fact]
     public void Responses_from_learners_do_not_confirm_a_round()
     {
-        var cluster = new Cluster(3, learners: 2);
+        var cluster = new ModuleCluster(3, learners: 2);
         cluster.Elect(1);
         cluster.Isolate(2);
         cluster.Isolate(3);
@@ -123,7 +123,7 @@ public class ReadIndexTests
     [Fact]
     public void A_single_voter_releases_reads_without_a_round()
     {
-        var cluster = new Cluster(1, learners: 1);
+        var cluster = new ModuleCluster(1, learners: 1);
         cluster.Elect(1);
         cluster.Isolate(2);
 
@@ -136,7 +136,7 @@ public class ReadIndexTests
     [Fact]
     public void A_follower_rejects_reads()
     {
-        var cluster = new Cluster(3);
+        var cluster = new ModuleCluster(3);
         cluster.Elect(1);
 
         Assert.False(cluster[2].Module.RequestRead(7));

@@ -16,7 +16,7 @@ public class ReplicationTests
     [InlineData("f: was the leader of two terms without committing", new ulong[] { 1, 1, 1, 2, 2, 2, 3, 3, 3, 3, 3 })]
     public void All_logs_of_figure_7_converge_to_the_log_of_the_leader_section_5_3(string follower, ulong[] log)
     {
-        var cluster = new Cluster(3);
+        var cluster = new ModuleCluster(3);
         var state = new HardState(new Term(7), MemberId.None, LogIndex.Zero);
         cluster[1].RestartWith(state, LeadersLog);
         cluster[2].RestartWith(state, LeadersLog);
@@ -33,7 +33,7 @@ public class ReplicationTests
     [Fact]
     public void A_conflict_costs_one_round_trip_per_term_section_5_3()
     {
-        var cluster = new Cluster(3);
+        var cluster = new ModuleCluster(3);
         var state = new HardState(new Term(7), MemberId.None, LogIndex.Zero);
         cluster[1].RestartWith(state, [1, .. Enumerable.Repeat(6UL, 50)]);
         cluster[2].RestartWith(state, [1, .. Enumerable.Repeat(6UL, 50)]);
@@ -49,7 +49,7 @@ public class ReplicationTests
     [Fact]
     public void A_leader_does_not_commit_entries_of_earlier_terms_by_counting_replicas_figure_8()
     {
-        var cluster = new Cluster(3, tune: static options => options with { AppendBytesMax = 1 });
+        var cluster = new ModuleCluster(3, tune: static options => options with { AppendBytesMax = 1 });
         var state = new HardState(new Term(3), MemberId.None, LogIndex.Zero);
         cluster[1].RestartWith(state, 1, 2);
         cluster[2].RestartWith(state, 1);
@@ -70,15 +70,15 @@ public class ReplicationTests
     [Fact]
     public void A_follower_commits_at_most_the_last_entry_that_matches_the_request_figure_2()
     {
-        var cluster = new Cluster(3);
+        var cluster = new ModuleCluster(3);
         cluster[2].RestartWith(new HardState(new Term(2), MemberId.None, new LogIndex(1)), 1, 1, 2);
 
         // The entry that the leader committed at index 3 differs from the follower's entry at that index.
         cluster[2].Module.Receive(new Message
         {
             Kind = MessageKind.AppendRequest,
-            From = Cluster.Id(1),
-            To = Cluster.Id(2),
+            From = ModuleCluster.Id(1),
+            To = ModuleCluster.Id(2),
             Term = new Term(3),
             Log = new EntryId(new Term(1), new LogIndex(2)),
             Commit = new LogIndex(3),
@@ -92,7 +92,7 @@ public class ReplicationTests
     [Fact]
     public void A_follower_receives_the_entries_that_it_missed_during_a_partition()
     {
-        var cluster = new Cluster(3);
+        var cluster = new ModuleCluster(3);
         cluster.Elect(1);
         cluster.Isolate(3);
         var commands = Enumerable.Range(0, 20).Select(i => $"w{i}").ToList();
@@ -107,10 +107,10 @@ public class ReplicationTests
     [Fact]
     public void The_uncommitted_entries_of_a_deposed_leader_are_replaced_section_5_3()
     {
-        var cluster = new Cluster(3);
+        var cluster = new ModuleCluster(3);
         cluster.Elect(1);
         cluster.Isolate(1);
-        cluster[1].Module.Propose(Cluster.Bytes("lost"));
+        cluster[1].Module.Propose(ModuleCluster.Bytes("lost"));
         cluster.Tick(15);
         Assert.Equal(Role.Leader, cluster[2].Status.Role);
         cluster.Propose("kept");
@@ -124,12 +124,12 @@ public class ReplicationTests
     [Fact]
     public void Commands_proposed_between_two_outputs_share_an_append_request()
     {
-        var cluster = new Cluster(3);
+        var cluster = new ModuleCluster(3);
         cluster.Elect(1);
         var before = cluster.Sent.Count;
 
         for (var i = 0; i < 100; i++)
-            cluster[1].Module.Propose(Cluster.Bytes($"{i}"));
+            cluster[1].Module.Propose(ModuleCluster.Bytes($"{i}"));
         cluster.Settle();
 
         var appends = cluster.Sent.Skip(before).Where(message => message.Kind == MessageKind.AppendRequest && message.Entries.Count > 0);
@@ -140,7 +140,7 @@ public class ReplicationTests
     [Fact]
     public void The_leader_resends_a_lost_append_request()
     {
-        var cluster = new Cluster(3);
+        var cluster = new ModuleCluster(3);
         cluster.Elect(1);
         cluster.Isolate(3);
         cluster.Propose("a");
@@ -154,22 +154,22 @@ public class ReplicationTests
     [Fact]
     public void The_number_of_append_requests_in_flight_is_limited()
     {
-        var cluster = new Cluster(3, tune: options => options with { AppendsInFlightMax = 4, AppendBytesMax = 100 });
+        var cluster = new ModuleCluster(3, tune: options => options with { AppendsInFlightMax = 4, AppendBytesMax = 100 });
         cluster.Elect(1);
-        cluster.Delivers = message => message.From != Cluster.Id(3) || message.Kind != MessageKind.AppendResponse;
+        cluster.Delivers = message => message.From != ModuleCluster.Id(3) || message.Kind != MessageKind.AppendResponse;
         var before = cluster.Sent.Count;
 
         for (var i = 0; i < 50; i++)
             cluster.Propose(new string('x', 90));
 
-        Assert.Equal(4, cluster.Sent.Skip(before).Count(message => message.To == Cluster.Id(3) && message.Entries.Count > 0));
+        Assert.Equal(4, cluster.Sent.Skip(before).Count(message => message.To == ModuleCluster.Id(3) && message.Entries.Count > 0));
         Assert.Equal(50, cluster[2].Commands.Count());
     }
 
     [Fact]
     public void The_size_of_the_committed_entries_in_one_output_is_limited()
     {
-        var cluster = new Cluster(1, tune: options => options with { CommittedBytesMax = 1000 });
+        var cluster = new ModuleCluster(1, tune: options => options with { CommittedBytesMax = 1000 });
         cluster.Elect(1);
         cluster[1].SyncsImmediately = false;
         for (var i = 0; i < 10; i++)
@@ -186,11 +186,11 @@ public class ReplicationTests
     [Fact]
     public void The_number_of_committed_entries_in_one_output_is_limited()
     {
-        var cluster = new Cluster(1, tune: options => options with { CommittedEntriesMax = 3 });
+        var cluster = new ModuleCluster(1, tune: options => options with { CommittedEntriesMax = 3 });
         cluster.Elect(1);
         cluster[1].SyncsImmediately = false;
         for (var i = 0; i < 10; i++)
-            cluster[1].Module.Propose(Cluster.Bytes("x"));
+            cluster[1].Module.Propose(ModuleCluster.Bytes("x"));
         var output = cluster[1].Module.TakeOutput();
         cluster[1].Module.Persisted(output.PersistSequence);
 
@@ -203,7 +203,7 @@ public class ReplicationTests
     [Fact]
     public void The_leader_rejects_proposals_beyond_the_limit_for_uncommitted_entries()
     {
-        var cluster = new Cluster(3, tune: options => options with { UncommittedBytesMax = 1000 });
+        var cluster = new ModuleCluster(3, tune: options => options with { UncommittedBytesMax = 1000 });
         cluster.Elect(1);
         cluster.Isolate(1);
 
@@ -217,15 +217,15 @@ public class ReplicationTests
     [Fact]
     public void A_follower_ignores_an_append_request_with_a_gap()
     {
-        var cluster = new Cluster(3);
+        var cluster = new ModuleCluster(3);
         cluster.Elect(1);
         var entry = new LogEntry(new EntryId(new Term(1), new LogIndex(9)), EntryKind.Command, default);
 
         cluster[2].Module.Receive(new Message
         {
             Kind = MessageKind.AppendRequest,
-            From = Cluster.Id(1),
-            To = Cluster.Id(2),
+            From = ModuleCluster.Id(1),
+            To = ModuleCluster.Id(2),
             Term = new Term(1),
             Log = new EntryId(new Term(1), new LogIndex(1)),
             Entries = [entry],

@@ -19,7 +19,7 @@ public class ScenarioTests
         var path = Path.Combine(Folder, file);
         var documented = File.ReadAllText(path);
 
-        var actual = Scenario.Run(documented);
+        var actual = ScenarioRunner.Run(documented);
 
         if (Environment.GetEnvironmentVariable("UPDATE_SCENARIOS") == "1")
             File.WriteAllText(path, actual);

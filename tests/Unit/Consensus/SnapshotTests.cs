@@ -29,7 +29,7 @@ public class SnapshotTests
         cluster.Tick(30);
 
         Assert.Single(cluster.Sent, message => message.Kind == MessageKind.SnapshotRequest);
-        Assert.True(cluster[1].Status.Progress[Cluster.Id(3)].ReceivingSnapshot);
+        Assert.True(cluster[1].Status.Progress[ModuleCluster.Id(3)].ReceivingSnapshot);
     }
 
     [Fact]
@@ -40,7 +40,7 @@ public class SnapshotTests
         cluster.Heal();
         cluster.Tick(5);
 
-        cluster[1].Module.SnapshotSent(Cluster.Id(3), delivered: false);
+        cluster[1].Module.SnapshotSent(ModuleCluster.Id(3), delivered: false);
         cluster.DeliversSnapshots = true;
         cluster.Tick(5);
 
@@ -55,7 +55,7 @@ public class SnapshotTests
         cluster.Heal();
         cluster.Tick(5);
 
-        cluster[1].Module.SnapshotSent(Cluster.Id(3), delivered: true);
+        cluster[1].Module.SnapshotSent(ModuleCluster.Id(3), delivered: true);
         cluster.DeliversSnapshots = true;
         cluster.Tick(30);
 
@@ -69,20 +69,20 @@ public class SnapshotTests
         cluster[3].SyncsImmediately = false;
         cluster.Heal();
         cluster.Tick(5);
-        Assert.True(cluster[1].Status.Progress[Cluster.Id(3)].ReceivingSnapshot);
+        Assert.True(cluster[1].Status.Progress[ModuleCluster.Id(3)].ReceivingSnapshot);
 
         cluster[3].Sync(int.MaxValue);
         cluster[3].SyncsImmediately = true;
         cluster.Tick(2);
 
-        Assert.False(cluster[1].Status.Progress[Cluster.Id(3)].ReceivingSnapshot);
+        Assert.False(cluster[1].Status.Progress[ModuleCluster.Id(3)].ReceivingSnapshot);
         Assert.Equal(cluster[1].Commands, cluster[3].Commands);
     }
 
     [Fact]
     public void A_delayed_snapshot_does_not_replace_a_newer_log()
     {
-        var cluster = new Cluster(3);
+        var cluster = new ModuleCluster(3);
         cluster.Elect(1);
         for (var i = 0; i < 5; i++)
             cluster.Propose($"w{i}");
@@ -91,8 +91,8 @@ public class SnapshotTests
         cluster[2].Module.Receive(new Message
         {
             Kind = MessageKind.SnapshotRequest,
-            From = Cluster.Id(1),
-            To = Cluster.Id(2),
+            From = ModuleCluster.Id(1),
+            To = ModuleCluster.Id(2),
             Term = new Term(1),
             Snapshot = new SnapshotMetadata(new EntryId(new Term(1), new LogIndex(3)), cluster[1].Status.Configuration),
         });
@@ -104,9 +104,9 @@ public class SnapshotTests
     [Fact]
     public void A_snapshot_that_matches_the_log_only_advances_the_commit_index_section_7()
     {
-        var cluster = new Cluster(3);
+        var cluster = new ModuleCluster(3);
         cluster.Elect(1);
-        cluster.Delivers = message => message.To != Cluster.Id(2) || message.Entries.Count > 0;
+        cluster.Delivers = message => message.To != ModuleCluster.Id(2) || message.Entries.Count > 0;
         cluster.Propose("a");
         var last = cluster[2].Status.Last;
         Assert.True(cluster[2].Status.Commit < last.Index);
@@ -114,8 +114,8 @@ public class SnapshotTests
         cluster[2].Module.Receive(new Message
         {
             Kind = MessageKind.SnapshotRequest,
-            From = Cluster.Id(1),
-            To = Cluster.Id(2),
+            From = ModuleCluster.Id(1),
+            To = ModuleCluster.Id(2),
             Term = new Term(1),
             Snapshot = new SnapshotMetadata(last, cluster[1].Status.Configuration),
         });
@@ -128,16 +128,16 @@ public class SnapshotTests
     [Fact]
     public void Unapplied_entries_cannot_be_compacted()
     {
-        var cluster = new Cluster(1);
+        var cluster = new ModuleCluster(1);
         cluster.Elect(1);
 
         Assert.Throws<InvariantViolationException>(() => cluster[1].Module.Compact(new LogIndex(5)));
     }
 
     // Creates a cluster in which member 3 was isolated while its peers appended and compacted ten entries.
-    private static Cluster Compacted()
+    private static ModuleCluster Compacted()
     {
-        var cluster = new Cluster(3);
+        var cluster = new ModuleCluster(3);
         cluster.Elect(1);
         cluster.Isolate(3);
         for (var i = 0; i < 10; i++)

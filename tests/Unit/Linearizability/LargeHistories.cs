@@ -60,7 +60,7 @@ internal sealed record LargeHistories(int Operations, int Clients, int Keys, dou
             < 18 => Request.CompareAndSwap(key, null, $"value{sequence}"),
             // Transactions access only fixed pairs of keys. Otherwise, the whole history would be a single partition.
             18 when Keys > 1 => new Request(
-                [], [new Step.Put($"key{place & ~1}", $"value{sequence}"), new Step.Put($"key{place | 1}", $"value{sequence}")], []),
+                [], [new KeyStep.Put($"key{place & ~1}", $"value{sequence}"), new KeyStep.Put($"key{place | 1}", $"value{sequence}")], []),
             _ => Request.Delete(key),
         };
     }

@@ -31,7 +31,7 @@ public sealed class LargeHistoriesTests(ITestOutputHelper output)
         for (var i = 0; i < 5; i++)
         {
             var reads = Enumerable.Range(0, history.Count)
-                .Where(i => history[i] is { Request.Then: [Step.Get], Response.Results: [{ Seen.Value: not null }] }).ToList();
+                .Where(i => history[i] is { Request.Then: [KeyStep.Get], Response.Results: [{ Seen.Value: not null }] }).ToList();
             var place = reads[random.Next(reads.Count)];
             var read = history[place];
             var seen = read.Response!.Results[0].Seen!.Value;

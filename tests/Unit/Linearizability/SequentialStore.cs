@@ -29,25 +29,25 @@ internal sealed class SequentialStore
         {
             var isThere = _keys.TryGetValue(step.Key, out var there);
             var seen = isThere ? new Observation(there.Value, there.Version, there.ModRevision) : Observation.Absent;
-            results.Add(new StepResult(seen, step is Step.Delete && isThere ? 1 : 0));
-            if (step is Step.Put put)
+            results.Add(new StepResult(seen, step is KeyStep.Delete && isThere ? 1 : 0));
+            if (step is KeyStep.Put put)
                 _keys[step.Key] = (put.Value, there.Version + 1, Revision + 1);
-            if (step is Step.Delete)
+            if (step is KeyStep.Delete)
                 _keys.Remove(step.Key);
-            wrote |= step is Step.Put || (step is Step.Delete && isThere);
+            wrote |= step is KeyStep.Put || (step is KeyStep.Delete && isThere);
         }
         Revision += wrote ? 1 : 0;
         return new Response(succeeded, Revision, [.. results]);
     }
 
-    private bool Holds(Comparison comparison)
+    private bool Holds(KeyCondition comparison)
     {
         var isThere = _keys.TryGetValue(comparison.Key, out var there);
         return comparison switch
         {
-            Comparison.Value value => isThere && there.Value == value.Expected,
-            Comparison.ModRevision mod => there.ModRevision == mod.Expected,
-            Comparison.Version version => there.Version == version.Expected,
+            KeyCondition.Value value => isThere && there.Value == value.Expected,
+            KeyCondition.ModRevision mod => there.ModRevision == mod.Expected,
+            KeyCondition.Version version => there.Version == version.Expected,
             _ => throw new ArgumentException($"unknown comparison: {comparison}", nameof(comparison)),
         };
     }

@@ -55,10 +55,10 @@ internal sealed record SmallHistories(bool HasRevisions, bool HasUnknownOutcomes
             3 => Request.Delete(key),
             4 => Request.CompareAndSwap(key, random.Next(3) == 0 ? null : Values[random.Next(Values.Length)], value),
             5 => HasRevisions ? Request.CompareAndSwap(key, random.Next(6), value) : Request.Put(key, value),
-            6 => new Request([], [new Step.Put(Keys[0], value), new Step.Put(Keys[1], value)], []),
+            6 => new Request([], [new KeyStep.Put(Keys[0], value), new KeyStep.Put(Keys[1], value)], []),
             _ => new Request(
-                [new Comparison.Version(key, random.Next(3))], [new Step.Get(Keys[0]), new Step.Get(Keys[1])],
-                [new Step.Delete(Keys[0]), new Step.Put(Keys[1], value)]),
+                [new KeyCondition.Version(key, random.Next(3))], [new KeyStep.Get(Keys[0]), new KeyStep.Get(Keys[1])],
+                [new KeyStep.Delete(Keys[0]), new KeyStep.Put(Keys[1], value)]),
         };
     }
 
@@ -71,7 +71,7 @@ internal sealed record SmallHistories(bool HasRevisions, bool HasUnknownOutcomes
             var seen = result.Seen!.Value;
             if (seen.Value is not null)
                 seen = new Observation(seen.Value, hasVersions ? seen.Version : null, HasRevisions ? seen.ModRevision : null);
-            return result with { Seen = step is Step.Get || hasPrevious ? seen : null };
+            return result with { Seen = step is KeyStep.Get || hasPrevious ? seen : null };
         });
         return new Response(full.Succeeded, HasRevisions ? full.Revision : 0, [.. results]);
     }
@@ -106,9 +106,9 @@ internal sealed record SmallHistories(bool HasRevisions, bool HasUnknownOutcomes
         };
     }
 
-    private StepResult Falsify(Random random, Step step, StepResult result)
+    private StepResult Falsify(Random random, KeyStep step, StepResult result)
     {
-        if (step is Step.Delete && random.Next(2) == 0)
+        if (step is KeyStep.Delete && random.Next(2) == 0)
             return new StepResult(null, 1 - result.Deleted);
         if (result.Seen is not { } seen)
             return result;

@@ -22,7 +22,7 @@ public sealed class ConnectionTests
     [Fact]
     public async Task Reads_frames_that_arrive_one_byte_at_a_time()
     {
-        await using var two = await TestMember.StartAsync(Options(Two));
+        await using var two = await TestPeer.StartAsync(Options(Two));
         using var connection = await RawConnection.OpenAsync(two);
         byte[] data =
         [
@@ -42,7 +42,7 @@ public sealed class ConnectionTests
     {
         // Use a long keepalive timeout. Otherwise, on a slow machine, the member would close idle connections before the test has opened
         // them all.
-        await using var two = await TestMember.StartAsync(Options(Two) with { KeepAliveTimeout = TimeSpan.FromMinutes(10) });
+        await using var two = await TestPeer.StartAsync(Options(Two) with { KeepAliveTimeout = TimeSpan.FromMinutes(10) });
         List<RawConnection> connections = [];
         for (ulong context = 1; context <= 80; context++)
         {
@@ -63,7 +63,7 @@ public sealed class ConnectionTests
     [InlineData("RAFT/1\r\n\0\0")]
     public async Task Closes_a_connection_whose_handshake_times_out(string sent)
     {
-        await using var two = await TestMember.StartAsync(Options(Two), handshakeTimeout: TimeSpan.FromMilliseconds(50));
+        await using var two = await TestPeer.StartAsync(Options(Two), handshakeTimeout: TimeSpan.FromMilliseconds(50));
         using var connection = await RawConnection.OpenAsync(two);
         await connection.SendAsync(Encoding.ASCII.GetBytes(sent));
         Assert.Null(await connection.ReadAsync(PeerReply.Parser));
@@ -72,7 +72,7 @@ public sealed class ConnectionTests
     [Fact]
     public async Task Rejects_an_unknown_protocol_version()
     {
-        await using var two = await TestMember.StartAsync(Options(Two));
+        await using var two = await TestPeer.StartAsync(Options(Two));
         using var connection = await RawConnection.OpenAsync(two);
         await connection.SendAsync([.. "RAFT/9\r\n"u8, .. RawConnection.Frame(RawConnection.Hello(two)), .. Heartbeats(1)]);
         var rejection = (await connection.ReadAsync(PeerReply.Parser))!.Rejection;
@@ -85,7 +85,7 @@ public sealed class ConnectionTests
     [Fact]
     public async Task Rejects_a_frame_that_is_too_large_before_it_has_arrived()
     {
-        await using var two = await TestMember.StartAsync(Options(Two));
+        await using var two = await TestPeer.StartAsync(Options(Two));
         using var connection = await RawConnection.OpenAcceptedAsync(two);
         await connection.SendAsync(0x80, 0, 0, 0);
         var rejection = (await connection.ReadAsync(PeerReply.Parser))!.Rejection;
@@ -97,7 +97,7 @@ public sealed class ConnectionTests
     [Fact]
     public async Task Limits_the_first_frame_of_an_unidentified_peer_to_4_KiB()
     {
-        await using var two = await TestMember.StartAsync(Options(Two));
+        await using var two = await TestPeer.StartAsync(Options(Two));
         using var connection = await RawConnection.OpenAsync(two);
         await connection.SendAsync([.. PeerConnection.Preface, 0, 0, 0x20, 0]);
         await two.Log.UntilContainsAsync("a frame has 8192 bytes, but at most 4096 are allowed");
@@ -107,7 +107,7 @@ public sealed class ConnectionTests
     [Fact]
     public async Task Delivers_the_complete_frames_when_a_connection_closes_mid_frame()
     {
-        await using var two = await TestMember.StartAsync(Options(Two));
+        await using var two = await TestPeer.StartAsync(Options(Two));
         using var connection = await RawConnection.OpenAcceptedAsync(two);
         await connection.SendAsync(Heartbeats(1, 2)[..^1]);
         connection.EndSending();
@@ -120,7 +120,7 @@ public sealed class ConnectionTests
     [Fact]
     public async Task Closes_the_connection_after_a_frame_that_is_not_a_protobuf_message()
     {
-        await using var two = await TestMember.StartAsync(Options(Two));
+        await using var two = await TestPeer.StartAsync(Options(Two));
         using var connection = await RawConnection.OpenAcceptedAsync(two);
         await connection.SendAsync([0, 0, 0, 3, 0xFF, 0xFF, 0xFF, .. Heartbeats(1)]);
         Assert.Equal(Reason.InvalidData, (await connection.ReadAsync(PeerReply.Parser))!.Rejection.Reason);
@@ -132,7 +132,7 @@ public sealed class ConnectionTests
     [Fact]
     public async Task Logs_the_address_of_an_unidentified_peer_that_sends_invalid_data()
     {
-        await using var two = await TestMember.StartAsync(Options(Two));
+        await using var two = await TestPeer.StartAsync(Options(Two));
         using var connection = await RawConnection.OpenAsync(two);
         await connection.SendAsync([.. PeerConnection.Preface, 0, 0, 0, 1, 0xFF]);
         await two.Log.UntilContainsAsync("Rejected a connection from 127.0.0.1:");
@@ -141,7 +141,7 @@ public sealed class ConnectionTests
     [Fact]
     public async Task Closes_the_connection_of_a_caller_that_sends_nothing()
     {
-        await using var two = await TestMember.StartAsync(WithKeepAlive(Options(Two), timeout: TimeSpan.FromMilliseconds(40)));
+        await using var two = await TestPeer.StartAsync(WithKeepAlive(Options(Two), timeout: TimeSpan.FromMilliseconds(40)));
         using var connection = await RawConnection.OpenAcceptedAsync(two);
         Assert.Null(await connection.ReadAsync(PeerReply.Parser));
     }
@@ -149,7 +149,7 @@ public sealed class ConnectionTests
     [Fact]
     public async Task Sends_empty_frames_on_an_idle_connection()
     {
-        await using var two = await TestMember.StartAsync(WithKeepAlive(Options(Two), timeout: TimeSpan.FromMinutes(1)));
+        await using var two = await TestPeer.StartAsync(WithKeepAlive(Options(Two), timeout: TimeSpan.FromMinutes(1)));
         using var connection = await RawConnection.OpenAcceptedAsync(two);
         for (var count = 0; count < 5; count++)
         {
@@ -165,7 +165,7 @@ public sealed class ConnectionTests
     {
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
-        await using var one = await TestMember.StartAsync(WithKeepAlive(Options(One), timeout: TimeSpan.FromMilliseconds(220)));
+        await using var one = await TestPeer.StartAsync(WithKeepAlive(Options(One), timeout: TimeSpan.FromMilliseconds(220)));
         var accepted = new List<RawConnection>();
         one.SetPeers((Two, [$"http://{listener.LocalEndpoint}"]));
         var request = one.Transport.ForwardAsync(Two, new(), Stop);
@@ -202,7 +202,7 @@ public sealed class ConnectionTests
         Assert.Equal(0x2222UL, Two.Value);
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
-        await using var one = await TestMember.StartAsync(Options(One));
+        await using var one = await TestPeer.StartAsync(Options(One));
         one.SetPeers((Two, [$"http://{listener.LocalEndpoint}"]));
         using var connection = new RawConnection(await listener.AcceptTcpClientAsync(Stop));
         var rejection = new Rejection { Reason = reason, Message = "this member must stop" };
@@ -217,7 +217,7 @@ public sealed class ConnectionTests
     {
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
-        await using var one = await TestMember.StartAsync(Options(One));
+        await using var one = await TestPeer.StartAsync(Options(One));
         one.SetPeers((Two, [$"http://{listener.LocalEndpoint}"]));
         using var connection = new RawConnection(await listener.AcceptTcpClientAsync(Stop));
         await connection.SendAsync("HTTP/1.1 400 Bad Request\r\n\r\n"u8.ToArray());
@@ -228,7 +228,7 @@ public sealed class ConnectionTests
     [Fact]
     public async Task An_unverified_member_ID_does_not_become_a_metric_label()
     {
-        await using var two = await TestMember.StartAsync(Options(Two));
+        await using var two = await TestPeer.StartAsync(Options(Two));
         using var connection = await RawConnection.OpenAsync(two);
         await connection.SendAsync(
             [.. PeerConnection.Preface, .. RawConnection.Frame(new PeerFrame { ClusterId = 8, From = 0xabcdef, To = Two.Value })]);
@@ -248,7 +248,7 @@ public sealed class ConnectionTests
         [.. contexts
             .SelectMany(context => RawConnection.Frame(new PeerFrame { Messages = { MessageMapping.ToWire(Heartbeat(context)) } }))];
 
-    private static async Task AssertServesAsync(TestMember member)
+    private static async Task AssertServesAsync(TestPeer member)
     {
         using var connection = await RawConnection.OpenAcceptedAsync(member);
         await connection.SendAsync(Heartbeats(77));

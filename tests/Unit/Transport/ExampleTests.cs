@@ -12,7 +12,7 @@ public sealed class ExampleTests
     [Fact]
     public async Task A_follower_requests_the_read_index_from_the_leader()
     {
-        await using var leader = await TestMember.StartAsync(Options(Two));
+        await using var leader = await TestPeer.StartAsync(Options(Two));
         var (options, inbox, logger) = (Options(One), new TestInbox(), NullLogger<PeerTransport>.Instance);
         var peerUrls = new Dictionary<MemberId, IReadOnlyList<string>> { [leader.Id] = [leader.Url] };
         var (heartbeat, cancellation) = (Heartbeat(1), TestContext.Current.CancellationToken);

@@ -14,7 +14,7 @@ public sealed class MemberDiscoveryTests
     [Fact]
     public async Task Returns_the_members_from_the_first_URL_that_responds()
     {
-        await using var two = await TestMember.StartAsync(Options(Two));
+        await using var two = await TestPeer.StartAsync(Options(Two));
 
         var members = await MemberDiscovery.QueryFirstAsync(["http://127.0.0.1:1", two.Url], Options(One), Stop);
 
@@ -26,9 +26,9 @@ public sealed class MemberDiscoveryTests
     [Fact]
     public async Task Returns_the_responses_of_all_running_members()
     {
-        await using var one = await TestMember.StartAsync(Options(One));
-        await using var two = await TestMember.StartAsync(Options(Two));
-        await using var uninitialized = await TestMember.StartAsync(Options(new(0x3333)), isRunning: false);
+        await using var one = await TestPeer.StartAsync(Options(One));
+        await using var two = await TestPeer.StartAsync(Options(Two));
+        await using var uninitialized = await TestPeer.StartAsync(Options(new(0x3333)), isRunning: false);
 
         var responses = await MemberDiscovery.QueryAllAsync(
             ["http://127.0.0.1:1", two.Url, uninitialized.Url, one.Url], Options(One), Stop);
@@ -40,9 +40,9 @@ public sealed class MemberDiscoveryTests
     [Fact]
     public async Task Reports_the_members_that_have_been_started_but_not_unknown_callers()
     {
-        await using var one = await TestMember.StartAsync(Options(One));
-        await using var two = await TestMember.StartAsync(Options(Two));
-        await using var unknown = await TestMember.StartAsync(Options(new(0x3333)));
+        await using var one = await TestPeer.StartAsync(Options(One));
+        await using var two = await TestPeer.StartAsync(Options(Two));
+        await using var unknown = await TestPeer.StartAsync(Options(new(0x3333)));
         two.SetPeers((One, ["http://127.0.0.1:1"]));
         unknown.SetPeers(two);
         await unknown.UntilConnectedAsync(Two);
@@ -58,7 +58,7 @@ public sealed class MemberDiscoveryTests
     [Fact]
     public async Task Serves_only_discovery_to_a_caller_without_a_cluster()
     {
-        await using var two = await TestMember.StartAsync(Options(Two));
+        await using var two = await TestPeer.StartAsync(Options(Two));
         using var connection = await RawConnection.OpenAsync(two);
         var frame = new PeerFrame { Discovery = new(), Messages = { MessageMapping.ToWire(Heartbeat(1)) } };
 

@@ -10,8 +10,8 @@ public sealed class MessageLinkTests
     [Fact]
     public async Task Delivers_messages_in_order()
     {
-        await using var one = await TestMember.StartAsync(Options(One));
-        await using var two = await TestMember.StartAsync(Options(Two));
+        await using var one = await TestPeer.StartAsync(Options(One));
+        await using var two = await TestPeer.StartAsync(Options(Two));
         one.SetPeers(two);
         await one.UntilConnectedAsync(Two);
         for (ulong i = 1; i <= 3000; i += 3)
@@ -28,8 +28,8 @@ public sealed class MessageLinkTests
     [Fact]
     public async Task Delivers_a_message_of_100_megabytes()
     {
-        await using var one = await TestMember.StartAsync(Options(One));
-        await using var two = await TestMember.StartAsync(Options(Two));
+        await using var one = await TestPeer.StartAsync(Options(One));
+        await using var two = await TestPeer.StartAsync(Options(Two));
         one.SetPeers(two);
         await one.UntilConnectedAsync(Two);
         var data = new byte[100 * 1024 * 1024];
@@ -43,8 +43,8 @@ public sealed class MessageLinkTests
     [Fact]
     public async Task Heartbeats_do_not_wait_for_large_append_requests()
     {
-        await using var one = await TestMember.StartAsync(Options(One));
-        await using var two = await TestMember.StartAsync(Options(Two));
+        await using var one = await TestPeer.StartAsync(Options(One));
+        await using var two = await TestPeer.StartAsync(Options(Two));
         one.SetPeers(two);
         await one.UntilConnectedAsync(Two);
         var data = new byte[2 * 1024 * 1024];
@@ -61,8 +61,8 @@ public sealed class MessageLinkTests
     [Fact]
     public async Task Reconnects_after_a_restart_of_the_member()
     {
-        await using var one = await TestMember.StartAsync(Options(One));
-        var two = await TestMember.StartAsync(Options(Two));
+        await using var one = await TestPeer.StartAsync(Options(One));
+        var two = await TestPeer.StartAsync(Options(Two));
         var port = two.Port;
         one.SetPeers(two);
         await one.UntilConnectedAsync(Two);
@@ -70,7 +70,7 @@ public sealed class MessageLinkTests
         await Until.TrueAsync("the member is reported as unreachable", () => !one.Inbox.UnreachableMembers.IsEmpty);
         await one.Log.UntilContainsAsync("No connection to peer 2222");
 
-        await using var again = await TestMember.StartAsync(Options(Two), port);
+        await using var again = await TestPeer.StartAsync(Options(Two), port);
         await one.UntilConnectedAsync(Two);
         one.Transport.Send([Heartbeat(7)]);
         Assert.Equal(7UL, (await again.Inbox.NextAsync()).Context);
@@ -79,8 +79,8 @@ public sealed class MessageLinkTests
     [Fact]
     public async Task Reports_that_a_member_refuses_connections_at_all_its_URLs()
     {
-        await using var one = await TestMember.StartAsync(Options(One));
-        await using (var two = await TestMember.StartAsync(Options(Two)))
+        await using var one = await TestPeer.StartAsync(Options(One));
+        await using (var two = await TestPeer.StartAsync(Options(Two)))
         {
             one.SetPeers((Two, ["http://127.0.0.1:1", two.Url]));
             await one.UntilConnectedAsync(Two);
@@ -94,15 +94,15 @@ public sealed class MessageLinkTests
     public async Task Reconnects_without_a_delay_when_the_member_connects()
     {
         var slow = Options(One) with { BackoffMin = TimeSpan.FromHours(1), BackoffMax = TimeSpan.FromHours(1) };
-        await using var one = await TestMember.StartAsync(slow);
-        var two = await TestMember.StartAsync(Options(Two));
+        await using var one = await TestPeer.StartAsync(slow);
+        var two = await TestPeer.StartAsync(Options(Two));
         var port = two.Port;
         await two.DisposeAsync();
         one.SetPeers((Two, [$"http://127.0.0.1:{port}"]));
         await one.Log.UntilContainsAsync("for messages");
         await one.Log.UntilContainsAsync("for appends");
 
-        await using var again = await TestMember.StartAsync(Options(Two), port);
+        await using var again = await TestPeer.StartAsync(Options(Two), port);
         again.SetPeers(one);
         await one.UntilConnectedAsync(Two);
     }
@@ -110,8 +110,8 @@ public sealed class MessageLinkTests
     [Fact]
     public async Task Tries_all_URLs_of_a_member()
     {
-        await using var one = await TestMember.StartAsync(Options(One));
-        await using var two = await TestMember.StartAsync(Options(Two));
+        await using var one = await TestPeer.StartAsync(Options(One));
+        await using var two = await TestPeer.StartAsync(Options(Two));
         one.SetPeers((Two, ["http://127.0.0.1:1", "not a url", two.Url]));
         await one.UntilConnectedAsync(Two);
         one.SetPeers((Two, ["http://127.0.0.1:1"]), (new(3), [two.Url]));
@@ -123,7 +123,7 @@ public sealed class MessageLinkTests
     {
         using var silent = new System.Net.Sockets.TcpListener(System.Net.IPAddress.Loopback, 0);
         silent.Start();
-        await using var one = await TestMember.StartAsync(Options(One) with { QueuedMessagesMax = 10, QueuedBytesMax = 1000 });
+        await using var one = await TestPeer.StartAsync(Options(One) with { QueuedMessagesMax = 10, QueuedBytesMax = 1000 });
         one.SetPeers((Two, [$"http://{silent.LocalEndpoint}"]));
         one.Transport.Send([.. Enumerable.Range(1, 10).Select(i => Heartbeat((ulong)i))]);
         Assert.Empty(one.Inbox.UnreachableMembers);
@@ -135,8 +135,8 @@ public sealed class MessageLinkTests
     [Fact]
     public async Task Members_of_different_clusters_reject_each_other()
     {
-        await using var one = await TestMember.StartAsync(Options(One, cluster: 0xAAA));
-        await using var two = await TestMember.StartAsync(Options(Two, cluster: 0xBBB));
+        await using var one = await TestPeer.StartAsync(Options(One, cluster: 0xAAA));
+        await using var two = await TestPeer.StartAsync(Options(Two, cluster: 0xBBB));
         one.SetPeers(two);
         one.Transport.Send([Heartbeat(1)]);
         await two.Log.UntilContainsAsync("belongs to cluster bbb, not to aaa");
@@ -148,8 +148,8 @@ public sealed class MessageLinkTests
     [Fact]
     public async Task Rejects_a_removed_member_and_reports_the_removal_to_it()
     {
-        await using var one = await TestMember.StartAsync(Options(One));
-        await using var two = await TestMember.StartAsync(Options(Two));
+        await using var one = await TestPeer.StartAsync(Options(One));
+        await using var two = await TestPeer.StartAsync(Options(Two));
         two.Inbox.RemovedMembers[One] = true;
         one.SetPeers(two);
         Assert.Equal(Two, await one.Inbox.ReportedRemoval.Task.WaitAsync(TimeSpan.FromSeconds(30), TestContext.Current.CancellationToken));
@@ -159,8 +159,8 @@ public sealed class MessageLinkTests
     [Fact]
     public async Task Rejects_the_next_message_of_a_member_that_is_removed_while_it_is_connected()
     {
-        await using var one = await TestMember.StartAsync(Options(One));
-        await using var two = await TestMember.StartAsync(Options(Two));
+        await using var one = await TestPeer.StartAsync(Options(One));
+        await using var two = await TestPeer.StartAsync(Options(Two));
         one.SetPeers(two);
         await one.UntilConnectedAsync(Two);
         two.Inbox.RemovedMembers[One] = true;
@@ -172,8 +172,8 @@ public sealed class MessageLinkTests
     [Fact]
     public async Task An_uninitialized_member_rejects_connections()
     {
-        await using var one = await TestMember.StartAsync(Options(One));
-        await using var two = await TestMember.StartAsync(Options(Two), isRunning: false);
+        await using var one = await TestPeer.StartAsync(Options(One));
+        await using var two = await TestPeer.StartAsync(Options(Two), isRunning: false);
         one.SetPeers(two);
         await one.Log.UntilContainsAsync("this member has not been started in a cluster");
     }
@@ -181,8 +181,8 @@ public sealed class MessageLinkTests
     [Fact]
     public async Task Closes_the_connection_after_a_message_with_the_wrong_sender_ID()
     {
-        await using var one = await TestMember.StartAsync(Options(One));
-        await using var two = await TestMember.StartAsync(Options(Two));
+        await using var one = await TestPeer.StartAsync(Options(One));
+        await using var two = await TestPeer.StartAsync(Options(Two));
         one.SetPeers(two);
         await one.UntilConnectedAsync(Two);
         one.Transport.Send([Heartbeat(1) with { From = new(3) }]);
@@ -193,8 +193,8 @@ public sealed class MessageLinkTests
     [Fact]
     public async Task Disconnects_from_members_that_are_no_longer_peers()
     {
-        await using var one = await TestMember.StartAsync(Options(One));
-        await using var two = await TestMember.StartAsync(Options(Two));
+        await using var one = await TestPeer.StartAsync(Options(One));
+        await using var two = await TestPeer.StartAsync(Options(Two));
         one.SetPeers(two);
         await one.UntilConnectedAsync(Two);
         one.SetPeers();

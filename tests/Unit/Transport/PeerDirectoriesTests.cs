@@ -13,14 +13,14 @@ public sealed class PeerDirectoriesTests
     [Fact]
     public async Task Rejects_a_member_that_returns_with_a_different_data_directory()
     {
-        await using var two = await TestMember.StartAsync(Options(Two) with { DirectoryId = 2 });
-        await using (var one = await TestMember.StartAsync(Options(One) with { DirectoryId = 1 }))
+        await using var two = await TestPeer.StartAsync(Options(Two) with { DirectoryId = 2 });
+        await using (var one = await TestPeer.StartAsync(Options(One) with { DirectoryId = 1 }))
         {
             one.SetPeers(two);
             await one.UntilConnectedAsync(Two);
         }
 
-        await using var empty = await TestMember.StartAsync(Options(One) with { DirectoryId = 3 });
+        await using var empty = await TestPeer.StartAsync(Options(One) with { DirectoryId = 3 });
         two.SetPeers(empty);
         empty.SetPeers(two);
         empty.Transport.Send([Heartbeat(1)]);
@@ -36,10 +36,10 @@ public sealed class PeerDirectoriesTests
     [Fact]
     public async Task Rejects_a_member_whose_earlier_data_directory_is_only_known_from_a_third_member()
     {
-        await using var three = await TestMember.StartAsync(Options(Three) with { DirectoryId = 3 });
-        await using (var two = await TestMember.StartAsync(Options(Two) with { DirectoryId = 2 }))
+        await using var three = await TestPeer.StartAsync(Options(Three) with { DirectoryId = 3 });
+        await using (var two = await TestPeer.StartAsync(Options(Two) with { DirectoryId = 2 }))
         {
-            await using (var one = await TestMember.StartAsync(Options(One) with { DirectoryId = 1 }))
+            await using (var one = await TestPeer.StartAsync(Options(One) with { DirectoryId = 1 }))
             {
                 two.SetPeers(one);
                 await two.UntilConnectedAsync(One);
@@ -49,7 +49,7 @@ public sealed class PeerDirectoriesTests
             await three.UntilConnectedAsync(Two);
         }
 
-        await using var empty = await TestMember.StartAsync(Options(One) with { DirectoryId = 4 });
+        await using var empty = await TestPeer.StartAsync(Options(One) with { DirectoryId = 4 });
         empty.SetPeers(three);
         var reportedBy = await empty.Inbox.ReportedDataLoss.Task.WaitAsync(TimeSpan.FromSeconds(30), TestContext.Current.CancellationToken);
         Assert.Equal(Three, reportedBy);
@@ -62,8 +62,8 @@ public sealed class PeerDirectoriesTests
         for (var run = 0; run < 2; run++)
         {
             var directories = new PeerDirectories(saved, known => saved = new(known));
-            await using var two = await TestMember.StartAsync(Options(Two) with { DirectoryId = 2, Directories = directories });
-            await using var one = await TestMember.StartAsync(Options(One) with { DirectoryId = 1 });
+            await using var two = await TestPeer.StartAsync(Options(Two) with { DirectoryId = 2, Directories = directories });
+            await using var one = await TestPeer.StartAsync(Options(One) with { DirectoryId = 1 });
             one.SetPeers(two);
             await one.UntilConnectedAsync(Two);
             Assert.Equal(1UL, Assert.Contains(One.Value, saved));

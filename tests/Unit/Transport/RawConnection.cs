@@ -16,7 +16,7 @@ internal sealed class RawConnection(TcpClient client) : IDisposable
 
     private static CancellationToken Stop => TestContext.Current.CancellationToken;
 
-    public static async Task<RawConnection> OpenAsync(TestMember member)
+    public static async Task<RawConnection> OpenAsync(TestPeer member)
     {
         var client = new TcpClient { NoDelay = true };
         await client.ConnectAsync("127.0.0.1", member.Port, Stop);
@@ -24,7 +24,7 @@ internal sealed class RawConnection(TcpClient client) : IDisposable
     }
 
     /// <summary>Connects as member 1111 and completes the handshake.</summary>
-    public static async Task<RawConnection> OpenAcceptedAsync(TestMember member)
+    public static async Task<RawConnection> OpenAcceptedAsync(TestPeer member)
     {
         var connection = await OpenAsync(member);
         await connection.SendAsync([.. PeerConnection.Preface, .. Frame(Hello(member))]);
@@ -32,7 +32,7 @@ internal sealed class RawConnection(TcpClient client) : IDisposable
         return connection;
     }
 
-    public static PeerFrame Hello(TestMember to) => new() { ClusterId = 7, From = One.Value, To = to.Id.Value };
+    public static PeerFrame Hello(TestPeer to) => new() { ClusterId = 7, From = One.Value, To = to.Id.Value };
 
     public static byte[] Frame(IMessage? message)
     {

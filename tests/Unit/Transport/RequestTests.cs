@@ -18,8 +18,8 @@ public sealed class RequestTests
     [Fact]
     public async Task Returns_the_response_or_the_original_error()
     {
-        await using var one = await TestMember.StartAsync(Options(One));
-        await using var two = await TestMember.StartAsync(Options(Two));
+        await using var one = await TestPeer.StartAsync(Options(One));
+        await using var two = await TestPeer.StartAsync(Options(Two));
         one.SetPeers(two);
         two.Inbox.OnForward = request => Task.FromResult(new ForwardResponse { Index = (ulong)request.Command.Length });
         Assert.Equal(3UL, (await one.Transport.ForwardAsync(Two, Request(bytes: 3), Stop)).Index);
@@ -42,9 +42,9 @@ public sealed class RequestTests
     [Fact]
     public async Task Reports_a_definite_error_if_the_member_is_unavailable_or_not_the_leader()
     {
-        await using var one = await TestMember.StartAsync(Options(One));
-        await using var two = await TestMember.StartAsync(Options(Two));
-        await using var uninitialized = await TestMember.StartAsync(Options(new(4)), isRunning: false);
+        await using var one = await TestPeer.StartAsync(Options(One));
+        await using var two = await TestPeer.StartAsync(Options(Two));
+        await using var uninitialized = await TestPeer.StartAsync(Options(new(4)), isRunning: false);
         one.SetPeers((Two, [two.Url]), (new(3), ["http://127.0.0.1:1"]), (new(4), [uninitialized.Url]));
         two.Inbox.OnForward = _ => throw new RequestRejectedException(NodeError.NotLeader, true);
         foreach (var leader in new[] { Two, new MemberId(3), new(4), new(5) })
@@ -57,8 +57,8 @@ public sealed class RequestTests
     [Fact]
     public async Task Matches_out_of_order_responses_to_concurrent_requests()
     {
-        await using var one = await TestMember.StartAsync(Options(One));
-        await using var two = await TestMember.StartAsync(Options(Two));
+        await using var one = await TestPeer.StartAsync(Options(One));
+        await using var two = await TestPeer.StartAsync(Options(Two));
         one.SetPeers(two);
         const int Count = 3000;
         var first = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -85,10 +85,10 @@ public sealed class RequestTests
     [Fact]
     public async Task A_restart_of_the_member_fails_pending_requests_with_an_ambiguous_error_and_later_requests_succeed()
     {
-        await using var one = await TestMember.StartAsync(Options(One));
+        await using var one = await TestPeer.StartAsync(Options(One));
         var arrived = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         Task<ForwardResponse> pending;
-        await using (var two = await TestMember.StartAsync(Options(Two)))
+        await using (var two = await TestPeer.StartAsync(Options(Two)))
         {
             one.SetPeers(two);
             two.Inbox.OnForward = _ =>
@@ -101,7 +101,7 @@ public sealed class RequestTests
         }
 
         Assert.False((await Assert.ThrowsAsync<ForwardingException>(() => pending)).IsDefiniteFailure);
-        await using var restarted = await TestMember.StartAsync(Options(Two));
+        await using var restarted = await TestPeer.StartAsync(Options(Two));
         one.SetPeers(restarted);
         restarted.Inbox.OnForward = _ => Task.FromResult(new ForwardResponse { Index = 7 });
         Assert.Equal(7UL, (await one.Transport.ForwardAsync(Two, new(), Stop)).Index);
@@ -110,8 +110,8 @@ public sealed class RequestTests
     [Fact]
     public async Task Reports_an_ambiguous_error_after_an_unexpected_exception()
     {
-        await using var one = await TestMember.StartAsync(Options(One));
-        await using var two = await TestMember.StartAsync(Options(Two));
+        await using var one = await TestPeer.StartAsync(Options(One));
+        await using var two = await TestPeer.StartAsync(Options(Two));
         one.SetPeers(two);
         two.Inbox.OnForward = _ => throw new IOException("the disk has failed");
         var error = await Assert.ThrowsAsync<ForwardingException>(() => one.Transport.ForwardAsync(Two, new(), Stop));
@@ -122,8 +122,8 @@ public sealed class RequestTests
     [Fact]
     public async Task A_new_member_connects_to_its_initial_peers_until_it_knows_the_members()
     {
-        await using var two = await TestMember.StartAsync(Options(Two));
-        await using var one = await TestMember.StartAsync(
+        await using var two = await TestPeer.StartAsync(Options(Two));
+        await using var one = await TestPeer.StartAsync(
             Options(One) with { InitialPeers = new Dictionary<MemberId, IReadOnlyList<string>> { [Two] = [two.Url] } });
         one.SetPeers();
         await one.UntilConnectedAsync(Two);
@@ -134,9 +134,9 @@ public sealed class RequestTests
     [Fact]
     public async Task Rejects_requests_from_removed_members_and_other_clusters()
     {
-        await using var one = await TestMember.StartAsync(Options(One));
-        await using var foreign = await TestMember.StartAsync(Options(new(3), cluster: 8));
-        await using var two = await TestMember.StartAsync(Options(Two));
+        await using var one = await TestPeer.StartAsync(Options(One));
+        await using var foreign = await TestPeer.StartAsync(Options(new(3), cluster: 8));
+        await using var two = await TestPeer.StartAsync(Options(Two));
         two.Inbox.RemovedMembers[One] = true;
         one.SetPeers(two);
         foreign.SetPeers(two);
@@ -144,16 +144,16 @@ public sealed class RequestTests
         Assert.Contains("belongs to cluster 7", (await ErrorAsync(foreign)).Message, StringComparison.Ordinal);
         Assert.True((await Assert.ThrowsAsync<ForwardingException>(() => one.Transport.ForwardAsync(Two, new(), Stop))).IsDefiniteFailure);
 
-        async Task<ForwardingException> ErrorAsync(TestMember by) =>
+        async Task<ForwardingException> ErrorAsync(TestPeer by) =>
             await Assert.ThrowsAsync<ForwardingException>(() => by.Transport.ReadIndexAsync(Two, Stop));
     }
 
     [Fact]
     public async Task Returns_the_state_hash_only_from_the_expected_member_and_only_within_the_cluster()
     {
-        await using var one = await TestMember.StartAsync(Options(One));
-        await using var foreign = await TestMember.StartAsync(Options(new(3), cluster: 8));
-        await using var two = await TestMember.StartAsync(Options(Two));
+        await using var one = await TestPeer.StartAsync(Options(One));
+        await using var foreign = await TestPeer.StartAsync(Options(new(3), cluster: 8));
+        await using var two = await TestPeer.StartAsync(Options(Two));
         one.SetPeers((Two, [two.Url]), (new(3), [two.Url]), (new(4), ["http://127.0.0.1:1"]));
         foreign.SetPeers(two);
 
@@ -164,15 +164,15 @@ public sealed class RequestTests
         Assert.NotEmpty((await HashAsync(one, new(5))).Error);
         Assert.Contains("belongs to cluster 7", (await HashAsync(foreign, Two)).Error, StringComparison.Ordinal);
 
-        static Task<(StateHashResponse? Response, string Error)> HashAsync(TestMember by, MemberId of) =>
+        static Task<(StateHashResponse? Response, string Error)> HashAsync(TestPeer by, MemberId of) =>
             by.Transport.StateHashAsync(of, new() { Revision = 5 }, TimeSpan.FromSeconds(30), Stop);
     }
 
     [Fact]
     public async Task A_timeout_cancels_the_computation_of_the_state_hash()
     {
-        await using var one = await TestMember.StartAsync(Options(One));
-        await using var two = await TestMember.StartAsync(Options(Two));
+        await using var one = await TestPeer.StartAsync(Options(One));
+        await using var two = await TestPeer.StartAsync(Options(Two));
         one.SetPeers(two);
         var canceled = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         two.Inbox.OnStateHash = cancellation =>

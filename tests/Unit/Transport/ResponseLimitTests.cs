@@ -18,8 +18,8 @@ public sealed class ResponseLimitTests
     [Fact]
     public async Task Replaces_a_response_that_is_too_large_and_delivers_the_others()
     {
-        await using var one = await TestMember.StartAsync(Options(One) with { ReceivedFrameBytesMax = 200_000, FrameBytesMax = 10_000 });
-        await using var two = await TestMember.StartAsync(Options(Two) with { ReceivedFrameBytesMax = 200_000, FrameBytesMax = 10_000 });
+        await using var one = await TestPeer.StartAsync(Options(One) with { ReceivedFrameBytesMax = 200_000, FrameBytesMax = 10_000 });
+        await using var two = await TestPeer.StartAsync(Options(Two) with { ReceivedFrameBytesMax = 200_000, FrameBytesMax = 10_000 });
         one.SetPeers(two);
         var first = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         two.Inbox.OnForward = async request =>
@@ -51,7 +51,7 @@ public sealed class ResponseLimitTests
     {
         const int Rounds = 20;
         const int Requests = 1000; // the responses to two thirds of them are too large
-        await using var two = await TestMember.StartAsync(
+        await using var two = await TestPeer.StartAsync(
             Options(Two) with { ReceivedFrameBytesMax = 200_000, FrameBytesMax = 10_000, UnsentResponseBytesMax = 300_000 });
         var (small, large) = (Response(0), Response(299_000));
         two.Inbox.OnForward = async request =>
@@ -77,7 +77,7 @@ public sealed class ResponseLimitTests
     {
         const int Requests = 1000;
         const int ResponseBytes = 50_000;
-        await using var two = await TestMember.StartAsync(Options(Two) with { UnsentResponseBytesMax = 100_000 });
+        await using var two = await TestPeer.StartAsync(Options(Two) with { UnsentResponseBytesMax = 100_000 });
         var executed = 0;
         two.Inbox.OnForward = _ =>
         {
@@ -101,7 +101,7 @@ public sealed class ResponseLimitTests
     [Fact]
     public async Task Closes_the_connection_of_a_member_that_does_not_read_responses()
     {
-        await using var two = await TestMember.StartAsync(Options(Two) with { UnsentResponsesMax = 50 });
+        await using var two = await TestPeer.StartAsync(Options(Two) with { UnsentResponsesMax = 50 });
         two.Inbox.OnForward = static _ => Task.FromResult(Response(500_000));
         using var connection = await RawConnection.OpenAcceptedAsync(two);
         await connection.SendAsync(RequestFrame(200));

@@ -11,8 +11,8 @@ namespace Raft.Transport.Tests;
 
 public sealed class SnapshotTests : IAsyncLifetime
 {
-    private TestMember _one = null!;
-    private TestMember _two = null!;
+    private TestPeer _one = null!;
+    private TestPeer _two = null!;
 
     private static CancellationToken Stop => TestContext.Current.CancellationToken;
 
@@ -22,8 +22,8 @@ public sealed class SnapshotTests : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        _one = await TestMember.StartAsync(Options(One) with { SnapshotChunkBytes = 1000 });
-        _two = await TestMember.StartAsync(Options(Two));
+        _one = await TestPeer.StartAsync(Options(One) with { SnapshotChunkBytes = 1000 });
+        _two = await TestPeer.StartAsync(Options(Two));
         _one.SetPeers(_two);
     }
 

@@ -18,8 +18,8 @@ public sealed class TlsTests
     [Fact]
     public async Task Members_with_certificates_from_the_same_CA_connect()
     {
-        await using var one = await TestMember.StartAsync(Options(One) with { ClientTls = () => Tls(Issue(Authority)) });
-        await using var two = await TestMember.StartAsync(Options(Two), useTls: ListenTls);
+        await using var one = await TestPeer.StartAsync(Options(One) with { ClientTls = () => Tls(Issue(Authority)) });
+        await using var two = await TestPeer.StartAsync(Options(Two), useTls: ListenTls);
         one.SetPeers((Two, [$"https://localhost:{two.Port}"]));
         await one.UntilConnectedAsync(Two);
         one.Transport.Send([Heartbeat(5)]);
@@ -30,8 +30,8 @@ public sealed class TlsTests
     public async Task Reconnects_with_the_renewed_certificate_after_a_rejection()
     {
         var authority = OtherAuthority;
-        await using var one = await TestMember.StartAsync(Options(One) with { ClientTls = () => Tls(Issue(authority)) });
-        await using var two = await TestMember.StartAsync(Options(Two), useTls: ListenTls);
+        await using var one = await TestPeer.StartAsync(Options(One) with { ClientTls = () => Tls(Issue(authority)) });
+        await using var two = await TestPeer.StartAsync(Options(Two), useTls: ListenTls);
         one.SetPeers((Two, [$"https://localhost:{two.Port}"]));
         await one.Log.UntilContainsAsync("No connection to peer 2222");
         Assert.False(one.Transport.IsConnected(Two));
@@ -42,8 +42,8 @@ public sealed class TlsTests
     [Fact]
     public async Task Reports_the_URL_of_a_member_without_TLS()
     {
-        await using var one = await TestMember.StartAsync(Options(One) with { ClientTls = () => Tls(Issue(Authority)) });
-        await using var two = await TestMember.StartAsync(Options(Two));
+        await using var one = await TestPeer.StartAsync(Options(One) with { ClientTls = () => Tls(Issue(Authority)) });
+        await using var two = await TestPeer.StartAsync(Options(Two));
         one.SetPeers((Two, [$"https://localhost:{two.Port}"]));
         await one.Log.UntilContainsAsync($"No connection to peer 2222 for messages: https://localhost:{two.Port}");
     }

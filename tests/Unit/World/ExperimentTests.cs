@@ -67,9 +67,9 @@ public sealed class ExperimentTests
     [Theory]
     [MemberData(nameof(All))]
     public void Each_experiment_refers_to_an_existing_method(
-        string id) => Assert.True(SourceFile.Declares(Experiment.Find(id).Code), Experiment.Find(id).Code);
+        string id) => Assert.True(ConsensusSource.Declares(Experiment.Find(id).Code), Experiment.Find(id).Code);
 
     [Fact]
     public void Each_rule_refers_to_an_existing_method(
-        ) => Assert.All(BrokenRules.All, static rule => Assert.True(SourceFile.Declares(rule.Code), rule.Code));
+        ) => Assert.All(BrokenRules.All, static rule => Assert.True(ConsensusSource.Declares(rule.Code), rule.Code));
 }

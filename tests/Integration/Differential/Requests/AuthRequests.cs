@@ -17,7 +17,7 @@ internal sealed class AuthRequests(RandomChoices random, KvRequests keys)
     private static readonly string[] Roles = ["readers", "writers", "all"];
 
     /// <summary>Enables authentication, with two users that have permissions.</summary>
-    public IEnumerable<Call> Setup() =>
+    public IEnumerable<CallStep> Setup() =>
     [
         new(new AuthUserAddRequest { Name = Root, Password = Root }),
         new(new AuthRoleAddRequest { Name = Root }),
@@ -35,8 +35,8 @@ internal sealed class AuthRequests(RandomChoices random, KvRequests keys)
     ];
 
     /// <summary>Requests the tokens of all users. Before authentication is enabled, these requests are rejected.</summary>
-    public static IEnumerable<Call> Login() =>
-        new[] { Root, Users[0], Users[1] }.Select(user => new Call(CreateLogin(user)));
+    public static IEnumerable<CallStep> Login() =>
+        new[] { Root, Users[0], Users[1] }.Select(user => new CallStep(CreateLogin(user)));
 
     /// <summary>Creates a login request with the user's initial password.</summary>
     public static AuthenticateRequest CreateLogin(string user) => new() { Name = user, Password = user };

@@ -15,7 +15,7 @@ internal sealed class CoordinationRequests(RandomChoices random)
 
     private static readonly long[] Leases = [1001, 1002];
 
-    public IEnumerable<Call> Any() => random.Weighted<IEnumerable<Call>>(
+    public IEnumerable<CallStep> Any() => random.Weighted<IEnumerable<CallStep>>(
         (2, () => [new(new LeaseGrantRequest { ID = random.Pick(Leases), TTL = 3000 })]),
         (4, () => [new(Lock(Lease()))]),
         (2, () => [new(new UnlockRequest { Key = Key("lock", Lease()) })]),
@@ -32,7 +32,7 @@ internal sealed class CoordinationRequests(RandomChoices random)
     private CampaignRequest Campaign(long lease) =>
         new() { Name = KvRequests.Bytes($"election-{lease}"), Lease = lease, Value = KvRequests.Bytes(random.Pick("", "one", "two")) };
 
-    private Call[] CampaignAndProclaim()
+    private CallStep[] CampaignAndProclaim()
     {
         var lease = Lease();
         return

@@ -14,7 +14,7 @@ internal static class SequenceGenerator
     private const int StepsMin = 30;
     private const int StepsMax = 60;
 
-    public static IReadOnlyList<Step> Generate(int seed, Feature allowed)
+    public static IReadOnlyList<SequenceStep> Generate(int seed, Feature allowed)
     {
         var random = new RandomChoices(seed);
         bool Takes(Feature feature, int percent) => random.Percent(percent) && allowed.HasFlag(feature);
@@ -24,7 +24,7 @@ internal static class SequenceGenerator
             (Takes(Feature.Leases, 45), Takes(Feature.Watches, 45) && !hasAlarms, Takes(Feature.Auth, 30) && !hasAlarms);
 
         var hasCoordination = Takes(Feature.Coordination, 20) && !hasAlarms && !hasAuth;
-        var leases = new LeaseRequests(random);
+        var leases = new RandomLeaseRequests(random);
         // etcd checks alarms only at the top level of a transaction (see docs/reference/compatibility.md).
         var kv = new KvRequests(
             random, nestedMax: hasAlarms || hasAuth ? 0 : 2, checksPermissions: hasAuth, hasLeases ? leases.Id : () => 7);
@@ -33,30 +33,30 @@ internal static class SequenceGenerator
         var auth = new AuthRequests(random, kv);
         var coordination = new CoordinationRequests(random);
 
-        var steps = new List<Step>();
+        var steps = new List<SequenceStep>();
         if (hasAuth && random.Percent(80)) steps.AddRange(auth.Setup());
         var length = steps.Count + random.Between(StepsMin, StepsMax);
         while (steps.Count < length)
         {
             var user = hasAuth ? auth.Caller() : null;
-            steps.AddRange(random.Weighted<IEnumerable<Step>>(
+            steps.AddRange(random.Weighted<IEnumerable<SequenceStep>>(
                 (30, () => By(user, kv.Any())),
-                (15, () => [new Call(kv.Write(), user)]),
+                (15, () => [new CallStep(kv.Write(), user)]),
                 (hasMaintenance ? 8 : 0, () => By(user, maintenance.Any())),
                 (hasAlarms ? 6 : 0, () => By(user, maintenance.Alarm())),
                 (hasLeases ? 15 : 0, () => leases.Any().SelectMany(call => By(user, call.Request))),
                 (hasCoordination ? 12 : 0, coordination.Any),
                 (hasWatches ? 15 : 0, () => [watches.Any(user)]),
-                (hasAuth ? 12 : 0, () => [new Call(auth.Any(), user)]),
+                (hasAuth ? 12 : 0, () => [new CallStep(auth.Any(), user)]),
                 (hasAuth ? 2 : 0, AuthRequests.Login)));
         }
 
         return steps;
 
         // Root sends the requests for which etcd does not check permissions (see docs/reference/compatibility.md).
-        IEnumerable<Step> By(string? user, IMessage request) =>
+        IEnumerable<SequenceStep> By(string? user, IMessage request) =>
             hasAuth && request is (AlarmRequest or CompactionRequest or LeaseGrantRequest or LeaseRevokeRequest)
-            ? [new Call(AuthRequests.CreateLogin(AuthRequests.Root)), new Call(request, AuthRequests.Root)]
-            : [new Call(request, user)];
+            ? [new CallStep(AuthRequests.CreateLogin(AuthRequests.Root)), new CallStep(request, AuthRequests.Root)]
+            : [new CallStep(request, user)];
     }
 }

@@ -17,7 +17,7 @@ internal static class LearnerScenario
 
         foreach (var request in RpcTable.EmptyRequests().Append(new LeaseKeepAliveRequest { ID = 7 }).Concat(FurtherRequests()))
         {
-            var call = new Call(request);
+            var call = new CallStep(request);
             report.Compare(
                 call.ToString(), (await etcd.CallAsync(call, now: 1)).ToString(), (await raft.CallAsync(call, now: 1)).ToString());
         }

@@ -21,7 +21,7 @@ internal sealed class ComparedServer : IAsyncDisposable
     private readonly CallInvoker _invoker;
     private readonly Normalizer _normalizer = new();
     private readonly Dictionary<string, string> _tokens = [];
-    private readonly WatchStream?[] _streams = new WatchStream?[WatchStep.StreamCount];
+    private readonly WatchRecorder?[] _streams = new WatchRecorder?[WatchStep.StreamCount];
     private bool _isDisposed;
 
     private ComparedServer(string name, LocalCluster cluster)
@@ -66,7 +66,7 @@ internal sealed class ComparedServer : IAsyncDisposable
 
     /// <summary>Sends a request and returns the normalized result.</summary>
     /// <exception cref="ServerExitedException">The server has exited.</exception>
-    public async Task<RpcResult> CallAsync(Call call, long now)
+    public async Task<RpcResult> CallAsync(CallStep call, long now)
     {
         try
         {
@@ -92,7 +92,7 @@ internal sealed class ComparedServer : IAsyncDisposable
     /// </returns>
     public async Task<RpcResult> WatchAsync(WatchStep step, long now)
     {
-        var stream = _streams[step.Stream] ??= new WatchStream(new Watch.WatchClient(_invoker), MetadataOf(step.User), _normalizer);
+        var stream = _streams[step.Stream] ??= new WatchRecorder(new Watch.WatchClient(_invoker), MetadataOf(step.User), _normalizer);
         var request = _normalizer.Resolve(step.Request, now);
         var result = request.RequestUnionCase switch
         {
@@ -161,7 +161,7 @@ internal sealed class ComparedServer : IAsyncDisposable
         _ => [],
     };
 
-    private async Task ThrowIfExitedAsync(StatusCode code, Step step)
+    private async Task ThrowIfExitedAsync(StatusCode code, SequenceStep step)
     {
         if (code is not (StatusCode.Unavailable or StatusCode.Internal or StatusCode.Cancelled or StatusCode.Unknown)) return;
         // The connection drops shortly before the process is reported as exited, so wait briefly.

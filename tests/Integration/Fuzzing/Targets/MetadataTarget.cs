@@ -38,7 +38,7 @@ internal sealed class MetadataTarget : IFuzzTarget
 
     public string Run(byte[] input)
     {
-        var call = new Call(Methods[input.Length > 0 ? input[0] % Methods.Length : 0]);
+        var call = new FakeCallContext(Methods[input.Length > 0 ? input[0] % Methods.Length : 0]);
         var headers = call.GetHttpContext().Request.Headers;
         foreach (var line in Encoding.Latin1.GetString(input.AsSpan(Math.Min(1, input.Length))).Split('\n', LinesMax))
         {

@@ -93,7 +93,7 @@ internal sealed class PeerTarget : IFuzzTarget
         var content = input[Math.Min(1, input.Length)..];
         byte[] sent = (mode & AllData) != 0 ? content : [.. PeerConnection.Preface, .. EncodeLength(content), .. content];
         var consensus = new TestConsensus((mode & ~AllData) % 3);
-        var inbox = new Inbox(new NoSnapshots(), consensus.Receive);
+        var inbox = new CallbackInbox(new NoSnapshots(), consensus.Receive);
         using var endpoint = new PeerEndpoint();
         var transport = new PeerTransport(Options, inbox, NullLogger<PeerTransport>.Instance);
         endpoint.Serve(Options, inbox, transport);

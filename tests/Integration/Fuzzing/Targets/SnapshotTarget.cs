@@ -57,13 +57,13 @@ internal sealed class SnapshotTarget : IFuzzTarget
         if (input.Length == 0 || WireField.TryParse(input.AsSpan(1)) is not { } fields)
             return "rejected (not a message)";
         using var directory = new StagingDirectory();
-        var inbox = new Inbox(directory, _ => throw new FuzzFindingException("a part of a snapshot was delivered as a message"));
+        var inbox = new CallbackInbox(directory, _ => throw new FuzzFindingException("a part of a snapshot was delivered as a message"));
         var outcome = Receive(fields, correctsChecksums: input[0] % 2 == 1, inbox);
         directory.AssertEmpty();
         return outcome;
     }
 
-    private static string Receive(IEnumerable<WireField> fields, bool correctsChecksums, Inbox inbox)
+    private static string Receive(IEnumerable<WireField> fields, bool correctsChecksums, CallbackInbox inbox)
     {
         var completed = 0;
         using var receiver = new IncomingSnapshots(new(2), Options, inbox, NullLogger.Instance);

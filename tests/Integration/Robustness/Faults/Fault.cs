@@ -17,10 +17,10 @@ internal sealed record Fault(string Name, Func<FaultContext, Task> Inject, Func<
 /// <summary>The cluster and the member that a fault affects.</summary>
 /// <param name="Cluster">The cluster.</param>
 /// <param name="Strength">The intensity from 0 to 99, which each fault interprets differently.</param>
-internal sealed record FaultContext(TestCluster Cluster, Member Target, int Strength)
+internal sealed record FaultContext(TestbedCluster Cluster, TestbedMember Target, int Strength)
 {
     /// <summary>All members except the target.</summary>
-    public IEnumerable<Member> Others => Cluster.Members.Where(member => member != Target);
+    public IEnumerable<TestbedMember> Others => Cluster.Members.Where(member => member != Target);
 }
 
 /// <summary>A scheduled fault. All its parameters are derived from the seed.</summary>

@@ -3,7 +3,6 @@
 using Grpc.Core;
 using Raft.Protocol.Etcd;
 using Raft.Robustness.Tests.Testbed;
-using Member = Raft.Robustness.Tests.Testbed.Member;
 
 namespace Raft.Robustness.Tests.Faults;
 
@@ -45,7 +44,7 @@ internal static class FaultCatalogue
         new("compaction", CompactAsync, CompactAsync),
     ];
 
-    private static Task RestartAsync(IEnumerable<Member> members)
+    private static Task RestartAsync(IEnumerable<TestbedMember> members)
     {
         foreach (var member in members.Where(member => !member.IsRunning))
             member.Restart();
@@ -131,14 +130,14 @@ internal static class FaultCatalogue
 
     private static async Task MoveLeaderAsync(FaultContext context)
     {
-        if (await context.Cluster.FindLeaderAsync() is not { } leader || await TestCluster.StatusAsync(leader) is not { } status)
+        if (await context.Cluster.FindLeaderAsync() is not { } leader || await TestbedCluster.StatusAsync(leader) is not { } status)
             return;
         foreach (var other in context.Cluster.Members.Where(member => member != leader))
         {
-            if (await TestCluster.StatusAsync(other) is not { IsLearner: false } known || known.Leader != status.Header.MemberId)
+            if (await TestbedCluster.StatusAsync(other) is not { IsLearner: false } known || known.Leader != status.Header.MemberId)
                 continue;
             await leader.Maintenance.MoveLeaderAsync(
-                new MoveLeaderRequest { TargetID = known.Header.MemberId }, deadline: TestCluster.Deadline(5));
+                new MoveLeaderRequest { TargetID = known.Header.MemberId }, deadline: TestbedCluster.Deadline(5));
             return;
         }
     }
@@ -147,8 +146,8 @@ internal static class FaultCatalogue
     {
         try
         {
-            var revision = (await TestCluster.StatusAsync(member))?.Header.Revision ?? 0;
-            await member.KeyValue.CompactAsync(new CompactionRequest { Revision = revision }, deadline: TestCluster.Deadline(2));
+            var revision = (await TestbedCluster.StatusAsync(member))?.Header.Revision ?? 0;
+            await member.KeyValue.CompactAsync(new CompactionRequest { Revision = revision }, deadline: TestbedCluster.Deadline(2));
         }
         catch (RpcException error) when (error.StatusCode == StatusCode.OutOfRange)
         {

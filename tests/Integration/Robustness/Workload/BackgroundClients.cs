@@ -4,7 +4,6 @@ using System.Diagnostics;
 using Raft.Linearizability;
 using Raft.Robustness.Tests.Checks;
 using Raft.Robustness.Tests.Testbed;
-using Member = Raft.Robustness.Tests.Testbed.Member;
 
 namespace Raft.Robustness.Tests.Workload;
 
@@ -17,7 +16,7 @@ internal sealed class BackgroundClients : IAsyncDisposable
     private const int Watchers = 4;
     private const int LeaseHolders = 3;
 
-    private readonly LeaseChecker _leases;
+    private readonly LeaseHistoryChecker _leases;
     private readonly List<WatchRecord> _records;
     private readonly List<RecordingWatcher> _watchers;
     private readonly List<LeaseHolder> _leaseHolders;
@@ -25,9 +24,9 @@ internal sealed class BackgroundClients : IAsyncDisposable
     private readonly CancellationTokenSource _stopping = new();
 
     /// <summary>Starts the watchers, which receive all changes after the first revision.</summary>
-    public BackgroundClients(int seed, IReadOnlyList<Member> members, long firstRevision, Stopwatch clock, Action<string> reportViolation)
+    public BackgroundClients(int seed, IReadOnlyList<TestbedMember> members, long firstRevision, Stopwatch clock, Action<string> reportViolation)
     {
-        _leases = new LeaseChecker(reportViolation);
+        _leases = new LeaseHistoryChecker(reportViolation);
         _records = [.. Enumerable.Range(0, Watchers).Select(number => new WatchRecord($"watcher {number}", firstRevision + 1))];
         _watchers = [.. _records
             .Select((record, number) => new RecordingWatcher(number, seed + number, members, record, _leases, clock, reportViolation))];
@@ -65,10 +64,10 @@ internal sealed class BackgroundClients : IAsyncDisposable
     public (string? Violation, IReadOnlyList<Operation> LeaseOperations) Check(
         IReadOnlyList<Operation> history, long firstRevision, long lastRevision)
     {
-        var checker = new WatchChecker(_records, firstRevision, lastRevision);
+        var checker = new WatchHistoryChecker(_records, firstRevision, lastRevision);
         Events = checker.Events.Keys.Sum(revision => _records.Sum(record => record.At(revision).Count));
         var violation = checker.Check(history, _leases)
-            ?? LeaseChecker.FindRemainingKey(checker.Events.Values.SelectMany(events => events));
+            ?? LeaseHistoryChecker.FindRemainingKey(checker.Events.Values.SelectMany(events => events));
         return (violation, [.. checker.GetLeaseOperations(history)]);
     }
 

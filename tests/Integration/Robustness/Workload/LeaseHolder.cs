@@ -5,7 +5,7 @@ using Google.Protobuf;
 using Grpc.Core;
 using Raft.Protocol.Etcd;
 using Raft.Robustness.Tests.Checks;
-using Member = Raft.Robustness.Tests.Testbed.Member;
+using Raft.Robustness.Tests.Testbed;
 
 namespace Raft.Robustness.Tests.Workload;
 
@@ -19,16 +19,16 @@ internal sealed class LeaseHolder : IDisposable
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(1.5);
     private static readonly TimeSpan PauseAfterFailure = TimeSpan.FromMilliseconds(150);
 
-    private readonly Connections _connections;
+    private readonly FailoverConnections _connections;
     private readonly Random _random;
-    private readonly LeaseChecker _leases;
+    private readonly LeaseHistoryChecker _leases;
     private readonly Stopwatch _clock;
     private readonly Action<string> _reportViolation;
 
     public LeaseHolder(
-        int number, int seed, IReadOnlyList<Member> members, LeaseChecker leases, Stopwatch clock, Action<string> reportViolation)
+        int number, int seed, IReadOnlyList<TestbedMember> members, LeaseHistoryChecker leases, Stopwatch clock, Action<string> reportViolation)
     {
-        _connections = new Connections(members, number, isPinned: false);
+        _connections = new FailoverConnections(members, number, isPinned: false);
         (_random, _leases, _clock, _reportViolation) = (new Random(seed), leases, clock, reportViolation);
     }
 
@@ -63,7 +63,7 @@ internal sealed class LeaseHolder : IDisposable
 
     private Task<bool> PutAsync(long lease, int number)
     {
-        var (key, value) = (LeaseChecker.KeyOf(lease, number), $"{_random.Next()}");
+        var (key, value) = (LeaseHistoryChecker.KeyOf(lease, number), $"{_random.Next()}");
         _leases.OnPut(lease, key, value);
         var put = new PutRequest { Key = ByteString.CopyFromUtf8(key), Value = ByteString.CopyFromUtf8(value), Lease = lease };
         return TryAsync(async _ => await _connections.KeyValue.PutAsync(put, Options()));
@@ -105,8 +105,8 @@ internal sealed class LeaseHolder : IDisposable
     private async Task<RangeResponse> FindAsync(long lease) => await _connections.KeyValue.RangeAsync(
         new RangeRequest
         {
-            Key = ByteString.CopyFromUtf8($"{LeaseChecker.Prefix}{lease}/"),
-            RangeEnd = ByteString.CopyFromUtf8($"{LeaseChecker.Prefix}{lease}0"),
+            Key = ByteString.CopyFromUtf8($"{LeaseHistoryChecker.Prefix}{lease}/"),
+            RangeEnd = ByteString.CopyFromUtf8($"{LeaseHistoryChecker.Prefix}{lease}0"),
         },
         Options());
 

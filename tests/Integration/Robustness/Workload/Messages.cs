@@ -14,21 +14,21 @@ namespace Raft.Robustness.Tests.Workload;
 internal static class Messages
 {
     /// <summary>Whether a request can change anything.</summary>
-    public static bool MayWrite(Request request) => request.Then.Concat(request.Else).Any(step => step is not Step.Get);
+    public static bool MayWrite(Request request) => request.Then.Concat(request.Else).Any(step => step is not KeyStep.Get);
 
     public static async Task<Response> SendAsync(KV.KVClient kv, Request request, CallOptions options)
     {
         switch (request)
         {
-            case { If.IsEmpty: true, Then: [Step.Get get], IsSerializable: var isSerializable }:
+            case { If.IsEmpty: true, Then: [KeyStep.Get get], IsSerializable: var isSerializable }:
                 var range = Get(get);
                 range.Serializable = isSerializable;
                 var found = await kv.RangeAsync(range, options);
                 return new Response(true, found.Header.Revision, [Result(found)]);
-            case { If.IsEmpty: true, Then: [Step.Put put] }:
+            case { If.IsEmpty: true, Then: [KeyStep.Put put] }:
                 var written = await kv.PutAsync(Put(put), options);
                 return new Response(true, written.Header.Revision, [Result(written)]);
-            case { If.IsEmpty: true, Then: [Step.Delete delete] }:
+            case { If.IsEmpty: true, Then: [KeyStep.Delete delete] }:
                 var deleted = await kv.DeleteRangeAsync(Delete(delete), options);
                 return new Response(true, deleted.Header.Revision, [Result(deleted)]);
             default:
@@ -43,31 +43,31 @@ internal static class Messages
         }
     }
 
-    private static RangeRequest Get(Step.Get step) => new() { Key = Bytes(step.Key) };
+    private static RangeRequest Get(KeyStep.Get step) => new() { Key = Bytes(step.Key) };
 
-    private static PutRequest Put(Step.Put step) => new() { Key = Bytes(step.Key), Value = Bytes(step.Value), PrevKv = true };
+    private static PutRequest Put(KeyStep.Put step) => new() { Key = Bytes(step.Key), Value = Bytes(step.Value), PrevKv = true };
 
-    private static DeleteRangeRequest Delete(Step.Delete step) => new() { Key = Bytes(step.Key), PrevKv = true };
+    private static DeleteRangeRequest Delete(KeyStep.Delete step) => new() { Key = Bytes(step.Key), PrevKv = true };
 
-    private static RequestOp Operation(Step step) => step switch
+    private static RequestOp Operation(KeyStep step) => step switch
     {
-        Step.Get get => new RequestOp { RequestRange = Get(get) },
-        Step.Put put => new RequestOp { RequestPut = Put(put) },
-        Step.Delete delete => new RequestOp { RequestDeleteRange = Delete(delete) },
+        KeyStep.Get get => new RequestOp { RequestRange = Get(get) },
+        KeyStep.Put put => new RequestOp { RequestPut = Put(put) },
+        KeyStep.Delete delete => new RequestOp { RequestDeleteRange = Delete(delete) },
         _ => throw new ArgumentException($"unknown step: {step}", nameof(step)),
     };
 
-    private static Compare Compare(Comparison comparison) => comparison switch
+    private static Compare Compare(KeyCondition comparison) => comparison switch
     {
-        Comparison.Value value => new Compare
+        KeyCondition.Value value => new Compare
         {
             Key = Bytes(comparison.Key),
             Target = Protocol.Etcd.Compare.Types.CompareTarget.Value,
             Value = Bytes(value.Expected),
         },
-        Comparison.ModRevision mod =>
+        KeyCondition.ModRevision mod =>
             new Compare { Key = Bytes(comparison.Key), Target = Protocol.Etcd.Compare.Types.CompareTarget.Mod, ModRevision = mod.Expected },
-        Comparison.Version version => new Compare
+        KeyCondition.Version version => new Compare
         {
             Key = Bytes(comparison.Key),
             Target = Protocol.Etcd.Compare.Types.CompareTarget.Version,

@@ -2,7 +2,7 @@
 
 using System.Diagnostics;
 using Raft.Linearizability;
-using Member = Raft.Robustness.Tests.Testbed.Member;
+using Raft.Robustness.Tests.Testbed;
 
 namespace Raft.Robustness.Tests.Workload;
 
@@ -20,7 +20,7 @@ internal sealed class RecordingClient : IDisposable
     private readonly Stopwatch _clock;
     private readonly Random _random;
     private readonly RequestMix _mix;
-    private readonly Connections _connections;
+    private readonly FailoverConnections _connections;
     private readonly IRequestSender _sender;
     private long _lastResponse;
 
@@ -31,7 +31,7 @@ internal sealed class RecordingClient : IDisposable
     /// <param name="clock">The history clock, in microseconds.</param>
     /// <param name="reportViolation">Called if a repeated request returns a different response.</param>
     public RecordingClient(
-        int number, int seed, IReadOnlyList<Member> members, History history, Stopwatch clock, Action<string> reportViolation)
+        int number, int seed, IReadOnlyList<TestbedMember> members, History history, Stopwatch clock, Action<string> reportViolation)
     {
         _number = number;
         _history = history;
@@ -39,14 +39,14 @@ internal sealed class RecordingClient : IDisposable
         _random = new Random(seed);
         _mix = new RequestMix(number, _random);
         PinnedTo = number < members.Count ? members[number] : null;
-        _connections = new Connections(members, number, PinnedTo is not null);
+        _connections = new FailoverConnections(members, number, PinnedTo is not null);
         _sender = PinnedTo is not null || number % members.Count == 0
             ? new SingleAttemptSender(_connections)
             : new SessionRequestSender(_connections, _random, reportViolation);
     }
 
     /// <summary>The member to which this client is pinned, or null if the client is not pinned.</summary>
-    public Member? PinnedTo { get; }
+    public TestbedMember? PinnedTo { get; }
 
     /// <summary>The time of the last linearizable response, on the history clock.</summary>
     public long LastResponse => Volatile.Read(ref _lastResponse);

@@ -5,7 +5,7 @@ using Google.Protobuf;
 using Grpc.Core;
 using Raft.Protocol.Etcd;
 using Raft.Robustness.Tests.Checks;
-using Member = Raft.Robustness.Tests.Testbed.Member;
+using Raft.Robustness.Tests.Testbed;
 
 namespace Raft.Robustness.Tests.Workload;
 
@@ -19,19 +19,19 @@ internal sealed class RecordingWatcher : IDisposable
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
     private static readonly ByteString All = ByteString.CopyFrom(0);
 
-    private readonly Connections _connections;
+    private readonly FailoverConnections _connections;
     private readonly Random _random;
     private readonly WatchRecord _record;
-    private readonly LeaseChecker _leases;
+    private readonly LeaseHistoryChecker _leases;
     private readonly Stopwatch _clock;
     private readonly Action<string> _reportViolation;
     private readonly bool _requestsPrevious;
 
     public RecordingWatcher(
-        int number, int seed, IReadOnlyList<Member> members, WatchRecord record, LeaseChecker leases, Stopwatch clock,
+        int number, int seed, IReadOnlyList<TestbedMember> members, WatchRecord record, LeaseHistoryChecker leases, Stopwatch clock,
         Action<string> reportViolation)
     {
-        _connections = new Connections(members, number, isPinned: false);
+        _connections = new FailoverConnections(members, number, isPinned: false);
         (_random, _record, _leases, _clock, _reportViolation) = (new Random(seed), record, leases, clock, reportViolation);
         _requestsPrevious = number % 2 == 0;
     }

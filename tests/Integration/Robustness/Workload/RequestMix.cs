@@ -28,11 +28,11 @@ internal sealed class RequestMix(int client, Random random)
             < 82 => Request.CompareAndSwap(key, _seen.GetValueOrDefault(key).ModRevision ?? 0, value),
             < 90 => Request.CompareAndSwap(key, _seen.GetValueOrDefault(key).Value, value),
             < 95 =>
-                new Request([], [new Step.Put(Key(generation, number & ~1), value), new Step.Put(Key(generation, number | 1), value)], []),
+                new Request([], [new KeyStep.Put(Key(generation, number & ~1), value), new KeyStep.Put(Key(generation, number | 1), value)], []),
             _ => new Request(
-                [new Comparison.Version(key, 0)],
-                [new Step.Put(key, value), new Step.Get(Key(generation, number ^ 1))],
-                [new Step.Get(key), new Step.Delete(Key(generation, number ^ 1))]),
+                [new KeyCondition.Version(key, 0)],
+                [new KeyStep.Put(key, value), new KeyStep.Get(Key(generation, number ^ 1))],
+                [new KeyStep.Get(key), new KeyStep.Delete(Key(generation, number ^ 1))]),
         };
     }
 
@@ -41,7 +41,7 @@ internal sealed class RequestMix(int client, Random random)
     {
         foreach (var (step, result) in request.Branch(response.Succeeded).Zip(response.Results))
         {
-            if (step is Step.Get && result.Seen is { } seen)
+            if (step is KeyStep.Get && result.Seen is { } seen)
                 _seen[step.Key] = seen;
         }
         if (_seen.Count > 1000)

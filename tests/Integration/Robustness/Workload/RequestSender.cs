@@ -16,7 +16,7 @@ internal interface IRequestSender
 internal readonly record struct Outcome(Response? Response, bool IsWithoutEffect = false);
 
 /// <summary>Sends each request once, like an etcd client. If a request fails, its outcome may remain unknown.</summary>
-internal sealed class SingleAttemptSender(Connections connections) : IRequestSender
+internal sealed class SingleAttemptSender(FailoverConnections connections) : IRequestSender
 {
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(1.5);
 
@@ -30,7 +30,7 @@ internal sealed class SingleAttemptSender(Connections connections) : IRequestSen
         catch (RpcException failure)
         {
             connections.SwitchMember();
-            return new Outcome(null, !Messages.MayWrite(request) || Connections.IsWithoutEffect(failure));
+            return new Outcome(null, !Messages.MayWrite(request) || FailoverConnections.IsWithoutEffect(failure));
         }
     }
 }

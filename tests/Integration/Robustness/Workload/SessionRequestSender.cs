@@ -12,7 +12,7 @@ namespace Raft.Robustness.Tests.Workload;
 /// another, until it receives a response. Its short timeout makes attempts overlap. From time to time, it resends a completed request,
 /// which must return the same response.
 /// </summary>
-internal sealed class SessionRequestSender(Connections connections, Random random, Action<string> reportViolation) : IRequestSender
+internal sealed class SessionRequestSender(FailoverConnections connections, Random random, Action<string> reportViolation) : IRequestSender
 {
     private const int AttemptsAfterStop = 10;
     private const int TimeToLiveMs = 60_000;
@@ -43,7 +43,7 @@ internal sealed class SessionRequestSender(Connections connections, Random rando
             }
             catch (RpcException failure)
             {
-                isWithoutEffect &= Connections.IsWithoutEffect(failure);
+                isWithoutEffect &= FailoverConnections.IsWithoutEffect(failure);
                 if (failure.StatusCode is StatusCode.NotFound)
                     _session = 0;
                 if (failure.StatusCode

@@ -10,7 +10,7 @@ public sealed partial class LinkTests
     [Fact]
     public void Links_point_to_existing_files_and_headings()
     {
-        var documents = Repository.Files(".", "*.md")
+        var documents = SourceTree.Files(".", "*.md")
             .ToDictionary(file => file.FullName, file => WithoutCode(File.ReadAllLines(file.FullName)));
         var broken =
             from document in documents
@@ -18,7 +18,7 @@ public sealed partial class LinkTests
             from Match link in Link().Matches(line.text)
             let target = link.Groups["target"].Value
             where !IsExternal(target) && !Exists(document.Key, target, documents)
-            select $"{Repository.PathOf(new FileInfo(document.Key))}:{line.number}: {target}";
+            select $"{SourceTree.PathOf(new FileInfo(document.Key))}:{line.number}: {target}";
 
         Assert.Empty(broken);
     }

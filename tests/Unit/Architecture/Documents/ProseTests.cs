@@ -14,11 +14,11 @@ public sealed class ProseTests
     public void Comments_messages_and_documents_use_plain_technical_english()
     {
         var findings =
-            from file in Patterns.SelectMany(pattern => Repository.Files(".", pattern))
+            from file in Patterns.SelectMany(pattern => SourceTree.Files(".", pattern))
             where file.Directory!.Name != "Documents"
             from paragraph in Paragraph.Read(file)
             from phrase in Phrases.Find(paragraph.Text)
-            select $"{Repository.PathOf(file)}:{paragraph.LineAt(phrase.Position)}: '{phrase.Text}': {phrase.Advice}";
+            select $"{SourceTree.PathOf(file)}:{paragraph.LineAt(phrase.Position)}: '{phrase.Text}': {phrase.Advice}";
 
         var found = findings.ToList();
         Assert.True(found.Count == 0, $"{found.Count} unidiomatic phrases:\n{string.Join('\n', found)}");

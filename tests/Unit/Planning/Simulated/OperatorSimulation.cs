@@ -214,7 +214,7 @@ internal sealed class OperatorSimulation
                 joining.Joining = true;
                 var ordinal = Names.PodOrdinal(add.Pod)!.Value;
                 if (Raft.Members.All(member => member.Ordinal != ordinal) && Raft.Members.All(member => !member.IsLearner))
-                    Raft.Members.Add(new Member(NextMemberId(), ordinal));
+                    Raft.Members.Add(new GroupMember(NextMemberId(), ordinal));
                 break;
             case Step.PromoteLearner promote when Raft.HasQuorum:
                 if (Raft.Members.FirstOrDefault(member => member.Id == promote.MemberId) is { } learner)

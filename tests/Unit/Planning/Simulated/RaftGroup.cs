@@ -4,7 +4,7 @@ using Raft.Operator.Planning.Observation;
 
 namespace Raft.Operator.Planning.Tests.Simulated;
 
-internal sealed class Member(MemberId id, int ordinal)
+internal sealed class GroupMember(MemberId id, int ordinal)
 {
     public MemberId Id => id;
     public int Ordinal => ordinal;
@@ -20,7 +20,7 @@ internal sealed class RaftGroup(Random random, Kubernetes kubernetes, ClusterNam
     private readonly Dictionary<MemberId, Disk> _disks = [];
 
     public ClusterId? Id { get; private set; }
-    public List<Member> Members { get; } = [];
+    public List<GroupMember> Members { get; } = [];
 
     /// <summary>The members with a CORRUPT alarm.</summary>
     public HashSet<MemberId> Corrupt { get; } = [];
@@ -29,11 +29,11 @@ internal sealed class RaftGroup(Random random, Kubernetes kubernetes, ClusterNam
     public ulong Term { get; private set; } = 1;
     public int LeadershipChanges { get; private set; }
 
-    public IEnumerable<Member> Voters => Members.Where(member => !member.IsLearner);
+    public IEnumerable<GroupMember> Voters => Members.Where(member => !member.IsLearner);
     public int QuorumSize => Quorum.Size(Voters.Count());
     public bool HasQuorum => Id is not null && Voters.Count(IsRunning) >= QuorumSize;
 
-    public bool IsRunning(Member member) => kubernetes.Pods.TryGetValue(member.Ordinal, out var pod)
+    public bool IsRunning(GroupMember member) => kubernetes.Pods.TryGetValue(member.Ordinal, out var pod)
         && pod.Running && pod.Claim!.Disk.Member == member.Id && pod.Claim.Disk.Cluster == Id;
 
     public void Tick()
@@ -71,7 +71,7 @@ internal sealed class RaftGroup(Random random, Kubernetes kubernetes, ClusterNam
         Assert.True(Id is null, "a second cluster was created");
         Id = cluster;
         disk.Applied = Committed;
-        Members.Add(new Member(member, pod.Ordinal) { IsLearner = false });
+        Members.Add(new GroupMember(member, pod.Ordinal) { IsLearner = false });
     }
 
     public void TransferLeadership(MemberId target)
@@ -109,5 +109,5 @@ internal sealed class RaftGroup(Random random, Kubernetes kubernetes, ClusterNam
         LeadershipChanges++;
     }
 
-    private ulong AppliedIndex(Member member) => kubernetes.Pods[member.Ordinal].Claim!.Disk.Applied;
+    private ulong AppliedIndex(GroupMember member) => kubernetes.Pods[member.Ordinal].Claim!.Disk.Applied;
 }

@@ -23,7 +23,7 @@ internal sealed class SafetyRules(OperatorSimulation simulation)
     }
 
     /// <summary>Whether a member's data is intact and accessible. Only exit code 74 indicates damaged data.</summary>
-    private bool IsIntact(Member member) =>
+    private bool IsIntact(GroupMember member) =>
         !simulation.Raft.Corrupt.Contains(member.Id)
         && simulation.Kubernetes.Claims.TryGetValue(member.Ordinal, out var claim) && claim.Disk.Member == member.Id && claim.Disk.ExitCode != 74
         && !(simulation.Kubernetes.Pods.TryGetValue(member.Ordinal, out var pod) && pod.NodeLost);

@@ -8,11 +8,11 @@ using Raft.Benchmarks.Servers;
 namespace Raft.Benchmarks.Reports;
 
 /// <summary>Describes the machine and the servers.</summary>
-internal static class Machine
+internal static class MachineDescription
 {
     private const int Syncs = 300;
 
-    public static async Task<IReadOnlyList<string>> DescribeAsync(Plan plan, string commit)
+    public static async Task<IReadOnlyList<string>> DescribeAsync(BenchmarkPlan plan, string commit)
     {
         var lines = new List<string>
         {

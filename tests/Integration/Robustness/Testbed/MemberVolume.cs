@@ -3,7 +3,7 @@
 namespace Raft.Robustness.Tests.Testbed;
 
 /// <summary>A small file system for a single member, so that a full disk does not affect other members.</summary>
-internal sealed class MemberDisk(string folder)
+internal sealed class MemberVolume(string folder)
 {
     private const string Size = "512m";
 

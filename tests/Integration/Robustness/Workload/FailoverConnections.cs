@@ -5,14 +5,14 @@ using Grpc.Core;
 using Grpc.Net.Client;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
-using Member = Raft.Robustness.Tests.Testbed.Member;
+using Raft.Robustness.Tests.Testbed;
 
 namespace Raft.Robustness.Tests.Workload;
 
 /// <summary>
 /// One client's connections to all members. The client stays with a member until a request fails. A pinned client never switches.
 /// </summary>
-internal sealed class Connections(IReadOnlyList<Member> members, int first, bool isPinned) : IDisposable
+internal sealed class FailoverConnections(IReadOnlyList<TestbedMember> members, int first, bool isPinned) : IDisposable
 {
     private readonly IReadOnlyList<GrpcChannel> _channels = [.. members.Select(member => member.Connect())];
     private int _current = first;

@@ -6,13 +6,13 @@ using Microsoft.AspNetCore.Http;
 namespace Raft.Fuzzing.Tests.Targets;
 
 /// <summary>The context of a gRPC call without a network.</summary>
-internal sealed class Call : ServerCallContext
+internal sealed class FakeCallContext : ServerCallContext
 {
     /// <summary>The user state key under which gRPC for .NET looks up the HTTP context of a custom call context.</summary>
     private const string HttpContextKey = "__HttpContext";
 
     /// <param name="method">The path of the method.</param>
-    public Call(string method = "") => (MethodCore, UserState[HttpContextKey]) = (method, new DefaultHttpContext());
+    public FakeCallContext(string method = "") => (MethodCore, UserState[HttpContextKey]) = (method, new DefaultHttpContext());
 
     protected override string MethodCore { get; }
 

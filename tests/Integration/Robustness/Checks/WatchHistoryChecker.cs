@@ -9,14 +9,14 @@ namespace Raft.Robustness.Tests.Checks;
 /// Compares the events of all watchers with each other and with the client history. Each watcher must receive every revision with the same
 /// changes, and a client must have requested those changes.
 /// </summary>
-internal sealed class WatchChecker
+internal sealed class WatchHistoryChecker
 {
     private readonly IReadOnlyList<WatchRecord> _records;
     private readonly long _first;
     private readonly long _last;
 
     /// <summary>Creates a checker for the range from the first revision (exclusive) to the last revision (inclusive).</summary>
-    public WatchChecker(IReadOnlyList<WatchRecord> records, long firstRevision, long lastRevision)
+    public WatchHistoryChecker(IReadOnlyList<WatchRecord> records, long firstRevision, long lastRevision)
     {
         (_records, _first, _last) = (records, firstRevision, lastRevision);
         for (var revision = _first + 1; revision <= _last; revision++)
@@ -32,7 +32,7 @@ internal sealed class WatchChecker
     /// <summary>Returns the first violation, or null.</summary>
     /// <param name="history">The operations of the clients.</param>
     /// <param name="leases">The writes with leases.</param>
-    public string? Check(IReadOnlyList<Operation> history, LeaseChecker leases) =>
+    public string? Check(IReadOnlyList<Operation> history, LeaseHistoryChecker leases) =>
         CheckCompleteness() ?? CheckResponses(history) ?? CheckRequests(history, leases) ?? CheckVersions();
 
     /// <summary>
@@ -47,8 +47,8 @@ internal sealed class WatchChecker
             if (completed.Contains(revision))
                 continue;
             if (!Events.TryGetValue(revision, out var events))
-                yield return new Operation(-1, 0, Request.Put(LeaseChecker.Prefix, $"{revision}"));
-            else if (events.All(change => LeaseChecker.IsUnderLease(Key(change))))
+                yield return new Operation(-1, 0, Request.Put(LeaseHistoryChecker.Prefix, $"{revision}"));
+            else if (events.All(change => LeaseHistoryChecker.IsUnderLease(Key(change))))
                 yield return Operation.Completed(
                     -1, 0, long.MaxValue, new Request([], [.. events.Select(AsStep)], []),
                     new Response(true, revision, [.. events.Select(_ => new StepResult(null, 1))]));
@@ -81,8 +81,8 @@ internal sealed class WatchChecker
                 continue;
             var written = operation.Request.Branch(operation.Response.Succeeded).Zip(operation.Response.Results)
                 .Where(
-                    part => part.First is Step.Put
-                        || (part.First is Step.Delete && part.Second.Deleted > 0)).Select(part => part.First).ToHashSet();
+                    part => part.First is KeyStep.Put
+                        || (part.First is KeyStep.Delete && part.Second.Deleted > 0)).Select(part => part.First).ToHashSet();
             if (!written.SetEquals(change.Select(AsStep)))
                 return $"watchers received for revision {operation.Response.Revision}: {WatchRecord.Describe(change)}, but the operation "
                     + $"was\n  {operation}";
@@ -90,14 +90,14 @@ internal sealed class WatchChecker
         return null;
     }
 
-    private string? CheckRequests(IReadOnlyList<Operation> history, LeaseChecker leases)
+    private string? CheckRequests(IReadOnlyList<Operation> history, LeaseHistoryChecker leases)
     {
         var steps = history
             .SelectMany(operation => operation.Request.Then.Concat(operation.Request.Else))
-            .Where(step => step is not Step.Get).ToHashSet();
+            .Where(step => step is not KeyStep.Get).ToHashSet();
         var unexplained = Events.Values
             .SelectMany(events => events).FirstOrDefault(
-                change => LeaseChecker.IsUnderLease(Key(change)) ? !leases.Explains(change) : !steps.Contains(AsStep(change)));
+                change => LeaseHistoryChecker.IsUnderLease(Key(change)) ? !leases.Explains(change) : !steps.Contains(AsStep(change)));
         return unexplained is null ? null : $"watchers received a change that no client has requested: "
             + $"{WatchRecord.Describe([unexplained])}, lease {unexplained.Kv.Lease:x}";
     }
@@ -147,8 +147,8 @@ internal sealed class WatchChecker
         operation.Response is { } response && response.Revision > _first && response.Revision <= _last
             && response.Wrote(operation.Request));
 
-    private static Step AsStep(Event change) =>
-        change.Type == Event.Types.EventType.Put ? new Step.Put(Key(change), change.Kv.Value.ToStringUtf8()) : new Step.Delete(Key(change));
+    private static KeyStep AsStep(Event change) =>
+        change.Type == Event.Types.EventType.Put ? new KeyStep.Put(Key(change), change.Kv.Value.ToStringUtf8()) : new KeyStep.Delete(Key(change));
 
     private static string Key(Event change) => change.Kv.Key.ToStringUtf8();
 

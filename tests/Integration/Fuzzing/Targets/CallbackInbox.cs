@@ -8,7 +8,7 @@ using Raft.Transport;
 namespace Raft.Fuzzing.Tests.Targets;
 
 /// <summary>Passes received messages to a test, and disposes received snapshots.</summary>
-internal sealed class Inbox(ISnapshotReceiver snapshots, Action<Message> received) : IPeerInbox
+internal sealed class CallbackInbox(ISnapshotReceiver snapshots, Action<Message> received) : IPeerInbox
 {
     /// <summary>Number of complete snapshots.</summary>
     public int SnapshotCount { get; private set; }

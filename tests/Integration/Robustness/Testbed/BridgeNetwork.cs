@@ -6,12 +6,12 @@ namespace Raft.Robustness.Tests.Testbed;
 /// A bridge that connects the members' network namespaces to the clients. Packets are silently dropped at the receiver, as with a broken
 /// cable. Links are slowed down by netem if the kernel supports it, otherwise by a token bucket, whose queue delays the packets.
 /// </summary>
-internal sealed class Network
+internal sealed class BridgeNetwork
 {
     private readonly string _subnet;
     private readonly bool _hasNetem;
 
-    private Network(int id, bool hasNetem)
+    private BridgeNetwork(int id, bool hasNetem)
     {
         Id = id;
         _subnet = $"10.213.{id}";
@@ -24,7 +24,7 @@ internal sealed class Network
     /// <summary>The directory that holds this run's files.</summary>
     public string Folder => $"/run/raft-robustness/{Id}";
 
-    public static async Task<Network> CreateAsync()
+    public static async Task<BridgeNetwork> CreateAsync()
     {
         await Shell.RunAsync($"bash {Path.Combine(AppContext.BaseDirectory, "Testbed", "cleanup.sh")}");
         var id = 1;
@@ -39,7 +39,7 @@ internal sealed class Network
         await Shell.RunAsync($"ip link set rbt{id} up");
         var hasNetem = (await Shell.TryAsync($"tc qdisc add dev rbt{id} root netem delay 0ms")).ExitCode == 0;
         await Shell.TryAsync($"tc qdisc del dev rbt{id} root");
-        return new Network(id, hasNetem);
+        return new BridgeNetwork(id, hasNetem);
     }
 
     public string NamespaceOf(int member) => $"rbt-{Id}-{member}";

@@ -7,12 +7,12 @@ using Raft.Protocol.Etcd;
 namespace Raft.Robustness.Tests.Testbed;
 
 /// <summary>
-/// A member's network namespace, disk, clock and, while it is running, process. <see cref="TestCluster"/> tracks whether the member belongs
+/// A member's network namespace, disk, clock and, while it is running, process. <see cref="TestbedCluster"/> tracks whether the member belongs
 /// to the cluster.
 /// </summary>
-internal sealed class Member : IAsyncDisposable
+internal sealed class TestbedMember : IAsyncDisposable
 {
-    private readonly Network _network;
+    private readonly BridgeNetwork _network;
     private readonly string _logFile;
     private readonly Lock _logging = new();
     private readonly string _shimLibrary;
@@ -20,13 +20,13 @@ internal sealed class Member : IAsyncDisposable
     private ChildProcess? _process;
     private string[] _arguments = [];
 
-    public Member(int index, Network network, string shimLibrary, string logFolder)
+    public TestbedMember(int index, BridgeNetwork network, string shimLibrary, string logFolder)
     {
         Index = index;
         _network = network;
         _shimLibrary = shimLibrary;
         _logFile = Path.Combine(logFolder, $"{Name}.log");
-        Disk = new MemberDisk($"{network.Folder}/{Name}");
+        Disk = new MemberVolume($"{network.Folder}/{Name}");
         Shim = new FaultShim($"{network.Folder}/{Name}.faults");
         _channel = Connect();
         Cluster = new Cluster.ClusterClient(_channel);
@@ -39,7 +39,7 @@ internal sealed class Member : IAsyncDisposable
 
     public string Name => ((char)('a' + Index)).ToString();
 
-    public MemberDisk Disk { get; }
+    public MemberVolume Disk { get; }
 
     public FaultShim Shim { get; }
 

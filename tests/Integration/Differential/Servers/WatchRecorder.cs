@@ -10,7 +10,7 @@ namespace Raft.Differential.Tests.Servers;
 /// A watch stream. It records the events by watcher and not by response, because servers may batch events differently. Callers must not use
 /// it concurrently.
 /// </summary>
-internal sealed class WatchStream : IAsyncDisposable
+internal sealed class WatchRecorder : IAsyncDisposable
 {
     private static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(120);
     private static readonly TimeSpan ProgressTimeout = TimeSpan.FromMilliseconds(40);
@@ -28,7 +28,7 @@ internal sealed class WatchStream : IAsyncDisposable
     private long _progressRevision = -1;
     private string? _end;
 
-    public WatchStream(Watch.WatchClient client, Metadata metadata, Normalizer normalizer)
+    public WatchRecorder(Watch.WatchClient client, Metadata metadata, Normalizer normalizer)
     {
         _normalizer = normalizer;
         _call = client.Watch(metadata);

@@ -5,7 +5,7 @@ using System.Text.RegularExpressions;
 namespace Raft.World.Tests;
 
 /// <summary>The source files of the consensus core, which the lab shows.</summary>
-internal static class SourceFile
+internal static class ConsensusSource
 {
     /// <summary>Whether a file in <c>datastore/Consensus</c> declares a method, given as <c>FILE#METHOD</c>.</summary>
     public static bool Declares(string code)

@@ -9,21 +9,21 @@ namespace Raft.Consensus.Tests;
 /// Runs a scenario file. Lines that start with "> " are commands, and the indented lines after a command are its output. All
 /// other lines are explanations. See <c>tests/Scenarios/README.md</c> for the commands.
 /// </summary>
-internal sealed class Scenario
+internal sealed class ScenarioRunner
 {
     private const string CommandPrefix = "> ";
     private const string OutputPrefix = "    ";
 
     private readonly StringBuilder _output = new();
     private readonly Dictionary<MemberId, ConsensusStatus> _known = [];
-    private Cluster _cluster = new(0);
+    private ModuleCluster _cluster = new(0);
     private bool _showsMessages;
 
     /// <summary>Runs all commands.</summary>
     /// <returns>The file with the actual output.</returns>
     public static string Run(string file)
     {
-        var scenario = new Scenario();
+        var scenario = new ScenarioRunner();
         foreach (var line in file.TrimEnd('\n').Split('\n'))
         {
             if (line.StartsWith(OutputPrefix, StringComparison.Ordinal))
@@ -61,10 +61,10 @@ internal sealed class Scenario
                 _cluster.Tick((int)numbers[0]);
                 break;
             case ["write", var value]:
-                Write($"the leader returns {_cluster.Leader.Module.Propose(Cluster.Bytes(value)).Outcome}");
+                Write($"the leader returns {_cluster.Leader.Module.Propose(ModuleCluster.Bytes(value)).Outcome}");
                 break;
             case ["write", var value, "at", _]:
-                Write($"{numbers[0]} returns {_cluster[numbers[0]].Module.Propose(Cluster.Bytes(value)).Outcome}");
+                Write($"{numbers[0]} returns {_cluster[numbers[0]].Module.Propose(ModuleCluster.Bytes(value)).Outcome}");
                 break;
             case ["partition", ..]:
                 Partition(command["partition".Length..]);
@@ -123,7 +123,7 @@ internal sealed class Scenario
             _ => throw new InvalidDataException($"unknown rule '{rule}'"),
         };
         _known.Clear();
-        _cluster = new Cluster(voters, tune: options => options with { Rules = rules, AppendBytesMax = 1 })
+        _cluster = new ModuleCluster(voters, tune: options => options with { Rules = rules, AppendBytesMax = 1 })
         {
             OnMessage = WriteMessage,
             OnStep = Observe,

@@ -8,14 +8,14 @@ namespace Raft.Differential.Tests.Requests;
 
 /// <summary>A client action. Its values may be placeholders; see <see cref="Placeholders"/>.</summary>
 /// <param name="User">The user whose last token is sent, or null for no token.</param>
-internal abstract record Step(string? User)
+internal abstract record SequenceStep(string? User)
 {
     protected string By => User is null ? "" : $" by {User}";
 }
 
 /// <summary>A unary request, or a single lease renewal on a stream.</summary>
-/// <param name="User">See <see cref="Step"/>.</param>
-internal sealed record Call(IMessage Request, string? User = null) : Step(User)
+/// <param name="User">See <see cref="SequenceStep"/>.</param>
+internal sealed record CallStep(IMessage Request, string? User = null) : SequenceStep(User)
 {
     public override string ToString() => MessageText.Of(Request) + By;
 }
@@ -23,7 +23,7 @@ internal sealed record Call(IMessage Request, string? User = null) : Step(User)
 /// <summary>A message on a watch stream. The first message opens the stream.</summary>
 /// <param name="Stream">The number of the stream, less than <see cref="StreamCount"/>.</param>
 /// <param name="User">The user whose token opens the stream.</param>
-internal sealed record WatchStep(int Stream, WatchRequest Request, string? User = null) : Step(User)
+internal sealed record WatchStep(int Stream, WatchRequest Request, string? User = null) : SequenceStep(User)
 {
     public const int StreamCount = 3;
 

@@ -5,7 +5,7 @@ using System.Xml.Linq;
 namespace Raft.Architecture.Tests;
 
 /// <summary>The source tree that the tests examine. It is found by walking up from the test binary to <c>Raft.sln</c>.</summary>
-internal static class Repository
+internal static class SourceTree
 {
     /// <summary>Directories that contain build or test output.</summary>
     private static readonly HashSet<string> GeneratedFolders =

@@ -5,7 +5,7 @@ using System.Text;
 namespace Raft.Consensus.Tests;
 
 /// <summary>A consensus module with a simulated disk, and a state machine that records the applied commands.</summary>
-internal sealed class Member
+internal sealed class ModuleHost
 {
     private readonly Func<MemberId, ConsensusOptions> _options;
     private readonly Queue<Output> _writes = new();
@@ -17,7 +17,7 @@ internal sealed class Member
     private Configuration _baseConfiguration;
     private SortedDictionary<ulong, string> _baseState = [];
 
-    public Member(MemberId id, Configuration configuration, Func<MemberId, ConsensusOptions> options)
+    public ModuleHost(MemberId id, Configuration configuration, Func<MemberId, ConsensusOptions> options)
     {
         Id = id;
         _options = options;
@@ -107,7 +107,7 @@ internal sealed class Member
         foreach (var term in termsOfEntries)
         {
             var id = new EntryId(new Term(term), new LogIndex((ulong)_durableLog.Count + 1));
-            _durableLog.Add(new LogEntry(id, EntryKind.Command, Cluster.Bytes(id.ToString())));
+            _durableLog.Add(new LogEntry(id, EntryKind.Command, ModuleCluster.Bytes(id.ToString())));
         }
 
         Restart();

@@ -7,9 +7,9 @@ namespace Raft.Differential.Tests.Scenarios;
 /// </summary>
 /// <param name="Name">The subject, for the report.</param>
 /// <param name="RunAsync">Starts the servers and compares them.</param>
-internal sealed record Scenario(string Name, Func<ScenarioReport, Task> RunAsync)
+internal sealed record ComparisonScenario(string Name, Func<ScenarioReport, Task> RunAsync)
 {
-    public static IReadOnlyList<Scenario> All { get; } =
+    public static IReadOnlyList<ComparisonScenario> All { get; } =
     [
         new("learners", LearnerScenario.RunAsync),
         new("keep-alives and authentication", KeepAliveScenario.RunAsync),

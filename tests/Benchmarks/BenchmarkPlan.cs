@@ -6,7 +6,7 @@ using Raft.Benchmarks.Servers;
 namespace Raft.Benchmarks;
 
 /// <summary>The servers and loads to run, and their duration.</summary>
-internal sealed record Plan
+internal sealed record BenchmarkPlan
 {
     /// <summary>The servers in the order of the report's columns.</summary>
     public required IReadOnlyList<ServerKind> Servers { get; init; }

@@ -9,7 +9,7 @@ namespace Raft.Robustness.Tests.Checks;
 /// Checks lease guarantees. Unless its holder revokes it, a lease must exist for its full TTL, counted from when the grant or renewal was
 /// requested. A revoked lease must have no keys. Times are in microseconds on the history clock.
 /// </summary>
-internal sealed class LeaseChecker(Action<string> reportViolation)
+internal sealed class LeaseHistoryChecker(Action<string> reportViolation)
 {
     /// <summary>The prefix of all leased keys. It is followed by the lease ID.</summary>
     public const string Prefix = "lease/";

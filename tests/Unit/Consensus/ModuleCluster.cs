@@ -5,21 +5,21 @@ using System.Text;
 namespace Raft.Consensus.Tests;
 
 /// <summary>A cluster of consensus modules. By default, the network delivers all messages immediately and in order.</summary>
-internal sealed class Cluster
+internal sealed class ModuleCluster
 {
     private readonly HashSet<(ulong From, ulong To)> _cut = [];
     private readonly Queue<Message> _network = new();
-    private readonly SortedDictionary<ulong, Member> _members = [];
+    private readonly SortedDictionary<ulong, ModuleHost> _members = [];
     private readonly Func<ConsensusOptions, ConsensusOptions> _tune;
 
-    public Cluster(int voters, int learners = 0, Func<ConsensusOptions, ConsensusOptions>? tune = null)
+    public ModuleCluster(int voters, int learners = 0, Func<ConsensusOptions, ConsensusOptions>? tune = null)
     {
         _tune = tune ?? (options => options);
         var configuration = new Configuration(
             [.. Enumerable.Range(1, voters).Select(id => new MemberId((ulong)id))],
             [.. Enumerable.Range(voters + 1, learners).Select(id => new MemberId((ulong)id))]);
         foreach (var id in configuration.Members)
-            _members[id.Value] = new Member(id, configuration, Options);
+            _members[id.Value] = new ModuleHost(id, configuration, Options);
     }
 
     /// <summary>All sent messages, including lost ones.</summary>
@@ -37,11 +37,11 @@ internal sealed class Cluster
     /// <summary>Called after each change to a member.</summary>
     public Action? OnStep { get; set; }
 
-    public Member this[ulong id] => _members[id];
+    public ModuleHost this[ulong id] => _members[id];
 
-    public IEnumerable<Member> Members => _members.Values;
+    public IEnumerable<ModuleHost> Members => _members.Values;
 
-    public Member Leader => _members.Values
+    public ModuleHost Leader => _members.Values
         .Where(member => member.IsUp && member.Status.Role == Role.Leader)
         .MaxBy(member => member.Status.Term.Value)!;
 
@@ -50,7 +50,7 @@ internal sealed class Cluster
     public static byte[] Bytes(string word) => Encoding.UTF8.GetBytes(word);
 
     /// <summary>Starts a member with an empty disk. The member is not part of the configuration yet.</summary>
-    public Member AddMember(ulong id) => _members[id] = new Member(new MemberId(id), Configuration.Empty, Options);
+    public ModuleHost AddMember(ulong id) => _members[id] = new ModuleHost(new MemberId(id), Configuration.Empty, Options);
 
     public void Cut(ulong from, ulong to) => _cut.Add((from, to));
 

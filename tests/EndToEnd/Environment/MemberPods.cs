@@ -8,7 +8,7 @@ using Raft.Protocol.Etcd;
 namespace Raft.EndToEnd.Tests.Environment;
 
 /// <summary>The members of a cluster: its pods, and a connection to each of them.</summary>
-internal sealed class Membership(KubernetesAccess kubernetes, string ns, string cluster)
+internal sealed class MemberPods(KubernetesAccess kubernetes, string ns, string cluster)
 {
     private readonly ConcurrentDictionary<string, MemberConnection> _connections = new();
     private readonly Lock _refreshing = new();

@@ -13,13 +13,13 @@ using Raft.Consensus;
 namespace Raft.Transport.Tests;
 
 /// <summary>A member without a node: a transport, a server with its own port, and an inbox that records what it receives.</summary>
-internal sealed class TestMember : IAsyncDisposable
+internal sealed class TestPeer : IAsyncDisposable
 {
     private readonly WebApplication _app;
     private readonly PeerEndpoint _endpoint;
     private bool _isDisposed;
 
-    private TestMember(WebApplication app, PeerOptions options, TestInbox inbox, TestLog log)
+    private TestPeer(WebApplication app, PeerOptions options, TestInbox inbox, TestLog log)
     {
         _app = app;
         Options = options;
@@ -48,7 +48,7 @@ internal sealed class TestMember : IAsyncDisposable
     /// <param name="useTls">Configures TLS, if not null.</param>
     /// <param name="isRunning">Whether the member accepts peers. Otherwise, it behaves like an uninitialized member.</param>
     /// <param name="handshakeTimeout">Overrides the default timeout.</param>
-    public static async Task<TestMember> StartAsync(
+    public static async Task<TestPeer> StartAsync(
         PeerOptions options, int port = 0, Action<ListenOptions>? useTls = null, bool isRunning = true, TimeSpan? handshakeTimeout = null)
     {
         var log = new TestLog();
@@ -69,7 +69,7 @@ internal sealed class TestMember : IAsyncDisposable
         builder.Services.AddPeerEndpoint();
         var app = builder.Build();
         await app.StartAsync();
-        var member = new TestMember(app, options, new TestInbox(), log);
+        var member = new TestPeer(app, options, new TestInbox(), log);
         if (isRunning)
         {
             member._endpoint.Serve(options, member.Inbox, member.Transport);
@@ -81,7 +81,7 @@ internal sealed class TestMember : IAsyncDisposable
     public void SetPeers(params (MemberId Id, string[] Urls)[] peers) =>
         Transport.Update(peers.ToDictionary(peer => peer.Id, peer => (IReadOnlyList<string>)peer.Urls));
 
-    public void SetPeers(TestMember other) => SetPeers((other.Id, [other.Url]));
+    public void SetPeers(TestPeer other) => SetPeers((other.Id, [other.Url]));
 
     public Task UntilConnectedAsync(MemberId peer) => Until.TrueAsync($"connected to {peer}", () => Transport.IsConnected(peer));
 

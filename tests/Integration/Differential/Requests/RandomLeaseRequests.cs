@@ -6,7 +6,7 @@ using Raft.Protocol.Etcd;
 namespace Raft.Differential.Tests.Requests;
 
 /// <summary>Leases with IDs that the client or the server assigns. They do not expire during a sequence.</summary>
-internal sealed class LeaseRequests(RandomChoices random)
+internal sealed class RandomLeaseRequests(RandomChoices random)
 {
     private const long TtlMax = 9_000_000_000;
 
@@ -19,7 +19,7 @@ internal sealed class LeaseRequests(RandomChoices random)
         (12, () => random.Pick(Ids)), (_assigned > 0 ? 6 : 0, () => Placeholders.Lease(random.Below(_assigned))), (1, () => 7),
         (1, () => -5));
 
-    public IEnumerable<Call> Any() => random.Weighted<IEnumerable<Call>>(
+    public IEnumerable<CallStep> Any() => random.Weighted<IEnumerable<CallStep>>(
         (10, () => [new(Grant())]),
         (2, ShortLived),
         (3, () => [new(new LeaseRevokeRequest { ID = Id() })]),
@@ -45,7 +45,7 @@ internal sealed class LeaseRequests(RandomChoices random)
     /// <summary>
     /// Grants a lease with a very short TTL, which the servers raise to their minimum, and revokes it before it can expire.
     /// </summary>
-    private Call[] ShortLived() =>
+    private CallStep[] ShortLived() =>
     [
         new(new LeaseGrantRequest { ID = 1009, TTL = random.Pick(0, -1, 1, 2, long.MinValue) }),
         new(new LeaseRevokeRequest { ID = 1009 }),

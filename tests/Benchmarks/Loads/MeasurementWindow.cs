@@ -8,7 +8,7 @@ namespace Raft.Benchmarks.Loads;
 /// <summary>
 /// Notifies the clients when the measurement starts and stops, and measures the resources that the members use in between.
 /// </summary>
-internal sealed class Observation(MeasuredCluster cluster, DataDisk disk)
+internal sealed class MeasurementWindow(MeasuredCluster cluster, DataDisk disk)
 {
     private volatile bool _isMeasuring;
     private volatile bool _hasEnded;

@@ -12,7 +12,7 @@ namespace Raft.Benchmarks.Http2;
 /// A gRPC call. Each client reuses the same object for all its calls, one at a time. Responses are not decoded, which keeps the load
 /// generator's CPU usage low.
 /// </summary>
-internal abstract class Call
+internal abstract class LoadCall
 {
     private const int PrefixBytes = 5;
 

@@ -7,7 +7,7 @@ using Raft.Protocol.Etcd;
 namespace Raft.Robustness.Tests.Testbed;
 
 /// <summary>The cluster under test. It performs one membership change at a time.</summary>
-internal sealed class TestCluster : IAsyncDisposable
+internal sealed class TestbedCluster : IAsyncDisposable
 {
     /// <summary>The number of voters when no membership change is in progress.</summary>
     public const int Size = 3;
@@ -15,37 +15,37 @@ internal sealed class TestCluster : IAsyncDisposable
     private const int Places = 4;
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(2);
 
-    private readonly Network _network;
+    private readonly BridgeNetwork _network;
     private readonly Action<string> _report;
-    private readonly HashSet<Member> _expectedToExit = [];
+    private readonly HashSet<TestbedMember> _expectedToExit = [];
 
-    private TestCluster(Network network, IReadOnlyList<Member> members, Action<string> report)
+    private TestbedCluster(BridgeNetwork network, IReadOnlyList<TestbedMember> members, Action<string> report)
     {
         _network = network;
         All = members;
         _report = report;
     }
 
-    public Network Network => _network;
+    public BridgeNetwork Network => _network;
 
     /// <summary>All members, including those that are not currently in the cluster.</summary>
-    public IReadOnlyList<Member> All { get; }
+    public IReadOnlyList<TestbedMember> All { get; }
 
     /// <summary>The members of the cluster, including one that is being added. The newest is last.</summary>
-    public ImmutableList<Member> Members { get; private set; } = [];
+    public ImmutableList<TestbedMember> Members { get; private set; } = [];
 
     /// <summary>Descriptions of member exits that no injected fault explains.</summary>
     public List<string> UnexpectedExits { get; } = [];
 
-    public static async Task<TestCluster> StartAsync(string logFolder, Action<string> report)
+    public static async Task<TestbedCluster> StartAsync(string logFolder, Action<string> report)
     {
-        var network = await Network.CreateAsync();
+        var network = await BridgeNetwork.CreateAsync();
         try
         {
             var library = $"{network.Folder}/fault-shim.so";
             await FaultShim.CompileAsync(library);
-            var cluster = new TestCluster(
-                network, [.. Enumerable.Range(0, Places).Select(index => new Member(index, network, library, logFolder))], report);
+            var cluster = new TestbedCluster(
+                network, [.. Enumerable.Range(0, Places).Select(index => new TestbedMember(index, network, library, logFolder))], report);
             foreach (var member in cluster.All)
             {
                 await network.ConnectAsync(member.Index);
@@ -66,7 +66,7 @@ internal sealed class TestCluster : IAsyncDisposable
     public static DateTime Deadline(int seconds) => DateTime.UtcNow.AddSeconds(seconds);
 
     /// <summary>The leader in the highest term that a running member reports, or null.</summary>
-    public async Task<Member?> FindLeaderAsync()
+    public async Task<TestbedMember?> FindLeaderAsync()
     {
         var responses = await Task.WhenAll(Members.Select(async member => (Member: member, Status: await StatusAsync(member))));
         var leader = responses
@@ -76,7 +76,7 @@ internal sealed class TestCluster : IAsyncDisposable
     }
 
     /// <summary>The status of a member, or null if it does not respond.</summary>
-    public static async Task<StatusResponse?> StatusAsync(Member member)
+    public static async Task<StatusResponse?> StatusAsync(TestbedMember member)
     {
         try
         {
@@ -90,7 +90,7 @@ internal sealed class TestCluster : IAsyncDisposable
 
     /// <summary>Waits for a leader.</summary>
     /// <exception cref="TimeoutException">No leader was elected in time.</exception>
-    public async Task<Member> WaitForLeaderAsync(ActiveTimeout timeout)
+    public async Task<TestbedMember> WaitForLeaderAsync(ActiveTimeout timeout)
     {
         while (!timeout.HasExpired)
         {
@@ -105,7 +105,7 @@ internal sealed class TestCluster : IAsyncDisposable
     /// Sets whether a fault may cause this member to exit. <see cref="RestartExitedMembersAsync"/> then restarts it without reporting a
     /// problem.
     /// </summary>
-    public void ExpectExit(Member member, bool isExpected)
+    public void ExpectExit(TestbedMember member, bool isExpected)
     {
         lock (_expectedToExit)
             _ = isExpected ? _expectedToExit.Add(member) : _expectedToExit.Remove(member);
@@ -135,7 +135,7 @@ internal sealed class TestCluster : IAsyncDisposable
     /// <summary>
     /// Adds an empty member as a learner and promotes it. <see cref="RecoverAsync"/> completes the membership change if it fails here.
     /// </summary>
-    public async Task AddAsync(Member added, ActiveTimeout timeout)
+    public async Task AddAsync(TestbedMember added, ActiveTimeout timeout)
     {
         await CallAnyMemberAsync(timeout, async member =>
         {
@@ -151,14 +151,14 @@ internal sealed class TestCluster : IAsyncDisposable
         ExpectExit(added, false);
     }
 
-    public Task PromoteAsync(Member learner, ActiveTimeout timeout) => CallAnyMemberAsync(timeout, async member =>
+    public Task PromoteAsync(TestbedMember learner, ActiveTimeout timeout) => CallAnyMemberAsync(timeout, async member =>
     {
         if (await FindAsync(member, learner) is { IsLearner: true } known)
             await member.Cluster.MemberPromoteAsync(new MemberPromoteRequest { ID = known.ID }, Options());
     }, except: learner);
 
     /// <summary>Removes a member from the cluster, then stops its process and deletes its data.</summary>
-    public async Task RemoveAsync(Member removed, ActiveTimeout timeout)
+    public async Task RemoveAsync(TestbedMember removed, ActiveTimeout timeout)
     {
         ExpectExit(removed, true);
         await CallAnyMemberAsync(timeout, async member =>
@@ -210,7 +210,7 @@ internal sealed class TestCluster : IAsyncDisposable
     }
 
     /// <summary>Retries a request on each member in turn until it succeeds.</summary>
-    public async Task CallAnyMemberAsync(ActiveTimeout timeout, Func<Member, Task> send, Member? except = null)
+    public async Task CallAnyMemberAsync(ActiveTimeout timeout, Func<TestbedMember, Task> send, TestbedMember? except = null)
     {
         RpcException? last = null;
         while (!timeout.HasExpired)
@@ -232,10 +232,10 @@ internal sealed class TestCluster : IAsyncDisposable
         throw new TimeoutException($"no member has accepted the request in time; last error: {last?.Status.Detail}");
     }
 
-    private static async Task<Protocol.Etcd.Member?> FindAsync(Member member, Member wanted) =>
+    private static async Task<Protocol.Etcd.Member?> FindAsync(TestbedMember member, TestbedMember wanted) =>
         (await ListAsync(member)).FirstOrDefault(listed => listed.PeerURLs.Contains(wanted.PeerUrl));
 
-    private static async Task<IReadOnlyList<Protocol.Etcd.Member>> ListAsync(Member member) =>
+    private static async Task<IReadOnlyList<Protocol.Etcd.Member>> ListAsync(TestbedMember member) =>
         (await member.Cluster.MemberListAsync(new MemberListRequest { Linearizable = true }, Options())).Members;
 
     private static CallOptions Options() => new(deadline: DateTime.UtcNow + RequestTimeout);
