@@ -109,7 +109,7 @@ internal sealed class EventLoop
     public NodeStatus Status => Volatile.Read(ref _status);
 
     /// <inheritdoc cref="Node.IsLightlyLoaded"/>
-    public bool IsLightlyLoaded => _intake.Admission.PendingRequests <= LightLoadMax && _applyQueue.LastBatchSize <= LightLoadMax;
+    public bool IsLightlyLoaded => _intake.Limiter.PendingRequests <= LightLoadMax && _applyQueue.LastBatchSize <= LightLoadMax;
 
     // ---- Iterations ----
 
@@ -268,7 +268,7 @@ internal sealed class EventLoop
     // ---- Helpers ----
 
     /// <summary>Whether clients or watchers may be waiting for this member to apply entries.</summary>
-    private bool HasObservers => Consensus.Role == Role.Leader || _intake.Admission.PendingRequests > 0 || Watches.WatcherCount > 0;
+    private bool HasObservers => Consensus.Role == Role.Leader || _intake.Limiter.PendingRequests > 0 || Watches.WatcherCount > 0;
 
     private void CompleteAppliedRequests()
     {

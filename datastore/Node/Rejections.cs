@@ -5,13 +5,13 @@ using Raft.KeyValue;
 namespace Raft.Node;
 
 /// <summary>The node has rejected a request, or the request has expired.</summary>
-/// <param name="isDefiniteFailure">Whether the request has not taken effect and never will.</param>
-public sealed class RequestRejectedException(NodeError error, bool isDefiniteFailure = false) : Exception(error.Message)
+/// <param name="isDefiniteError">Whether the request has not taken effect and never will.</param>
+public sealed class RequestRejectedException(NodeError error, bool isDefiniteError = false) : Exception(error.Message)
 {
     public NodeError Error => error;
 
     /// <summary>Whether the request has not taken effect and never will. Otherwise, its effect is unknown.</summary>
-    public bool IsDefiniteFailure => isDefiniteFailure;
+    public bool IsDefiniteError => isDefiniteError;
 }
 
 /// <summary>The leader's state machine has rejected a forwarded command.</summary>

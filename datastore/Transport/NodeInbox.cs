@@ -76,5 +76,5 @@ public sealed class NodeInbox(
 
     public ClusterMembers GetMembers() => new() { ClusterId = clusterId, Members = { _node?.Members ?? [] } };
 
-    private Node.Node RequireNode() => _node ?? throw new RequestRejectedException(NodeError.NotLeader, isDefiniteFailure: true);
+    private Node.Node RequireNode() => _node ?? throw new RequestRejectedException(NodeError.NotLeader, isDefiniteError: true);
 }

@@ -108,7 +108,7 @@ public sealed class PeerTransport : IPeers, IForwarder, IAsyncDisposable
                 .ConfigureAwait(false);
             return new(response.ReadIndex.Index);
         }
-        catch (Exception error) when (error is not ForwardingException { IsDefiniteFailure: true } and not OperationCanceledException)
+        catch (Exception error) when (error is not ForwardingException { IsDefiniteError: true } and not OperationCanceledException)
         {
             throw new ForwardingException(true, error.Message, error); // the request is read-only, so it is always safe to retry
         }

@@ -14,9 +14,9 @@ internal sealed class PendingCall<T>(TaskCreationOptions completionOptions, Acti
 
     public override void Process() => start(this);
 
-    public override void Reject(NodeError error) => Reject(error, isDefiniteFailure: true);
+    public override void Reject(NodeError error) => Reject(error, isDefiniteError: true);
 
-    public void Reject(NodeError error, bool isDefiniteFailure) => Fail(new RequestRejectedException(error, isDefiniteFailure));
+    public void Reject(NodeError error, bool isDefiniteError) => Fail(new RequestRejectedException(error, isDefiniteError));
 
     public void Complete(T response) => _response.TrySetResult(response);
 

@@ -24,7 +24,7 @@ internal sealed class LeadershipTransfers(
         if (error is null)
             call.Complete(true);
         else
-            call.Reject(error, isDefiniteFailure: error != NodeError.Timeout);
+            call.Reject(error, isDefiniteError: error != NodeError.Timeout);
     }));
 
     /// <summary>

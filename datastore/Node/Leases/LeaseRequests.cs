@@ -59,7 +59,7 @@ internal sealed class LeaseRequests(
             }
             catch (ForwardingException)
             {
-                throw new RequestRejectedException(NodeError.NoLeader, isDefiniteFailure: true);
+                throw new RequestRejectedException(NodeError.NoLeader, isDefiniteError: true);
             }
         }
     }
@@ -74,7 +74,7 @@ internal sealed class LeaseRequests(
         {
             // This member may have lost leadership since the ReadIndex round.
             if (!expiry.IsRunning)
-                call.Reject(NodeError.NotLeader, isDefiniteFailure: true);
+                call.Reject(NodeError.NotLeader, isDefiniteError: true);
             else if (request.LeaseKeepAlive is { } renewal)
                 call.Complete(new() { LeaseKeepAlive = expiry.Renew(renewal) });
             else

@@ -18,10 +18,10 @@ public interface IForwarder
 }
 
 /// <summary>A request could not be forwarded.</summary>
-/// <param name="isDefiniteFailure">Whether the request has not taken effect and never will.</param>
+/// <param name="isDefiniteError">Whether the request has not taken effect and never will.</param>
 /// <param name="cause">The original error.</param>
-public sealed class ForwardingException(bool isDefiniteFailure, string message, Exception? cause = null) : Exception(message, cause)
+public sealed class ForwardingException(bool isDefiniteError, string message, Exception? cause = null) : Exception(message, cause)
 {
     /// <summary>Whether the request has not taken effect and never will, so that it can be sent again.</summary>
-    public bool IsDefiniteFailure => isDefiniteFailure;
+    public bool IsDefiniteError => isDefiniteError;
 }

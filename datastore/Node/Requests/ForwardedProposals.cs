@@ -49,14 +49,14 @@ internal sealed class ForwardedProposals(IForwarder forwarder, Inbox inbox, Prop
 
     private void HandleError(PendingProposal proposal, Exception error)
     {
-        if (error is ForwardingException { IsDefiniteFailure: true })
+        if (error is ForwardingException { IsDefiniteError: true })
         {
             proposal.IsSentToLeader = false;
             queue.Hold(proposal, NodeError.NoLeader);
         }
         else if (error is ForwardingException)
         {
-            proposal.Reject(NodeError.ConnectionLost, isDefiniteFailure: false);
+            proposal.Reject(NodeError.ConnectionLost, isDefiniteError: false);
         }
         else
         {

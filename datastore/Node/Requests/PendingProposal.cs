@@ -9,8 +9,8 @@ namespace Raft.Node.Requests;
 
 /// <summary>A command or a membership change whose caller is waiting for the result.</summary>
 internal sealed class PendingProposal(
-    Action<PendingProposal> process, TaskCreationOptions completionOptions, AdmissionControl admission, long deadline, int bytes)
-    : PendingResponse<CommandResult>(completionOptions, admission, bytes, deadline)
+    Action<PendingProposal> process, TaskCreationOptions completionOptions, PendingRequestLimiter limiter, long deadline, int bytes)
+    : PendingResponse<CommandResult>(completionOptions, limiter, bytes, deadline)
 {
     /// <summary>The encoded command, which becomes the data of the log entry.</summary>
     public ReadOnlyMemory<byte> Data { get; set; }
@@ -51,7 +51,7 @@ internal sealed class PendingProposal(
 
     public override void Process() => process(this);
 
-    public override void Reject(NodeError error) => Reject(error, isDefiniteFailure: !MayTakeEffect);
+    public override void Reject(NodeError error) => Reject(error, isDefiniteError: !MayTakeEffect);
 
     public override void Expire(Term term) => Reject(
         !MayTakeEffect ? HoldReason

@@ -6,12 +6,12 @@ using Raft.Node.Inputs;
 namespace Raft.Node.Requests;
 
 /// <summary>
-/// A request whose caller is waiting for the response. It counts towards the limits of <see cref="AdmissionControl"/> until it is
+/// A request whose caller is waiting for the response. It counts towards the limits of <see cref="PendingRequestLimiter"/> until it is
 /// completed, which happens no later than its deadline.
 /// </summary>
 /// <param name="bytes">The request size in bytes.</param>
 /// <param name="deadline">The tick at which the request expires.</param>
-internal abstract class PendingResponse(AdmissionControl admission, int bytes, long deadline) : Input
+internal abstract class PendingResponse(PendingRequestLimiter limiter, int bytes, long deadline) : Input
 {
     private bool _isAdmitted = true;
 
@@ -55,7 +55,7 @@ internal abstract class PendingResponse(AdmissionControl admission, int bytes, l
         IsCompleted = true;
         List?.Remove(this);
         if (_isAdmitted)
-            admission.Release(bytes);
+            limiter.Release(bytes);
         return true;
     }
 }
@@ -63,8 +63,8 @@ internal abstract class PendingResponse(AdmissionControl admission, int bytes, l
 /// <param name="completionOptions">Determines where the caller's continuations run.</param>
 /// <param name="bytes">The request size in bytes.</param>
 /// <param name="deadline">The tick at which the request expires.</param>
-internal abstract class PendingResponse<T>(TaskCreationOptions completionOptions, AdmissionControl admission, int bytes, long deadline)
-    : PendingResponse(admission, bytes, deadline)
+internal abstract class PendingResponse<T>(TaskCreationOptions completionOptions, PendingRequestLimiter limiter, int bytes, long deadline)
+    : PendingResponse(limiter, bytes, deadline)
 {
     private readonly TaskCompletionSource<T> _response = new(completionOptions);
 
@@ -76,7 +76,7 @@ internal abstract class PendingResponse<T>(TaskCreationOptions completionOptions
             _response.SetResult(response);
     }
 
-    public void Reject(NodeError error, bool isDefiniteFailure) => Fail(new RequestRejectedException(error, isDefiniteFailure));
+    public void Reject(NodeError error, bool isDefiniteError) => Fail(new RequestRejectedException(error, isDefiniteError));
 
     public void Fail(Exception error)
     {

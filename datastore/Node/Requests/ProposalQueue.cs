@@ -68,7 +68,7 @@ internal sealed class ProposalQueue
             else
             {
                 Failed++;
-                proposal.Reject(NodeError.LeaderChanged, isDefiniteFailure: true);
+                proposal.Reject(NodeError.LeaderChanged, isDefiniteError: true);
             }
         }
 
@@ -87,7 +87,7 @@ internal sealed class ProposalQueue
             for (; proposal is not null; proposal = proposal.OlderAtIndex)
             {
                 Failed++;
-                proposal.Reject(NodeError.LeaderFailed, isDefiniteFailure: false);
+                proposal.Reject(NodeError.LeaderFailed, isDefiniteError: false);
             }
         }
     }

@@ -43,7 +43,7 @@ internal sealed class Proposals
         if (command.TimeUnixMs == 0 && _options.UnixTimeMs is { } time)
             command.TimeUnixMs = time();
         var proposal = new PendingProposal(
-            _process, _options.CompletionOptions, _intake.Admission, _intake.NextDeadline, command.CalculateSize())
+            _process, _options.CompletionOptions, _intake.Limiter, _intake.NextDeadline, command.CalculateSize())
         {
             Command = command,
         };
@@ -53,7 +53,7 @@ internal sealed class Proposals
     /// <summary>Proposes a membership change. The leader checks it against the <see cref="MembershipRules"/>.</summary>
     public Task<CommandResult> ProposeChangeAsync(ForwardRequest request)
     {
-        var proposal = new PendingProposal(_process, _options.CompletionOptions, _intake.Admission, _intake.NextDeadline, bytes: 0)
+        var proposal = new PendingProposal(_process, _options.CompletionOptions, _intake.Limiter, _intake.NextDeadline, bytes: 0)
         {
             MembershipRequest = request,
         };
@@ -69,13 +69,13 @@ internal sealed class Proposals
         {
             // The request comes from a member running a newer version. Keep it out of the log, because a member stops when it has to apply
             // an unknown command.
-            throw new RequestRejectedException(NodeError.UnknownRequest, isDefiniteFailure: true);
+            throw new RequestRejectedException(NodeError.UnknownRequest, isDefiniteError: true);
         }
 
         // Run the continuation inline in the event loop. It only passes the response to the transport, which is cheaper than waking another
         // thread.
         var proposal = new PendingProposal(
-            _process, TaskCreationOptions.None, _intake.Admission, _intake.NextDeadline, isCommand ? request.Command.Length : 0)
+            _process, TaskCreationOptions.None, _intake.Limiter, _intake.NextDeadline, isCommand ? request.Command.Length : 0)
         {
             Data = isCommand ? request.Command.Memory : default,
             IsFromPeer = true,
@@ -113,7 +113,7 @@ internal sealed class Proposals
         if (_consensus.Role == Role.Leader)
             Append(proposal);
         else if (proposal.IsFromPeer)
-            proposal.Reject(NodeError.NotLeader, isDefiniteFailure: true);
+            proposal.Reject(NodeError.NotLeader, isDefiniteError: true);
         else if (_consensus.Leader != MemberId.None)
             _forwarded.Send(proposal, _consensus.Leader);
         else
@@ -130,7 +130,7 @@ internal sealed class Proposals
 
         var decision = _membershipRules.Decide(proposal.MembershipRequest, _consensus.Status);
         if (decision.Error is { } error)
-            proposal.Reject(error, isDefiniteFailure: true);
+            proposal.Reject(error, isDefiniteError: true);
         else if (decision.Change is { } change)
             HandleResult(proposal, _consensus.ProposeChange(change));
         else
@@ -148,16 +148,16 @@ internal sealed class Proposals
                 _queue.Hold(proposal, NodeError.NoLeader);
                 break;
             case ProposalOutcome.TransferInProgress or ProposalOutcome.NotLeader:
-                proposal.Reject(NodeError.NotLeader, isDefiniteFailure: true);
+                proposal.Reject(NodeError.NotLeader, isDefiniteError: true);
                 break;
             case ProposalOutcome.Overloaded:
-                proposal.Reject(NodeError.TooManyRequests, isDefiniteFailure: true);
+                proposal.Reject(NodeError.TooManyRequests, isDefiniteError: true);
                 break;
             case ProposalOutcome.ChangeInProgress:
                 _queue.Hold(proposal, NodeError.ChangeInProgress);
                 break;
             default:
-                proposal.Reject(NodeError.MemberNotFound, isDefiniteFailure: true);
+                proposal.Reject(NodeError.MemberNotFound, isDefiniteError: true);
                 break;
         }
     }

@@ -53,7 +53,7 @@ internal sealed class ReadBarrier
     /// </param>
     public Task<LogIndex> WaitAsync(bool isFromPeer)
     {
-        var read = new PendingRead(_process, _options.CompletionOptions, _intake.Admission, _intake.NextDeadline)
+        var read = new PendingRead(_process, _options.CompletionOptions, _intake.Limiter, _intake.NextDeadline)
         {
             IsFromPeer = isFromPeer,
         };

@@ -15,7 +15,7 @@ internal sealed class RequestIntake(NodeOptions options, Inbox inbox, TickClock 
 {
     private readonly Deadlines _deadlines = new();
 
-    public AdmissionControl Admission { get; } = new(options.PendingRequestsMax, options.PendingBytesMax);
+    public PendingRequestLimiter Limiter { get; } = new(options.PendingRequestsMax, options.PendingBytesMax);
 
     /// <summary>The deadline of a request that arrives now.</summary>
     public long NextDeadline => clock.Now + options.RequestTicks;
@@ -32,7 +32,7 @@ internal sealed class RequestIntake(NodeOptions options, Inbox inbox, TickClock 
     public T Submit<T>(T request)
         where T : PendingResponse
     {
-        if (Admission.TryAdmit(request.Bytes))
+        if (Limiter.TryAdmit(request.Bytes))
         {
             request.OnAdmitted();
             inbox.Post(request);

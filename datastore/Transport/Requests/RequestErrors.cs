@@ -19,7 +19,7 @@ internal static class RequestErrors
     {
         CommandRejectedException { Error: var error } =>
             Create(error.Kind.ToString(), error.Message, Origin.StateMachine, isDefinite: false),
-        RequestRejectedException { Error: var error, IsDefiniteFailure: var isDefinite } =>
+        RequestRejectedException { Error: var error, IsDefiniteError: var isDefinite } =>
             Create(error.Kind.ToString(), error.Message, Origin.Node, isDefinite),
         RpcException { Status: var status } => new() { Code = (uint)status.StatusCode, Message = status.Detail },
         _ => new() { Code = (uint)StatusCode.Unknown, Message = exception.Message },

@@ -79,7 +79,7 @@ internal sealed class RequestHandler(PeerConnection connection, PeerOptions opti
                     response.StateHash.MemberId = options.Self.Value;
                     break;
                 default:
-                    throw new RequestRejectedException(NodeError.UnknownRequest, isDefiniteFailure: true);
+                    throw new RequestRejectedException(NodeError.UnknownRequest, isDefiniteError: true);
             }
         }
         catch (Exception error)

@@ -66,7 +66,7 @@ internal sealed class ClientConnection(SimulatedCluster cluster, SeededRandom ra
             if (member.Incarnation != incarnation)
                 onFailure(false, "connection lost");
             else if (sent.Exception?.InnerException is RequestRejectedException rejection)
-                onFailure(rejection.IsDefiniteFailure, rejection.Message);
+                onFailure(rejection.IsDefiniteError, rejection.Message);
             else if (sent.Exception?.InnerException is CommandRejectedException rejected)
                 onResponse(new CommandResult(null, rejected.Error));
             else

@@ -33,7 +33,7 @@ internal static class ForwardingMutations
             }
             catch (ForwardingException error)
             {
-                throw new ForwardingException(isDefiniteFailure: true, error.Message, error);
+                throw new ForwardingException(isDefiniteError: true, error.Message, error);
             }
         }
 

@@ -248,7 +248,7 @@ internal sealed class SimulatedNetwork(
     private static Exception ToCallerError(Exception error) => error switch
     {
         RequestRejectedException refused when refused.Error == NodeError.NotLeader =>
-            new ForwardingException(refused.IsDefiniteFailure, refused.Message),
+            new ForwardingException(refused.IsDefiniteError, refused.Message),
         _ => error,
     };
 

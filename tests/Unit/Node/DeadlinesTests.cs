@@ -8,7 +8,7 @@ namespace Raft.Node.Tests;
 public sealed class DeadlinesTests
 {
     private readonly Deadlines _deadlines = new();
-    private readonly AdmissionControl _admission = new(requestsMax: 3, bytesMax: 1000);
+    private readonly PendingRequestLimiter _limiter = new(requestsMax: 3, bytesMax: 1000);
 
     [Fact]
     public void Completed_requests_release_their_capacity_while_older_ones_are_pending()
@@ -16,12 +16,12 @@ public sealed class DeadlinesTests
         var pending = Add(deadline: 10);
         for (var i = 0; i < 1000; i++)
             Add(deadline: 10).Complete(default);
-        Assert.Equal(1, _admission.PendingRequests);
+        Assert.Equal(1, _limiter.PendingRequests);
 
         Assert.True(_deadlines.RejectExpired(tick: 10, Term.Zero));
         Assert.True(pending.IsCompleted);
         Assert.Equal(1, _deadlines.Expired);
-        Assert.Equal(0, _admission.PendingRequests);
+        Assert.Equal(0, _limiter.PendingRequests);
     }
 
     [Fact]
@@ -37,8 +37,8 @@ public sealed class DeadlinesTests
 
     private PendingProposal Add(long deadline)
     {
-        Assert.True(_admission.TryAdmit(0));
-        var proposal = new PendingProposal(static _ => { }, TaskCreationOptions.None, _admission, deadline, bytes: 0);
+        Assert.True(_limiter.TryAdmit(0));
+        var proposal = new PendingProposal(static _ => { }, TaskCreationOptions.None, _limiter, deadline, bytes: 0);
         _deadlines.Add(proposal);
         return proposal;
     }

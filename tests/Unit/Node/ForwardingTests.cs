@@ -70,7 +70,7 @@ public sealed class ForwardingTests
         cluster.Tick(71);
         var rejection = cluster.GetRejection(write);
         Assert.Equal(NodeError.NoLeader, rejection.Error);
-        Assert.True(rejection.IsDefiniteFailure);
+        Assert.True(rejection.IsDefiniteError);
     }
 
     [Fact]
@@ -80,7 +80,7 @@ public sealed class ForwardingTests
         cluster.Network.DropsForwardedResponses = true;
         var rejection = cluster.GetRejection(cluster.Follower.Put("a", "1"));
         Assert.Equal(NodeError.ConnectionLost, rejection.Error);
-        Assert.False(rejection.IsDefiniteFailure);
+        Assert.False(rejection.IsDefiniteError);
         cluster.Tick(5);
         Assert.Equal(1, cluster.Network.ForwardedRequests);
         Assert.Equal(2, cluster.Leader.Node.Store.Revision);
@@ -109,6 +109,6 @@ public sealed class ForwardingTests
         cluster.Tick(75);
         var rejection = cluster.GetRejection(write);
         Assert.Equal(NodeError.Timeout, rejection.Error);
-        Assert.False(rejection.IsDefiniteFailure);
+        Assert.False(rejection.IsDefiniteError);
     }
 }

@@ -22,7 +22,7 @@ public sealed class LeaderLossTests
         cluster.TickUntil(() => lost.IsCompleted);
         var rejection = cluster.GetRejection(lost);
         Assert.Equal(NodeError.LeaderChanged, rejection.Error);
-        Assert.True(rejection.IsDefiniteFailure);
+        Assert.True(rejection.IsDefiniteError);
         cluster.AssertSameState();
         Assert.Equal("kept", cluster[1].Get("a"));
     }
@@ -52,7 +52,7 @@ public sealed class LeaderLossTests
         Assert.Equal(1, previous.Status.Counters.SnapshotsInstalled);
         var rejection = cluster.GetRejection(write);
         Assert.Equal(NodeError.LeaderFailed, rejection.Error);
-        Assert.False(rejection.IsDefiniteFailure);
+        Assert.False(rejection.IsDefiniteError);
         cluster.AssertSameState();
         Assert.Equal("1", previous.Get("a"));
     }
@@ -66,7 +66,7 @@ public sealed class LeaderLossTests
         cluster.Tick(71);
         var rejection = cluster.GetRejection(write);
         Assert.Equal(NodeError.Timeout, rejection.Error);
-        Assert.False(rejection.IsDefiniteFailure);
+        Assert.False(rejection.IsDefiniteError);
         Assert.Equal(0, cluster[1].Status.PendingProposals);
     }
 

@@ -49,13 +49,13 @@ public sealed class ProposalQueueTests
     }
 
     private static PendingProposal CreateProposal() =>
-        new(static _ => { }, TaskCreationOptions.None, new AdmissionControl(10, 1000), deadline: 1, bytes: 0);
+        new(static _ => { }, TaskCreationOptions.None, new PendingRequestLimiter(10, 1000), deadline: 1, bytes: 0);
 
     private static EntryId Entry(ulong term, ulong index) => new(new Term(term), new LogIndex(index));
 
-    private static (NodeError Error, bool IsDefiniteFailure) GetRejection(PendingProposal proposal)
+    private static (NodeError Error, bool IsDefiniteError) GetRejection(PendingProposal proposal)
     {
         var rejection = Assert.IsType<RequestRejectedException>(proposal.Response.Exception?.InnerException);
-        return (rejection.Error, rejection.IsDefiniteFailure);
+        return (rejection.Error, rejection.IsDefiniteError);
     }
 }

@@ -126,7 +126,7 @@ public sealed class RestartTests
         var present = writes.Keys.Where(key => cluster[1].Get(key) is not null).ToHashSet();
         Assert.All(writes.Where(write => write.Value.IsCompletedSuccessfully), write => Assert.Contains(write.Key, present));
         Assert.All(
-            writes.Where(write => write.Value.Exception?.InnerException is RequestRejectedException { IsDefiniteFailure: true }),
+            writes.Where(write => write.Value.Exception?.InnerException is RequestRejectedException { IsDefiniteError: true }),
             write => Assert.DoesNotContain(write.Key, present));
         Assert.Equal(present.Count + 1, cluster[1].Node.Store.Revision);
         Assert.Contains(writes.Values, write => write.IsCompletedSuccessfully);

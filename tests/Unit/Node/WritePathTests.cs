@@ -84,7 +84,7 @@ public sealed class WritePathTests
         var write = leader.Put("a", "1");
         var rejection = cluster.GetRejection(write);
         Assert.Equal(NodeError.Stopped, rejection.Error);
-        Assert.False(rejection.IsDefiniteFailure);
+        Assert.False(rejection.IsDefiniteError);
         Assert.IsType<IOException>(leader.Failure);
         Assert.Equal(NodeError.Stopped, cluster.GetRejection(leader.Put("b", "1")).Error);
         Assert.False(leader.Node.RunIteration());

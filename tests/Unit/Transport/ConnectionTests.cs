@@ -184,7 +184,7 @@ public sealed class ConnectionTests
 
         var error = await Assert.ThrowsAsync<ForwardingException>(() => request);
         Assert.Contains("received nothing for 0.22 s", error.Message, StringComparison.Ordinal);
-        Assert.False(error.IsDefiniteFailure);
+        Assert.False(error.IsDefiniteError);
         await one.Log.UntilContainsAsync("received nothing for 0.22 s");
         accepted.ForEach(static connection => connection.Dispose());
     }

@@ -32,11 +32,11 @@ public sealed class RequestTests
         two.Inbox.OnForward = _ => throw new RequestRejectedException(NodeError.TooManyRequests, true);
         var definite = await Assert.ThrowsAsync<RequestRejectedException>(() => one.Transport.ForwardAsync(Two, new(), Stop));
         Assert.Equal(NodeError.TooManyRequests, definite.Error);
-        Assert.True(definite.IsDefiniteFailure);
+        Assert.True(definite.IsDefiniteError);
 
         two.Inbox.OnForward = _ => throw new RequestRejectedException(NodeError.Timeout);
         Assert.False(
-            (await Assert.ThrowsAsync<RequestRejectedException>(() => one.Transport.ForwardAsync(Two, new(), Stop))).IsDefiniteFailure);
+            (await Assert.ThrowsAsync<RequestRejectedException>(() => one.Transport.ForwardAsync(Two, new(), Stop))).IsDefiniteError);
     }
 
     [Fact]
@@ -50,7 +50,7 @@ public sealed class RequestTests
         foreach (var leader in new[] { Two, new MemberId(3), new(4), new(5) })
         {
             var error = await Assert.ThrowsAsync<ForwardingException>(() => one.Transport.ForwardAsync(leader, new(), Stop));
-            Assert.True(error.IsDefiniteFailure, error.Message);
+            Assert.True(error.IsDefiniteError, error.Message);
         }
     }
 
@@ -100,7 +100,7 @@ public sealed class RequestTests
             await arrived.Task;
         }
 
-        Assert.False((await Assert.ThrowsAsync<ForwardingException>(() => pending)).IsDefiniteFailure);
+        Assert.False((await Assert.ThrowsAsync<ForwardingException>(() => pending)).IsDefiniteError);
         await using var restarted = await TestPeer.StartAsync(Options(Two));
         one.SetPeers(restarted);
         restarted.Inbox.OnForward = _ => Task.FromResult(new ForwardResponse { Index = 7 });
@@ -116,7 +116,7 @@ public sealed class RequestTests
         two.Inbox.OnForward = _ => throw new IOException("the disk has failed");
         var error = await Assert.ThrowsAsync<ForwardingException>(() => one.Transport.ForwardAsync(Two, new(), Stop));
         Assert.Contains("the disk has failed", error.Message, StringComparison.Ordinal);
-        Assert.False(error.IsDefiniteFailure);
+        Assert.False(error.IsDefiniteError);
     }
 
     [Fact]
@@ -142,7 +142,7 @@ public sealed class RequestTests
         foreign.SetPeers(two);
         Assert.Contains("removed", (await ErrorAsync(one)).Message, StringComparison.Ordinal);
         Assert.Contains("belongs to cluster 7", (await ErrorAsync(foreign)).Message, StringComparison.Ordinal);
-        Assert.True((await Assert.ThrowsAsync<ForwardingException>(() => one.Transport.ForwardAsync(Two, new(), Stop))).IsDefiniteFailure);
+        Assert.True((await Assert.ThrowsAsync<ForwardingException>(() => one.Transport.ForwardAsync(Two, new(), Stop))).IsDefiniteError);
 
         async Task<ForwardingException> ErrorAsync(TestPeer by) =>
             await Assert.ThrowsAsync<ForwardingException>(() => by.Transport.ReadIndexAsync(Two, Stop));

@@ -37,7 +37,7 @@ public sealed class ResponseLimitTests
         Assert.Equal(NodeErrorKind.Unavailable, refused.Error.Kind);
         Assert.StartsWith(
             "raftserver: the leader could not return the response: it has 180", refused.Error.Message, StringComparison.Ordinal);
-        Assert.False(refused.IsDefiniteFailure);
+        Assert.False(refused.IsDefiniteError);
 
         first.SetResult();
         Assert.Equal(0, (await waiting).Put.PrevKv.Value.Length);

@@ -81,17 +81,17 @@ internal sealed class TestNetwork(Func<MemberId, TestMember?> find)
     {
         ForwardedRequests++;
         if (!IsConnected(from, leader))
-            throw new ForwardingException(isDefiniteFailure: true, "The leader is not reachable.");
+            throw new ForwardingException(isDefiniteError: true, "The leader is not reachable.");
 
         try
         {
             var copy = ForwardRequest.Parser.ParseFrom(request.ToByteArray());
             var response = await find(leader)!.Node.HandleForwardedAsync(copy).ConfigureAwait(false);
-            return DropsForwardedResponses ? throw new ForwardingException(isDefiniteFailure: false, "The response was lost.") : response;
+            return DropsForwardedResponses ? throw new ForwardingException(isDefiniteError: false, "The response was lost.") : response;
         }
         catch (RequestRejectedException rejection) when (rejection.Error == NodeError.NotLeader)
         {
-            throw new ForwardingException(isDefiniteFailure: true, rejection.Message, rejection);
+            throw new ForwardingException(isDefiniteError: true, rejection.Message, rejection);
         }
     }
 
@@ -99,7 +99,7 @@ internal sealed class TestNetwork(Func<MemberId, TestMember?> find)
     {
         ReadIndexRequests++;
         if (!IsConnected(from, leader))
-            throw new ForwardingException(isDefiniteFailure: true, "The leader is not reachable.");
+            throw new ForwardingException(isDefiniteError: true, "The leader is not reachable.");
 
         try
         {
@@ -107,7 +107,7 @@ internal sealed class TestNetwork(Func<MemberId, TestMember?> find)
         }
         catch (RequestRejectedException rejection)
         {
-            throw new ForwardingException(isDefiniteFailure: true, rejection.Message, rejection);
+            throw new ForwardingException(isDefiniteError: true, rejection.Message, rejection);
         }
     }
 

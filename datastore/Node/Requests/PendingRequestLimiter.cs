@@ -6,7 +6,7 @@ namespace Raft.Node.Requests;
 /// Limits the number and the total size of the pending requests, so that overload causes rejections instead of memory exhaustion.
 /// Thread-safe.
 /// </summary>
-internal sealed class AdmissionControl(int requestsMax, long bytesMax)
+internal sealed class PendingRequestLimiter(int requestsMax, long bytesMax)
 {
     private long _requests;
     private long _bytes;
