@@ -4,7 +4,7 @@
 # Builds the solution and runs the tests of all projects except EndToEnd and Benchmarks. Prints a line for each project, and at the end
 # `N passed, N failed`. The complete output is in artifacts/tests/.
 #   tests/run.sh [PROJECT ...] [-- OPTION ...]   runs only these projects, such as Consensus, with runner options such as -method '*Vote*'
-#   tests/run.sh --quick                         runs all tests that start no processes, with a tenth of the random cases
+#   tests/run.sh --quick                         runs the unit, simulation and fuzz tests, with a tenth of the random cases
 set -euo pipefail
 
 repository=$(CDPATH='' cd "$(dirname "$0")/.." && pwd)
