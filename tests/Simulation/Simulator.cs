@@ -21,7 +21,7 @@ internal sealed class Simulator
     private const int RecoveryMillisecondsMax = 60_000;
 
     private readonly Scheduler _scheduler = new();
-    private readonly SimulatedCluster _cluster;
+    private readonly ClusterUnderTest _cluster;
     private readonly ClientHistory _history;
     private readonly List<SimulatedClient> _clients = [];
     private readonly List<SimulatedWatcher> _watchers = [];
@@ -37,7 +37,7 @@ internal sealed class Simulator
         _random = new SeededRandom(seed);
         var settings = RunSettings.Draw(_random.Fork());
         Trace.Start($"seed {seed} {settings}");
-        _cluster = new SimulatedCluster(_scheduler, Trace, settings, components ?? Components.Standard, _random);
+        _cluster = new ClusterUnderTest(_scheduler, Trace, settings, components ?? Components.Standard, _random);
         _history = new ClientHistory(_cluster.Reference);
         _membershipNemesis = new MembershipNemesis(_cluster, _random.Fork());
         _nemesis = new Nemesis(_cluster, _membershipNemesis, _random.Fork());

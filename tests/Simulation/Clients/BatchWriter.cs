@@ -10,7 +10,7 @@ using Raft.World;
 namespace Raft.Simulation.Tests.Clients;
 
 /// <summary>A client that changes several keys in one revision. Watchers must receive these changes together.</summary>
-internal sealed class BatchWriter(SimulatedCluster cluster, SeededRandom random)
+internal sealed class BatchWriter(ClusterUnderTest cluster, SeededRandom random)
 {
     private const int Keys = 6;
     private const int RequestsAfterRecovery = 3;

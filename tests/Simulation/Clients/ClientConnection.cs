@@ -15,7 +15,7 @@ namespace Raft.Simulation.Tests.Clients;
 /// <param name="isSticky">
 /// Whether the client stays connected to a leader as long as this member responds and considers itself the leader.
 /// </param>
-internal sealed class ClientConnection(SimulatedCluster cluster, SeededRandom random, bool isSticky)
+internal sealed class ClientConnection(ClusterUnderTest cluster, SeededRandom random, bool isSticky)
 {
     private const int TimeoutMs = 9_000;
 
@@ -29,7 +29,7 @@ internal sealed class ClientConnection(SimulatedCluster cluster, SeededRandom ra
     /// Returns the members that clients may connect to: every member that ever existed during the fault phase, and only the current voters
     /// during recovery.
     /// </summary>
-    public static List<SimulatedMember> Known(SimulatedCluster cluster) => !cluster.IsHealing
+    public static List<SimulatedMember> Known(ClusterUnderTest cluster) => !cluster.IsHealing
         ? [.. cluster.Members]
         : [.. cluster.Members.Where(member => cluster.Membership.LatestConfiguration.Voters.Contains(member.Id))];
 

@@ -12,7 +12,7 @@ namespace Raft.Simulation.Tests.Clients;
 /// <summary>
 /// A client that sends its requests sequentially to one member, which may be a follower. After a failure, it connects to another member.
 /// </summary>
-internal sealed class SimulatedClient(SimulatedCluster cluster, ClientHistory history, int number, bool hasSession, SeededRandom random)
+internal sealed class SimulatedClient(ClusterUnderTest cluster, ClientHistory history, int number, bool hasSession, SeededRandom random)
 {
     private const int Keys = 4;
     private const int AttemptsMax = 8;

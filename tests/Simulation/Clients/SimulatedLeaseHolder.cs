@@ -16,7 +16,7 @@ namespace Raft.Simulation.Tests.Clients;
 /// new one. It reports all responses to the <see cref="LeaseChecker"/>. During recovery, it either keeps renewing its last lease or
 /// abandons it.
 /// </summary>
-internal sealed class SimulatedLeaseHolder(SimulatedCluster cluster, int number, SeededRandom random)
+internal sealed class SimulatedLeaseHolder(ClusterUnderTest cluster, int number, SeededRandom random)
 {
     private const int LeasesMax = 10_000;
     private const int Keys = 3;

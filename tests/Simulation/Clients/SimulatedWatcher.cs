@@ -22,7 +22,7 @@ internal sealed class SimulatedWatcher
     // Maximum delay between reads during recovery, so that even a slow watcher catches up in time.
     private const int RecoveryReadMsMax = 20;
 
-    private readonly SimulatedCluster _cluster;
+    private readonly ClusterUnderTest _cluster;
     private readonly int _number;
     private readonly SeededRandom _random;
     private readonly WatchChecker _watch;
@@ -33,7 +33,7 @@ internal sealed class SimulatedWatcher
     private bool _isReading;
     private bool _hasProgressAfterRecovery;
 
-    public SimulatedWatcher(SimulatedCluster cluster, int number, SeededRandom random)
+    public SimulatedWatcher(ClusterUnderTest cluster, int number, SeededRandom random)
     {
         (_cluster, _number, _random) = (cluster, number, random);
         _watch = new WatchChecker($"watcher {number}", cluster.Reference, Draw());

@@ -17,12 +17,12 @@ internal sealed class MembershipNemesis
     private const int MembersMax = 7;
     private const int RequestTimeoutMs = 10_000;
 
-    private readonly SimulatedCluster _cluster;
+    private readonly ClusterUnderTest _cluster;
     private readonly SeededRandom _random;
     private bool _isWaiting;
     private int _pendingRequests;
 
-    public MembershipNemesis(SimulatedCluster cluster, SeededRandom random)
+    public MembershipNemesis(ClusterUnderTest cluster, SeededRandom random)
     {
         (_cluster, _random) = (cluster, random);
         cluster.Membership.Changed += StartNewMembers;

@@ -6,7 +6,7 @@ using Raft.World;
 namespace Raft.Simulation.Tests.Faults;
 
 /// <summary>Injects faults with the configured probabilities until recovery begins.</summary>
-internal sealed class Nemesis(SimulatedCluster cluster, MembershipNemesis membership, SeededRandom random)
+internal sealed class Nemesis(ClusterUnderTest cluster, MembershipNemesis membership, SeededRandom random)
 {
     private const int PeriodMs = 100;
 

@@ -8,7 +8,7 @@ using Raft.World.Checks;
 namespace Raft.Simulation.Tests.Members;
 
 /// <summary>The disk of one member. It survives crashes, and it can be slow, fail, be full, or contain a flipped bit.</summary>
-internal sealed class MemberDisk(SimulatedCluster cluster, SimulatedMember member)
+internal sealed class MemberDisk(ClusterUnderTest cluster, SimulatedMember member)
 {
     public InMemoryDisk Content { get; private set; } = new();
 

@@ -10,7 +10,7 @@ using Raft.World.Checks;
 namespace Raft.Simulation.Tests.Members;
 
 /// <summary>Observes one member through its ports and its status, and checks the rules that concern a single member.</summary>
-internal sealed class MemberMonitor(SimulatedCluster cluster, SimulatedMember member)
+internal sealed class MemberMonitor(ClusterUnderTest cluster, SimulatedMember member)
 {
     /// <summary>
     /// How long a leader may go without hearing from a quorum: two election timeouts, plus a margin for delayed responses.

@@ -9,7 +9,7 @@ using Message = Raft.Consensus.Message;
 namespace Raft.Simulation.Tests.Members;
 
 /// <summary>Connects a member's node to the simulated network and checks every message that the node sends.</summary>
-internal sealed class MemberPorts(SimulatedCluster cluster, SimulatedMember member) : IPeers, IForwarder
+internal sealed class MemberPorts(ClusterUnderTest cluster, SimulatedMember member) : IPeers, IForwarder
 {
     public void Update(IReadOnlyDictionary<MemberId, IReadOnlyList<string>> peerUrls)
     {

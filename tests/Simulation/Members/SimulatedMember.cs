@@ -28,7 +28,7 @@ internal sealed class SimulatedMember : INetworkHost
 
     private const int EpochSeconds = 1_700_000_000;
 
-    private readonly SimulatedCluster _cluster;
+    private readonly ClusterUnderTest _cluster;
     private LogImage _durableAtCrash = new(new RecoveredLog(default, EntryId.Zero, []));
     private PendingAction _iteration = null!;
     private PendingAction _poll = null!;
@@ -42,7 +42,7 @@ internal sealed class SimulatedMember : INetworkHost
     /// Creates a member and initializes its disk. <paramref name="initialMembers"/> are the members of a new cluster, or null if the member
     /// joins an existing one.
     /// </summary>
-    public SimulatedMember(SimulatedCluster cluster, MemberId id, IReadOnlyList<Member>? initialMembers, SeededRandom random)
+    public SimulatedMember(ClusterUnderTest cluster, MemberId id, IReadOnlyList<Member>? initialMembers, SeededRandom random)
     {
         _cluster = cluster;
         Random = random;
@@ -98,7 +98,7 @@ internal sealed class SimulatedMember : INetworkHost
 
     private LogImage DurableLog => Log?.Durable ?? _durableAtCrash;
 
-    private LogIdentity Identity => new(SimulatedCluster.ClusterId, Id);
+    private LogIdentity Identity => new(ClusterUnderTest.ClusterId, Id);
 
     /// <summary>Whether the log contains the entry durably, or the durable state contains its effect.</summary>
     public bool HoldsDurably(EntryId entry) => DurableLog.Holds(entry) || entry.Index <= Store.DurablyApplied;

@@ -11,14 +11,14 @@ using Raft.World.Checks;
 namespace Raft.Simulation.Tests.Members;
 
 /// <summary>The system under test: the members, their network, and the checkers that observe them. Clients and faults act on it.</summary>
-internal sealed class SimulatedCluster
+internal sealed class ClusterUnderTest
 {
     public const ulong ClusterId = 7;
 
     private readonly SortedDictionary<MemberId, SimulatedMember> _members = [];
     private readonly SeededRandom _random;
 
-    public SimulatedCluster(Scheduler scheduler, Trace trace, RunSettings settings, Components components, SeededRandom random)
+    public ClusterUnderTest(Scheduler scheduler, Trace trace, RunSettings settings, Components components, SeededRandom random)
     {
         (Scheduler, Trace, Settings, Components, _random) = (scheduler, trace, settings, components, random);
         Leases = new LeaseChecker(() => scheduler.Now);
