@@ -65,8 +65,8 @@ catch (OperationCanceledException) when (stopping.IsCancellationRequested)
 {
     // The member stopped before the process started listening.
 }
-catch (Exception error) when (error is CannotStartException or DataDirectoryException or StoreException or Raft.Consensus.InvariantViolationException
-    or IOException or SocketException)
+catch (Exception error) when (error is CannotStartException or DataDirectoryException or StoreException
+    or Raft.Consensus.InvariantViolationException or IOException or SocketException)
 {
     startLogger.CannotStart(error.Message);
     return error is CannotStartException { IsDataDamaged: true } || DataDamage.IsReportedBy(error) ? DataDamaged : CannotStart;

@@ -35,7 +35,8 @@ internal static class ServerApplication
         var peerCertificates = options.PeerTls.IsEnabled ? new CertificateFiles(options.PeerTls, startLogger) : null;
         var tokenSigning = new TokenSigning(options.AuthToken.IsSigned ? new SignedTokens(options.AuthToken, TimeProvider.System) : null);
 
-        builder.WebHost.ConfigureKestrel(kestrel => ListenerConfiguration.Configure(kestrel, options, clientCertificates, peerCertificates));
+        builder.WebHost.ConfigureKestrel(
+            kestrel => ListenerConfiguration.Configure(kestrel, options, clientCertificates, peerCertificates));
         builder.Services.AddSingleton(new PeerCertificates(peerCertificates));
         builder.Services.AddSingleton(tokenSigning);
         AddServices(builder.Services, options);

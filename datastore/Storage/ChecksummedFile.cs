@@ -58,7 +58,8 @@ internal static class ChecksummedFile
         }
         catch (Exception error) when (error is JsonException or KeyNotFoundException or InvalidOperationException or FormatException)
         {
-            throw new DataDirectoryException(DataDirectoryProblem.Corrupt, $"'{path}' is invalid: {error.Message} Nothing was changed.", error);
+            throw new DataDirectoryException(
+                DataDirectoryProblem.Corrupt, $"'{path}' is invalid: {error.Message} Nothing was changed.", error);
         }
     }
 }

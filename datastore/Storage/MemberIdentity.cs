@@ -50,7 +50,8 @@ internal static class IdentityFile
 
     /// <exception cref="DataDirectoryException">The file is damaged or has a newer format.</exception>
     public static MemberIdentity Read(IDisk disk) =>
-        ChecksummedFile.Read(disk, Name, Version, StateJson.Default.IdentityDocument, static document => IsComplete(document.Identity)).Identity;
+        ChecksummedFile.Read(disk, Name, Version, StateJson.Default.IdentityDocument, static document => IsComplete(document.Identity))
+            .Identity;
 
     /// <summary>Whether all required values are present. The deserializer does not enforce nullability annotations.</summary>
     private static bool IsComplete(MemberIdentity? identity) =>

@@ -15,7 +15,8 @@ internal static class PeersFile
 
     /// <exception cref="DataDirectoryException">The file is damaged or has a newer format.</exception>
     public static IReadOnlyDictionary<ulong, ulong> Read(IDisk disk) =>
-        ChecksummedFile.Read(disk, Name, Version, StateJson.Default.PeersDocument, static document => document.Directories is not null).Directories;
+        ChecksummedFile.Read(disk, Name, Version, StateJson.Default.PeersDocument, static document => document.Directories is not null)
+            .Directories;
 
     internal sealed record Document(int Version, IReadOnlyDictionary<ulong, ulong> Directories);
 }

@@ -67,7 +67,8 @@ public sealed class NodeInbox(
 
     public bool IsRemoved(MemberId member) => _node?.IsRemoved(member) ?? false;
 
-    public Task<ForwardResponse> ForwardAsync(ForwardRequest request, CancellationToken cancellation) => RequireNode().HandleForwardedAsync(request);
+    public Task<ForwardResponse> ForwardAsync(ForwardRequest request, CancellationToken cancellation) =>
+        RequireNode().HandleForwardedAsync(request);
 
     public Task<LogIndex> ReadIndexAsync(CancellationToken cancellation) => RequireNode().ReadIndexAsync();
 

@@ -92,7 +92,8 @@ internal sealed class SignedTokens
         {
             Issue("", 0);
         }
-        catch (Exception error) when (error is ArgumentException or NotSupportedException or InvalidOperationException or CryptographicException)
+        catch (Exception error)
+            when (error is ArgumentException or NotSupportedException or InvalidOperationException or CryptographicException)
         {
             throw new CannotStartException($"cannot use the keys of --auth-token with {_settings.SignMethod}: {error.Message}");
         }

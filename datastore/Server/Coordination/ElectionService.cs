@@ -22,33 +22,35 @@ internal sealed class ElectionService(CoordinationCalls calls) : Protocol.Etcd.E
     /// As in etcd, the response header has the revision at which the candidate entered the election, not the revision at which it won.
     /// Unlike etcd, this server rejects a candidate whose lease expired or was revoked while it was waiting.
     /// </remarks>
-    public override Task<CampaignResponse> Campaign(CampaignRequest request, ServerCallContext context) => calls.RunAsync(context, async call =>
-    {
-        var queue = new WaiterQueue(call, request.Name);
-        var position = await queue.EnterAsync(await call.LeaseAsync(request.Lease), request.Value);
-        if (position.Value != request.Value)
+    public override Task<CampaignResponse> Campaign(CampaignRequest request, ServerCallContext context) =>
+        calls.RunAsync(context, async call =>
         {
-            await ProclaimAsync(call, position.Key, position.CreateRevision, position.Lease, request.Value);
-        }
+            var queue = new WaiterQueue(call, request.Name);
+            var position = await queue.EnterAsync(await call.LeaseAsync(request.Lease), request.Value);
+            if (position.Value != request.Value)
+            {
+                await ProclaimAsync(call, position.Key, position.CreateRevision, position.Lease, request.Value);
+            }
 
-        if (!position.IsFirst && await queue.WaitUntilFirstAsync(position) is null)
+            if (!position.IsFirst && await queue.WaitUntilFirstAsync(position) is null)
+            {
+                throw CoordinationCall.CreateRejection(NotLeader);
+            }
+
+            return new CampaignResponse
+            {
+                Header = position.Header,
+                Leader = new LeaderKey { Name = request.Name, Key = position.Key, Rev = position.CreateRevision, Lease = position.Lease },
+            };
+        });
+
+    public override Task<ProclaimResponse> Proclaim(ProclaimRequest request, ServerCallContext context) =>
+        calls.RunAsync(context, async call =>
         {
-            throw CoordinationCall.CreateRejection(NotLeader);
-        }
-
-        return new CampaignResponse
-        {
-            Header = position.Header,
-            Leader = new LeaderKey { Name = request.Name, Key = position.Key, Rev = position.CreateRevision, Lease = position.Lease },
-        };
-    });
-
-    public override Task<ProclaimResponse> Proclaim(ProclaimRequest request, ServerCallContext context) => calls.RunAsync(context, async call =>
-    {
-        var leader = request.Leader ?? throw CoordinationCall.CreateRejection(LeaderMissing);
-        var lease = await call.LeaseAsync(leader.Lease);
-        return new ProclaimResponse { Header = await ProclaimAsync(call, leader.Key, leader.Rev, lease, request.Value) };
-    });
+            var leader = request.Leader ?? throw CoordinationCall.CreateRejection(LeaderMissing);
+            var lease = await call.LeaseAsync(leader.Lease);
+            return new ProclaimResponse { Header = await ProclaimAsync(call, leader.Key, leader.Rev, lease, request.Value) };
+        });
 
     public override Task<LeaderResponse> Leader(LeaderRequest request, ServerCallContext context) => calls.RunAsync(context, async call =>
     {

@@ -53,7 +53,8 @@ internal static class GatewayJson
         {
             return Parser.Parse(json, type);
         }
-        catch (Exception error) when (error is InvalidProtocolBufferException or InvalidJsonException or FormatException or InvalidOperationException)
+        catch (Exception error)
+            when (error is InvalidProtocolBufferException or InvalidJsonException or FormatException or InvalidOperationException)
         {
             throw Invalid(error.Message);
         }

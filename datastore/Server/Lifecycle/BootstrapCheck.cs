@@ -28,7 +28,8 @@ internal static class BootstrapCheck
     /// to be the first to start, and a cluster can be created while a minority is down.
     /// </summary>
     /// <exception cref="CannotStartException">The member was started before.</exception>
-    public static async Task EnsureFirstStartAsync(MemberIdentity identity, ServerOptions options, PeerOptions peers, CancellationToken cancellation)
+    public static async Task EnsureFirstStartAsync(
+        MemberIdentity identity, ServerOptions options, PeerOptions peers, CancellationToken cancellation)
     {
         var others = options.InitialCluster.Where(member => member.Name != options.Name).ToList();
         var responses = await MemberDiscovery.QueryAllAsync(
@@ -47,11 +48,12 @@ internal static class BootstrapCheck
     /// Returns the reason why this cannot be the member's first start, or null. A member has been started before if it has connected to the
     /// peer or published its client URLs. An initial member that is missing from the member list must have been removed.
     /// </summary>
-    private static string? FindProblem(ulong memberId, ClusterMembers response) => response.Members.FirstOrDefault(member => member.ID == memberId) switch
-    {
-        null when response.Members.Count > 0 => "was removed from the cluster",
-        { ClientURLs.Count: > 0 } => "was started before",
-        _ when response.Started.Contains(memberId) => "was started before",
-        _ => null,
-    };
+    private static string? FindProblem(ulong memberId, ClusterMembers response) =>
+        response.Members.FirstOrDefault(member => member.ID == memberId) switch
+        {
+            null when response.Members.Count > 0 => "was removed from the cluster",
+            { ClientURLs.Count: > 0 } => "was started before",
+            _ when response.Started.Contains(memberId) => "was started before",
+            _ => null,
+        };
 }

@@ -19,8 +19,9 @@ internal static class LostData
         var peerUrls = string.Join(',', options.AdvertisePeerUrls.Select(SettingList.Canonical));
         return new CannotStartException(
             $"Member {identity.Name} ({identity.MemberId:x}) {problem}, according to {source}, but its data directory "
-            + $"'{options.DataDirectory}' does not contain its earlier data. Without this data, it could cause the loss of committed entries. "
-            + $"Restore the data directory, or add the member again: run 'etcdctl member remove {identity.MemberId:x}' if it is still listed, "
+            + $"'{options.DataDirectory}' does not contain its earlier data. Without this data, it could cause the loss of "
+            + "committed entries. Restore the data directory, or add the member again: "
+            + $"run 'etcdctl member remove {identity.MemberId:x}' if it is still listed, "
             + $"then 'etcdctl member add {identity.Name} --peer-urls={peerUrls}', empty the data directory, and start the member with "
             + "--initial-cluster-state=existing.");
     }

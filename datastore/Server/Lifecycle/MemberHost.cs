@@ -88,7 +88,8 @@ internal sealed class MemberHost(
                     _directory.Initialize(identity, new LogOptions());
                     break;
                 case InitialClusterState.Existing:
-                    _directory.Initialize(await InitialIdentity.ForRunningClusterAsync(options, CreatePeerOptions(), cancellation), new LogOptions());
+                    _directory.Initialize(
+                        await InitialIdentity.ForRunningClusterAsync(options, CreatePeerOptions(), cancellation), new LogOptions());
                     break;
                 default:
                     _logger.AwaitingIdentity();

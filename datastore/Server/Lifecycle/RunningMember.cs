@@ -27,8 +27,8 @@ internal sealed class RunningMember : IAsyncDisposable
     private readonly BackgroundTaskRunner _tasks;
 
     private RunningMember(
-        MemberIdentity identity, WriteAheadLog log, RocksStore store, PeerTransport transport, NodeLoop loop, Node.Node node, TimeProvider time,
-        ILoggerFactory loggers)
+        MemberIdentity identity, WriteAheadLog log, RocksStore store, PeerTransport transport, NodeLoop loop, Node.Node node,
+        TimeProvider time, ILoggerFactory loggers)
     {
         (Identity, _log, Store, _transport, _loop, Node) = (identity, log, store, transport, loop, node);
         _logger = loggers.CreateLogger<RunningMember>();
@@ -78,7 +78,10 @@ internal sealed class RunningMember : IAsyncDisposable
             source => failed(LostData.CreateError(identity, options, "was started before", $"member {source}")));
         var transport = new PeerTransport(peers, inbox, loggers.CreateLogger<PeerTransport>());
         var loop = new NodeLoop(options.HeartbeatInterval, log);
-        var ports = new NodePorts(log, store, transport, transport, loop.Wake, loop.RunInBackground, failed) { Removed = () => removed("its own log") };
+        var ports = new NodePorts(log, store, transport, transport, loop.Wake, loop.RunInBackground, failed)
+        {
+            Removed = () => removed("its own log"),
+        };
         var node = new Node.Node(MemberConfiguration.CreateNodeOptions(options, identity), ports, recovered);
         var member = new RunningMember(identity, log, store, transport, loop, node, time, loggers);
         member._logger.IdentityKnown(identity.MemberId, identity.ClusterId);

@@ -50,7 +50,9 @@ internal static class SessionMetadata
         {
             throw Invalid(
                 $"{context.Method[1..]} does not support sessions; omit {Session}, {Sequence} and {Acknowledged}. "
-                + $"Supported methods: {string.Join(", ", Stamped.Select(static method => method[(method.LastIndexOf('/') + 1)..]).Order(StringComparer.Ordinal))}");
+                + "Supported methods: "
+                + string.Join(
+                    ", ", Stamped.Select(static method => method[(method.LastIndexOf('/') + 1)..]).Order(StringComparer.Ordinal)));
         }
 
         Stamp(context);
@@ -67,7 +69,8 @@ internal static class SessionMetadata
         {
             (null, null) when acknowledged is null => null,
             (null, _) => throw Invalid($"{Session} is missing: send the ID that raft.v1.Sessions/Open returned, or omit all three keys"),
-            (_, null) => throw Invalid($"{Sequence} is missing: number the requests of the session from 1; a retry has the number of the first attempt"),
+            (_, null) => throw Invalid(
+                $"{Sequence} is missing: number the requests of the session from 1; a retry has the number of the first attempt"),
             _ when acknowledged >= sequence => throw Invalid(
                 $"{Acknowledged} must be less than {Sequence}: it confirms the responses up to this number"),
             _ => new SessionStamp { Session = session.Value, Sequence = sequence.Value, Acknowledged = acknowledged ?? 0 },
@@ -75,7 +78,8 @@ internal static class SessionMetadata
     }
 
     private static bool IsSent(ServerCallContext context) =>
-        context.FindMetadata(Session) is not null || context.FindMetadata(Sequence) is not null || context.FindMetadata(Acknowledged) is not null;
+        context.FindMetadata(Session) is not null || context.FindMetadata(Sequence) is not null
+            || context.FindMetadata(Acknowledged) is not null;
 
     private static ulong? Number(ServerCallContext context, string name, ulong smallest)
     {
@@ -92,7 +96,8 @@ internal static class SessionMetadata
     }
 
     private static FrozenSet<string> Methods(params (string Service, string Names)[] methods) =>
-        methods.SelectMany(static service => service.Names.Split(' ').Select(name => $"/{service.Service}/{name}")).ToFrozenSet(StringComparer.Ordinal);
+        methods.SelectMany(static service => service.Names.Split(' ').Select(name => $"/{service.Service}/{name}"))
+            .ToFrozenSet(StringComparer.Ordinal);
 
     private static RpcException Invalid(string text) => new(new Status(StatusCode.InvalidArgument, "raftserver: " + text));
 }

@@ -39,7 +39,8 @@ internal sealed class ErrorInterceptor(MemberHost host, ErrorConverter errors) :
     public override Task DuplexStreamingServerHandler<TRequest, TResponse>(
         IAsyncStreamReader<TRequest> requestStream, IServerStreamWriter<TResponse> responseStream, ServerCallContext context,
         DuplexStreamingServerMethod<TRequest, TResponse> continuation) =>
-        RunAsync(context, () => continuation(new CheckedRequestStream<TRequest>(requestStream).Counted(context), responseStream.Counted(context), context));
+        RunAsync(context, () => continuation(
+            new CheckedRequestStream<TRequest>(requestStream).Counted(context), responseStream.Counted(context), context));
 
     private void Check(ServerCallContext context)
     {

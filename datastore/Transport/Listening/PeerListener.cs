@@ -93,7 +93,8 @@ internal sealed class PeerListener : IConnectionListener
                 socket.NoDelay = true;
                 Serve(socket);
             }
-            catch (Exception error) when (error is ObjectDisposedException or SocketException { SocketErrorCode: SocketError.OperationAborted })
+            catch (Exception error)
+                when (error is ObjectDisposedException or SocketException { SocketErrorCode: SocketError.OperationAborted })
             {
                 _kestrelConnections.Writer.TryComplete();
                 return;

@@ -16,7 +16,8 @@ namespace Raft.Transport.Listening;
 /// <param name="connection">The connection, with its preface already consumed.</param>
 /// <param name="member">The member in this process, or null if none is running.</param>
 /// <param name="timeout">How long to wait for the handshake, and for the caller to close a rejected connection.</param>
-internal sealed class PeerSession(PeerConnection connection, PeerEndpoint.ServedMember? member, string address, TimeSpan timeout, ILogger logger)
+internal sealed class PeerSession(
+    PeerConnection connection, PeerEndpoint.ServedMember? member, string address, TimeSpan timeout, ILogger logger)
 {
     private readonly RequestHandler? _requests = member is null ? null : new(connection, member.Options, member.Inbox);
     private MemberId _from = MemberId.None;

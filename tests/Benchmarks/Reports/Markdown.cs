@@ -104,7 +104,8 @@ internal static class Markdown
     ];
 
     /// <summary>The servers with which this server is compared.</summary>
-    private static IEnumerable<ServerKind> Others(BenchmarkPlan plan) => plan.Servers[0].Name == ServerKind.Raft ? plan.Servers.Skip(1) : [];
+    private static IEnumerable<ServerKind> Others(BenchmarkPlan plan) =>
+        plan.Servers[0].Name == ServerKind.Raft ? plan.Servers.Skip(1) : [];
 
     private static IEnumerable<ServerKind> DurableOthers(BenchmarkPlan plan) => Others(plan).Where(static other => other.IsDurable);
 

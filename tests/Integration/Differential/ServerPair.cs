@@ -112,7 +112,8 @@ internal sealed class ServerPair : IAsyncDisposable
         var raft = await running;
         Comparisons++;
         Note($"{step} -> {etcd}");
-        if (etcd.Message?.Descriptor.FindFieldByName("header")?.Accessor.GetValue(etcd.Message) is ResponseHeader header && step is CallStep)
+        if (etcd.Message?.Descriptor.FindFieldByName("header")?.Accessor.GetValue(etcd.Message) is ResponseHeader header
+            && step is CallStep)
             _now = Math.Max(_now, header.Revision);
         if (etcd.Equals(raft)) return null;
         var request = (step as CallStep)?.Request ?? ((WatchStep)step).Request;
@@ -161,7 +162,8 @@ internal sealed class ServerPair : IAsyncDisposable
         }
 
         if (await RunStepAsync(
-            new CallStep(new DeleteRangeRequest { Key = KvRequests.Bytes("\0"), RangeEnd = KvRequests.Bytes("\0") })) is { } left) return left;
+            new CallStep(new DeleteRangeRequest { Key = KvRequests.Bytes("\0"), RangeEnd = KvRequests.Bytes("\0") })) is { } left)
+            return left;
         // The revision must exceed the start revisions of all watchers, and each watcher with a valid range must receive an event.
         for (var i = 0; i <= WatchRequests.FutureRevisionsMax; i++)
             if (await RunStepAsync(new CallStep(new PutRequest { Key = KvRequests.Bytes("a") })) is { } difference) return difference;

@@ -7,9 +7,9 @@ public sealed class LineLengthTests
     /// <summary>The value of <c>max_line_length</c> in .editorconfig, which the compiler does not check.</summary>
     private const int ColumnsMax = 140;
 
-    /// <summary>The remaining long lines are mostly test data. Lower these limits when you shorten lines; never raise them.</summary>
+    /// <summary>Lower these limits when you shorten lines; never raise them.</summary>
     [Theory]
-    [InlineData("datastore", 90)]
+    [InlineData("datastore", 0)]
     [InlineData("operator", 40)]
     [InlineData("tests", 150)]
     public void The_number_of_long_lines_does_not_grow(string folder, int known)

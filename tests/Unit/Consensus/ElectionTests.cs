@@ -181,7 +181,8 @@ public class ElectionTests
         var cluster = new ModuleCluster(3);
         cluster.Elect(1);
 
-        var heartbeat = new Message { Kind = MessageKind.HeartbeatRequest, From = ModuleCluster.Id(2), To = ModuleCluster.Id(3), Term = new Term(1) };
+        var heartbeat =
+            new Message { Kind = MessageKind.HeartbeatRequest, From = ModuleCluster.Id(2), To = ModuleCluster.Id(3), Term = new Term(1) };
 
         Assert.Throws<InvariantViolationException>(() => cluster[3].Module.Receive(heartbeat));
     }

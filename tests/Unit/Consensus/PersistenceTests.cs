@@ -123,7 +123,8 @@ public class PersistenceTests
     [Fact]
     public void A_completed_write_does_not_mark_entries_as_durable_if_they_have_since_been_replaced()
     {
-        var follower = new ModuleHost(ModuleCluster.Id(1), new Configuration([ModuleCluster.Id(1), ModuleCluster.Id(2), ModuleCluster.Id(3)], []), Options)
+        var follower = new ModuleHost(
+            ModuleCluster.Id(1), new Configuration([ModuleCluster.Id(1), ModuleCluster.Id(2), ModuleCluster.Id(3)], []), Options)
         {
             SyncsImmediately = false,
         };
@@ -144,7 +145,8 @@ public class PersistenceTests
     [Fact]
     public void An_entry_that_was_removed_and_appended_again_is_durable_only_after_the_last_write()
     {
-        var follower = new ModuleHost(ModuleCluster.Id(1), new Configuration([ModuleCluster.Id(1), ModuleCluster.Id(2), ModuleCluster.Id(3)], []), Options)
+        var follower = new ModuleHost(
+            ModuleCluster.Id(1), new Configuration([ModuleCluster.Id(1), ModuleCluster.Id(2), ModuleCluster.Id(3)], []), Options)
         {
             SyncsImmediately = false,
         };
@@ -165,7 +167,8 @@ public class PersistenceTests
     [Fact]
     public void A_write_issued_before_a_snapshot_does_not_mark_later_entries_as_durable()
     {
-        var follower = new ModuleHost(ModuleCluster.Id(1), new Configuration([ModuleCluster.Id(1), ModuleCluster.Id(2), ModuleCluster.Id(3)], []), Options)
+        var follower = new ModuleHost(
+            ModuleCluster.Id(1), new Configuration([ModuleCluster.Id(1), ModuleCluster.Id(2), ModuleCluster.Id(3)], []), Options)
         {
             SyncsImmediately = false,
         };

@@ -186,7 +186,8 @@ public sealed class KnownHistoriesTests
     public void Detects_partially_visible_transactions()
     {
         Completed(
-            0, 9, new Request([], [new KeyStep.Put("a", "x"), new KeyStep.Put("b", "x")], []), new Response(true, 2, [new(null), new(null)]));
+            0, 9, new Request([], [new KeyStep.Put("a", "x"), new KeyStep.Put("b", "x")], []),
+            new Response(true, 2, [new(null), new(null)]));
         Completed(1, 2, Request.Get("b"), Got("x", 1, 2, at: 2));
         Completed(3, 4, Request.Get("a"), Response.Got(Observation.Absent, 2));
         BreaksBoth();

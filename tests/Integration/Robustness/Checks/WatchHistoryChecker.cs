@@ -148,7 +148,9 @@ internal sealed class WatchHistoryChecker
             && response.Wrote(operation.Request));
 
     private static KeyStep AsStep(Event change) =>
-        change.Type == Event.Types.EventType.Put ? new KeyStep.Put(Key(change), change.Kv.Value.ToStringUtf8()) : new KeyStep.Delete(Key(change));
+        change.Type == Event.Types.EventType.Put
+            ? new KeyStep.Put(Key(change), change.Kv.Value.ToStringUtf8())
+            : new KeyStep.Delete(Key(change));
 
     private static string Key(Event change) => change.Kv.Key.ToStringUtf8();
 

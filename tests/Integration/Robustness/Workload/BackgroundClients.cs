@@ -24,7 +24,8 @@ internal sealed class BackgroundClients : IAsyncDisposable
     private readonly CancellationTokenSource _stopping = new();
 
     /// <summary>Starts the watchers, which receive all changes after the first revision.</summary>
-    public BackgroundClients(int seed, IReadOnlyList<TestbedMember> members, long firstRevision, Stopwatch clock, Action<string> reportViolation)
+    public BackgroundClients(
+        int seed, IReadOnlyList<TestbedMember> members, long firstRevision, Stopwatch clock, Action<string> reportViolation)
     {
         _leases = new LeaseHistoryChecker(reportViolation);
         _records = [.. Enumerable.Range(0, Watchers).Select(number => new WatchRecord($"watcher {number}", firstRevision + 1))];

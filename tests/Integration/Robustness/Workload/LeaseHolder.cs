@@ -26,7 +26,8 @@ internal sealed class LeaseHolder : IDisposable
     private readonly Action<string> _reportViolation;
 
     public LeaseHolder(
-        int number, int seed, IReadOnlyList<TestbedMember> members, LeaseHistoryChecker leases, Stopwatch clock, Action<string> reportViolation)
+        int number, int seed, IReadOnlyList<TestbedMember> members, LeaseHistoryChecker leases, Stopwatch clock,
+        Action<string> reportViolation)
     {
         _connections = new FailoverConnections(members, number, isPinned: false);
         (_random, _leases, _clock, _reportViolation) = (new Random(seed), leases, clock, reportViolation);

@@ -28,7 +28,8 @@ internal sealed class RequestMix(int client, Random random)
             < 82 => Request.CompareAndSwap(key, _seen.GetValueOrDefault(key).ModRevision ?? 0, value),
             < 90 => Request.CompareAndSwap(key, _seen.GetValueOrDefault(key).Value, value),
             < 95 =>
-                new Request([], [new KeyStep.Put(Key(generation, number & ~1), value), new KeyStep.Put(Key(generation, number | 1), value)], []),
+                new Request(
+                    [], [new KeyStep.Put(Key(generation, number & ~1), value), new KeyStep.Put(Key(generation, number | 1), value)], []),
             _ => new Request(
                 [new KeyCondition.Version(key, 0)],
                 [new KeyStep.Put(key, value), new KeyStep.Get(Key(generation, number ^ 1))],
