@@ -1,0 +1,10 @@
+// SPDX-License-Identifier: Apache-2.0
+
+namespace Raft.Protocol.V1;
+
+public partial class CloseSessionRequest { static CloseSessionRequest() => UnknownFields.Discard(ref _parser); }
+public partial class IdentityRequest { static IdentityRequest() => UnknownFields.Discard(ref _parser); }
+public partial class InitializeRequest { static InitializeRequest() => UnknownFields.Discard(ref _parser); }
+public partial class KeepAliveSessionRequest { static KeepAliveSessionRequest() => UnknownFields.Discard(ref _parser); }
+public partial class OpenSessionRequest { static OpenSessionRequest() => UnknownFields.Discard(ref _parser); }
+public partial class WatchStatusRequest { static WatchStatusRequest() => UnknownFields.Discard(ref _parser); }
