@@ -129,6 +129,9 @@ internal sealed class RaftClusterController(
             if (observation is null)
                 return (null, CacheInterval);
             var plan = await PlanAsync(entity, observation, cancellationToken);
+            // The caches can be stale, so confirm a destructive step against the live state.
+            if (plan.Step.IsDestructive)
+                plan = await PlanAsync(entity, await observer.ObserveLiveAsync(entity, cancellationToken), cancellationToken);
             await ReportAsync(entity, observation, plan, cancellationToken);
             if (plan.Step is Step.Nothing)
                 observer.CloseIdleConnections(entity);
@@ -163,24 +166,9 @@ internal sealed class RaftClusterController(
     {
         var (desired, now) = (new DesiredState(entity), time.GetUtcNow());
         var plan = Planner.Plan(desired, observation, now);
-        if (plan.Step.IsDestructive)
-        {
-            observation = await observer.ObserveLiveAsync(entity, cancellationToken);
-            plan = Planner.Plan(desired, observation, now);
-        }
-
-        if (!await rollouts.PermitAsync(entity, plan.Status, cancellationToken))
-        {
-            plan = Planner.Plan(desired, observation with { CanStartRollout = false }, now);
-            // The new plan may be based on stale caches, so confirm a destructive step against the live state.
-            if (plan.Step.IsDestructive)
-            {
-                observation = await observer.ObserveLiveAsync(entity, cancellationToken);
-                plan = Planner.Plan(desired, observation with { CanStartRollout = false }, now);
-            }
-        }
-
-        return plan;
+        return await rollouts.PermitAsync(entity, plan.Status, cancellationToken)
+            ? plan
+            : Planner.Plan(desired, observation with { CanStartRollout = false }, now);
     }
 
     private async Task ReportAsync(RaftCluster entity, ClusterObservation observation, Plan plan, CancellationToken cancellationToken)
