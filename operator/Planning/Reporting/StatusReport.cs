@@ -2,6 +2,7 @@
 
 using Raft.Operator.Api;
 using Raft.Operator.Planning.Observation;
+using Raft.Operator.Planning.Rules;
 
 namespace Raft.Operator.Planning.Reporting;
 

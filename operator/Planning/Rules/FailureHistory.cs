@@ -2,9 +2,8 @@
 
 using Raft.Operator.Api;
 using Raft.Operator.Planning.Observation;
-using Raft.Operator.Planning.Rules;
 
-namespace Raft.Operator.Planning;
+namespace Raft.Operator.Planning.Rules;
 
 /// <summary>
 /// Tracks exits that may indicate damaged data. Kubernetes reports only the last exit code and the total number of restarts, so the
