@@ -2,7 +2,9 @@
 
 using System.Buffers.Binary;
 using System.Net;
+using Google.Protobuf.Reflection;
 using Grpc.Core;
+using Raft.Protocol.Etcd;
 
 namespace Raft.Server.Tests.Admission;
 
@@ -43,6 +45,28 @@ public sealed class MalformedRequestTests
         }
 
         Assert.DoesNotContain("failed unexpectedly", cluster.Members[0].Process!.Output, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void The_requests_of_all_methods_discard_unknown_fields()
+    {
+        byte[] unknownField = [0xf8, 0x3f, 1];
+        var methods = typeof(KV).Assembly.GetExportedTypes()
+            .Select(type => type.GetProperty("Descriptor")?.GetValue(null))
+            .OfType<ServiceDescriptor>()
+            .SelectMany(service => service.Methods)
+            .ToList();
+
+        Assert.NotEmpty(methods);
+        Assert.All(methods, method => Assert.Equal(0, method.InputType.Parser.ParseFrom(unknownField).CalculateSize()));
+    }
+
+    [Fact]
+    public void The_operations_of_a_transaction_discard_unknown_fields()
+    {
+        byte[] putWithUnknownGroup = [0x12, 4, 0x12, 2, 0x7b, 0x7c];
+
+        Assert.Equal(new PutRequest(), TxnRequest.Parser.ParseFrom(putWithUnknownGroup).Success[0].RequestPut);
     }
 
     private static byte[] Frame(byte flag, uint announced, params byte[] message)
