@@ -72,6 +72,14 @@ public sealed class RocksStore : IStateStore, ISnapshotReceiver
         var disk = new RealDisk(path);
         var names = disk.List();
         var isNew = !names.Contains(CurrentName);
+        if (isNew && names.FirstOrDefault(other => HasData(path, other)) is { } existing)
+        {
+            throw new DataDirectoryException(
+                DataDirectoryProblem.Corrupt,
+                $"'{disk.Describe(CurrentName)}' is missing, although '{existing}' contains data. Remove the member from the cluster and "
+                + "add it again with an empty data directory. Nothing was changed.");
+        }
+
         var name = isNew ? GetGenerationName(1) : System.Text.Encoding.ASCII.GetString(AtomicFile.Read(disk, CurrentName)).Trim();
         if (ParseGenerationNumber(name) is not { } number || (!isNew && !Directory.Exists(Path.Combine(path, name))))
         {
@@ -280,6 +288,10 @@ public sealed class RocksStore : IStateStore, ISnapshotReceiver
             }
         }
     }
+
+    /// <summary>Whether a directory entry is a generation with table files. A crash while the store is created leaves none.</summary>
+    private static bool HasData(string path, string name) =>
+        ParseGenerationNumber(name) is not null && Directory.EnumerateFiles(Path.Combine(path, name), "*.sst").Any();
 
     private static void SetCurrent(RealDisk disk, string name) =>
         AtomicFile.Write(disk, CurrentName, System.Text.Encoding.ASCII.GetBytes(name + "\n"));

@@ -190,6 +190,26 @@ public sealed class RocksStoreTests : OrderedStoreContract, IDisposable
         Assert.ThrowsAny<InvalidOperationException>(() => cursor.SeekAtOrAfter([]));
     }
 
+    [Fact]
+    public async Task A_store_without_its_CURRENT_file_is_created_again_only_if_it_has_no_data()
+    {
+        var current = Path.Combine(_folder.Sub("s"), "CURRENT");
+        Open("s").Dispose();
+        File.Delete(current);
+        using (var store = Open("s"))
+        {
+            Write(store, batch => batch.Put(B("a"), B("1")));
+            await store.FlushAsync();
+        }
+
+        File.Move(current, current + ".moved");
+        Assert.Contains(current, Assert.Throws<DataDirectoryException>(() => Open("s")).Message, StringComparison.Ordinal);
+
+        File.Move(current + ".moved", current);
+        using var again = Open("s");
+        Assert.Equal(B("1"), again.Get(B("a")));
+    }
+
     public void Dispose() => _folder.Dispose();
 
     private static async Task InstallAsync(IStateSnapshot snapshot, RocksStore target)
