@@ -48,6 +48,11 @@ internal ref struct SegmentReader(string file, ReadOnlySpan<byte> content, bool 
                 return false;
             }
 
+            if (rest.Length >= LogFormat.FrameHeaderBytes && HasFlippedHeaderBit(rest))
+            {
+                throw Corrupt("a frame is complete, but one bit of its header is wrong.");
+            }
+
             AcceptTornFrame(chain?.Number ?? 0, "a frame header is invalid.");
             return false;
         }
@@ -105,6 +110,24 @@ internal ref struct SegmentReader(string file, ReadOnlySpan<byte> content, bool 
         HasTornFrame = true;
     }
 
+    /// <summary>Whether changing one bit of an invalid header results in a complete frame. A crash cannot cause this.</summary>
+    private readonly bool HasFlippedHeaderBit(ReadOnlySpan<byte> rest)
+    {
+        var header = new byte[LogFormat.FrameHeaderBytes];
+        for (var bit = 0; bit < header.Length * 8; bit++)
+        {
+            rest[..header.Length].CopyTo(header);
+            header[bit / 8] ^= (byte)(1 << (bit % 8));
+            if (HasValidHeader(header))
+            {
+                var frameBytes = LogFormat.FrameBytes(FrameHeader.Read(header).BodyBytes);
+                return frameBytes <= rest.Length && IsComplete(rest[..(int)frameBytes], Position);
+            }
+        }
+
+        return false;
+    }
+
     private readonly bool HasValidHeader(ReadOnlySpan<byte> frame)
     {
         var header = FrameHeader.Read(frame);
@@ -118,7 +141,8 @@ internal ref struct SegmentReader(string file, ReadOnlySpan<byte> content, bool 
     /// </summary>
     private static bool IsComplete(ReadOnlySpan<byte> frame, int position)
     {
-        if (frame[^1] != LogFormat.EndMark)
+        // An end mark with one flipped bit is not missing.
+        if (int.PopCount(frame[^1] ^ LogFormat.EndMark) > 1)
         {
             return false;
         }

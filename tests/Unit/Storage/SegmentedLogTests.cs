@@ -138,21 +138,13 @@ public sealed class SegmentedLogTests
     }
 
     [Fact]
-    public void Rejects_a_flipped_bit_in_the_body_of_the_last_frame()
+    public void Rejects_a_flipped_bit_in_the_last_frame()
     {
         var (disk, ends) = ThreeFrames();
-        var header = (ends[1] * 8)..((ends[1] + LogFormat.FrameHeaderBytes) * 8);
-        for (var bit = ends[1] * 8; bit < (ends[2] - LogFormat.Alignment) * 8; bit++)
+        for (var bit = ends[1] * 8; bit < ends[2] * 8; bit++)
         {
             var damaged = Flip(disk, Segment(1), bit);
-            if (bit < header.End.Value)
-            {
-                Assert.Equal(2, Reopen(damaged).Recovered.Entries.Count);
-            }
-            else
-            {
-                Assert.Throws<CorruptLogException>(() => Reopen(damaged));
-            }
+            Assert.Throws<CorruptLogException>(() => Reopen(damaged));
         }
     }
 
