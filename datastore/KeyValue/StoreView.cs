@@ -73,11 +73,10 @@ public sealed class StoreView : IDisposable
     /// <param name="command">The command, with the identity of its caller.</param>
     /// <param name="keysMax">The limit (see <see cref="CostEstimate"/>).</param>
     /// <remarks>
-    /// The check is skipped if the caller appears to lack permission. The permission may have been granted after this view was opened, so
-    /// the decision is left to the state machine, which rejects an unauthorized command without executing it.
+    /// Permissions are checked first, because the estimate is expensive and reveals how many keys a range contains.
     /// </remarks>
     public StoreError? CheckCost(Command command, int keysMax) =>
-        State.Auth.IsEnabled && new RequestAccess(Auth, command.Identity, Reader).Check(command) is not null ? null
+        State.Auth.IsEnabled && new RequestAccess(Auth, command.Identity, Reader).Check(command) is { } denied ? denied
         : CostEstimate.Exceeds(command, Reader, CompactedRevision, keysMax) ? StoreError.TooManyKeys(keysMax)
         : null;
 
@@ -85,7 +84,8 @@ public sealed class StoreView : IDisposable
     /// Returns a hash of all data that can be read from the compacted revision to the given revision; 0 selects the current revision.
     /// Members that have applied the same commands return the same hash, regardless of how much compacted data they have deleted from disk.
     /// </summary>
-    public StoreResult<HashKVResponse> HashKv(long revision)
+    /// <param name="read">As in <see cref="HashBetween"/>.</param>
+    public StoreResult<HashKVResponse> HashKv(long revision, Action<int>? read = null)
     {
         if (RangeQuery.CheckRevision(revision, Revision, CompactedRevision) is { } error)
             return error;
@@ -93,7 +93,7 @@ public sealed class StoreView : IDisposable
         return new HashKVResponse
         {
             Header = new ResponseHeader { Revision = Revision },
-            Hash = HistoryHash.Compute(Reader, CompactedRevision, hashed),
+            Hash = HistoryHash.Compute(Reader, CompactedRevision, hashed, read),
             CompactRevision = CompactedRevision,
             HashRevision = hashed,
         };

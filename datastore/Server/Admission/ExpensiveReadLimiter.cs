@@ -9,7 +9,9 @@ namespace Raft.Server.Admission;
 internal sealed class ExpensiveReadLimiter : IDisposable
 {
     /// <summary>Allows several concurrent reads per core, so that a single long-running read does not block all other reads.</summary>
-    private readonly SemaphoreSlim _slots = new(4 * Environment.ProcessorCount);
+    public static readonly int ReadsMax = 4 * Environment.ProcessorCount;
+
+    private readonly SemaphoreSlim _slots = new(ReadsMax);
 
     /// <summary>Runs the read as soon as a slot is free.</summary>
     /// <exception cref="OperationCanceledException">The client canceled the call while the read was queued.</exception>

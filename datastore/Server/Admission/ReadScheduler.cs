@@ -54,5 +54,8 @@ internal sealed class ReadScheduler(ResponseBudget budget, TimeProvider time) : 
         }
     }
 
+    /// <summary>Runs a read that is known to be expensive and has a small response.</summary>
+    public Task<T> RunExpensiveAsync<T>(Func<T> read, CancellationToken cancellation) => _expensive.RunAsync(read, cancellation);
+
     public void Dispose() => _expensive.Dispose();
 }

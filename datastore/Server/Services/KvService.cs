@@ -3,6 +3,7 @@
 using Google.Protobuf;
 using Grpc.Core;
 using Raft.KeyValue;
+using Raft.KeyValue.Auth;
 using Raft.KeyValue.Requests;
 using Raft.Node;
 using Raft.Protocol.Etcd;
@@ -145,7 +146,15 @@ internal sealed class KvService(
             RpcErrors.ThrowIfError(RequestValidator.ValidateSize(request, options.MaxRequestBytes));
             if (command.OperationCase is Command.OperationOneofCase.Txn or Command.OperationOneofCase.DeleteRange)
             {
-                RpcErrors.ThrowIfError(CheckCost(member, command));
+                var rejection = CheckCost(member, command);
+                if (rejection == AuthError.PermissionDenied || rejection == AuthError.UserEmpty)
+                {
+                    // This member may not have applied the change that permits the request yet.
+                    await member.Node.ReadBarrierAsync();
+                    rejection = CheckCost(member, command);
+                }
+
+                RpcErrors.ThrowIfError(rejection);
             }
 
             command.TimeUnixMs = time.GetUtcNow().ToUnixTimeMilliseconds();
@@ -163,17 +172,13 @@ internal sealed class KvService(
 
     /// <summary>
     /// Checks the request for overlapping writes and excessive cost. These checks can be expensive, so they are skipped for unknown users,
-    /// whose requests the state machine rejects without evaluating them.
+    /// whose requests are rejected without being evaluated.
     /// </summary>
     private StoreError? CheckCost(RunningMember member, Command command)
     {
         var store = member.Node.Store;
-        if (store.Auth.CheckUser(command.Identity) is not null)
-        {
-            return null;
-        }
-
-        if (command.Txn is { } transaction && RequestValidator.ValidateWrites(transaction) is { } overlap)
+        var isKnownUser = store.Auth.CheckUser(command.Identity) is null;
+        if (isKnownUser && command.Txn is { } transaction && RequestValidator.ValidateWrites(transaction) is { } overlap)
         {
             return overlap;
         }

@@ -7,6 +7,7 @@ using Raft.KeyValue;
 using Raft.Node;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
+using Raft.Server.Admission;
 using Raft.Server.Authentication;
 using Raft.Server.Lifecycle;
 using Raft.Server.Options;
@@ -16,7 +17,8 @@ using Raft.Server.Snapshots;
 namespace Raft.Server.Services;
 
 /// <summary>Implements etcdserverpb.Maintenance. All methods except Status require the root role, as in etcd.</summary>
-internal sealed class MaintenanceService(MemberHost host, ServerOptions options, CallerAuthenticator callers) : Maintenance.MaintenanceBase
+internal sealed class MaintenanceService(MemberHost host, ServerOptions options, CallerAuthenticator callers, ReadScheduler reads)
+    : Maintenance.MaintenanceBase
 {
     /// <summary>
     /// Returns the member's status. As in etcd, no authentication is required, because clients read the version before they log in, to
@@ -90,12 +92,12 @@ internal sealed class MaintenanceService(MemberHost host, ServerOptions options,
     public override async Task<HashResponse> Hash(HashRequest request, ServerCallContext context)
     {
         var member = await RequireRootAsync(context);
-        var hash = HashKv(member, 0);
+        var hash = await HashAsync(member, 0, context.CancellationToken);
         return new HashResponse { Header = hash.Header, Hash = hash.Hash };
     }
 
     public override async Task<HashKVResponse> HashKV(HashKVRequest request, ServerCallContext context) =>
-        HashKv(await RequireRootAsync(context), request.Revision);
+        await HashAsync(await RequireRootAsync(context), request.Revision, context.CancellationToken);
 
     /// <summary>Sends the store as a tar archive in chunks, followed by its SHA-256 checksum (which etcd also appends).</summary>
     public override async Task Snapshot(
@@ -174,10 +176,13 @@ internal sealed class MaintenanceService(MemberHost host, ServerOptions options,
     private static string Format(AlarmMember alarm) =>
         (alarm.MemberID == 0 ? "" : $"memberID:{alarm.MemberID} ") + $"alarm:{alarm.Alarm.ToString().ToUpperInvariant()} ";
 
-    private static HashKVResponse HashKv(RunningMember member, long revision)
+    private Task<HashKVResponse> HashAsync(RunningMember member, long revision, CancellationToken cancellation) =>
+        reads.RunExpensiveAsync(() => HashKv(member, revision, cancellation), cancellation);
+
+    private static HashKVResponse HashKv(RunningMember member, long revision, CancellationToken cancellation)
     {
         using var view = member.Node.Store.OpenView();
-        var result = view.HashKv(revision);
+        var result = view.HashKv(revision, _ => cancellation.ThrowIfCancellationRequested());
         RpcErrors.ThrowIfError(result.Error);
         result.Response!.Header = member.CompleteHeader(result.Response.Header);
         return result.Response;

@@ -2,7 +2,10 @@
 
 using Google.Protobuf;
 using Grpc.Core;
+using Grpc.Net.Client;
+using Microsoft.Extensions.DependencyInjection;
 using Raft.Protocol.Etcd;
+using Raft.Server.Admission;
 
 namespace Raft.Server.Tests.Admission;
 
@@ -78,6 +81,27 @@ public sealed class LimitsTests
             Assert.Equal(StatusCode.ResourceExhausted, error.StatusCode);
             Assert.Contains("raise --max-request-keys", error.Status.Detail, StringComparison.Ordinal);
         }
+    }
+
+    [Fact]
+    public async Task Hashes_count_as_expensive_reads()
+    {
+        await using var server = await InProcessServer.StartAsync();
+        using var channel = GrpcChannel.ForAddress(server.ClientUrl);
+        var maintenance = new Maintenance.MaintenanceClient(channel);
+        await maintenance.HashKVAsync(new(), cancellationToken: Stop);
+        var reads = server.Application.Services.GetRequiredService<ReadScheduler>();
+        using var release = new ManualResetEventSlim();
+        var running = Task.WhenAll(Enumerable.Range(0, ExpensiveReadLimiter.ReadsMax)
+            .Select(_ => reads.RunExpensiveAsync(() => release.Wait(TimeSpan.FromMinutes(1), Stop), Stop)));
+
+        var hash = maintenance.HashAsync(new(), cancellationToken: Stop).ResponseAsync;
+        var hashKv = maintenance.HashKVAsync(new(), cancellationToken: Stop).ResponseAsync;
+        await Assert.ThrowsAsync<TimeoutException>(() => Task.WhenAny(hash, hashKv).WaitAsync(TimeSpan.FromMilliseconds(200), Stop));
+
+        release.Set();
+        await running;
+        Assert.Equal((await hash).Hash, (await hashKv).Hash);
     }
 
     [Theory]

@@ -420,6 +420,31 @@ public sealed class AuthTests
         Assert.Contains("cannot use the keys of --auth-token with RS256", output, StringComparison.Ordinal);
     }
 
+    /// <summary>If it were proposed, a permission granted in the meantime would let it run without a cost limit.</summary>
+    [Fact]
+    public async Task A_range_deletion_without_permission_is_not_proposed()
+    {
+        await using var cluster = await LocalCluster.StartAsync(1, "--bcrypt-cost=4");
+        var member = cluster.Members[0];
+        await GetAuth(cluster, member).UserAddAsync(new() { Name = "alice", Password = "pw" });
+        await EnableAsync(cluster, member);
+        var alice = await TokenAsync(cluster, member, "alice", "pw");
+        var (kv, maintenance) = (GetKv(cluster, member), new Maintenance.MaintenanceClient(cluster.GetChannel(member)));
+        var request = new DeleteRangeRequest { Key = Bytes("a"), RangeEnd = Bytes("z") };
+        var before = (await maintenance.StatusAsync(new())).RaftIndex;
+
+        for (var i = 0; i < 10; i++)
+        {
+            await AssertRejectedAsync(
+                StatusCode.PermissionDenied, "etcdserver: permission denied", kv.DeleteRangeAsync(request, alice).ResponseAsync);
+            await AssertRejectedAsync(
+                StatusCode.InvalidArgument, "etcdserver: user name is empty", kv.DeleteRangeAsync(request).ResponseAsync);
+        }
+
+        // Background tasks can add a few entries.
+        Assert.InRange((await maintenance.StatusAsync(new())).RaftIndex, before, before + 5);
+    }
+
     /// <summary>
     /// Enables authentication, and permits the new user alice to read and write the keys from a to b. Returns the root user's token.
     /// </summary>
