@@ -243,7 +243,7 @@ internal static class SettingList
             throw new SettingException($"invalid URL '{text}': expected http://host:port or https://host:port without a path");
         }
 
-        return url.Authority.Contains(':', StringComparison.Ordinal)
+        return HasPort(url)
             ? url
             : throw new SettingException($"invalid URL '{text}': expected a port, as in {text.TrimEnd('/')}:2379");
     }
@@ -263,6 +263,10 @@ internal static class SettingList
                 ? (part[..equals], Canonical(Url(part[(equals + 1)..])))
                 : throw new SettingException($"invalid member '{part}': expected NAME=http://host:2380");
         })];
+
+    /// <summary>Whether the URL ends with a port. <see cref="Uri"/> does not distinguish a default port from a missing one.</summary>
+    public static bool HasPort(Uri url) =>
+        ushort.TryParse(Canonical(url).Split(':')[^1], NumberStyles.None, CultureInfo.InvariantCulture, out var port) && port == url.Port;
 
     /// <summary>Returns the URL without the trailing slash that <see cref="Uri"/> adds, because URLs are compared as text.</summary>
     public static string Canonical(Uri url) => url.OriginalString.TrimEnd('/');

@@ -6,6 +6,7 @@ using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
 using Raft.Server.Authentication;
 using Raft.Server.Lifecycle;
+using Raft.Server.Options;
 using Raft.Server.Rpc;
 
 namespace Raft.Server.Services;
@@ -89,7 +90,7 @@ internal sealed class ClusterService(MemberHost host, CallerAuthenticator caller
         var isValid = urls.Count > 0 && urls.All(url =>
             Uri.TryCreate(url, UriKind.Absolute, out var parsed)
             && parsed.Scheme is "http" or "https"
-            && parsed.Authority.Contains(':', StringComparison.Ordinal)
+            && SettingList.HasPort(parsed)
             && parsed.AbsolutePath == "/"
             && !url.EndsWith('/'));
         if (!isValid)

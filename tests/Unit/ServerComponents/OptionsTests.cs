@@ -58,6 +58,7 @@ public sealed class OptionsTests : IDisposable
     [InlineData("--quota-backend-bytes=-5")]
     [InlineData("--log-level=fatal")]
     [InlineData("--listen-client-urls=http://[::1]:2379,http://localhost:2379")]
+    [InlineData("--advertise-client-urls=http://localhost:80,https://localhost:443/,http://[::1]:80")]
     public void Accepts(string flag) => Read([flag]);
 
     [Theory]
@@ -68,6 +69,9 @@ public sealed class OptionsTests : IDisposable
         "invalid host 'no.such.host' in 'http://no.such.host:2379': expected an IP address or localhost")]
     [InlineData("--listen-peer-urls=http://no.such.host:2380", "--listen-peer-urls")]
     [InlineData("--listen-metrics-urls=http://no.such.host:2381", "--listen-metrics-urls")]
+    [InlineData("--advertise-client-urls=http://[::1]", "expected a port")]
+    [InlineData("--advertise-client-urls=http://localhost", "expected a port")]
+    [InlineData("--advertise-client-urls=http://localhost:", "expected a port")]
     public void Rejects(string flag, string expected)
     {
         var error = new StringWriter();
