@@ -48,7 +48,27 @@ internal static class ListenCheck
         }
         catch (SocketException error) when (error.SocketErrorCode == SocketError.ConnectionRefused)
         {
+            if (!IsSocket(url.LocalPath))
+            {
+                throw new SocketException((int)SocketError.NotSocket);
+            }
+
             File.Delete(url.LocalPath);
+        }
+    }
+
+    /// <summary>Whether a file is a socket. .NET does not expose the file type, but opening a socket fails with ENXIO.</summary>
+    private static bool IsSocket(string path)
+    {
+        const int NoSuchDeviceOrAddress = 6;
+        try
+        {
+            File.OpenHandle(path, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite).Dispose();
+            return false;
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        {
+            return error.HResult == NoSuchDeviceOrAddress;
         }
     }
 
@@ -75,6 +95,7 @@ internal static class ListenCheck
         SocketError.AddressAlreadyInUse => "another process is already using it",
         SocketError.AddressNotAvailable => "no network interface on this machine has that address",
         SocketError.AccessDenied => "ports below 1024 require the CAP_NET_BIND_SERVICE capability",
+        SocketError.NotSocket => "the file exists and is not a socket",
         _ => error.Message,
     };
 }

@@ -5,6 +5,8 @@ using Google.Protobuf;
 using Grpc.Core;
 using Grpc.Net.Client;
 using Raft.Protocol.Etcd;
+using Raft.Server.Connections;
+using Raft.Server.Options;
 
 namespace Raft.Server.Tests.Connections;
 
@@ -36,6 +38,25 @@ public sealed class UnixSocketTests
         finally
         {
             folder.Delete(recursive: true);
+        }
+    }
+
+    [Fact]
+    public void Does_not_delete_a_file_that_is_not_a_socket()
+    {
+        var path = Path.GetTempFileName();
+        try
+        {
+            var (options, _) = OptionsReader.Read([$"--listen-client-urls=unix://{path}"], static _ => null, TextWriter.Null);
+
+            var error = Assert.Throws<CannotStartException>(() => ListenCheck.Ensure(options!));
+
+            Assert.Contains("is not a socket", error.Message, StringComparison.Ordinal);
+            Assert.True(File.Exists(path));
+        }
+        finally
+        {
+            File.Delete(path);
         }
     }
 
