@@ -108,4 +108,7 @@ internal static partial class LogMessages
 
     [LoggerMessage(61, LogLevel.Error, "{File} expired on {Expiry:u} ({Subject}); TLS connections may fail until it is renewed")]
     public static partial void CertificateExpired(this ILogger logger, string file, string subject, DateTimeOffset expiry);
+
+    [LoggerMessage(70, LogLevel.Error, "{Task} failed and will not run again until the member restarts")]
+    public static partial void BackgroundTaskEnded(this ILogger logger, Exception error, string task);
 }

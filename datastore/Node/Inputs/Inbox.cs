@@ -17,6 +17,7 @@ internal sealed class Inbox(NodeOptions options, Action wake)
     private const int BytesPerIterationMax = 4 * 1024 * 1024;
 
     private readonly ConcurrentQueue<Input> _inputs = new();
+    private readonly HashSet<Input> _startedCalls = [];
     private volatile NodeError? _closedWith;
     private int _isAwake;
 
@@ -42,7 +43,7 @@ internal sealed class Inbox(NodeOptions options, Action wake)
     /// <summary>Calls a function in the event loop. The function completes the call, immediately or later.</summary>
     public Task<T> CallAsync<T>(Action<PendingCall<T>> start)
     {
-        var call = new PendingCall<T>(options.CompletionOptions, start);
+        var call = new PendingCall<T>(options.CompletionOptions, start, _startedCalls);
         Post(call);
         return call.Response;
     }
@@ -77,10 +78,12 @@ internal sealed class Inbox(NodeOptions options, Action wake)
         return true;
     }
 
-    /// <summary>Rejects all inputs, including those that are posted later.</summary>
+    /// <summary>Rejects all unfinished calls and all inputs, including later ones. Call this only from the event loop.</summary>
     public void Close(NodeError error)
     {
         _closedWith = error;
+        foreach (var call in _startedCalls.ToArray())
+            call.Reject(error);
         RejectAll();
     }
 

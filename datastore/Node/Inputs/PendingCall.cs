@@ -6,19 +6,35 @@ namespace Raft.Node.Inputs;
 /// A call into the event loop; see <see cref="Inbox.CallAsync"/>. The call has no deadline, so the called function must enforce any
 /// timeout.
 /// </summary>
-internal sealed class PendingCall<T>(TaskCreationOptions completionOptions, Action<PendingCall<T>> start) : Input
+/// <param name="started">Contains the call from its start until it completes. Only the event loop accesses the set.</param>
+internal sealed class PendingCall<T>(TaskCreationOptions completionOptions, Action<PendingCall<T>> start, HashSet<Input> started) : Input
 {
     private readonly TaskCompletionSource<T> _response = new(completionOptions);
+    private bool _hasStarted;
 
     public Task<T> Response => _response.Task;
 
-    public override void Process() => start(this);
+    public override void Process()
+    {
+        _hasStarted = true;
+        started.Add(this);
+        start(this);
+    }
 
-    public override void Reject(NodeError error) => Reject(error, isDefiniteError: true);
+    public override void Reject(NodeError error) => Reject(error, isDefiniteFailure: !_hasStarted);
 
     public void Reject(NodeError error, bool isDefiniteError) => Fail(new RequestRejectedException(error, isDefiniteError));
 
-    public void Complete(T response) => _response.TrySetResult(response);
+    public void Complete(T response)
+    {
+        started.Remove(this);
+        _response.TrySetResult(response);
+    }
 
-    public void Fail(Exception error) => _response.TrySetException(error);
+    public void Fail(Exception error)
+    {
+        if (_hasStarted) // any thread can reject a call that has not started
+            started.Remove(this);
+        _response.TrySetException(error);
+    }
 }

@@ -10,11 +10,21 @@ internal sealed class BackgroundTaskRunner(TimeProvider time, ILogger logger) : 
     private readonly CancellationTokenSource _stop = new();
     private readonly List<Task> _tasks = [];
 
-    /// <summary>Starts a task that runs until canceled.</summary>
-    public void Start(Func<CancellationToken, Task> run) => _tasks.Add(Task.Run(() => run(_stop.Token)));
+    /// <summary>Starts a task that runs until canceled. A failure is logged and ends the task.</summary>
+    public void Start(string name, Func<CancellationToken, Task> run) => _tasks.Add(Task.Run(async () =>
+    {
+        try
+        {
+            await run(_stop.Token);
+        }
+        catch (Exception error) when (!_stop.IsCancellationRequested)
+        {
+            logger.BackgroundTaskEnded(error, name);
+        }
+    }));
 
     /// <summary>Runs a task twice a second. A failure is logged, and the task runs again at the next interval.</summary>
-    public void StartPeriodic(string name, Func<Task> run) => Start(async stop =>
+    public void StartPeriodic(string name, Func<Task> run) => Start(name, async stop =>
     {
         using var timer = new PeriodicTimer(Interval, time);
         do

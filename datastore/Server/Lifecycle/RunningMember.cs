@@ -123,6 +123,10 @@ internal sealed class RunningMember : IAsyncDisposable
         {
             _logger.StoppingAsLeader(timeout);
         }
+        catch (RequestRejectedException)
+        {
+            // The node has already stopped, so it cannot transfer leadership.
+        }
     }
 
     /// <summary>
@@ -174,10 +178,12 @@ internal sealed class RunningMember : IAsyncDisposable
         _tasks.StartPeriodic("Removing expired tokens", tokens.RemoveExpired);
         _tasks.StartPeriodic("Publishing the name and client URLs", () => HasLeader ? attributes.PublishAsync() : Task.CompletedTask);
         _tasks.StartPeriodic("Checking the quota", () => HasLeader ? quota.CheckAsync() : Task.CompletedTask);
-        _tasks.Start(stop => AutoCompaction.RunAsync(options.AutoCompaction, new NodeCompactionTarget(Node), time, _logger, stop));
+        _tasks.Start(
+            "Automatic compaction",
+            stop => AutoCompaction.RunAsync(options.AutoCompaction, new NodeCompactionTarget(Node), time, _logger, stop));
         if (options.CorruptCheckTime > TimeSpan.Zero)
         {
-            _tasks.Start(stop => Corruption.RunAsync(options.CorruptCheckTime, stop));
+            _tasks.Start("Checking for corruption", stop => Corruption.RunAsync(options.CorruptCheckTime, stop));
         }
     }
 }

@@ -57,4 +57,15 @@ public sealed class InboxTests
         Assert.All([pending, later], call =>
             Assert.Equal(NodeError.Stopped, Assert.IsType<RequestRejectedException>(call.Exception?.InnerException).Error));
     }
+
+    [Fact]
+    public void A_started_call_fails_with_an_ambiguous_error_when_the_inbox_is_closed()
+    {
+        var waiting = _inbox.CallAsync<bool>(static _ => { });
+        _inbox.ProcessInputs();
+        _inbox.Close(NodeError.Stopped);
+
+        var rejection = Assert.IsType<RequestRejectedException>(waiting.Exception?.InnerException);
+        Assert.Equal((NodeError.Stopped, false), (rejection.Error, rejection.IsDefiniteFailure));
+    }
 }

@@ -113,6 +113,19 @@ public sealed class BackgroundTaskTests : IDisposable
         Assert.Contains(nameof(LogMessages.BackgroundTaskFailed), _log.Events);
     }
 
+    [Fact]
+    public async Task Logs_a_task_that_ends_with_an_error_but_not_a_canceled_task()
+    {
+        using var runner = new BackgroundTaskRunner(_time, _log);
+        runner.Start("A failing task", _ => throw new InvalidOperationException("the task fails"));
+        runner.Start("A waiting task", new TaskCompletionSource().Task.WaitAsync);
+
+        await Until.TrueAsync("the error is logged", () => !_log.Events.IsEmpty);
+        await runner.StopAsync();
+
+        Assert.Equal(nameof(LogMessages.BackgroundTaskEnded), Assert.Single(_log.Events));
+    }
+
     private Task ProposeAsync(Command command)
     {
         _proposed.Add(command);
