@@ -37,9 +37,6 @@ public sealed class PeerTransport : IPeers, IForwarder, IAsyncDisposable
     private readonly CancellationTokenSource _stop = new();
     private readonly Lock _updating = new();
     private readonly ConcurrentDictionary<Task, byte> _backgroundTasks = new();
-
-    /// <summary>When the oldest unacknowledged heartbeat was sent, by member.</summary>
-    private readonly ConcurrentDictionary<MemberId, long> _heartbeats = new();
     private volatile ImmutableDictionary<MemberId, Peer> _peers = ImmutableDictionary<MemberId, Peer>.Empty;
     private int _isDisposed;
 
@@ -66,11 +63,6 @@ public sealed class PeerTransport : IPeers, IForwarder, IAsyncDisposable
             if (!peers.TryGetValue(message.To, out var peer))
             {
                 continue;
-            }
-
-            if (message.Kind == MessageKind.HeartbeatRequest)
-            {
-                _heartbeats.TryAdd(message.To, Stopwatch.GetTimestamp());
             }
 
             (message.Kind == MessageKind.AppendRequest ? peer.Appends : peer.Messages).Send(message);
@@ -125,7 +117,7 @@ public sealed class PeerTransport : IPeers, IForwarder, IAsyncDisposable
         }
 
         // Hashing can take minutes. Use a dedicated connection, so that closing it cancels the request.
-        using var link = new RequestLink(member, peer.Urls[0], _options);
+        using var link = new RequestLink(member, peer.Urls, _options);
         try
         {
             var response = await link.SendAsync(new() { StateHash = request }).WaitAsync(timeout, cancellation).ConfigureAwait(false);
@@ -171,7 +163,7 @@ public sealed class PeerTransport : IPeers, IForwarder, IAsyncDisposable
     /// <summary>Records the round-trip time when a heartbeat response arrives, measured from the oldest unacknowledged heartbeat.</summary>
     internal void RecordRoundTrip(MemberId member)
     {
-        if (_heartbeats.TryRemove(member, out var sent))
+        if (_peers.TryGetValue(member, out var peer) && peer.Messages.TakeHeartbeatTimestamp() is { } sent)
         {
             TransportMetrics.RoundTripSeconds.With(member).Record(Stopwatch.GetElapsedTime(sent).TotalSeconds);
         }
@@ -210,17 +202,13 @@ public sealed class PeerTransport : IPeers, IForwarder, IAsyncDisposable
                         urls,
                         new(id, "messages", urls, _options, _inbox, _logger),
                         new(id, "appends", urls, _options, _inbox, _logger),
-                        RequestLinkTo(id, urls, _options));
+                        new(id, urls, _options));
                 }
             }
 
             _peers = peers.ToImmutable();
         }
     }
-
-    /// <summary>Creates the request link for a peer. Requests use only the first peer URL.</summary>
-    private static RequestLink RequestLinkTo(MemberId id, IReadOnlyList<string> urls, PeerOptions options) =>
-        new(id, urls.Count > 0 ? urls[0] : "", options);
 
     private void TrackBackgroundTask(Task task)
     {
@@ -238,7 +226,7 @@ public sealed class PeerTransport : IPeers, IForwarder, IAsyncDisposable
             Messages.ChangeUrls(urls);
             Appends.ChangeUrls(urls);
             Requests.Dispose();
-            return this with { Urls = urls, Requests = RequestLinkTo(Id, urls, options) };
+            return this with { Urls = urls, Requests = new(Id, urls, options) };
         }
 
         public async ValueTask DisposeAsync()

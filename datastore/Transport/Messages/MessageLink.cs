@@ -36,6 +36,9 @@ internal sealed class MessageLink : IAsyncDisposable
     private string? _lastError;
     private int _refusedConnections;
 
+    /// <summary>When the oldest unacknowledged heartbeat on the current connection was sent, or 0.</summary>
+    private long _heartbeatTimestamp;
+
     /// <param name="purpose">The kind of traffic that the link carries, used in log messages.</param>
     /// <param name="inbox">Receives notifications about the peer's state.</param>
     public MessageLink(MemberId peer, string purpose, IReadOnlyList<string> urls, PeerOptions options, IPeerInbox inbox, ILogger logger)
@@ -71,12 +74,20 @@ internal sealed class MessageLink : IAsyncDisposable
     /// <summary>Queues a message. If the queue is full, the message is dropped.</summary>
     public void Send(Message message)
     {
+        if (message.Kind == MessageKind.HeartbeatRequest)
+        {
+            Interlocked.CompareExchange(ref _heartbeatTimestamp, Stopwatch.GetTimestamp(), 0);
+        }
+
         if (!_queue.TryAdd(message))
         {
             _sendFailures.Add(1);
             _inbox.Unreachable(_peer);
         }
     }
+
+    /// <summary>Returns and clears the timestamp of the oldest unacknowledged heartbeat. Returns null if there is none.</summary>
+    public long? TakeHeartbeatTimestamp() => Interlocked.Exchange(ref _heartbeatTimestamp, 0) is not 0 and var sent ? sent : null;
 
     public async ValueTask DisposeAsync()
     {
@@ -207,6 +218,7 @@ internal sealed class MessageLink : IAsyncDisposable
 
     private void SetConnected(string url)
     {
+        Volatile.Write(ref _heartbeatTimestamp, 0); // the time without a connection is not part of a round trip
         _isConnected = true;
         _lastError = null;
         _connections.Add(1);

@@ -23,15 +23,15 @@ internal sealed class RequestConnection
     /// </summary>
     private readonly Dictionary<ulong, TaskCompletionSource<PeerResponse>> _pending = [];
 
-    private readonly string _url;
     private readonly PeerOptions _options;
+    private string _url = "";
     private ulong _lastId;
     private ulong _lastSentId;
 
-    public RequestConnection(MemberId peer, string url, PeerOptions options, CancellationToken stop)
+    public RequestConnection(MemberId peer, IReadOnlyList<string> urls, PeerOptions options, CancellationToken stop)
     {
-        (_url, _options) = (url, options);
-        _ = Task.Run(() => RunAsync(peer, stop), CancellationToken.None);
+        _options = options;
+        _ = Task.Run(() => RunAsync(peer, urls, stop), CancellationToken.None);
     }
 
     /// <summary>Whether the connection has closed and no longer accepts requests.</summary>
@@ -57,12 +57,12 @@ internal sealed class RequestConnection
         return response.Task;
     }
 
-    private async Task RunAsync(MemberId peer, CancellationToken stop)
+    private async Task RunAsync(MemberId peer, IReadOnlyList<string> urls, CancellationToken stop)
     {
         Exception? error = null;
         try
         {
-            using var connection = await PeerDialer.OpenAsync(_url, peer, _options, stop).ConfigureAwait(false);
+            using var connection = await OpenAsync(peer, urls, stop).ConfigureAwait(false);
             using var aborting = stop.UnsafeRegister(static connection => ((PeerConnection)connection!).Abort(), connection);
             await connection.RunAsync(
                 stopped => SendAsync(connection, stopped), () => ReceiveAsync(connection, peer)).ConfigureAwait(false);
@@ -73,6 +73,23 @@ internal sealed class RequestConnection
         }
 
         FailPending(error);
+    }
+
+    /// <summary>Connects to the first URL that works. If none does, throws the error of the last one.</summary>
+    private async Task<PeerConnection> OpenAsync(MemberId peer, IReadOnlyList<string> urls, CancellationToken stop)
+    {
+        for (var i = 0; ; i++)
+        {
+            _url = urls[i];
+            try
+            {
+                return await PeerDialer.OpenAsync(_url, peer, _options, stop).ConfigureAwait(false);
+            }
+            catch (Exception) when (i + 1 < urls.Count && !stop.IsCancellationRequested)
+            {
+                // No request has been sent yet, so it is safe to try the next URL.
+            }
+        }
     }
 
     private async Task SendAsync(PeerConnection connection, CancellationToken cancellation)

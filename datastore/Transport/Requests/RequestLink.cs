@@ -8,7 +8,7 @@ using Raft.Protocol.V1;
 namespace Raft.Transport.Requests;
 
 /// <summary>Sends requests to one peer. Connects on the first request, and reconnects on demand after a connection failure.</summary>
-internal sealed class RequestLink(MemberId peer, string url, PeerOptions options) : IDisposable
+internal sealed class RequestLink(MemberId peer, IReadOnlyList<string> urls, PeerOptions options) : IDisposable
 {
     private readonly Lock _gate = new();
     private readonly CancellationTokenSource _stop = new();
@@ -27,7 +27,7 @@ internal sealed class RequestLink(MemberId peer, string url, PeerOptions options
         {
             if (GetConnection() is not { } connection)
             {
-                return Task.FromException<PeerResponse>(new ForwardingException(true, $"{url}: the connection has been closed"));
+                return Task.FromException<PeerResponse>(new ForwardingException(true, $"the connection to member {peer} has been closed"));
             }
 
             if (connection.TrySend(request) is { } response)
@@ -61,7 +61,7 @@ internal sealed class RequestLink(MemberId peer, string url, PeerOptions options
 
             if (_connection is null or { HasEnded: true })
             {
-                _connection = new RequestConnection(peer, url, options, _stop.Token);
+                _connection = new RequestConnection(peer, urls, options, _stop.Token);
             }
 
             return _connection;

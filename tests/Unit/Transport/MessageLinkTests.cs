@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using Microsoft.Extensions.Logging.Abstractions;
 using Raft.Consensus;
+using Raft.Transport.Messages;
 using static Raft.Transport.Tests.TestMessages;
 
 namespace Raft.Transport.Tests;
@@ -204,5 +206,19 @@ public sealed class MessageLinkTests
         await one.UntilConnectedAsync(Two);
         one.Transport.Send([Heartbeat(2)]);
         Assert.Equal(2UL, (await two.Inbox.NextAsync()).Context);
+    }
+
+    [Fact]
+    public async Task The_round_trip_time_excludes_the_time_without_a_connection()
+    {
+        await using var two = await TestMember.StartAsync(Options(Two));
+        await using var link = new MessageLink(Two, "messages", [], Options(One), new TestInbox(), NullLogger.Instance);
+        link.Send(Heartbeat(1));
+        link.ChangeUrls([two.Url]);
+        await Until.TrueAsync("the link is connected", () => link.IsConnected);
+        Assert.Null(link.TakeHeartbeatTimestamp());
+
+        link.Send(Heartbeat(2));
+        Assert.NotNull(link.TakeHeartbeatTimestamp());
     }
 }
