@@ -21,7 +21,7 @@ internal sealed class PendingCall<T>(TaskCreationOptions completionOptions, Acti
         start(this);
     }
 
-    public override void Reject(NodeError error) => Reject(error, isDefiniteFailure: !_hasStarted);
+    public override void Reject(NodeError error) => Reject(error, isDefiniteError: !_hasStarted);
 
     public void Reject(NodeError error, bool isDefiniteError) => Fail(new RequestRejectedException(error, isDefiniteError));
 

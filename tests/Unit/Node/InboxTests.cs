@@ -66,6 +66,6 @@ public sealed class InboxTests
         _inbox.Close(NodeError.Stopped);
 
         var rejection = Assert.IsType<RequestRejectedException>(waiting.Exception?.InnerException);
-        Assert.Equal((NodeError.Stopped, false), (rejection.Error, rejection.IsDefiniteFailure));
+        Assert.Equal((NodeError.Stopped, false), (rejection.Error, rejection.IsDefiniteError));
     }
 }
