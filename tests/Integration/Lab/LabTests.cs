@@ -42,6 +42,10 @@ public sealed class LabTests(Browser browser)
         await open.Page.GetByRole(AriaRole.Button, new() { Name = "Rule holds" }).ClickAsync();
         await open.ShowEndAsync();
         await Assertions.Expect(violation).ToContainTextAsync("No violation");
+
+        // The rule prevents the commit. It does not prevent the entry from being replaced.
+        await Assertions.Expect(open.Page.GetByLabel("member 5, leader")).ToBeVisibleAsync();
+        await Assertions.Expect(open.Page.Locator("#events")).ToContainTextAsync("Member 3 removes \"b\"");
         Assert.Empty(open.Problems);
     }
 
@@ -75,12 +79,50 @@ public sealed class LabTests(Browser browser)
         await Assertions.Expect(open.Page.Locator(".toast")).ToHaveCountAsync(0);
     }
 
-    [Fact]
-    public async Task An_invalid_link_is_explained()
+    [Theory]
+    [InlineData("#do=9000+explode+1", "unknown verb")]
+    [InlineData("#v=2", "version")]
+    [InlineData("#rule=%3Cimg%3E", "<img>")]
+    public async Task An_invalid_link_is_explained(string link, string reason)
     {
-        await using var open = await browser.OpenFileAsync(LabBrowser.File, "#do=10+explode+1");
+        await using var open = await browser.OpenLabAsync(link);
 
-        await Assertions.Expect(open.Page.Locator("#caption")).ToContainTextAsync("unknown verb");
+        await Assertions.Expect(open.Page.GetByRole(AriaRole.Dialog)).ToContainTextAsync(reason);
+        Assert.Equal("election", await open.EvaluateAsync<string>("lab.experiment.id"));
+        Assert.Empty(open.Problems);
+    }
+
+    [Fact]
+    public async Task A_write_goes_to_the_selected_leader()
+    {
+        await using var open = await browser.OpenLabAsync("#do=10+timeout+1,1000+put+a,3000+cut+1+/+2+3,5150+timeout+2&at=5700");
+
+        await open.Page.GetByLabel("member 1, leader").PressAsync("Enter");
+        await open.Page.Keyboard.PressAsync("w");
+
+        Assert.Equal("put b 1", await open.EvaluateAsync<string>("lab.scenario.script.at(-1).what"));
+    }
+
+    [Fact]
+    public async Task Free_play_can_add_a_learner()
+    {
+        await using var open = await browser.OpenLabAsync("#do=10+timeout+1&at=1500");
+
+        await open.Page.GetByRole(AriaRole.Button, new() { Name = "Add a learner" }).ClickAsync();
+        await open.Page.WaitForFunctionAsync("() => lab.player.isPlaying");
+        await open.EvaluateAsync<object>("lab.pause(), lab.show(4000)");
+
+        await Assertions.Expect(open.Page.GetByLabel("member 4, follower, term 2, learner")).ToBeVisibleAsync();
+    }
+
+    [Fact]
+    public async Task Opening_an_experiment_cancels_the_search()
+    {
+        await using var open = await browser.OpenLabAsync("#rule=outdated-candidate");
+
+        await open.Page.EvaluateAsync("() => Promise.all([lab.search(), document.querySelector('[data-experiment=write]').click()])");
+
+        Assert.Equal("write", await open.EvaluateAsync<string>("lab.experiment.id"));
     }
 
     [Fact]
@@ -93,6 +135,7 @@ public sealed class LabTests(Browser browser)
         await keyboard.PressAsync("Enter");
         await open.Page.WaitForFunctionAsync("() => lab.experiment.id === 'durable-vote' && lab.player.isPlaying");
         await open.EvaluateAsync<object>("lab.player.isPlaying = false, lab.show(0)");
+        await Assertions.Expect(open.Page.Locator("[data-experiment='durable-vote']")).ToBeFocusedAsync();
         await keyboard.PressAsync("v");
         await Assertions.Expect(open.Page.Locator("#violation")).ToContainTextAsync("Durable Vote");
         await keyboard.PressAsync("v");

@@ -27,9 +27,11 @@ const withoutIndentation = lines => {
 export async function ruleCode(code, isBroken) {
   const intact = await find(code);
   const broken = code.startsWith('ConsensusRules.cs') ? await find(`BrokenRules.cs#${intact.method}`, 'tests/World/Rules/') : null;
-  const shown = isBroken && broken ? broken : intact;
-  return html`<button type="button" class="code" data-code="${code}" title="Show the file"><span>${folder}${code.split('#')[0]}, line ${intact.from + 1}</span>
-    ${intact.comment ? html`<p>${intact.comment}</p>` : ''}<pre class="${isBroken && broken ? 'broken' : ''}">${withoutIndentation(shown.lines.slice(shown.from, Math.min(shown.to, shown.from + 11) + 1))}</pre></button>`;
+  const excerpt = ({ lines, from, to }) => withoutIndentation(lines.slice(from, Math.min(to, from + 11) + 1));
+  return html`<button type="button" class="code" data-code="${code}" title="Show the file"><span>${intact.path}, line ${intact.from + 1}</span>
+    <pre>${excerpt(intact)}</pre>
+    ${isBroken && broken ? html`<span>The broken rule replaces it with:</span><pre class="broken">${excerpt(broken)}</pre>` : ''}
+    ${intact.comment ? html`<p>${intact.comment}</p>` : ''}</button>`;
 }
 
 /** Renders a whole file with the method highlighted. */

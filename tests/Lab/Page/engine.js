@@ -34,6 +34,9 @@ export const start = async (name, link, from, until) => JSON.parse(await call('S
 export const extend = async (name, until) => JSON.parse(await call('Continue', name, until));
 export const search = (rule, seed, attempts) => call('Search', rule, seed, attempts);
 
+/** Runs a link up to the given time without recording it. Rejects if the link or one of its actions is invalid. */
+export const validate = (link, until) => call('Start', 'validation', link, until + 1, until);
+
 /** Returns the text of an embedded consensus source file. */
 export async function source(name) {
   const bytes = Uint8Array.from(atob(files[name]), character => character.charCodeAt(0));

@@ -12,14 +12,19 @@ export function html(parts, ...values) {
   return result;
 }
 
-/** Replaces an element's content if it has changed. */
+/** Replaces an element's content if it has changed. Keyboard focus moves to the control that replaces the focused one. */
 export function render(element, content) {
   const text = String(content);
-  if (element.rendered !== text) {
-    element.rendered = text;
-    element.innerHTML = text;
-  }
+  if (element.rendered === text)
+    return;
+  const focused = element.querySelector(':focus-visible');
+  element.rendered = text;
+  element.innerHTML = text;
+  if (focused)
+    [...element.querySelectorAll(focused.tagName)].find(control => identify(control) === identify(focused))?.focus({ preventScroll: true });
 }
+
+const identify = control => control.id || JSON.stringify(control.dataset);
 
 export const roleLetters = { follower: 'F', precandidate: 'P', candidate: 'C', leader: 'L', stopped: '×' };
 export const roleNames = { follower: 'follower', precandidate: 'pre-candidate', candidate: 'candidate', leader: 'leader', stopped: 'stopped' };

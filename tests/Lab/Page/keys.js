@@ -2,14 +2,8 @@
 
 // Number keys select a member. Letter keys act on the selected member; without a selection, they run a toolbar action.
 export function listenToKeys(lab) {
-  let selected = null;
-  const select = id => {
-    if (!lab.state?.members.some(member => member.id === id))
-      return;
-    selected = id;
-    document.querySelector(`[data-member="${id}"]`)?.focus();
-  };
-  const focused = () => Number(document.activeElement?.dataset?.member) || selected;
+  const select = id => document.querySelector(`[data-member="${id}"]`)?.focus();
+  const focused = () => Number(document.activeElement?.dataset?.member);
   const onMember = (verb, tool) => () => focused() ? lab.act(`${verb} ${focused()}`) : lab.tool(tool);
   const keys = {
     ' ': () => lab.play(),
@@ -21,19 +15,19 @@ export function listenToKeys(lab) {
     s: () => focused() ? lab.act(`start ${focused()}`) : lab.tool('heal'),
     i: () => focused() ? lab.act(`cut ${focused()} / ${lab.state.members.map(member => member.id).filter(id => id !== focused()).join(' ')}`) : lab.tool('split'),
     x: () => lab.tool('split'),
-    w: () => lab.tool('put'),
+    w: onMember('put WORD', 'put'),
     h: () => lab.tool('heal'),
     u: () => lab.undo(),
     n: () => lab.jump('leader'),
     v: () => lab.jump('violation'),
     b: () => lab.rule && lab.setMode(lab.mode === 'broken' ? 'intact' : 'broken'),
     '?': () => lab.view.help(),
-    Escape: () => { selected = null; document.activeElement?.blur(); },
+    Escape: () => document.activeElement?.blur(),
   };
   addEventListener('keydown', event => {
     if (event.ctrlKey || event.metaKey || event.altKey || event.target.closest('input, select, dialog') || !lab.state)
       return;
-    const isButton = event.target.closest('button');
+    const isButton = event.target.closest('button, summary');
     if (event.key === ' ' && isButton)
       return;
     if ((event.key === 'Enter' || event.key === ' ') && event.target.closest('[data-member], [data-message]')) {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { leaderOf, linkActions, memberActions, messageActions, repairActions, splitAction } from 'lab/actions.js';
+import { addAction, leaderOf, linkActions, memberActions, messageActions, repairActions, splitAction } from 'lab/actions.js';
 import { file } from 'lab/code.js';
 import { listenToDrags } from 'lab/drag.js';
 import * as engine from 'lab/engine.js';
@@ -13,6 +13,8 @@ import * as scenario from 'lab/scenario.js';
 import { View } from 'lab/view.js';
 
 const LOOKAHEAD_MS = 3000;
+const SEARCH_MS = 20_000;
+const SEARCH_BATCH = 5;
 const experiments = JSON.parse($('experiment-data').textContent);
 const freePlay = { id: 'free', question: 'Free play', link: 'members=3' };
 
@@ -26,7 +28,6 @@ class Lab {
   mode = 'intact'; // or 'broken' or 'compare'
   scenario = scenario.parse('');
   undone = [];
-  words = 0;
 
   constructor() {
     this.player = new Player(this);
@@ -60,13 +61,17 @@ class Lab {
     this.player.isPlaying = true;
   }
 
+  /** Opens a link. If the link is invalid, explains why and keeps the current run. */
   async openLink(link) {
     const parsed = scenario.parse(link);
-    const isSame = one => {
-      const other = scenario.parse(one.link);
-      return other.members === parsed.members && other.rule === parsed.rule && JSON.stringify(other.script) === JSON.stringify(parsed.script);
-    };
-    const known = experiments.find(isSame);
+    try {
+      await engine.validate(link, parsed.script.at(-1)?.at ?? 0);
+    } catch (error) {
+      this.view.showInvalidLink(error.message);
+      return;
+    }
+    const inputOf = one => scenario.format({ ...one, at: 0, state: '' });
+    const known = experiments.find(one => inputOf(scenario.parse(one.link)) === inputOf(parsed));
     this.experiment = known ? { ...known, end: scenario.parse(known.link).at } : freePlay;
     await this.load(parsed);
     this.player.isPlaying = false;
@@ -95,18 +100,23 @@ class Lab {
     this.view.draw();
   }
 
-  /** Inserts actions at the current time. Later script actions are dropped; undo restores them. */
+  /** Inserts actions at the current time. WORD stands for a new value. Later actions are dropped; undo restores them. */
   async act(...actions) {
-    if (actions.includes('put'))
-      actions = actions.map(action => action === 'put' ? `put ${this.nextWord()}` : action);
     const at = Math.ceil(this.at);
     const kept = this.scenario.script.filter(action => action.at <= at);
+    actions = actions.map(action => action.replace('WORD', scenario.nextWord(kept)));
     this.undone.push({ script: this.scenario.script, at: this.at, until: this.until });
     if (kept.length < this.scenario.script.length)
-      this.view.notify('Your action has replaced the later ones. Undo restores them.');
+      this.view.notify('Your action replaced the later ones. Undo restores them.');
     this.scenario = { ...this.scenario, script: [...kept, ...actions.map(what => ({ at, what }))] };
     this.until = null;
-    await this.replay(at, at);
+    try {
+      await this.replay(at, at);
+    } catch (error) {
+      await this.undo();
+      this.view.notify(`The action failed: ${error.message}`);
+      return;
+    }
     this.player.isPlaying = true;
     this.view.draw();
   }
@@ -119,8 +129,6 @@ class Lab {
     this.until = before.until;
     await this.replay(0, before.at);
   }
-
-  nextWord() { return String.fromCharCode(97 + this.words++ % 26); }
 
   /**
    * Replays the same actions with the rule broken or intact. If the experiment has finished, rewinds to the point where the rule matters.
@@ -155,24 +163,22 @@ class Lab {
     return this.open(known ?? { ...freePlay, link: `rule=${id}&${example}` });
   }
 
-  /** Tries random scripts until one loses data. */
+  /** Tries random scripts until one causes damage. Another search or a change to the scenario cancels the search. */
   async search() {
-    const { rule } = this;
-    this.player.isPlaying = false;
-    const began = performance.now();
-    const run = this.searching = {};
-    for (let seed = 1; performance.now() - began < 20_000 && this.searching === run; seed += 5) {
-      this.view.showSearch(`Searching: ${seed - 1} random runs without damage`);
-      const link = await engine.search(rule.id, seed, 5);
-      if (!link)
-        continue;
-      const found = scenario.parse(link);
+    const { rule, scenario: original } = this;
+    this.pause();
+    const deadline = performance.now() + SEARCH_MS;
+    const search = this.searching = {};
+    for (let seed = 1; performance.now() < deadline; seed += SEARCH_BATCH) {
+      this.view.showSearch(`Searching: ${seed - 1} random runs so far`);
+      const link = await engine.search(rule.id, seed, SEARCH_BATCH);
       this.view.showSearch('');
-      this.experiment = { ...freePlay, end: found.at, text: `After ${seed + 4} random runs, the search has found this counterexample and removed all actions that are not necessary.` };
-      await this.load({ ...found, at: 0 }, found.at);
-      return;
+      if (this.searching !== search || this.scenario !== original)
+        return;
+      if (link)
+        return this.open({ ...freePlay, link, text: 'The search found this counterexample among random runs, then removed the unnecessary actions.' });
     }
-    this.view.showSearch(this.searching === run ? 'No counterexample found. Some rules only fail in rare situations: try the example.' : '');
+    this.view.showSearch('No counterexample found. Breaking this rule rarely or never loses data. Select “Show an example” to see its effect.');
   }
 
   link() {
@@ -182,8 +188,8 @@ class Lab {
 
   async share() {
     history.replaceState(null, '', `#${this.link()}`);
-    await navigator.clipboard?.writeText(location.href).catch(() => {});
-    this.view.notify('The address of this page now leads to this state.');
+    const isCopied = await navigator.clipboard?.writeText(location.href).then(() => true, () => false);
+    this.view.notify(isCopied ? 'Link copied.' : 'Copy the link from the address bar.');
   }
 
   play() {
@@ -224,9 +230,10 @@ class Lab {
     const { members } = this.state;
     const running = members.filter(member => member.role !== 'stopped').map(member => member.id);
     const actions = {
-      put: () => this.act('put'),
-      timeout: () => this.act(`timeout ${running.find(id => id !== leader) ?? running[0]}`),
-      crash: () => this.act(`crash ${leader ?? running[0]}`),
+      put: () => this.act('put WORD'),
+      add: () => addAction(this.state) && this.act(addAction(this.state)),
+      timeout: () => running.length > 0 && this.act(`timeout ${running.find(id => id !== leader) ?? running[0]}`),
+      crash: () => running.length > 0 && this.act(`crash ${leader ?? running[0]}`),
       split: () => splitAction(this.state) && this.act(splitAction(this.state)),
       heal: () => this.act(...repairActions(this.state)),
       undo: () => this.undo(),
@@ -244,7 +251,11 @@ $('experiments').addEventListener('click', event => {
   else if (id)
     lab.open([freePlay, ...experiments].find(one => one.id === id));
 });
-$('tools').addEventListener('click', event => lab.tool(event.target.closest('button')?.dataset.act ?? 'none'));
+$('stage').addEventListener('click', event => {
+  const button = event.target.closest('[data-act]');
+  if (button && lab.state)
+    lab.tool(button.dataset.act);
+});
 $('rings').addEventListener('click', event => {
   const target = event.target.closest('[data-member], [data-message], [data-link]');
   if (!target || target.closest('.reference'))
@@ -312,7 +323,7 @@ try {
   await engine.loaded;
   if (location.hash.length > 1)
     await lab.openLink(location.hash);
-  else
+  if (!lab.state)
     await lab.open(experiments[0]);
   lab.rules = await engine.rules;
   lab.view.reset();

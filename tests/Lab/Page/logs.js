@@ -37,4 +37,5 @@ function progress(leader, member) {
 
 export const legend = html`<p class="legend"><span><i class="entry committed durable" style="--term:var(--term-2)">a<sub>2</sub></i>committed</span>
   <span><i class="entry durable" style="--term:var(--term-2)">a<sub>2</sub></i>not committed</span>
-  <span><i class="entry" style="--term:var(--term-2)">a<sub>2</sub></i>only in memory</span><span>small number: term</span></p>`;
+  <span><i class="entry" style="--term:var(--term-2)">a<sub>2</sub></i>only in memory</span><span>small number: term</span>
+  <span>dot: a new leader's empty entry</span></p>`;

@@ -42,6 +42,8 @@ export function openMenu(anchor, title, items, choose) {
     const step = { ArrowDown: 1, ArrowUp: -1 }[event.key];
     if (step)
       buttons[(buttons.indexOf(document.activeElement) + step + buttons.length) % buttons.length].focus();
+    if (!event.ctrlKey && !event.metaKey && !event.altKey)
+      buttons[items.findIndex(([, , key]) => key === event.key)]?.click();
     if (event.key === 'Escape' || event.key === 'Tab')
       close();
     if (step || event.key === 'Escape')

@@ -8,7 +8,7 @@ const SIZE = 38;
 const svg = 'http://www.w3.org/2000/svg';
 
 const labels = {
-  PreVoteRequest: () => 'would you?',
+  PreVoteRequest: () => 'pre-vote?',
   VoteRequest: () => 'vote?',
   AppendRequest: message => message.word === undefined ? '' : 'append',
   SnapshotRequest: () => 'snapshot',
@@ -94,7 +94,8 @@ export class Ring {
         const lost = [isCut.has(`${one},${other}`), isCut.has(`${other},${one}`)];
         const [from, to] = [this.places.get(one), this.places.get(other)];
         const type = lost[0] && lost[1] ? 'cut' : lost[0] || lost[1] ? 'half' : '';
-        lines.push(`<line class="${type}" data-link="${one} ${other}" x1="${from.x}" y1="${from.y}" x2="${to.x}" y2="${to.y}"/>`);
+        const ends = `x1="${from.x}" y1="${from.y}" x2="${to.x}" y2="${to.y}"`;
+        lines.push(`<g data-link="${one} ${other}"><line class="target" ${ends}/><line class="${type}" ${ends}/></g>`);
       }
     }
     const text = lines.join('');
@@ -153,7 +154,7 @@ export class Ring {
     create(group, 'circle', { class: 'target', r: 20 });
     if (message.word !== undefined) {
       const width = Math.max(20, 10 + 8 * message.word.length);
-      create(group, 'rect', { class: 'entry', x: -width / 2, y: -10, width, height: 20, rx: 4, style: `fill:${termColor(message.entryTerm)}` });
+      create(group, 'rect', { class: 'payload', x: -width / 2, y: -10, width, height: 20, rx: 4, style: `fill:${termColor(message.entryTerm)}` });
       write(create(group, 'text', { class: 'word', y: 4.5 }), message.word || '·');
     } else if (isResponse) {
       create(group, 'circle', { class: 'shape', r: type === 'heartbeat' ? 4 : 8 });

@@ -17,13 +17,16 @@ export function parse(link) {
   };
 }
 
+/** Returns the value for the next write: "a" for the first write of a script, "b" for the second, and so on. */
+export const nextWord = script => String.fromCharCode(97 + script.filter(action => action.what.startsWith('put ')).length % 26);
+
 export function format({ members, seed, rule, script, at, state }) {
   const actions = script.map(action => `${action.at} ${action.what}`).join(',');
   return [
     'v=1', `members=${members}`, `seed=${seed}`,
     ...rule ? [`rule=${rule}`] : [],
     ...actions ? [`do=${actions.replaceAll(' ', '+').replaceAll('>', '%3E')}`] : [],
-    `at=${Math.round(at ?? 0)}`,
+    `at=${Math.floor(at ?? 0)}`,
     ...state ? [`state=${state}`] : [],
   ].join('&');
 }

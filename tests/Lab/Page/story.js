@@ -14,20 +14,20 @@ const messageNames = {
 export const nameOf = message => messageNames[message.kind];
 
 const actions = {
-  timeout: ([id]) => `The election timer of member ${id} ends.`,
+  timeout: ([id]) => `The election timer of member ${id} expires.`,
   crash: ([id]) => `Member ${id} crashes.`,
-  power: ([id]) => `Member ${id} loses power, and all writes that are not on disk.`,
-  start: ([id]) => `Member ${id} starts again.`,
+  power: ([id]) => `Member ${id} loses power. Its unsynced writes are lost.`,
+  start: ([id]) => `Member ${id} restarts.`,
   stall: ([id]) => `The disk of member ${id} stops responding for a while.`,
-  compact: ([id]) => `Member ${id} replaces the applied part of its log by a snapshot.`,
+  compact: ([id]) => `Member ${id} replaces the applied part of its log with a snapshot.`,
   put: ([word, id]) => `A client writes "${word}"${id ? ` to member ${id}` : ''}.`,
   get: ([id]) => `A client reads${id ? ` from member ${id}` : ''}.`,
   lead: ([id]) => `The leader transfers its leadership to member ${id}.`,
-  add: ([id]) => `Member ${id} joins as a learner.`,
-  voter: ([id]) => `Member ${id} is added as a voter.`,
-  promote: ([id]) => `Learner ${id} is promoted.`,
-  remove: ([id]) => `Member ${id} is removed.`,
-  heal: ids => ids.length ? `The link between ${members(ids)} works again.` : 'The network works again.',
+  add: ([id]) => `An administrator asks to add member ${id} as a learner.`,
+  voter: ([id]) => `An administrator asks to add member ${id} as a voter.`,
+  promote: ([id]) => `An administrator asks to promote learner ${id}.`,
+  remove: ([id]) => `An administrator asks to remove member ${id}.`,
+  heal: ids => ids.length ? `The link between ${members(ids)} is restored.` : 'The network is restored.',
   cut: words => {
     const at = words.findIndex(word => word === '/' || word === '>');
     const [one, other] = [words.slice(0, at), words.slice(at + 1)];
@@ -66,7 +66,7 @@ function describeMember(old, member, add) {
   const name = `Member ${member.id}`;
   if (old.role !== member.role && old.role !== 'stopped' && member.role !== 'stopped') {
     if (member.role === 'precandidate')
-      add('role', `${name} hears no leader, and asks who would vote for it.`, member.id);
+      add('role', `${name} times out and starts a pre-vote.`, member.id);
     else if (member.role === 'candidate')
       add('role', `${name} becomes a candidate in term ${member.term}.`, member.id);
     else if (member.role === 'leader')
@@ -81,7 +81,7 @@ function describeMember(old, member, add) {
   const first = old.log.findIndex((entry, i) => member.base === old.base && member.log[i]?.[0] !== entry[0]);
   if (first >= 0 && old.log.length > 0 && old.base === member.base) {
     const words = old.log.slice(first).map(entry => entry[1]).filter(Boolean);
-    add('replaced', `${name} removes ${words.length ? words.map(word => `"${word}"`).join(', ') : 'an entry'}, which conflicts with the log of the leader.`, member.id);
+    add('replaced', `${name} removes ${words.length ? words.map(word => `"${word}"`).join(', ') : 'an entry'} because of a conflict with the leader's log.`, member.id);
   }
   if (member.role === 'leader' && member.commit > old.commit) {
     const words = member.log.slice(old.commit - member.base, member.commit - member.base).map(entry => entry[1]).filter(Boolean);

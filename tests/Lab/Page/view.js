@@ -8,6 +8,7 @@ import { openDialog } from 'lab/menu.js';
 import { Ring } from 'lab/ring.js';
 
 const EVENTS_SHOWN = 7;
+const narrow = matchMedia('(max-width: 900px)'); // as in lab.css
 const severity = { damage: 0, stop: 1, cause: 2 };
 
 /** Draws the page. Apart from moving messages, elements change only when the cluster state changes. */
@@ -16,6 +17,7 @@ export class View {
     this.lab = lab;
     this.experiments = experiments;
     this.drawExperiments();
+    narrow.addEventListener('change', () => this.drawExperiments());
     render($('caption'), html`<p>Starting the consensus core …</p>`);
   }
 
@@ -23,12 +25,11 @@ export class View {
     const current = this.lab.experiment?.id;
     const item = ({ id, question }) => html`<li><button type="button" data-experiment="${id}" ${id === current ? html`aria-current="true"` : ''}>${question}</button></li>`;
     const [free, ...all] = this.experiments;
-    render($('experiments'), html`<details open><summary>${this.lab.experiment?.question ?? 'Experiments'}</summary>
+    render($('experiments'), html`<details open><summary>Experiments</summary>
       <ul>${item(free)}</ul><h2>See how it works</h2><ul>${all.filter(one => !one.violation).map(item)}</ul>
       <h2>Break a rule</h2><ul>${all.filter(one => one.violation).map(item)}</ul>
       ${timelines.length ? html`<h2>Simulator</h2>` : ''}<ul>${timelines.map(name => html`<li><button type="button" data-timeline="${name}">Seed ${name.match(/seed-(\d+)/)[1]} ↗</button></li>`)}</ul></details>`);
-    if (innerWidth < 700)
-      $('experiments').firstElementChild.open = false;
+    $('experiments').firstElementChild.open = !narrow.matches;
   }
 
   /** Draws the parts that depend on the experiment and the mode. */
@@ -38,7 +39,7 @@ export class View {
     this.drawExperiments();
     render($('intro'), html`<h2>${experiment.question}</h2><p>${experiment.text ?? 'Select a member, a message or a link, and see what happens. Drag a line across the ring to split the network.'}</p>
       ${experiment.id === 'free' ? html`<p class="choices"><label>Members <select id="member-choice">${[1, 2, 3, 4, 5, 6, 7].map(count => html`<option ${count === lab.scenario.members ? 'selected' : ''}>${count}</option>`)}</select></label>
-      <button type="button" data-seed="next">New random seed</button></p>` : ''}`);
+      <button type="button" data-seed="next">New random seed</button><button type="button" data-act="add">Add a learner</button></p>` : ''}`);
     $('rings').replaceChildren();
     const isComparison = mode === 'compare';
     $('rings').classList.toggle('comparison', isComparison);
@@ -56,14 +57,14 @@ export class View {
     const segment = (name, label) => html`<button type="button" data-mode="${name}" aria-pressed="${mode === name}">${label}</button>`;
     const choice = lab.rules ? html`<label class="rule-choice">${rule ? '' : 'Break a rule '}<select id="rule-choice" aria-label="Rule">
       <option value="">${rule ? 'No broken rule' : 'All rules hold'}</option>${lab.rules.map(({ id, name }) => html`<option value="${id}" ${id === scenario.rule ? 'selected' : ''}>${name}</option>`)}</select></label>` : '';
-    const source = code ? await ruleCode(code, mode === 'broken') : '';
+    const source = code ? await ruleCode(code, mode !== 'intact') : '';
     if (mode !== lab.mode || scenario !== lab.scenario || experiment !== lab.experiment)
       return;
     const isFree = experiment.id === 'free';
     render($('rule'), html`${scenario.rule ? html`<div class="segments" role="group" aria-label="Rule">${segment('broken', 'Rule broken')}${segment('intact', 'Rule holds')}${segment('compare', 'Compare')}</div>` : ''}
       ${isFree ? choice : ''}
-      ${isFree && rule ? html`<p class="choices"><button type="button" data-search="1">Find a counterexample</button><button type="button" data-example="1">Show an example</button></p><p id="search" role="status"></p>` : ''}
-      ${source}${experiment.paper ? html`<p class="paper">${experiment.paper}</p>` : ''}`);
+      ${isFree && rule ? html`<p class="choices"><button type="button" data-search="1">Find a counterexample</button><button type="button" data-example="1">Show an example</button></p><p id="search" role="status"></p>` : ''}`);
+    render($('source'), html`${source}${experiment.paper ? html`<p class="paper">${experiment.paper}</p>` : ''}`);
   }
 
   draw() {
@@ -73,7 +74,9 @@ export class View {
     if (!state || !this.ring)
       return;
     this.ring.draw(state, at);
-    this.reference?.draw(lab.other.stateAt(at), at);
+    const other = this.reference && lab.other.stateAt(at);
+    if (other)
+      this.reference.draw(other, at);
     render($('clock'), seconds(at));
     $('play').textContent = lab.player.isPlaying ? '❚❚' : '▶';
     $('play').setAttribute('aria-label', lab.player.isPlaying ? 'Pause' : 'Play');
@@ -83,11 +86,10 @@ export class View {
     $('undo').disabled = lab.undone.length === 0;
     $('time').setAttribute('aria-valuetext', seconds(at));
     this.drawCaption(at);
-    if (state === this.drawnState && end === this.drawnEnd)
+    if (state === this.drawnState && other === this.drawnOther && end === this.drawnEnd)
       return;
-    [this.drawnState, this.drawnEnd] = [state, end];
-    const isComparison = this.reference !== null;
-    render($('logs'), html`${logs(state, isComparison ? 'Logs: rule broken' : 'Logs')}${isComparison ? logs(lab.other.stateAt(at), 'Logs: rule holds') : ''}${legend}`);
+    [this.drawnState, this.drawnOther, this.drawnEnd] = [state, other, end];
+    render($('logs'), html`${logs(state, other ? 'Logs: rule broken' : 'Logs')}${other ? logs(other, 'Logs: rule holds') : ''}${legend}`);
     this.drawViolation(run.violationsAt(at));
     this.drawEvents(at);
     this.drawMarks(end);
@@ -103,11 +105,13 @@ export class View {
       return;
     }
     const step = experiment.steps.findLast(([from]) => from <= at);
-    const result = at >= experiment.end && (mode === 'intact' ? experiment.intact : experiment.broken);
+    // The run decides the result, not the mode: the user may have broken the rule in the source code.
+    const isViolated = lab.run.violationsAt(at).some(violation => violation.rule === experiment.violation);
+    const result = at >= experiment.end && (isViolated ? experiment.broken : experiment.intact);
     const next = this.experiments[this.experiments.indexOf(this.experiments.find(one => one.id === experiment.id)) + 1];
-    const buttons = at < experiment.end ? '' : html`<p class="choices"><button type="button" data-again="1">Again</button>${experiment.violation ? html`<button type="button" data-mode="${mode === 'broken' ? 'intact' : 'broken'}">${mode === 'broken' ? 'Try it with the rule intact' : 'Try it with the rule broken'}</button>` : ''}
+    const buttons = at < experiment.end ? '' : html`<p class="choices"><button type="button" data-again="1">Replay</button>${experiment.violation ? html`<button type="button" data-mode="${mode === 'broken' ? 'intact' : 'broken'}">${mode === 'broken' ? 'Try it with the rule intact' : 'Try it with the rule broken'}</button>` : ''}
       ${next ? html`<button type="button" class="primary" data-next="${next.id}">Next: ${next.question}</button>` : ''}</p>`;
-    render($('caption'), html`<p class="${result ? (mode === 'intact' ? 'good' : 'bad') : ''}">${result || step[1]}</p>${buttons}`);
+    render($('caption'), html`<p class="${result ? (isViolated ? 'bad' : 'good') : ''}">${result || step[1]}</p>${buttons}`);
   }
 
   drawViolation(violations) {
@@ -116,7 +120,7 @@ export class View {
     const item = (label, violation) => html`<button type="button" data-go="${violation.at}"><b>${label}: ${violation.rule}</b><span>${violation.observation}</span></button>`;
     $('violation').className = main ? (main.severity === 'cause' ? 'warning' : 'broken') : '';
     render($('violation'), main
-      ? html`${cause && cause !== main ? item('Cause', cause) : ''}${item(main.severity === 'cause' ? 'Cause' : 'Damage', main)}<p>${main.explanation}</p>`
+      ? html`${cause && cause !== main ? item('Cause', cause) : ''}${item(main.severity === 'cause' ? 'Cause' : 'Damage', main)}<p>Expected: ${main.explanation}</p>`
       : html`<p>✓ No violation</p>`);
     if (main && main !== this.announced) {
       this.announced = main;
@@ -156,8 +160,10 @@ export class View {
       $('search').textContent = text;
   }
 
+  showInvalidLink(reason) { openDialog(html`<h2 id="dialog-title">This link is invalid</h2><p>${reason}</p>`); }
+
   fail(message) {
-    render($('caption'), html`<p class="bad">The lab cannot start: ${message}</p><p>It needs a browser from 2023 or later, with WebAssembly. An incorrect link can also be the reason: remove the part of the address after “#”.</p>`);
+    render($('caption'), html`<p class="bad">The lab cannot start: ${message}</p><p>It needs a browser from 2023 or later, with WebAssembly.</p>`);
   }
 
   help() {
@@ -171,8 +177,8 @@ export class View {
         <dt><span class="badge leader">L</span></dt><dd>leader: accepts writes and replicates them.</dd></dl>
       <p>Squares are requests, circles are responses, and small gray dots are heartbeats. Select a member, a message or a link to act on it.</p>
       <h2>Keys</h2><dl class="keys">${key('space', 'play or pause')}${key('← →', 'previous or next event')}${key('n v', 'next election, next violation')}
-      ${key('1 … 7', 'select a member')}${key('t k p s i', 'end its election timer, crash, cut the power, start, isolate')}${key('w', 'write to the leader')}
+      ${key('1 … 7', 'select a member')}${key('t k p s i', 'trigger its election timeout, crash, cut the power, start, isolate')}${key('w', 'write to the selected member, or to the leader')}
       ${key('x h', 'split or repair the network')}${key('b', 'break the rule, or repair it')}${key('u', 'undo')}</dl>
-      <p>“Copy link” copies an address that leads to the same state.</p>`);
+      <p>“Copy link” copies a URL that reproduces the current state.</p>`);
   }
 }
