@@ -65,9 +65,9 @@ public sealed class CertificateTests
             ["ca.crt"] = Encoding.UTF8.GetBytes(root.CertificatePem),
         };
 
-        var credentials = new CredentialSecrets(client: data, peer: data).Parse()!;
+        var credentials = TlsCredentials.Parse(data)!;
 
-        Assert.Equal("CN=intermediate", Assert.Single(credentials.Peer.Certificate.IntermediateCertificates).Subject);
+        Assert.Equal("CN=intermediate", Assert.Single(credentials.Certificate.IntermediateCertificates).Subject);
     }
 
     private static CertificateFactory.Pair Intermediate(CertificateFactory.Pair root)

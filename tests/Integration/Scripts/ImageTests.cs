@@ -27,7 +27,7 @@ public sealed class ImageTests
             package => others.TryGetValue(package.Key, out var version) && version != package.Value);
     }
 
-    /// <summary>A restore takes long and requires the network.</summary>
+    /// <summary>A restore is slow and requires the network.</summary>
     [Theory]
     [InlineData("datastore/Server")]
     [InlineData("operator/Host")]
