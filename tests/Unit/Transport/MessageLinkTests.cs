@@ -211,7 +211,7 @@ public sealed class MessageLinkTests
     [Fact]
     public async Task The_round_trip_time_excludes_the_time_without_a_connection()
     {
-        await using var two = await TestMember.StartAsync(Options(Two));
+        await using var two = await TestPeer.StartAsync(Options(Two));
         await using var link = new MessageLink(Two, "messages", [], Options(One), new TestInbox(), NullLogger.Instance);
         link.Send(Heartbeat(1));
         link.ChangeUrls([two.Url]);

@@ -189,8 +189,8 @@ public sealed class RequestTests
     [Fact]
     public async Task Uses_the_next_peer_URL_if_the_first_one_is_unavailable()
     {
-        await using var one = await TestMember.StartAsync(Options(One));
-        await using var two = await TestMember.StartAsync(Options(Two));
+        await using var one = await TestPeer.StartAsync(Options(One));
+        await using var two = await TestPeer.StartAsync(Options(Two));
         one.SetPeers((Two, ["http://127.0.0.1:1", two.Url]));
         Assert.Equal(new LogIndex(42), await one.Transport.ReadIndexAsync(Two, Stop));
     }
