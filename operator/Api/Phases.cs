@@ -23,7 +23,7 @@ public static class Phases
     /// <summary>The cluster accepts requests, but fewer members are healthy than desired.</summary>
     public const string Degraded = "Degraded";
 
-    /// <summary>The cluster cannot accept writes, because it has lost its quorum.</summary>
+    /// <summary>The cluster cannot accept writes because it has lost its quorum.</summary>
     public const string QuorumLost = "QuorumLost";
 
     /// <summary>The operator makes no changes because <c>spec.paused</c> is true.</summary>
