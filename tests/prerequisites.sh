@@ -125,7 +125,7 @@ cache_tool() (
   with_progress "installing $(package_of "$1") from conda-forge" install_tool "$1"
 )
 
-# Keeps only the program, which needs no other file of its environment.
+# Installs a tool and keeps only its binary, which does not depend on the rest of the conda environment.
 install_tool() {
   local folder=$raft_cache/conda-forge/$1 work code=0
   mkdir -p "$folder" && work=$(mktemp -d) || return 1

@@ -15,7 +15,7 @@ with_progress() {
   shift
   log=$(mktemp)
   progress "$what"
-  # Its last sleep must not keep the lock of lock_cache.
+  # Close descriptor 9, so that a leftover sleep process does not hold the lock taken by lock_cache.
   report_progress "$what" "$log" 9>&- &
   reporter=$!
   "$@" > "$log" 2>&1 || code=$?

@@ -74,10 +74,10 @@ need_api_servers() {
   tests/Integration/Operator/crd-server/build.sh
 }
 
-# kubectl 1.20, the version of Debian 12, cannot find custom resources on a current server.
+# Debian 12 ships kubectl 1.20, which cannot discover custom resources on a current API server.
 need_current_kubectl() { [[ $(kubectl version --client) != *v1.20.* ]] || use_cached_tool kubectl; }
 
-# Node.js packages from other sources contain npm and conflict with the one of Debian.
+# Install npm only if it is missing, because third-party Node.js packages bundle npm and conflict with Debian's npm package.
 need_npm() { command -v npm > /dev/null || need_packages npm; }
 
 install_prerequisites() {

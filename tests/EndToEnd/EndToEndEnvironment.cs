@@ -10,8 +10,8 @@ using Raft.EndToEnd.Tests.Workload;
 namespace Raft.EndToEnd.Tests;
 
 /// <summary>
-/// The environment of all scenarios: the Kubernetes cluster, the operator, a namespace for RaftClusters, and the table of
-/// results. `make e2e` sets the RAFT_E2E variables.
+/// The environment shared by all scenarios: the Kubernetes cluster, the operator, a namespace for RaftClusters, and the table of results.
+/// `make e2e` sets the RAFT_E2E variables.
 /// </summary>
 public sealed class EndToEndEnvironment : IAsyncLifetime
 {

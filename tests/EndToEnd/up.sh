@@ -19,7 +19,7 @@ access=$repository/.run/up
 
 target() { kubectl config view --minify -o 'jsonpath={.contexts[0].name} at {.clusters[0].cluster.server}'; }
 
-# The user can select another context in another terminal while a step takes minutes.
+# Fails if the kubectl context has changed. The user may switch contexts in another terminal during a long step.
 require_same_target() {
   [ "$RAFT_CLUSTER" != given ] || [ "$(target)" = "$first_target" ] ||
     { echo "the context of kubectl has changed from $first_target to $(target)" >&2; return 1; }
@@ -94,7 +94,7 @@ write_value() {
     kubectl port-forward "service/$sample-client" "$local_port:2379" &
     forward=$!
     request put "{\"key\": \"$key\", \"value\": \"$value\"}" && request range "{\"key\": \"$key\"}" | grep "\"value\": *\"$value\"" && written=1
-    # If another program uses the port, the request fails before kubectl has reported this.
+    # Pause before retrying. If the port is already in use, the request fails before kubectl can report the conflict.
     [ -n "$written" ] || sleep 1
     stop_forwarding
   done

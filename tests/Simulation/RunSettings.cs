@@ -61,13 +61,13 @@ internal sealed record RunSettings
     /// </summary>
     public required int AbandonedSnapshotChance { get; init; }
 
-    /// <summary>Chance, every 100 ms, that the disk of a member stalls, fails or is full.</summary>
+    /// <summary>Chance, every 100 ms, that a member's disk stalls, fails or fills up.</summary>
     public required int DiskFaultChance { get; init; }
 
     /// <summary>Chance, at each restart, that a bit of the log has flipped.</summary>
     public required int BitFlipChance { get; init; }
 
-    /// <summary>Chance, every 100 ms, that the wall clock of a member jumps.</summary>
+    /// <summary>Chance, every 100 ms, that a member's wall clock jumps.</summary>
     public required int ClockJumpChance { get; init; }
 
     /// <summary>Chance, every 100 ms, that a member receives a false report that another member refuses connections.</summary>

@@ -46,7 +46,7 @@ public class SimulationTests
     }
 
     /// <summary>
-    /// If you change the behaviour of the members or of the simulator on purpose, update the hashes. A refactoring must not change them.
+    /// If you intentionally change the behaviour of the members or the simulator, update the hashes. A refactoring must not change them.
     /// </summary>
     [Theory]
     [InlineData(1, 0xa245b729c220e419UL)]

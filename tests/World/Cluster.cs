@@ -8,8 +8,7 @@ using Raft.World.Rules;
 namespace Raft.World;
 
 /// <summary>
-/// A cluster in simulated time. The scenario determines every event. The run continues after a violation is recorded, so that the resulting
-/// damage becomes visible.
+/// A deterministic cluster that runs a scenario in simulated time. Invariant violations are recorded without stopping the run.
 /// </summary>
 internal sealed class Cluster
 {

@@ -51,14 +51,14 @@ internal sealed class Connections : IDisposable
         _connectionOf.Add(call, connection);
     }
 
-    /// <summary>Starts a call. Must run on the thread of <see cref="RunAsync"/>.</summary>
+    /// <summary>Starts a call. Must run on the thread that <see cref="RunAsync"/> starts.</summary>
     public void Start(LoadCall call) => _connectionOf[call].Start(call);
 
     /// <summary>Starts a call after a delay. Failed calls must be restarted this way.</summary>
     public void StartAfter(TimeSpan pause, LoadCall call) =>
         _paused.Enqueue(call, Stopwatch.GetTimestamp() + (long)(pause.TotalSeconds * Stopwatch.Frequency));
 
-    /// <summary>Starts the calls and serves them on a separate thread until the load has ended.</summary>
+    /// <summary>Starts the calls and serves them on a separate thread until the load has finished.</summary>
     public Task RunAsync(IEnumerable<LoadCall> calls, Func<bool> hasEnded, CancellationToken stop) => Task.Factory.StartNew(
         () => Run(calls, hasEnded, stop), stop, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 

@@ -5,7 +5,7 @@ using System.Numerics;
 
 namespace Raft.Benchmarks.Loads;
 
-/// <summary>Counts latencies in buckets with a relative width of at most 1.6 %, which is sufficient for percentiles.</summary>
+/// <summary>Counts latencies in buckets with a relative width of at most 1.6%, which is sufficient for percentiles.</summary>
 internal sealed class LatencyHistogram
 {
     private const int StepBits = 6;

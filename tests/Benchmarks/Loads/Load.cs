@@ -17,6 +17,6 @@ internal sealed record Load(string Name, string Title, int Clients, Func<int, Re
     /// <summary>Whether a client repeats its requests in order. All requests of a cycle use the same key.</summary>
     public bool IsCycle { get; init; }
 
-    /// <summary>The number of watchers for <see cref="WatchFanOut"/>, or 0 for a load with requests.</summary>
+    /// <summary>The number of watchers for <see cref="WatchFanOut"/>, or 0 for a load that sends only unary requests.</summary>
     public int Watchers { get; init; }
 }

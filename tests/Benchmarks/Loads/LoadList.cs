@@ -31,7 +31,7 @@ internal static class LoadList
         Of("warm-up", "", 64, number => [Put(number), Get(isSerializable: false), Get(isSerializable: true), Transaction(number)]);
 
     /// <summary>Selects loads.</summary>
-    /// <param name="names">Names or prefixes that end with a dash, separated by commas. Null selects all loads.</param>
+    /// <param name="names">Comma-separated names, or prefixes ending in a dash. Null selects all loads.</param>
     public static IReadOnlyList<Load> Matching(string? names) =>
         [.. All.Where(load => names is null || names.Split(',').Any(name => IsSelected(load.Name, name)))];
 

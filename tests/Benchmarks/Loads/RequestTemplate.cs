@@ -38,7 +38,7 @@ internal sealed class RequestTemplate
 
     public int ResponseBytesMin { get; }
 
-    /// <summary>A placeholder for the selected key, or for a key at some distance after it.</summary>
+    /// <summary>A placeholder for the selected key, or for a key at the given distance after it.</summary>
     public static ByteString Key(long distance = 0) => ByteString.CopyFromUtf8(KeySpace.Name(Placeholder + distance));
 
     public void Choose(long key)

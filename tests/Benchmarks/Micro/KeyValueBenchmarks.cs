@@ -10,7 +10,7 @@ using Raft.Storage.Ordered;
 
 namespace Raft.Benchmarks.Micro;
 
-/// <summary>Measures the state machine with RocksDB, but without consensus, log and network.</summary>
+/// <summary>Measures the state machine with RocksDB, but without consensus, the log or the network.</summary>
 [MemoryDiagnoser]
 public class KeyValueBenchmarks
 {

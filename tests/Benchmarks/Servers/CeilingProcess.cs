@@ -23,7 +23,7 @@ internal static class CeilingProcess
         builder.Logging.ClearProviders();
         builder.WebHost.ConfigureKestrel(kestrel =>
         {
-            // The same settings as in the server's Endpoints.
+            // Use the same settings as the server's Endpoints class.
             kestrel.AddServerHeader = false;
             kestrel.Limits.MinRequestBodyDataRate = null;
             kestrel.Limits.MaxRequestBodySize = null;

@@ -22,7 +22,7 @@ internal sealed class MeasuredCluster(ServerKind kind, DirectoryInfo data) : IAs
 
     public void Restart(LocalMember member) => _cluster.Restart(member);
 
-    /// <summary>Waits until any member acknowledges a write, and returns the duration.</summary>
+    /// <summary>Waits until any member acknowledges a write, and returns the elapsed time.</summary>
     public async Task<TimeSpan> WaitUntilWritableAsync()
     {
         var started = Stopwatch.GetTimestamp();
@@ -36,7 +36,7 @@ internal sealed class MeasuredCluster(ServerKind kind, DirectoryInfo data) : IAs
         return true;
     });
 
-    /// <summary>Returns the leader. The ceiling has no leader, so its first member is returned instead.</summary>
+    /// <summary>Returns the leader. The ceiling (no-op) cluster has no leader, so its first member is returned instead.</summary>
     public async Task<LocalMember> GetLeaderAsync() => kind.IsDurable ? await _cluster.WaitForLeaderAsync() : Members[0];
 
     public async Task PutAsync(LocalMember member, TimeSpan timeout) => await new KV.KVClient(_cluster.GetChannel(member)).PutAsync(

@@ -11,7 +11,7 @@ internal sealed class Machine(string repository)
     private const int Unsupported = 3;
     private readonly string _script = Path.Combine(repository, "tests/EndToEnd/cluster/cluster");
 
-    /// <summary>Returns the implementation of the cluster: plain, kind or given.</summary>
+    /// <summary>Returns the cluster implementation: plain, kind or given.</summary>
     public async Task<string> GetImplementationAsync() => (await Command.RunAsync(_script, ["which"])).Trim();
 
     /// <summary>Kills the kubelet and all containers of a node.</summary>

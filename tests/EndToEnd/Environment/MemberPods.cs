@@ -60,7 +60,7 @@ internal sealed class MemberPods(KubernetesAccess kubernetes, string ns, string 
         return leaders.Count == 1 && !leaders.Contains(0) ? null : "the members do not follow one leader";
     }
 
-    /// <summary>Returns the member that identifies itself as the leader.</summary>
+    /// <summary>Returns the member that reports itself as the leader.</summary>
     public async Task<MemberConnection> LeaderAsync()
     {
         await RefreshAsync();

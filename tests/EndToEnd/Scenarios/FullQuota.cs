@@ -7,7 +7,7 @@ using Raft.Protocol.Etcd;
 
 namespace Raft.EndToEnd.Tests.Scenarios;
 
-/// <summary>A cluster whose store reaches its quota.</summary>
+/// <summary>Tests a cluster whose store reaches its quota.</summary>
 public sealed class FullQuota(EndToEndEnvironment environment)
 {
     private const int ValueBytes = 1 << 20;

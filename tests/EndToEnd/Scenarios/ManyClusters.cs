@@ -5,7 +5,7 @@ using Raft.Protocol.Etcd;
 
 namespace Raft.EndToEnd.Tests.Scenarios;
 
-/// <summary>One operator manages many clusters.</summary>
+/// <summary>Verifies that one operator can manage many clusters.</summary>
 public sealed class ManyClusters(EndToEndEnvironment environment)
 {
     private const int Count = 8;

@@ -6,7 +6,7 @@ namespace Raft.EndToEnd.Tests.Scenarios;
 public sealed class Scaling(RunningCluster running) : IClassFixture<RunningCluster>
 {
     [Fact]
-    public async Task Scaling_3_5_3_1_3_loses_no_write()
+    public async Task Scaling_up_and_down_loses_no_writes()
     {
         var size = 3;
         foreach (var next in (int[])[5, 3, 1, 3])

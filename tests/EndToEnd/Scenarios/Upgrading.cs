@@ -2,7 +2,7 @@
 
 namespace Raft.EndToEnd.Tests.Scenarios;
 
-/// <summary>Changes that replace all pods one by one, the leader last.</summary>
+/// <summary>Tests changes that trigger a rolling update, in which the leader is restarted last.</summary>
 public sealed class Upgrading(RunningCluster running) : IClassFixture<RunningCluster>
 {
     private const string MissingTag = "does-not-exist";
@@ -10,7 +10,7 @@ public sealed class Upgrading(RunningCluster running) : IClassFixture<RunningClu
     private readonly EndToEndEnvironment _environment = running.Environment;
 
     [Fact]
-    public async Task An_upgrade_causes_one_leadership_change_and_no_failed_write()
+    public async Task An_upgrade_causes_one_leadership_change_and_no_failed_writes()
     {
         var outcome = await _cluster.UnderLoadAsync(
             "upgrade to another image tag",
@@ -21,7 +21,7 @@ public sealed class Upgrading(RunningCluster running) : IClassFixture<RunningClu
     }
 
     [Fact]
-    public async Task A_changed_server_option_causes_one_leadership_change_and_no_failed_write()
+    public async Task Changing_a_server_option_causes_one_leadership_change_and_no_failed_writes()
     {
         var snapshotCount = 5000 + Random.Shared.Next(1000);
         var outcome = await _cluster.UnderLoadAsync(

@@ -49,7 +49,7 @@ internal sealed class WritingClient : IAsyncDisposable
         return Record;
     }
 
-    /// <summary>Waits until this many more writes are acknowledged.</summary>
+    /// <summary>Waits until the given number of additional writes have been acknowledged.</summary>
     public Task WaitForWritesAsync(int count, TimeSpan timeout)
     {
         var goal = Record.Acknowledged + count;

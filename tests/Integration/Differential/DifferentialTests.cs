@@ -49,7 +49,7 @@ public sealed class DifferentialTests
         Assert.Equal(2, pair.KnownDifferences["Downgrades"]);
     }
 
-    /// <summary>Verifies the comparison itself.</summary>
+    /// <summary>Verifies that the comparison can actually detect a difference.</summary>
     [Fact]
     public async Task Detects_a_server_with_a_different_limit()
     {

@@ -69,7 +69,7 @@ public sealed class WireTests
     }
 
     [Fact]
-    public async Task Serves_the_same_health_and_version_pages()
+    public async Task The_health_and_version_endpoints_match_etcd()
     {
         await using var pair = await StartAsync();
         await pair.CompareAsync(async server => (await server.HttpAsync("GET", "/health")).StatusAndBody);

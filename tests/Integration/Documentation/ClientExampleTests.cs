@@ -6,7 +6,8 @@ using Raft.Processes;
 namespace Raft.Documentation.Tests;
 
 /// <summary>
-/// The examples in <c>docs/examples</c> run against a cluster, and <c>docs/tutorials/clients.md</c> shows exactly these files.
+/// Verifies that the examples in <c>docs/examples</c> run against a cluster, and <c>docs/tutorials/clients.md</c> shows exactly these
+/// files.
 /// </summary>
 public sealed class ClientExampleTests : IDisposable
 {

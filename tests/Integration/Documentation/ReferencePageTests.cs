@@ -10,7 +10,7 @@ using YamlDotNet.RepresentationModel;
 
 namespace Raft.Documentation.Tests;
 
-/// <summary>The reference pages describe the current code. <c>make docs-update</c> rewrites them.</summary>
+/// <summary>Verifies that the reference pages describe the current code. <c>make docs-update</c> rewrites them.</summary>
 public sealed partial class ReferencePageTests
 {
     [Fact]

@@ -51,7 +51,7 @@ internal sealed class FuzzCommand
         return command._replacesSeeds || command._minutes > 0;
     }
 
-    /// <summary>Fuzzes each target for an equal part of the time, and adds failing inputs to the corpus.</summary>
+    /// <summary>Fuzzes each target for an equal share of the time, and adds failing inputs to the corpus.</summary>
     /// <returns>The exit code: 0 if no input failed.</returns>
     public int Run()
     {

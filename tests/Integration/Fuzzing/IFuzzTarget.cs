@@ -11,7 +11,7 @@ internal interface IFuzzTarget
     /// <summary>Maximum number of bytes that an input may allocate on its thread, including garbage.</summary>
     long AllocationBytesMax { get; }
 
-    /// <summary>Creates inputs in the current format. Mutations are based on them.</summary>
+    /// <summary>Creates inputs in the current format. They are the starting point for mutations.</summary>
     IEnumerable<(string Name, byte[] Input)> CreateSeeds();
 
     /// <summary>

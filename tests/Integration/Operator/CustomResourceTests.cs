@@ -27,7 +27,7 @@ public sealed class CustomResourceTests
     private static CancellationToken Stop => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task Accepts_the_definition_without_warnings()
+    public async Task Accepts_the_CRD_without_warnings()
     {
         var definition = await _server.Client.ApiextensionsV1.ReadCustomResourceDefinitionAsync("raftclusters.raft.io", cancellationToken: Stop);
         Assert.Equal(
@@ -35,11 +35,9 @@ public sealed class CustomResourceTests
             definition.Status.Conditions.Where(condition => condition.Status == "True").Select(condition => condition.Type).Order(StringComparer.Ordinal));
     }
 
-    /// <summary>
-    /// Verifies that the test server detects an invalid default, a mistake thimmediately made the CRD impossible to install.
-    /// </summary>
+    /// <summary>Verifies that the test server detects an invalid default, a mistake that once made the CRD impossible to install.</summary>
     [Fact]
-    public async Task Rejects_a_definition_whose_default_violates_a_rule()
+    public async Task Rejects_a_CRD_whose_default_violates_a_validation_rule()
     {
         var definition = CustomResourceDefinition.Of(typeof(RaftCluster));
         definition["spec"]!["versions"]![0]!["schema"]!["openAPIV3Schema"]!["properties"]!["spec"]!["properties"]!["tls"]!["default"] = new JsonObject();

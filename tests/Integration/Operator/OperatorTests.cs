@@ -302,7 +302,7 @@ public sealed class OperatorTests(ApiServer server) : IAsyncLifetime
         await Until.TrueAsync("the StatefulSet exists", () => ExistsAsync(StatefulSetAsync));
     }
 
-    /// <summary>After a name conflict, the next periodic reconciliation is one minute away.</summary>
+    /// <summary>After a name conflict, the operator would otherwise wait a minute for the next periodic reconciliation.</summary>
     [Fact]
     public async Task An_annotation_triggers_a_reconciliation()
     {
@@ -311,7 +311,7 @@ public sealed class OperatorTests(ApiServer server) : IAsyncLifetime
         await _clusters.CreateAsync("db");
         await using var running = await RunningOperator.StartAsync(server, _namespace);
         await WaitForConflictAsync("Secret db-ca");
-        // Let the reconciliation that the status update triggers finish. The operator does not watch the foreign Secret.
+        // Wait for the reconciliation triggered by the status update to finish. The operator does not watch the foreign Secret.
         await Task.Delay(TimeSpan.FromMilliseconds(500), Stop);
         await DeleteAsync<V1Secret>("db-ca");
 
@@ -321,9 +321,11 @@ public sealed class OperatorTests(ApiServer server) : IAsyncLifetime
             Clusters.Condition(await _clusters.GetAsync("db"), ConditionTypes.ObjectsOwned) == "True");
     }
 
-    /// <summary>The published KubeOps packages count a repeated event with an update instead of a patch.</summary>
+    /// <summary>
+    /// The published KubeOps packages need this permission, because they increment an event's count with an update instead of a patch.
+    /// </summary>
     [Fact]
-    public async Task The_chart_permits_updates_of_events()
+    public async Task The_chart_grants_permission_to_update_events()
     {
         using var client = server.NewOperatorClient();
         var repeated = await client.CoreV1.CreateNamespacedEventAsync(

@@ -48,7 +48,7 @@ public sealed class RaftClusterControllerTests : IClusterObserver, IStepExecutor
 
     /// <summary>
     /// The finalizer patch requires the observed resource version, which a status update changes. Under load, the status changes in each
-    /// reconciliation. In the reverse order, the API server would reject every patch, and no step would be executed.
+    /// reconciliation. If the status were updated first, the API server would reject every patch, and no step would be executed.
     /// </summary>
     [Fact]
     public async Task Updates_the_finalizer_before_the_status_and_the_status_before_the_step()

@@ -7,7 +7,7 @@ using Raft.Robustness.Tests.Checks;
 
 namespace Raft.Robustness.Tests;
 
-/// <summary>The watch and lease checkers accept correct histories and detect each kind of violation.</summary>
+/// <summary>Verifies that the watch and lease checkers accept correct histories and detect each kind of violation.</summary>
 public sealed class CheckTests
 {
     private const long Second = 1_000_000;

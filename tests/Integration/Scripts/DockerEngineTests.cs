@@ -3,7 +3,8 @@
 namespace Raft.Scripts.Tests;
 
 /// <summary>
-/// `tests/EndToEnd/docker/test.sh` is skipped where Docker is not permitted, and fails if Docker does not start for another reason.
+/// Verifies that <c>tests/EndToEnd/docker/test.sh</c> is skipped where Docker is not permitted, and fails if Docker does not start for
+/// another reason.
 /// </summary>
 public sealed class DockerEngineTests : IDisposable
 {

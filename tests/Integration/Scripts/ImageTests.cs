@@ -5,7 +5,8 @@ using System.Text.Json;
 namespace Raft.Scripts.Tests;
 
 /// <summary>
-/// The lock files of both platforms must list the same packages, because images are built for whichever platform the Docker server uses.
+/// Tests the image builds. The lock files of both platforms must list the same packages, because images are built for whichever platform
+/// the Docker server uses.
 /// </summary>
 public sealed class ImageTests
 {
@@ -27,11 +28,11 @@ public sealed class ImageTests
             package => others.TryGetValue(package.Key, out var version) && version != package.Value);
     }
 
-    /// <summary>A restore is slow and requires the network.</summary>
+    /// <summary>The restore layer must stay cached, because a NuGet restore is slow and requires network access.</summary>
     [Theory]
     [InlineData("datastore/Server")]
     [InlineData("operator/Host")]
-    public async Task A_new_source_folder_does_not_change_the_input_of_the_restore(string project)
+    public async Task A_new_source_folder_does_not_invalidate_the_restore_layer(string project)
     {
         using var machine = new SimulatedMachine();
         var filter = SimulatedMachine.Read($"{project}/Dockerfile").Split('\n')

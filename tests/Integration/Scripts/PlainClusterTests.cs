@@ -11,7 +11,7 @@ public sealed class PlainClusterTests
     /// other.
     /// </summary>
     [Fact]
-    public async Task Nodes_can_connect_although_docker_drops_forwarded_packets()
+    public async Task Nodes_can_connect_even_if_docker_drops_forwarded_packets()
     {
         Assert.SkipUnless(OperatingSystem.IsLinux() && Environment.UserName == "root", "network namespaces require root on Linux");
         var start = new ProcessStartInfo(

@@ -4,7 +4,7 @@ using System.Text.RegularExpressions;
 
 namespace Raft.Scripts.Tests;
 
-/// <summary>The scripts work with bash 3.2, which macOS ships, regardless of the user's shell settings.</summary>
+/// <summary>Verifies that the scripts work with bash 3.2, which macOS ships, regardless of the user's shell settings.</summary>
 public sealed partial class PortabilityTests
 {
     /// <summary>Scripts that only run on Debian.</summary>
@@ -23,12 +23,16 @@ public sealed partial class PortabilityTests
     public void Uses_no_features_of_newer_bash_versions(string script) =>
         Assert.DoesNotMatch(LaterBash(), SimulatedMachine.Read(script));
 
-    /// <summary>For bash 3.2, the parenthesis after a pattern ends the substitution, which is a syntax error.</summary>
+    /// <summary>
+    /// Bash 3.2 mistakes the parenthesis after a case pattern for the end of the substitution and reports a syntax error.
+    /// </summary>
     [Fact]
     public void Uses_no_case_statement_in_a_command_substitution() =>
         Assert.DoesNotContain(AllScripts(), static script => SubstitutedCase().IsMatch(SimulatedMachine.Read(script)));
 
-    /// <summary>If the name of a folder ends with a slash, `cp` of macOS copies its content instead of the folder.</summary>
+    /// <summary>
+    /// If the source path ends with a slash, `cp` on macOS copies the directory's contents instead of the directory itself.
+    /// </summary>
     [Fact]
     public void Copies_folders_without_a_trailing_slash() =>
         Assert.DoesNotContain(AllScripts(), static script => CopyWithSlash().IsMatch(SimulatedMachine.Read(script)));

@@ -65,7 +65,7 @@ internal sealed class SimulatedMachine : IDisposable
         File.WriteAllText(PathOf($"{folder}/{program}"), $"#!/bin/bash\n{script}\n");
     }
 
-    /// <summary>Runs a script at the start of each call of a simulated program.</summary>
+    /// <summary>Runs the given script before every invocation of a simulated tool.</summary>
     public void Intercept(string program, string script) => Install(program, $"{script}\n{File.ReadAllText(PathOf($"bin/{program}"))}");
 
     /// <summary>Runs shell commands in the copy of the repository.</summary>
@@ -76,7 +76,7 @@ internal sealed class SimulatedMachine : IDisposable
 
     public void ForgetCalls() => File.Delete(PathOf("state/calls"));
 
-    /// <summary>Sets the digests of the layers that the next build of an image produces.</summary>
+    /// <summary>Sets the layer digests that the next build of an image produces.</summary>
     public void ChangeContent(string image, string content) =>
         File.WriteAllText(PathOf($"state/content/{image}"), $"[\"sha256:{content}\"]");
 

@@ -2,7 +2,7 @@
 
 namespace Raft.Scripts.Tests;
 
-/// <summary>The installation of missing tools from conda-forge.</summary>
+/// <summary>Tests the installation of missing tools from conda-forge.</summary>
 public sealed class ToolTests : IDisposable
 {
     private const string Micromamba = """
@@ -34,7 +34,7 @@ public sealed class ToolTests : IDisposable
     }
 
     [Fact]
-    public async Task Replaces_a_tool_after_a_change_of_its_version()
+    public async Task Reinstalls_a_tool_when_its_version_changes()
     {
         await RunAsync("package_of() { echo actionlint=1.0.0; }; need_tools actionlint");
 

@@ -2,7 +2,7 @@
 
 namespace Raft.Scripts.Tests;
 
-/// <summary>`make up` and `make down` on a machine with Docker.</summary>
+/// <summary>Tests `make up` and `make down` on a machine with Docker.</summary>
 public sealed class UpTests : IDisposable
 {
     private readonly SimulatedMachine _machine = new();
@@ -181,7 +181,7 @@ public sealed class UpTests : IDisposable
         Assert.DoesNotContain(_machine.Calls, call => call.Contains("helm upgrade"));
     }
 
-    /// <summary>The example would remove the members that the user has added.</summary>
+    /// <summary>Reapplying the example manifest would remove any members that the user has added.</summary>
     [Fact]
     public async Task A_failed_request_does_not_replace_the_sample_with_the_example()
     {

@@ -153,7 +153,7 @@ public sealed class PageTests(Browser browser)
     }
 
     [Fact]
-    public async Task Shortens_long_idle_periods()
+    public async Task Collapses_long_idle_periods()
     {
         await using var open = await browser.OpenAsync(SyntheticRun.Story());
         await open.EvaluateAsync<object>("timeline.nextViolation()");

@@ -6,7 +6,7 @@ using Raft.Simulation.Tests.Timeline;
 
 namespace Raft.Timeline.Tests;
 
-/// <summary>The page contains the data that the recorder has received.</summary>
+/// <summary>Verifies that the page contains the data that the recorder has received.</summary>
 public sealed class RecorderTests
 {
     private static readonly MemberId One = new(1);

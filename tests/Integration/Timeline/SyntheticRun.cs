@@ -138,7 +138,9 @@ internal sealed class SyntheticRun
         Recorder.State(Now, Id(member), role, _term, 0, _logs[member], _commits[member], _commits[member]);
     }
 
-    /// <summary>Two elections, a partition, lost messages, a crash, a long idle period, and a violation at the end.</summary>
+    /// <summary>
+    /// Creates a run with two elections, a partition, lost messages, a crash, a long idle period, and a violation at the end.
+    /// </summary>
     public static SyntheticRun Story(string note = "snapshot at 5")
     {
         var run = new SyntheticRun(5, "swarm: losses 3 %, crashes, one partition");

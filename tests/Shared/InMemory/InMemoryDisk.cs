@@ -6,7 +6,7 @@ namespace Raft.InMemory;
 
 /// <summary>
 /// A simulated disk that loses unsynced changes in a crash. Each 512-byte sector of an unsynced write is either written or lost at random,
-/// and so is each unsynced change of a file name. Files can be created and renamed concurrently, but each file has only one writer.
+/// and so is each unsynced file name change. Files can be created and renamed concurrently, but each file has only one writer.
 /// </summary>
 public sealed class InMemoryDisk : IDisk
 {
@@ -31,7 +31,7 @@ public sealed class InMemoryDisk : IDisk
     /// <summary>The number of successful file syncs.</summary>
     public int Syncs { get; private set; }
 
-    /// <summary>The current content of a file, including unsynced writes.</summary>
+    /// <summary>The current contents of a file, including unsynced writes.</summary>
     public byte[] this[string name]
     {
         get => _names[name].Bytes;
@@ -97,7 +97,7 @@ public sealed class InMemoryDisk : IDisk
         }
     }
 
-    /// <summary>Returns the content of the disk after a power failure.</summary>
+    /// <summary>Simulates a power failure and returns a new disk with the data that survived.</summary>
     /// <param name="random">Returns a random number from 0 (inclusive) to its argument (exclusive).</param>
     public InMemoryDisk Crash(Func<int, int> random)
     {
@@ -113,7 +113,7 @@ public sealed class InMemoryDisk : IDisk
         return disk;
     }
 
-    /// <summary>Returns an independent disk with the same content, including unsynced writes.</summary>
+    /// <summary>Returns an independent disk with the same contents, including unsynced writes.</summary>
     public InMemoryDisk Copy()
     {
         var copy = new InMemoryDisk { CapacityBytes = CapacityBytes };

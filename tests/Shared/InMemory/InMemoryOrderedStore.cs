@@ -6,7 +6,7 @@ using Raft.KeyValue.Ports;
 namespace Raft.InMemory;
 
 /// <summary>
-/// An ordered store for tests. Its content is an immutable sorted set, so opening a view and copying the store take constant time. Like a
+/// An ordered store for tests. It is backed by an immutable sorted set, so opening a view and copying the store take constant time. Like a
 /// disk, it copies keys and values when it reads and writes them.
 /// </summary>
 public sealed class InMemoryOrderedStore : IOrderedStore
@@ -23,10 +23,10 @@ public sealed class InMemoryOrderedStore : IOrderedStore
     /// <summary>All entries, in key order.</summary>
     public IEnumerable<(byte[] Key, byte[] Value)> Content => _entries.Select(entry => (entry.Key, entry.Value));
 
-    /// <summary>Returns an independent store with the same content.</summary>
+    /// <summary>Returns an independent store with the same contents.</summary>
     public InMemoryOrderedStore Clone() => new(_entries);
 
-    /// <summary>Replaces the content with another store's content, as installing a snapshot does.</summary>
+    /// <summary>Replaces this store's contents with those of another store, as installing a snapshot does.</summary>
     public void ReplaceWith(InMemoryOrderedStore other) => _entries = other._entries;
 
     public IOrderedReader OpenView() => new InMemoryOrderedStore(_entries);

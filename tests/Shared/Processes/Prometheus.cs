@@ -43,7 +43,7 @@ public sealed class Prometheus : IAsyncDisposable
     }
 
     /// <param name="targets">The scrape targets.</param>
-    /// <param name="rules">The content of a rule file, as YAML or JSON.</param>
+    /// <param name="rules">The contents of a rule file, as YAML or JSON.</param>
     public static Prometheus Start(IEnumerable<PrometheusTarget> targets, string rules = "{}") => new(targets, rules);
 
     /// <summary>Returns the number of series that an instant query yields, or 0 while Prometheus is starting.</summary>

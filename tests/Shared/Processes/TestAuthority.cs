@@ -22,7 +22,7 @@ public sealed class TestAuthority : IDisposable
 
     public X509Certificate2 Certificate { get; }
 
-    /// <summary>Writes NAME.crt and NAME.key for this machine. Existing files are replaced atomically.</summary>
+    /// <summary>Writes NAME.crt and NAME.key for localhost. Existing files are replaced atomically.</summary>
     /// <param name="folder">The output directory.</param>
     /// <param name="name">The common name of the certificate.</param>
     /// <param name="usages">The extended key usages. Defaults to both server and client authentication.</param>

@@ -9,8 +9,8 @@ using Raft.Protocol.V1;
 namespace Raft.Simulation.Tests.Checks;
 
 /// <summary>
-/// A state machine that never crashes. It applies each entry as soon as a member has applied it, and provides the complete history of keys
-/// and leases against which watch events are checked.
+/// A state machine that never crashes. It applies each entry as soon as any member has applied it, and provides the complete history of
+/// keys and leases against which watch events are checked.
 /// </summary>
 /// <param name="leaseEnded">Called with the ID of each lease that expires or is revoked.</param>
 internal sealed class ReferenceStore(Action<long> leaseEnded)

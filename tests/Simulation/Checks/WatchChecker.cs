@@ -19,7 +19,7 @@ internal sealed class WatchChecker(string name, ReferenceStore history, WatchCre
     /// <summary>The current index in the history. The watcher needs no earlier events.</summary>
     private int _position;
 
-    /// <summary>The revision from which the watcher resumes, or 0 if it starts with the revision of the next response.</summary>
+    /// <summary>The revision from which the watcher resumes, or 0 if it starts at the revision of the next response.</summary>
     public long Next { get; private set; }
 
     /// <summary>The member to which the watcher is connected.</summary>

@@ -5,7 +5,7 @@ using Raft.Node.Ports;
 
 namespace Raft.Simulation.Tests.Disks;
 
-/// <summary>The content of a log as a list of entries. The tests compare the real log with this model.</summary>
+/// <summary>A model of the log as a list of entries. The tests compare the real log with this model.</summary>
 internal sealed class LogImage
 {
     private readonly List<LogEntry> _entries;

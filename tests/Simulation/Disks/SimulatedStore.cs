@@ -28,7 +28,7 @@ internal sealed class SimulatedStore : IStateStore
     /// <summary>Called when a batch with a new applied index becomes visible.</summary>
     public Action<EntryId, Configuration> OnApplied { get; set; } = static (_, _) => { };
 
-    /// <summary>Called when a snapshot has replaced the content.</summary>
+    /// <summary>Called when a snapshot has replaced the store's contents.</summary>
     public Action<EntryId, Configuration> OnInstalled { get; set; } = static (_, _) => { };
 
     /// <summary>Schedules an action to run after the simulated flush latency.</summary>
@@ -94,7 +94,7 @@ internal sealed class SimulatedStore : IStateStore
         OnStep();
     }
 
-    /// <summary>Replaces the content without making it durable. Only a mutation uses this incorrect behaviour.</summary>
+    /// <summary>Replaces the store's contents without making them durable. Only a mutation uses this incorrect behaviour.</summary>
     public void Replace(OrderedBatch batch)
     {
         _present.Write(batch);

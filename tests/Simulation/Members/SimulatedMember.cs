@@ -16,7 +16,7 @@ namespace Raft.Simulation.Tests.Members;
 
 /// <summary>
 /// A simulated member: the production node and log with a simulated disk, clock and network. It can crash at any step and restarts from the
-/// durable content of its disks.
+/// durable contents of its disks.
 /// </summary>
 internal sealed class SimulatedMember : INetworkHost
 {

@@ -2,7 +2,7 @@
 
 namespace Raft.Architecture.Tests;
 
-/// <summary>The folders of each project form layers, so that a reader can start with the lowest one.</summary>
+/// <summary>Verifies that the folders of each project form layers, so that a reader can start with the lowest layer.</summary>
 public sealed class FolderDependencyTests
 {
     public static TheoryData<string> Projects => [.. SourceTree.AllProjects().Select(SourceTree.NameOf)];

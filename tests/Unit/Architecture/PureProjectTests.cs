@@ -5,8 +5,8 @@ using System.Text.RegularExpressions;
 namespace Raft.Architecture.Tests;
 
 /// <summary>
-/// Pure projects are deterministic: the time, random numbers, files and the network are inputs, and there are no threads or locks. The
-/// simulator relies on this to reproduce a run from its seed.
+/// Verifies that pure projects are deterministic: the time, random numbers, files and the network are inputs, and there are no threads or
+/// locks. The simulator relies on this to reproduce a run from its seed.
 /// </summary>
 public sealed partial class PureProjectTests
 {

@@ -2,7 +2,7 @@
 
 namespace Raft.Consensus.Tests;
 
-/// <summary>Snapshots for members that need compacted entries (Raft paper, §7).</summary>
+/// <summary>Tests snapshots for followers whose next log entry has already been compacted (Raft paper, §7).</summary>
 public class SnapshotTests
 {
     [Fact]

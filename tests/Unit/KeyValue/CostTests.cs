@@ -13,8 +13,8 @@ using Kind = Raft.Protocol.Etcd.Permission.Types.Type;
 namespace Raft.KeyValue.Tests;
 
 /// <summary>
-/// Clients choose the content of a request, and all other writes wait while it is applied. Its cost must therefore be at most log-linear in
-/// its size. The tests count steps instead of measuring time.
+/// Verifies that the cost of a request is at most log-linear in its size. This matters because clients control the request, and all other
+/// writes wait while it is applied. The tests count steps instead of measuring time.
 /// </summary>
 public sealed class CostTests
 {

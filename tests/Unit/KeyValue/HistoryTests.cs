@@ -9,7 +9,7 @@ using static Raft.KeyValue.Tests.TestCommands;
 
 namespace Raft.KeyValue.Tests;
 
-/// <summary>Reads of keys with many versions.</summary>
+/// <summary>Tests reads of keys with many versions.</summary>
 public sealed class HistoryTests
 {
     [Fact]

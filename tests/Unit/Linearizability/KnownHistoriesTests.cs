@@ -2,7 +2,7 @@
 
 namespace Raft.Linearizability.Tests;
 
-/// <summary>Short histories for each kind of violation, and valid ones that look similar.</summary>
+/// <summary>Tests the checkers with a short history for each kind of violation, and with similar histories that are valid.</summary>
 public sealed class KnownHistoriesTests
 {
     private readonly List<Operation> _history = [];

@@ -9,7 +9,8 @@ using Raft.Protocol.V1;
 namespace Raft.Node.Tests;
 
 /// <summary>
-/// <see cref="CommandReader"/> must return the same result as protobuf, because all members must apply the same commands.
+/// Verifies that <see cref="CommandReader"/> returns the same result as the protobuf parser, because all members must apply the same
+/// commands.
 /// </summary>
 public sealed class CommandReaderTests
 {

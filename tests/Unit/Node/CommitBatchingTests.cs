@@ -5,7 +5,9 @@ using Raft.Node.Tests.Fakes;
 
 namespace Raft.Node.Tests;
 
-/// <summary>The leader sends commit-index updates immediately or, under frequent writes, with the next append request.</summary>
+/// <summary>
+/// Verifies that the leader sends commit-index updates immediately or, under frequent writes, with the next append request.
+/// </summary>
 public sealed class CommitBatchingTests
 {
     private readonly TestCluster _cluster = new TestCluster().Elect();

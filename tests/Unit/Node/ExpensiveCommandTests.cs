@@ -8,7 +8,7 @@ using Raft.Protocol.V1;
 
 namespace Raft.Node.Tests;
 
-/// <summary>Expensive commands run in the background. They delay only the entries after them.</summary>
+/// <summary>Verifies that expensive commands run in the background and delay only the entries after them.</summary>
 public sealed class ExpensiveCommandTests
 {
     private readonly TestCluster _cluster = new TestCluster(configure: static options => options with { KeysPerIterationMax = 2 }).Elect();

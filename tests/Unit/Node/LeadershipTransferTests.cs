@@ -5,7 +5,7 @@ using Raft.Node.Tests.Fakes;
 
 namespace Raft.Node.Tests;
 
-/// <summary>Leadership transfers (Raft thesis, §3.10).</summary>
+/// <summary>Tests leadership transfers (Raft thesis, §3.10).</summary>
 public sealed class LeadershipTransferTests
 {
     [Fact]

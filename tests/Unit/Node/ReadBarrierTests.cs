@@ -5,7 +5,7 @@ using Raft.Node.Tests.Fakes;
 
 namespace Raft.Node.Tests;
 
-/// <summary>Linearizable reads (Raft thesis, §6.4).</summary>
+/// <summary>Tests linearizable reads (Raft thesis, §6.4).</summary>
 public sealed class ReadBarrierTests
 {
     [Fact]

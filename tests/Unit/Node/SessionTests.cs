@@ -9,7 +9,7 @@ using Raft.Protocol.V1;
 
 namespace Raft.Node.Tests;
 
-/// <summary>Retries within a client session take effect exactly once (Raft thesis, §6.3).</summary>
+/// <summary>Verifies that retries within a client session take effect exactly once (Raft thesis, §6.3).</summary>
 public sealed class SessionTests
 {
     [Fact]

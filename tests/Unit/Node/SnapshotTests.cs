@@ -6,7 +6,7 @@ using Raft.Node.Tests.Fakes;
 
 namespace Raft.Node.Tests;
 
-/// <summary>Log compaction and snapshots (Raft paper, §7).</summary>
+/// <summary>Tests log compaction and snapshots (Raft paper, §7).</summary>
 public sealed class SnapshotTests
 {
     // A cluster that compacts its log after 10 entries.
@@ -27,7 +27,7 @@ public sealed class SnapshotTests
     }
 
     [Fact]
-    public void A_follower_that_needs_compacted_entries_receives_a_snapshot()
+    public void A_follower_receives_a_snapshot_if_its_next_entry_has_been_compacted()
     {
         var log = CompactWithoutMember3();
         _cluster[3].Start(log);

@@ -5,7 +5,7 @@ using Raft.Operator.Planning.Observation;
 
 namespace Raft.Operator.Planning.Tests;
 
-/// <summary>A cluster is bootstrapped exactly once, even if volumes are lost.</summary>
+/// <summary>Verifies that a cluster is bootstrapped exactly once, even if volumes are lost.</summary>
 public sealed class BootstrapTests
 {
     [Fact]

@@ -155,7 +155,7 @@ public sealed class DamagedMemberTests
     [Theory]
     [InlineData(0)]
     [InlineData(1)]
-    public void Transfers_leadership_to_a_remaining_member_before_it_replaces_others(int leader) =>
+    public void Transfers_leadership_to_a_member_that_is_not_being_replaced(int leader) =>
         Assert.Equal("store-2", Cluster().WithLeader(leader).WithPod(0, Annotate).WithPod(1, Annotate).PlanStep<Step.MoveLeader>().ToName);
 
     [Fact]

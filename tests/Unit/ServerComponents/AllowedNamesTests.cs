@@ -8,7 +8,7 @@ using Raft.Server.Tls;
 
 namespace Raft.ServerComponents.Tests;
 
-/// <summary>Certificates are restricted to permitted names as in etcd.</summary>
+/// <summary>Verifies that certificates are restricted to permitted names as in etcd.</summary>
 public sealed class AllowedNamesTests : IDisposable
 {
     private readonly ECDsa _key = ECDsa.Create(ECCurve.NamedCurves.nistP256);

@@ -25,7 +25,7 @@ public sealed class CertificateFilesTests : IDisposable
 
     public CertificateFilesTests()
     {
-        File.WriteAllText(File_("ca.crt"), _authority.Certificate.ExportCertificatePem());
+        File.WriteAllText(GetPath("ca.crt"), _authority.Certificate.ExportCertificatePem());
         _authority.Issue(_folder.FullName, "server");
         _authority.Issue(_folder.FullName, "alice");
         _authority.Issue(_folder.FullName, "bob");
@@ -34,7 +34,7 @@ public sealed class CertificateFilesTests : IDisposable
 
     private static CancellationToken Stop => TestContext.Current.CancellationToken;
 
-    private TlsFiles Files => new(File_("server.crt"), File_("server.key"), File_("ca.crt"), RequireClientCertificate: true);
+    private TlsFiles Files => new(GetPath("server.crt"), GetPath("server.key"), GetPath("ca.crt"), RequireClientCertificate: true);
 
     public void Dispose()
     {
@@ -59,12 +59,12 @@ public sealed class CertificateFilesTests : IDisposable
     public async Task Rejects_an_invalid_file_at_startup_and_ignores_it_on_reload(string file, string content)
     {
         Revoke("bob");
-        var files = Files with { RevocationListFile = File_("revoked.crl") };
+        var files = Files with { RevocationListFile = GetPath("revoked.crl") };
         var log = new EventLog();
         var running = new CertificateFiles(files, log);
 
         await File.WriteAllTextAsync(
-            File_(file), File.Exists(File_(content)) ? await File.ReadAllTextAsync(File_(content), Stop) : content, Stop);
+            GetPath(file), File.Exists(GetPath(content)) ? await File.ReadAllTextAsync(GetPath(content), Stop) : content, Stop);
 
         var error = Assert.Throws<CertificateException>(() => new CertificateFiles(files, NullLogger.Instance));
         Assert.Contains(file, error.Message, StringComparison.Ordinal);
@@ -80,7 +80,7 @@ public sealed class CertificateFilesTests : IDisposable
     public async Task Rejects_a_revoked_certificate_as_soon_as_the_CRL_contains_it()
     {
         Revoke("bob");
-        var files = new CertificateFiles(Files with { RevocationListFile = File_("revoked.crl") }, NullLogger.Instance);
+        var files = new CertificateFiles(Files with { RevocationListFile = GetPath("revoked.crl") }, NullLogger.Instance);
         Assert.True(await AcceptsAsync(files, "alice"));
         Assert.False(await AcceptsAsync(files, "bob"));
 
@@ -96,12 +96,12 @@ public sealed class CertificateFilesTests : IDisposable
         var serialNumber = Load("alice").SerialNumberBytes.ToArray();
         var own = List(_authority, Load("bob").SerialNumberBytes.ToArray());
         var others = List(_other, serialNumber, Load("stranger").SerialNumberBytes.ToArray());
-        await File.WriteAllBytesAsync(File_("der.crl"), own, Stop);
-        await File.WriteAllTextAsync(File_("both.crl"), Pem(others) + "\n" + Pem(own), Stop);
+        await File.WriteAllBytesAsync(GetPath("der.crl"), own, Stop);
+        await File.WriteAllTextAsync(GetPath("both.crl"), Pem(others) + "\n" + Pem(own), Stop);
 
         foreach (var file in new[] { "der.crl", "both.crl" })
         {
-            var files = new CertificateFiles(Files with { RevocationListFile = File_(file) }, NullLogger.Instance);
+            var files = new CertificateFiles(Files with { RevocationListFile = GetPath(file) }, NullLogger.Instance);
 
             // Alice is accepted, even though a different CA revoked a certificate with the same serial number.
             Assert.True(await AcceptsAsync(files, "alice"));
@@ -113,7 +113,7 @@ public sealed class CertificateFilesTests : IDisposable
     public async Task Rejects_a_server_whose_certificate_is_revoked()
     {
         Revoke("server");
-        var caller = new CertificateFiles(Files with { RevocationListFile = File_("revoked.crl") }, NullLogger.Instance);
+        var caller = new CertificateFiles(Files with { RevocationListFile = GetPath("revoked.crl") }, NullLogger.Instance);
         var server = new CertificateFiles(Files, NullLogger.Instance);
 
         Assert.False(await ConnectsAsync(server, caller.ForClient()));
@@ -134,9 +134,9 @@ public sealed class CertificateFilesTests : IDisposable
     }
 
     private void Revoke(string name) =>
-        File.WriteAllText(File_("revoked.crl"), Pem(List(_authority, Load(name).SerialNumberBytes.ToArray())));
+        File.WriteAllText(GetPath("revoked.crl"), Pem(List(_authority, Load(name).SerialNumberBytes.ToArray())));
 
-    private X509Certificate2 Load(string name) => X509Certificate2.CreateFromPemFile(File_($"{name}.crt"), File_($"{name}.key"));
+    private X509Certificate2 Load(string name) => X509Certificate2.CreateFromPemFile(GetPath($"{name}.crt"), GetPath($"{name}.key"));
 
     private Task<bool> AcceptsAsync(CertificateFiles server, string client)
     {
@@ -173,5 +173,5 @@ public sealed class CertificateFilesTests : IDisposable
         }
     }
 
-    private string File_(string name) => Path.Combine(_folder.FullName, name);
+    private string GetPath(string name) => Path.Combine(_folder.FullName, name);
 }

@@ -43,7 +43,7 @@ public sealed class CorruptionVerdictTests
     [InlineData(false, new uint[] { 11, 11 })]
     [InlineData(false, new uint[] { 11, 12 })]
     [InlineData(false, new uint[] { 10, 11, 11 })]
-    public void A_member_outside_the_majority_does_not_serve(bool serves, uint[] others) =>
+    public void A_member_outside_the_majority_does_not_serve_clients(bool serves, uint[] others) =>
         Assert.Equal(serves, CorruptionVerdict.CanServe(Compared(others)));
 
     [Theory]

@@ -30,7 +30,7 @@ public sealed class FairQueueTests : IDisposable
     }
 
     [Fact]
-    public async Task A_full_queue_rejects_the_newest_operation_of_the_client_with_the_longest_queue()
+    public async Task A_full_queue_rejects_the_newest_operation_from_the_busiest_client()
     {
         var queue = new FairQueue(concurrent: 1, queuedMax: 3);
         var running = RunAsync(queue, "attacker");

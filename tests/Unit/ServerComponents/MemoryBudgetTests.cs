@@ -6,7 +6,7 @@ using Raft.Server.Admission;
 
 namespace Raft.ServerComponents.Tests;
 
-/// <summary>Calls reserve memory from a budget of 1000 bytes.</summary>
+/// <summary>Tests how calls reserve memory, using a budget of 1,000 bytes.</summary>
 public sealed class MemoryBudgetTests
 {
     private static readonly IPAddress One = IPAddress.Parse("10.0.0.1");

@@ -4,7 +4,7 @@ using Raft.Server.Options;
 
 namespace Raft.ServerComponents.Tests;
 
-/// <summary>Settings accept the values that etcd accepts.</summary>
+/// <summary>Verifies that settings accept the values that etcd accepts.</summary>
 public sealed class OptionsTests : IDisposable
 {
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("raft-server-tests-");

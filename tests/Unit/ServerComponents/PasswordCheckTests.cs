@@ -12,7 +12,7 @@ using Raft.Serving;
 namespace Raft.ServerComponents.Tests;
 
 /// <summary>
-/// The duration of a failed login must not reveal whether the user exists, so every failure performs the same hashing work.
+/// Verifies that every failed login performs the same hashing work, so that its duration does not reveal whether the user exists.
 /// </summary>
 public sealed class PasswordCheckTests : IDisposable
 {

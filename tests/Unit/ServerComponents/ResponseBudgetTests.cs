@@ -8,7 +8,7 @@ using Raft.Server.Admission;
 
 namespace Raft.ServerComponents.Tests;
 
-/// <summary>Responses reserve memory from a budget of 1,000,000 bytes.</summary>
+/// <summary>Tests how responses reserve memory, using a budget of 1,000,000 bytes.</summary>
 public sealed class ResponseBudgetTests : IDisposable
 {
     /// <summary>The memory for one part of a response, including its overhead.</summary>
@@ -125,7 +125,7 @@ public sealed class ResponseBudgetTests : IDisposable
     }
 
     [Fact]
-    public async Task Runs_a_read_of_many_keys_outside_the_thread_pool()
+    public async Task Runs_an_expensive_read_outside_the_thread_pool()
     {
         var isPooled = await _reads.RunAsync(new Call().Context, 0, static (_, read) =>
         {
@@ -136,7 +136,7 @@ public sealed class ResponseBudgetTests : IDisposable
     }
 
     [Fact]
-    public async Task Aborts_a_read_of_many_keys_when_its_client_cancels_the_call()
+    public async Task Aborts_an_expensive_read_when_its_client_cancels_the_call()
     {
         using var canceled = new CancellationTokenSource();
         var call = new Call();

@@ -6,7 +6,7 @@ using Raft.KeyValue.Ports;
 
 namespace Raft.Serving.Tests;
 
-/// <summary>The cache must return exactly the version that a view would find in the ordered store, or nothing.</summary>
+/// <summary>Verifies that the cache returns exactly the version that a view would find in the ordered store, or nothing.</summary>
 public sealed class VersionCacheTests
 {
     private const long Small = 64 * 1024;
@@ -112,7 +112,7 @@ public sealed class VersionCacheTests
 
     /// <summary>Compares random commits and reads with a complete history of all versions.</summary>
     [Fact]
-    public void Returns_the_version_of_the_view_for_random_histories()
+    public void Returns_the_version_visible_to_each_view_in_random_histories()
     {
         Gen.Int[0, int.MaxValue].Sample(
             seed =>

@@ -128,7 +128,7 @@ public sealed class DataDirectoryTests : IDisposable
     [Theory]
     [InlineData("log")]
     [InlineData("photos")]
-    public void Rejects_a_directory_with_unknown_content(string name)
+    public void Rejects_a_directory_with_unknown_contents(string name)
     {
         Directory.CreateDirectory(Path.Combine(Data, name));
         Assert.Equal(DataDirectoryProblem.UnknownContent, OpenError().Problem);

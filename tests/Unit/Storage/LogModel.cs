@@ -5,7 +5,7 @@ using Raft.Node.Ports;
 
 namespace Raft.Storage.Tests;
 
-/// <summary>The expected content of a log after a sequence of writes, and a generator of valid writes.</summary>
+/// <summary>The expected contents of a log after a sequence of writes, and a generator of valid writes.</summary>
 internal sealed record LogModel(HardState HardState, EntryId Snapshot, IReadOnlyList<LogEntry> Entries, LogIndex Committed)
 {
     public static LogModel Empty { get; } = new(default, default, [], default);
@@ -31,7 +31,7 @@ internal sealed record LogModel(HardState HardState, EntryId Snapshot, IReadOnly
     }
 
     /// <summary>
-    /// Whether a recovered log has this content. The recovered log can start earlier, because compaction deletes only complete segments.
+    /// Whether a recovered log matches this model. The recovered log can start earlier, because compaction deletes only complete segments.
     /// </summary>
     public bool Matches(RecoveredLog log) =>
         log.HardState == HardState
@@ -53,7 +53,7 @@ internal sealed record LogModel(HardState HardState, EntryId Snapshot, IReadOnly
         }
         else if (random.Next(5) == 0 && Last > Committed)
         {
-            // The log of a new leader can differ after the commit index.
+            // A new leader may overwrite the entries after the commit index.
             last = new(Committed.Value + (ulong)random.Next((int)(Last.Value - Committed.Value) + 1));
         }
 

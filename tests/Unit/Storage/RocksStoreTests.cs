@@ -30,7 +30,7 @@ public sealed class RocksStoreTests : OrderedStoreContract, IDisposable
     }
 
     [Fact]
-    public async Task Installing_a_snapshot_replaces_the_content_of_the_store()
+    public async Task Installing_a_snapshot_replaces_the_store_contents()
     {
         using var source = Open("source");
         Write(source, batch =>
@@ -78,7 +78,7 @@ public sealed class RocksStoreTests : OrderedStoreContract, IDisposable
     }
 
     [Fact]
-    public async Task Rejects_a_snapshot_that_is_not_a_database_and_keeps_the_content()
+    public async Task Rejects_a_snapshot_that_is_not_a_database_and_keeps_the_existing_data()
     {
         using var store = Open("s");
         Write(store, batch => batch.Put(B("a"), B("1")));

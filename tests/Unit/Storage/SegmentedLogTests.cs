@@ -23,7 +23,7 @@ public sealed class SegmentedLogTests
     }
 
     [Fact]
-    public void Recovers_the_content_after_random_writes_conflicts_snapshots_and_compactions() =>
+    public void Recovers_the_log_after_random_writes_conflicts_snapshots_and_compactions() =>
         Gen.Int.Sample(seed =>
         {
             var random = new Random(seed);
@@ -57,7 +57,7 @@ public sealed class SegmentedLogTests
         }, iter: 500);
 
     [Fact]
-    public void After_a_crash_at_any_operation_the_log_contains_a_prefix_of_the_writes_with_all_acknowledged_ones() =>
+    public void A_crash_at_any_operation_leaves_a_log_prefix_that_includes_all_acknowledged_writes() =>
         Gen.Int.Sample(seed =>
         {
             var random = new Random(seed);

@@ -19,7 +19,7 @@ public sealed class WriteAheadLogTests
     public WriteAheadLogTests() => SegmentedLog.Create(_disk, Options, Identity);
 
     [Fact]
-    public void Commits_all_writes_that_are_queued_during_a_sync_with_one_sync()
+    public void Writes_queued_during_a_sync_share_the_next_sync()
     {
         const int Writes = 1000;
         var (log, _) = WriteAheadLog.Open(_disk, Options, Identity);

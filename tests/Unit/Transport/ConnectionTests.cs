@@ -14,7 +14,7 @@ using Reason = Raft.Protocol.V1.Rejection.Types.Reason;
 
 namespace Raft.Transport.Tests;
 
-/// <summary>The handshake, the frames and the keepalive of a connection, with peers that violate the protocol.</summary>
+/// <summary>Tests the connection handshake, framing and keepalive, including with peers that violate the protocol.</summary>
 public sealed class ConnectionTests
 {
     private static CancellationToken Stop => TestContext.Current.CancellationToken;

@@ -61,7 +61,7 @@ public sealed class MessageLinkTests
     }
 
     [Fact]
-    public async Task Reconnects_after_a_restart_of_the_member()
+    public async Task Reconnects_after_the_peer_restarts()
     {
         await using var one = await TestPeer.StartAsync(Options(One));
         var two = await TestPeer.StartAsync(Options(Two));
@@ -93,7 +93,7 @@ public sealed class MessageLinkTests
     }
 
     [Fact]
-    public async Task Reconnects_without_a_delay_when_the_member_connects()
+    public async Task Reconnects_immediately_when_the_peer_connects()
     {
         var slow = Options(One) with { BackoffMin = TimeSpan.FromHours(1), BackoffMax = TimeSpan.FromHours(1) };
         await using var one = await TestPeer.StartAsync(slow);
@@ -159,7 +159,7 @@ public sealed class MessageLinkTests
     }
 
     [Fact]
-    public async Task Rejects_the_next_message_of_a_member_that_is_removed_while_it_is_connected()
+    public async Task Rejects_the_next_message_from_a_member_that_is_removed_while_connected()
     {
         await using var one = await TestPeer.StartAsync(Options(One));
         await using var two = await TestPeer.StartAsync(Options(Two));

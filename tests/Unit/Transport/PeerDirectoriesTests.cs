@@ -5,7 +5,9 @@ using static Raft.Transport.Tests.TestMessages;
 
 namespace Raft.Transport.Tests;
 
-/// <summary>A member that returns with a different data directory has lost its data. Its peers reject it.</summary>
+/// <summary>
+/// Verifies that peers reject a member that returns with a different data directory, because that member has lost its data.
+/// </summary>
 public sealed class PeerDirectoriesTests
 {
     private static readonly MemberId Three = new(0x3333);

@@ -10,7 +10,7 @@ using static Raft.Transport.Tests.TestMessages;
 
 namespace Raft.Transport.Tests;
 
-/// <summary>Requests from one member to another.</summary>
+/// <summary>Tests requests from one member to another.</summary>
 public sealed class RequestTests
 {
     private static CancellationToken Stop => TestContext.Current.CancellationToken;

@@ -7,7 +7,7 @@ using static Raft.Transport.Tests.TestMessages;
 
 namespace Raft.Transport.Tests;
 
-/// <summary>Limits for the size and the number of responses.</summary>
+/// <summary>Tests the limits on the size and number of responses.</summary>
 public sealed class ResponseLimitTests
 {
     private static CancellationToken Stop => TestContext.Current.CancellationToken;
@@ -16,7 +16,7 @@ public sealed class ResponseLimitTests
     /// Regression test: a response beyond the maximum frame size closed the connection, so all other requests on it failed.
     /// </summary>
     [Fact]
-    public async Task Replaces_a_response_that_is_too_large_and_delivers_the_others()
+    public async Task An_oversized_response_fails_only_its_own_request()
     {
         await using var one = await TestPeer.StartAsync(Options(One) with { ReceivedFrameBytesMax = 200_000, FrameBytesMax = 10_000 });
         await using var two = await TestPeer.StartAsync(Options(Two) with { ReceivedFrameBytesMax = 200_000, FrameBytesMax = 10_000 });
@@ -44,10 +44,11 @@ public sealed class ResponseLimitTests
     }
 
     /// <summary>
-    /// Regression test: a response that was too large counted towards the limit until it was replaced, so small ones were rejected.
+    /// Regression test: an oversized response counted towards the limit until it was replaced with an error, so small responses were
+    /// rejected.
     /// </summary>
     [Fact]
-    public async Task Responses_that_are_too_large_do_not_cause_the_rejection_of_small_ones()
+    public async Task Oversized_responses_do_not_cause_small_responses_to_be_rejected()
     {
         const int Rounds = 20;
         const int Requests = 1000; // the responses to two thirds of them are too large

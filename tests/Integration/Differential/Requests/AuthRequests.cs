@@ -5,7 +5,7 @@ using Raft.Protocol.Etcd;
 
 namespace Raft.Differential.Tests.Requests;
 
-/// <summary>Requests for users, roles and permissions, and the users that send requests.</summary>
+/// <summary>Generates user, role and permission requests, and chooses the user that sends each request.</summary>
 internal sealed class AuthRequests(RandomChoices random, KvRequests keys)
 {
     public const string Root = "root";

@@ -8,7 +8,7 @@ using Raft.Protocol.Etcd.Locks;
 
 namespace Raft.Differential.Tests.Requests;
 
-/// <summary>Uncontended lock and election requests. Each lease has its own lock and election, so that no call blocks.</summary>
+/// <summary>Generates uncontended lock and election requests. Each lease has its own lock and election, so that no call blocks.</summary>
 internal sealed class CoordinationRequests(RandomChoices random)
 {
     private const long NoLease = 7;

@@ -8,7 +8,7 @@ using static Raft.Protocol.Etcd.RangeRequest.Types;
 
 namespace Raft.Differential.Tests.Requests;
 
-/// <summary>Valid and invalid KV requests. They share a small set of keys, so that they interact.</summary>
+/// <summary>Generates valid and invalid KV requests. They share a small set of keys, so that they interact.</summary>
 /// <param name="random">The source of all choices.</param>
 /// <param name="nestedMax">The maximum depth of nested transactions.</param>
 /// <param name="checksPermissions">

@@ -8,7 +8,7 @@ using static Raft.Protocol.Etcd.DowngradeRequest.Types;
 
 namespace Raft.Differential.Tests.Requests;
 
-/// <summary>Requests of the Cluster and Maintenance services that do not change the cluster, including invalid ones.</summary>
+/// <summary>Generates valid and invalid Cluster and Maintenance requests that do not change the cluster.</summary>
 internal sealed class MaintenanceRequests(RandomChoices random)
 {
     // Each sequence uses a single alarm (see docs/reference/compatibility.md).

@@ -2,7 +2,7 @@
 
 namespace Raft.Differential.Tests.Requests;
 
-/// <summary>Random choices that are determined by a seed.</summary>
+/// <summary>Makes pseudorandom choices that are reproducible from a seed.</summary>
 internal sealed class RandomChoices(int seed)
 {
     private readonly Random _random = new(seed);

@@ -5,7 +5,9 @@ using Raft.Protocol.Etcd;
 
 namespace Raft.Differential.Tests.Requests;
 
-/// <summary>Leases with IDs that the client or the server assigns. They do not expire during a sequence.</summary>
+/// <summary>
+/// Generates requests for leases with client-assigned or server-assigned IDs. The leases do not expire during a sequence.
+/// </summary>
 internal sealed class RandomLeaseRequests(RandomChoices random)
 {
     private const long TtlMax = 9_000_000_000;

@@ -7,7 +7,7 @@ using static Raft.Protocol.Etcd.WatchCreateRequest.Types;
 
 namespace Raft.Differential.Tests.Requests;
 
-/// <summary>Watchers that start with past, current and future revisions, on several streams.</summary>
+/// <summary>Generates watch requests with historical, current and future start revisions, on several streams.</summary>
 /// <param name="random">The source of all choices.</param>
 /// <param name="keys">The watched keys.</param>
 /// <param name="checksPermissions">

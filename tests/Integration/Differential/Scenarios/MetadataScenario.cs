@@ -7,7 +7,9 @@ using Raft.Protocol.Etcd;
 
 namespace Raft.Differential.Tests.Scenarios;
 
-/// <summary>Calls with metadata that client libraries, proxies and tracing tools add, in unusual sizes, numbers and forms.</summary>
+/// <summary>
+/// Sends the metadata that client libraries, proxies and tracing tools add, including unusually large, numerous or malformed headers.
+/// </summary>
 internal static class MetadataScenario
 {
     private const string Method = "/etcdserverpb.KV/Range";

@@ -4,7 +4,7 @@ using Raft.Processes;
 
 namespace Raft.Differential.Tests.Servers;
 
-/// <summary>Starts the compared servers, each as a cluster with one member.</summary>
+/// <summary>Starts the compared servers, each as a single-member cluster.</summary>
 internal static class TestServers
 {
     /// <summary>A tmpfs directory for the data, if available. These tests do not depend on disk speed or durability.</summary>

@@ -5,7 +5,9 @@ using Google.Protobuf;
 
 namespace Raft.Differential.Tests.Wire;
 
-/// <summary>The few HTTP/2 frames (RFC 9113) that a gRPC call needs, for connections and headers that no client library produces.</summary>
+/// <summary>
+/// Builds the HTTP/2 frames (RFC 9113) of a gRPC call, so that tests can send headers and frame sequences that client libraries do not.
+/// </summary>
 internal static class Http2Frames
 {
     private const int HeadBytes = 9;
@@ -19,7 +21,7 @@ internal static class Http2Frames
 
     public static byte[] Preface => [.. "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"u8, .. Frame(Settings, 0, 0, []), .. Frame(Settings, Ack, 0, [])];
 
-    /// <summary>A call with one request on the first stream.</summary>
+    /// <summary>Encodes a call with one request on the first stream.</summary>
     public static byte[] Call(string path, IMessage request, string authority, bool isComplete)
     {
         byte[] headers =
@@ -32,7 +34,7 @@ internal static class Http2Frames
             Data, isComplete ? EndStream : (byte)0, 1, [0, 0, 0, 0, (byte)message.Length, .. message])];
     }
 
-    /// <summary>The first frame that contains the result of the call, or null if none has arrived.</summary>
+    /// <summary>Describes the first frame that contains the result of the call, or returns null if none has arrived.</summary>
     /// <param name="received">All bytes received so far, one byte per character.</param>
     public static string? Outcome(string received)
     {
@@ -51,7 +53,7 @@ internal static class Http2Frames
     private static byte[] Frame(byte type, byte flags, byte stream, byte[] payload) =>
         [0, (byte)(payload.Length >> 8), (byte)payload.Length, type, flags, 0, 0, 0, stream, .. payload];
 
-    /// <summary>A literal header without indexing or Huffman coding (RFC 7541, section 6.2.2).</summary>
+    /// <summary>Encodes a literal header without indexing or Huffman coding (RFC 7541, section 6.2.2).</summary>
     private static byte[] Header(string name, string value) =>
         [0, (byte)name.Length, .. Encoding.ASCII.GetBytes(name), (byte)value.Length, .. Encoding.ASCII.GetBytes(value)];
 }

@@ -34,7 +34,9 @@ internal sealed record RawResponse(int Status, string Head, string Body)
 
     public (int Status, string Head) StatusAndHead => (Status, Head);
 
-    /// <summary>Returns a copy without the error text. Use it for errors that come from the gRPC library rather than from etcd.</summary>
+    /// <summary>
+    /// Returns a copy without the error message. Use it for errors that come from the gRPC library rather than from etcd.
+    /// </summary>
     public RawResponse WithoutMessage()
     {
         var headers = Head.Split("; ").Where(static header => !header.StartsWith("grpc-message", StringComparison.Ordinal));
@@ -54,7 +56,7 @@ internal sealed record RawResponse(int Status, string Head, string Body)
         try
         {
             var node = JsonNode.Parse(body)!;
-            // The official etcd 3.5 build repeats the error text in the `error` field, but Debian's build does not.
+            // The official etcd 3.5 build repeats the error message in the `error` field, but Debian's build does not.
             if (node["code"] is { } code) return $"error: {code} {node["message"]}";
             Hide(node);
             return node.ToJsonString();
@@ -66,7 +68,7 @@ internal sealed record RawResponse(int Status, string Head, string Body)
     }
 
     /// <summary>
-    /// Replaces values that depend on the server. The order of fields is compared, but not white space, which Go adds at random.
+    /// Replaces values that depend on the server. The order of fields is compared, but not whitespace, which Go adds at random.
     /// </summary>
     private static void Hide(JsonNode? node)
     {

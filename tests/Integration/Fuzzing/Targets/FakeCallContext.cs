@@ -5,7 +5,7 @@ using Microsoft.AspNetCore.Http;
 
 namespace Raft.Fuzzing.Tests.Targets;
 
-/// <summary>The context of a gRPC call without a network.</summary>
+/// <summary>An in-memory gRPC call context.</summary>
 internal sealed class FakeCallContext : ServerCallContext
 {
     /// <summary>The user state key under which gRPC for .NET looks up the HTTP context of a custom call context.</summary>

@@ -6,7 +6,7 @@ using Microsoft.AspNetCore.Connections;
 
 namespace Raft.Fuzzing.Tests.Targets;
 
-/// <summary>A connection without a network. The caller has sent all data and closed its side.</summary>
+/// <summary>An in-memory connection. The caller has sent all data and closed its side.</summary>
 internal sealed class PipeConnection : IDuplexPipe, IDisposable
 {
     private readonly Pipe _input = new(new(pauseWriterThreshold: 0));

@@ -61,7 +61,7 @@ public sealed class OperatorChartTests(ApiServer server)
     }
 
     [Fact]
-    public async Task Contains_the_generated_definition_and_retains_it_when_the_release_is_uninstalled()
+    public async Task Contains_the_generated_CRD_and_retains_it_when_the_release_is_uninstalled()
     {
         var rendered = Assert.Single((await RenderAsync(string.Empty)).OfType<V1CustomResourceDefinition>());
         Assert.Equal("keep", rendered.GetAnnotation("helm.sh/resource-policy"));
@@ -144,7 +144,7 @@ public sealed class OperatorChartTests(ApiServer server)
 
     /// <summary>The chart must skip a CRD that the release does not own, because Helm would otherwise reject the installation.</summary>
     [Fact]
-    public async Task Updates_only_its_own_definition_and_never_deletes_it()
+    public async Task Updates_only_its_own_CRD_and_never_deletes_it()
     {
         var upgrade = await HelmAsync(
             ApiServer.OperatorNamespace, "upgrade", "raft-operator", Repository.Find("charts/raft-operator"), "--dry-run=server");

@@ -82,7 +82,8 @@ internal sealed class ApiFaults : DelegatingHandler
             || path.Contains("/leases", StringComparison.Ordinal) || path.Contains("/raftclusters", StringComparison.Ordinal)
             || path.Contains("/poddisruptionbudgets", StringComparison.Ordinal))
             return null;
-        // Annotating a PVC is only the first half of a step, which is retried if it is interrupted. The simulated members check the second.
+        // A PVC patch may be repeated, because it is the first half of a step that is retried if it is interrupted. The simulated members
+        // detect duplicates of the second half.
         if (request.Method == HttpMethod.Patch && path.Contains("/persistentvolumeclaims", StringComparison.Ordinal))
             return null;
         await request.Content.LoadIntoBufferAsync();

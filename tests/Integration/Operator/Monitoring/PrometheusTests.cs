@@ -11,8 +11,8 @@ using Raft.Protocol.Etcd;
 namespace Raft.Operator.Host.Tests.Monitoring;
 
 /// <summary>
-/// A real Prometheus scrapes a real cluster and the real operator, and evaluates the charts' alerting rules. The test has no Kubernetes
-/// nodes, so the members run as local processes, with the labels that the PodMonitor adds.
+/// Tests the charts' alerting rules with a real Prometheus that scrapes a real cluster and the operator. The test has no Kubernetes nodes,
+/// so the members run as local processes, with the labels that the PodMonitor adds.
 /// </summary>
 public sealed partial class PrometheusTests(ApiServer server) : IAsyncLifetime
 {

@@ -9,8 +9,8 @@ using Raft.Operator.Host.Tests.Kubernetes;
 namespace Raft.Operator.Host.Tests.Scale;
 
 /// <summary>
-/// The operator creates and upgrades clusters while its caches are stale, watches expire, the API server is unreachable and the lease is
-/// lost. No step may be executed twice, and no step may be unsafe.
+/// Verifies that the operator creates and upgrades clusters while its caches are stale, watches expire, the API server is unreachable and
+/// the lease is lost. No step may be executed twice, and no step may be unsafe.
 /// </summary>
 /// <remarks>
 /// <c>make scale-faults</c> sets FAULT_CLUSTERS and runs this test alone. Watch events are then delayed by 30 seconds, and the API server

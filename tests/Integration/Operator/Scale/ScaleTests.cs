@@ -8,8 +8,8 @@ using Raft.Operator.Host.Tests.Kubernetes;
 namespace Raft.Operator.Host.Tests.Scale;
 
 /// <summary>
-/// One operator manages many clusters on a real API server. Their pods and members are simulated. SCALE_CLUSTERS sets the number of
-/// clusters; <c>make scale</c> runs 1,000.
+/// Verifies that one operator manages many clusters on a real API server. Their pods and members are simulated. SCALE_CLUSTERS sets the
+/// number of clusters; <c>make scale</c> runs 1,000.
 /// </summary>
 [Collection(nameof(SimulatedMembers))]
 public sealed class ScaleTests(ApiServer server)

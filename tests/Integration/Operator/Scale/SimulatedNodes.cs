@@ -48,7 +48,7 @@ internal sealed class SimulatedNodes : IAsyncDisposable
 
     public SimulatedMembers Members { get; }
 
-    /// <summary>The RaftClusters, as a user watches them.</summary>
+    /// <summary>The latest version of each RaftCluster that the watch has delivered.</summary>
     public IEnumerable<RaftCluster> Clusters => _latest.Values;
 
     public static async Task<SimulatedNodes> StartAsync(ApiServer server, string @namespace)

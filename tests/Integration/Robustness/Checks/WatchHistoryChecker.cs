@@ -30,8 +30,8 @@ internal sealed class WatchHistoryChecker
     public SortedDictionary<long, IReadOnlyList<Event>> Events { get; } = [];
 
     /// <summary>Returns the first violation, or null.</summary>
-    /// <param name="history">The operations of the clients.</param>
-    /// <param name="leases">The writes with leases.</param>
+    /// <param name="history">The client operations.</param>
+    /// <param name="leases">The record of writes to leased keys.</param>
     public string? Check(IReadOnlyList<Operation> history, LeaseHistoryChecker leases) =>
         CheckCompleteness() ?? CheckResponses(history) ?? CheckRequests(history, leases) ?? CheckVersions();
 

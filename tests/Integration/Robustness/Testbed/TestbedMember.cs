@@ -7,8 +7,8 @@ using Raft.Protocol.Etcd;
 namespace Raft.Robustness.Tests.Testbed;
 
 /// <summary>
-/// A member's network namespace, disk, clock and, while it is running, process. <see cref="TestbedCluster"/> tracks whether the member
-/// belongs to the cluster.
+/// A member's network namespace, disk, clock and server process. <see cref="TestbedCluster"/> tracks whether the member belongs to the
+/// cluster.
 /// </summary>
 internal sealed class TestbedMember : IAsyncDisposable
 {

@@ -61,7 +61,7 @@ internal sealed class BackgroundClients : IAsyncDisposable
     }
 
     /// <summary>After the watchers have stopped, compares their events with the history.</summary>
-    /// <returns>The first violation or null, and the writes with leases as operations.</returns>
+    /// <returns>The first violation or null, and the operations that changed leased keys.</returns>
     public (string? Violation, IReadOnlyList<Operation> LeaseOperations) Check(
         IReadOnlyList<Operation> history, long firstRevision, long lastRevision)
     {

@@ -9,7 +9,7 @@ using Raft.Server.Admission;
 
 namespace Raft.Server.Tests.Admission;
 
-/// <summary>The configured limits for calls, watchers and writes.</summary>
+/// <summary>Tests the configured limits for calls, watchers and writes.</summary>
 public sealed class LimitsTests
 {
     private static CancellationToken Stop => TestContext.Current.CancellationToken;

@@ -8,7 +8,9 @@ using Raft.Protocol.Etcd;
 
 namespace Raft.Server.Tests.Admission;
 
-/// <summary>The server rejects malformed requests, which no client library sends, with the same status codes as etcd.</summary>
+/// <summary>
+/// Verifies that the server rejects malformed requests, which no client library sends, with the same status codes as etcd.
+/// </summary>
 public sealed class MalformedRequestTests
 {
     private static readonly byte[] Undecodable = Frame(0, 3, 0x0a, 0xff, 0xff);
@@ -48,7 +50,7 @@ public sealed class MalformedRequestTests
     }
 
     [Fact]
-    public void The_requests_of_all_methods_discard_unknown_fields()
+    public void All_methods_discard_unknown_request_fields()
     {
         byte[] unknownField = [0xf8, 0x3f, 1];
         var methods = typeof(KV).Assembly.GetExportedTypes()
@@ -62,7 +64,7 @@ public sealed class MalformedRequestTests
     }
 
     [Fact]
-    public void The_operations_of_a_transaction_discard_unknown_fields()
+    public void Unknown_fields_in_transaction_operations_are_discarded()
     {
         byte[] putWithUnknownGroup = [0x12, 4, 0x12, 2, 0x7b, 0x7c];
 

@@ -7,7 +7,9 @@ using Raft.Protocol.Etcd;
 
 namespace Raft.Server.Tests.Admission;
 
-/// <summary>An overloaded member rejects requests, stays within its memory, and keeps all acknowledged writes.</summary>
+/// <summary>
+/// Verifies that an overloaded member rejects requests, stays within its memory limit, and keeps all acknowledged writes.
+/// </summary>
 public sealed class OverloadTests
 {
     private const int Channels = 20;

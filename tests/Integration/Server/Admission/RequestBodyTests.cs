@@ -12,7 +12,7 @@ using Raft.Server.Gateway;
 
 namespace Raft.Server.Tests.Admission;
 
-/// <summary>Requests that arrive slowly, incompletely or in many parts.</summary>
+/// <summary>Tests requests that arrive slowly, incompletely or in many parts.</summary>
 public sealed class RequestBodyTests
 {
     private static readonly string[] SingleRequestMethods =

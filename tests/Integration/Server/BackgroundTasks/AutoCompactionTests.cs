@@ -10,7 +10,7 @@ using Raft.Server.Options;
 
 namespace Raft.Server.Tests.BackgroundTasks;
 
-/// <summary>Automatic compaction, as with etcd's <c>--auto-compaction-mode</c> and <c>--auto-compaction-retention</c>.</summary>
+/// <summary>Tests automatic compaction with etcd's <c>--auto-compaction-mode</c> and <c>--auto-compaction-retention</c> flags.</summary>
 public sealed class AutoCompactionTests
 {
     private readonly FakeTimeProvider _time = new();
@@ -47,7 +47,7 @@ public sealed class AutoCompactionTests
     }
 
     [Fact]
-    public async Task Only_the_leader_compacts_even_if_it_was_a_follower_before()
+    public async Task A_member_compacts_only_after_it_becomes_the_leader()
     {
         _store.IsLeader = false;
         var compaction = Compaction("periodic", "10m", out var interval);

@@ -9,7 +9,7 @@ using Raft.Storage.Ordered;
 
 namespace Raft.Server.Tests.BackgroundTasks;
 
-/// <summary>The corruption check detects a member whose store was changed on disk.</summary>
+/// <summary>Verifies that the corruption check detects a member whose store was changed on disk.</summary>
 public sealed class CorruptionTests
 {
     /// <summary>Flushes the store early, so that a restart does not replay the entries that the test wrote.</summary>

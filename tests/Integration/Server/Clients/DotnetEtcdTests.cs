@@ -8,7 +8,7 @@ using V3Lockpb;
 
 namespace Raft.Server.Tests.Clients;
 
-/// <summary>The dotnet-etcd NuGet package works with this server.</summary>
+/// <summary>Verifies that the dotnet-etcd NuGet package works with this server.</summary>
 public sealed class DotnetEtcdTests
 {
     private static CancellationToken Stop => TestContext.Current.CancellationToken;

@@ -7,7 +7,7 @@ using Raft.Protocol.Etcd;
 
 namespace Raft.Server.Tests.Clients;
 
-/// <summary>etcdctl works with this server.</summary>
+/// <summary>Verifies that etcdctl works with this server.</summary>
 public sealed class EtcdctlTests
 {
     [Fact]

@@ -5,7 +5,8 @@ using System.Diagnostics;
 namespace Raft.Server.Tests.Clients;
 
 /// <summary>
-/// The server works with gRPC's C core, which underlies the C++, Python, Ruby and PHP clients. Requires the python3-grpcio Debian package.
+/// Verifies that the server works with gRPC's C core, which underlies the C++, Python, Ruby and PHP clients. Requires the python3-grpcio
+/// Debian package.
 /// </summary>
 public sealed class PythonClientTests : IDisposable
 {

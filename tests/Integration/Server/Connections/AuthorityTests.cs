@@ -6,7 +6,9 @@ using static Raft.Server.Tests.Fixtures.RawHttp2Client;
 
 namespace Raft.Server.Tests.Connections;
 
-/// <summary>As in etcd, the server ignores the host in a request. Many clients send values that are not host names.</summary>
+/// <summary>
+/// Verifies that the server ignores the :authority and Host headers, as etcd does. Many clients send values that are not host names.
+/// </summary>
 public sealed class AuthorityTests : IDisposable
 {
     private const string RangeMethod = "/etcdserverpb.KV/Range";
@@ -30,7 +32,7 @@ public sealed class AuthorityTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Accepts_every_authority(bool isTls)
+    public async Task Accepts_any_authority_header(bool isTls)
     {
         await using var cluster = await _tls.StartAsync(1, isTls);
         using var client = await ConnectAsync(cluster.Members[0].ClientUrl, _tls.AuthorityIf(isTls));
@@ -53,7 +55,7 @@ public sealed class AuthorityTests : IDisposable
     }
 
     [Fact]
-    public async Task Accepts_every_host_over_http_1()
+    public async Task Accepts_any_host_header_over_http_1()
     {
         await using var cluster = await LocalCluster.StartAsync(1);
         foreach (var value in Values)

@@ -6,7 +6,9 @@ using static Raft.Server.Tests.Fixtures.RawHttp2Client;
 
 namespace Raft.Server.Tests.Connections;
 
-/// <summary>The server closes every connection gracefully: the client reads the end of the stream, never ECONNRESET.</summary>
+/// <summary>
+/// Verifies that the server closes every connection gracefully: the client reads the end of the stream, never ECONNRESET.
+/// </summary>
 public sealed class CloseTests : IDisposable
 {
     private readonly TlsFolder _tls = new();

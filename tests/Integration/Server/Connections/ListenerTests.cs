@@ -11,7 +11,9 @@ using Raft.Server.Connections;
 
 namespace Raft.Server.Tests.Connections;
 
-/// <summary>Each listener serves its own endpoints only. The tests enumerate all endpoints, so they also cover new ones.</summary>
+/// <summary>
+/// Verifies that each listener serves only its own endpoints. The tests enumerate all endpoints, so they also cover new ones.
+/// </summary>
 public sealed class ListenerTests : IAsyncLifetime
 {
     /// <summary>
@@ -103,7 +105,7 @@ public sealed class ListenerTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task An_endpoint_without_listeners_is_served_nowhere()
+    public async Task An_endpoint_that_is_assigned_to_no_listener_is_not_served()
     {
         _server!.Application.MapGet("/forgotten", () => "data");
 

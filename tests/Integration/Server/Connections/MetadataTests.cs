@@ -8,7 +8,9 @@ using static Raft.Server.Tests.Fixtures.RawHttp2Client;
 
 namespace Raft.Server.Tests.Connections;
 
-/// <summary>The server accepts large metadata, as etcd does. Beyond the limits, it rejects the request and keeps the connection.</summary>
+/// <summary>
+/// Verifies that the server accepts large metadata, as etcd does. Beyond the limits, it rejects the request and keeps the connection open.
+/// </summary>
 public sealed class MetadataTests
 {
     private const string RangeMethod = "/etcdserverpb.KV/Range";

@@ -127,16 +127,16 @@ public sealed class RpcAccessTests : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        await File.WriteAllTextAsync(File_("clients.crt"), _clients.Certificate.ExportCertificatePem(), Stop);
-        await File.WriteAllTextAsync(File_("peers.crt"), _peers.Certificate.ExportCertificatePem(), Stop);
+        await File.WriteAllTextAsync(GetPath("clients.crt"), _clients.Certificate.ExportCertificatePem(), Stop);
+        await File.WriteAllTextAsync(GetPath("peers.crt"), _peers.Certificate.ExportCertificatePem(), Stop);
         _clients.Issue(_folder.FullName, "client");
         _peers.Issue(_folder.FullName, "member");
         _server = await InProcessServer.StartAsync(
             $"--listen-client-urls={_plainUrl},{_clientUrl}", $"--listen-peer-urls={_peerUrl}",
-            $"--cert-file={File_("client.crt")}", $"--key-file={File_("client.key")}", $"--trusted-ca-file={File_("clients.crt")}",
+            $"--cert-file={GetPath("client.crt")}", $"--key-file={GetPath("client.key")}", $"--trusted-ca-file={GetPath("clients.crt")}",
             "--client-cert-auth",
-            $"--peer-cert-file={File_("member.crt")}", $"--peer-key-file={File_("member.key")}",
-            $"--peer-trusted-ca-file={File_("peers.crt")}",
+            $"--peer-cert-file={GetPath("member.crt")}", $"--peer-key-file={GetPath("member.key")}",
+            $"--peer-trusted-ca-file={GetPath("peers.crt")}",
             "--peer-client-cert-auth");
     }
 
@@ -304,7 +304,7 @@ public sealed class RpcAccessTests : IAsyncLifetime
             policy.CustomTrustStore.Add(trusted!.Certificate);
             handler.SslOptions = new SslClientAuthenticationOptions
             {
-                ClientCertificates = [X509Certificate2.CreateFromPemFile(File_($"{certificate}.crt"), File_($"{certificate}.key"))],
+                ClientCertificates = [X509Certificate2.CreateFromPemFile(GetPath($"{certificate}.crt"), GetPath($"{certificate}.key"))],
                 CertificateChainPolicy = policy,
             };
         }
@@ -314,5 +314,5 @@ public sealed class RpcAccessTests : IAsyncLifetime
         return channel;
     }
 
-    private string File_(string name) => Path.Combine(_folder.FullName, name);
+    private string GetPath(string name) => Path.Combine(_folder.FullName, name);
 }

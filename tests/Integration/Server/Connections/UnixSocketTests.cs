@@ -10,7 +10,7 @@ using Raft.Server.Options;
 
 namespace Raft.Server.Tests.Connections;
 
-/// <summary>Clients on the same machine can use a Unix socket, as with etcd.</summary>
+/// <summary>Verifies that clients on the same machine can use a Unix socket, as with etcd.</summary>
 public sealed class UnixSocketTests
 {
     [Fact]

@@ -5,7 +5,7 @@ using System.Text;
 
 namespace Raft.Server.Tests.Gateway;
 
-/// <summary>Web pages cannot use the JSON gateway through a browser unless --cors permits their origin.</summary>
+/// <summary>Verifies that the JSON gateway rejects browser requests unless the CORS settings (--cors) permit their origin.</summary>
 public sealed class BrowserProtectionTests
 {
     private const string Foreign = "https://attacker.test";
@@ -20,7 +20,7 @@ public sealed class BrowserProtectionTests
     [InlineData("application/x-www-form-urlencoded")]
     [InlineData("multipart/form-data")]
     [InlineData("application/json")]
-    public async Task Rejects_only_requests_from_web_pages(string contentType)
+    public async Task Rejects_only_requests_with_an_Origin_header(string contentType)
     {
         await using var server = await InProcessServer.StartAsync();
 

@@ -6,7 +6,7 @@ using System.Text.Json.Nodes;
 
 namespace Raft.Server.Tests.Gateway;
 
-/// <summary>The JSON gateway and the health endpoints use the same request and response formats as etcd.</summary>
+/// <summary>Verifies that the JSON gateway and the health endpoints use the same request and response formats as etcd.</summary>
 public sealed class GatewayTests
 {
     private static readonly HttpClient Http = new();

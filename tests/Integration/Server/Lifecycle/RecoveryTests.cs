@@ -8,7 +8,7 @@ using Raft.Protocol.V1;
 
 namespace Raft.Server.Tests.Lifecycle;
 
-/// <summary>Members keep their identities and all acknowledged writes across restarts and crashes.</summary>
+/// <summary>Verifies that members keep their identities and all acknowledged writes across restarts and crashes.</summary>
 public sealed class RecoveryTests
 {
     [Fact]

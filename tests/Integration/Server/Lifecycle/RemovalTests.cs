@@ -8,7 +8,7 @@ using Raft.Protocol.V1;
 
 namespace Raft.Server.Tests.Lifecycle;
 
-/// <summary>A removed member closes its client streams and stops, no matter how it learns of its removal.</summary>
+/// <summary>Verifies that a removed member closes its client streams and stops, no matter how it learns of its removal.</summary>
 public sealed class RemovalTests
 {
     private static CancellationToken Stop => TestContext.Current.CancellationToken;
@@ -70,7 +70,7 @@ public sealed class RemovalTests
         Assert.Equal(0, await learner.Process!.WaitForExitAsync());
     }
 
-    /// <summary>The other member does not exist, so that no snapshot ever arrives.</summary>
+    /// <summary>The peer does not exist, so the joining member never receives a snapshot.</summary>
     [Theory]
     [InlineData(false)]
     [InlineData(true)]

@@ -8,7 +8,7 @@ using Raft.Transport;
 
 namespace Raft.Server.Tests.Lifecycle;
 
-/// <summary>A server that cannot start reports the reason and does not change the data.</summary>
+/// <summary>Verifies that a server that cannot start reports the reason and does not change the data.</summary>
 public sealed class StartTests : IDisposable
 {
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("raft-server-tests-");
@@ -93,7 +93,7 @@ public sealed class StartTests : IDisposable
     }
 
     [Fact]
-    public async Task Rejects_a_directory_with_other_files_and_does_not_change_it()
+    public async Task Rejects_a_directory_with_unrelated_files_and_leaves_it_unchanged()
     {
         var file = Path.Combine(_folder.FullName, "notes.txt");
         await File.WriteAllTextAsync(file, "content", TestContext.Current.CancellationToken);
@@ -119,7 +119,7 @@ public sealed class StartTests : IDisposable
     }
 
     [Fact]
-    public async Task Does_not_start_with_a_damaged_log_and_does_not_change_it()
+    public async Task Fails_to_start_with_a_damaged_log_and_leaves_it_unchanged()
     {
         await using var cluster = await LocalCluster.StartAsync(1);
         var member = cluster.Members[0];

@@ -6,7 +6,7 @@ using Grpc.Core;
 
 namespace Raft.Server.Tests.Lifecycle;
 
-/// <summary>A stopping member does not wait for clients that keep a connection open.</summary>
+/// <summary>Verifies that a stopping member does not wait for clients that keep a connection open.</summary>
 public sealed class StopTests
 {
     private static CancellationToken Stop => TestContext.Current.CancellationToken;

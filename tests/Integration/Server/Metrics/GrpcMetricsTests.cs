@@ -8,7 +8,7 @@ using LockClient = Raft.Protocol.Etcd.Locks.Lock.LockClient;
 
 namespace Raft.Server.Tests.Metrics;
 
-/// <summary>Every client call is counted exactly once, regardless of its outcome.</summary>
+/// <summary>Verifies that every client call is counted exactly once, regardless of its outcome.</summary>
 public sealed class GrpcMetricsTests
 {
     private const string Put = "grpc_method=\"Put\",grpc_service=\"etcdserverpb.KV\",grpc_type=\"unary\"";
@@ -70,7 +70,7 @@ public sealed class GrpcMetricsTests
     }
 
     [Fact]
-    public async Task Clients_cannot_create_series()
+    public async Task Clients_cannot_create_arbitrary_time_series()
     {
         await using var cluster = await LocalCluster.StartAsync(1);
         var member = cluster.Members[0];

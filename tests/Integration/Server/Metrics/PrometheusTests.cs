@@ -7,8 +7,8 @@ using Raft.Protocol.Etcd;
 namespace Raft.Server.Tests.Metrics;
 
 /// <summary>
-/// etcd's dashboard and alerts work with this server. The queries come from the mixin that the etcd project publishes (etcd-io/etcd,
-/// contrib/mixin), with its default selector.
+/// Verifies that etcd's dashboard and alerts work with this server. The queries come from the mixin that the etcd project publishes
+/// (etcd-io/etcd, contrib/mixin), with its default selector.
 /// </summary>
 public sealed class PrometheusTests
 {
@@ -54,7 +54,7 @@ public sealed class PrometheusTests
     ];
 
     [Fact]
-    public async Task Every_query_of_etcds_dashboard_and_every_selector_of_its_alerts_returns_a_series()
+    public async Task Every_etcd_dashboard_query_and_alert_selector_returns_a_series()
     {
         await using var cluster = await LocalCluster.StartAsync(3);
         var labels = new Dictionary<string, string> { ["job"] = "my-etcd", ["cluster"] = "sample" };

@@ -8,7 +8,7 @@ using Raft.Protocol.V1;
 
 namespace Raft.Server.Tests.Services;
 
-/// <summary>Authentication and authorization with real members.</summary>
+/// <summary>Tests authentication and authorization with real members.</summary>
 public sealed class AuthTests
 {
     [Fact]
@@ -420,7 +420,7 @@ public sealed class AuthTests
         Assert.Contains("cannot use the keys of --auth-token with RS256", output, StringComparison.Ordinal);
     }
 
-    /// <summary>If it were proposed, a permission granted in the meantime would let it run without a cost limit.</summary>
+    /// <summary>If the request were proposed, a permission granted before it is applied would let it bypass the cost limit.</summary>
     [Fact]
     public async Task A_range_deletion_without_permission_is_not_proposed()
     {

@@ -6,7 +6,9 @@ using static Raft.Protocol.Etcd.DowngradeRequest.Types;
 
 namespace Raft.Server.Tests.Services;
 
-/// <summary>Maintenance.Downgrade returns the same responses as in etcd 3.5; see <c>tests/Integration/Differential</c>.</summary>
+/// <summary>
+/// Verifies that Maintenance.Downgrade returns the same responses as in etcd 3.5; see <c>tests/Integration/Differential</c>.
+/// </summary>
 public sealed class DowngradeTests
 {
     [Fact]

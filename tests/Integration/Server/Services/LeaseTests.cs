@@ -5,7 +5,7 @@ using Raft.Protocol.Etcd;
 
 namespace Raft.Server.Tests.Services;
 
-/// <summary>Leases expire, survive a leader failure and can be renewed concurrently.</summary>
+/// <summary>Verifies that leases expire, survive a leader failure and can be renewed concurrently.</summary>
 public sealed class LeaseTests
 {
     private const int Renewals = 1000;

@@ -6,7 +6,7 @@ using Raft.Protocol.Etcd;
 
 namespace Raft.Server.Tests.Services;
 
-/// <summary>RangeStream returns a range in several messages, as etcd 3.7 does.</summary>
+/// <summary>Verifies that RangeStream returns a range in several messages, as etcd 3.7 does.</summary>
 public sealed class RangeStreamTests
 {
     private const int Keys = 400;
@@ -31,7 +31,7 @@ public sealed class RangeStreamTests
     }
 
     [Fact]
-    public async Task Rejects_the_same_requests_as_a_range()
+    public async Task Rejects_the_same_requests_as_unary_Range()
     {
         await using var cluster = await LocalCluster.StartAsync(1);
         var client = new KV.KVClient(cluster.GetChannel(cluster.Members[0]));

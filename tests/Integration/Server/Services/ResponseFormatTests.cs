@@ -7,7 +7,7 @@ using Raft.Protocol.Etcd;
 namespace Raft.Server.Tests.Services;
 
 /// <summary>
-/// The server reproduces the formatting inconsistencies between etcd's services; see <c>docs/reference/compatibility.md</c>.
+/// Verifies that the server reproduces the formatting inconsistencies between etcd's services; see <c>docs/reference/compatibility.md</c>.
 /// </summary>
 public sealed class ResponseFormatTests
 {

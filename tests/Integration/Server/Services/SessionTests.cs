@@ -11,7 +11,7 @@ using Voting = Raft.Protocol.Etcd.Elections.Election;
 
 namespace Raft.Server.Tests.Services;
 
-/// <summary>Client sessions over gRPC: a retried request takes effect only once.</summary>
+/// <summary>Verifies that a gRPC request that is retried within a client session takes effect only once.</summary>
 public sealed class SessionTests
 {
     private static readonly TxnRequest ReadOnly = new()

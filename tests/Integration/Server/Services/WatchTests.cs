@@ -6,7 +6,7 @@ using Raft.Protocol.Etcd;
 
 namespace Raft.Server.Tests.Services;
 
-/// <summary>Watches over gRPC, on all members.</summary>
+/// <summary>Tests the gRPC Watch service on all members.</summary>
 public sealed class WatchTests
 {
     private static CancellationToken Stop => TestContext.Current.CancellationToken;

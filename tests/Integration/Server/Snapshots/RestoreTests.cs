@@ -8,7 +8,7 @@ using Raft.Protocol.V1;
 
 namespace Raft.Server.Tests.Snapshots;
 
-/// <summary><c>snapshot restore</c> and <c>snapshot status</c>.</summary>
+/// <summary>Tests the <c>snapshot restore</c> and <c>snapshot status</c> commands.</summary>
 public sealed class RestoreTests : IDisposable
 {
     private const int Keys = 500;
@@ -86,7 +86,7 @@ public sealed class RestoreTests : IDisposable
     }
 
     [Fact]
-    public async Task Keeps_the_revisions_and_the_history_without_a_bump()
+    public async Task Keeps_the_revisions_and_the_history_if_the_revision_is_not_bumped()
     {
         await SaveAsync();
         await using var cluster = await StartRestoredAsync(1);

@@ -13,8 +13,8 @@ using Raft.Protocol.V1;
 namespace Raft.Server.Tests.Tls;
 
 /// <summary>
-/// Only members can use the peer listener, because a member trusts its peers completely: their votes, their entries, and the user of a
-/// forwarded request.
+/// Verifies that only members can use the peer listener. This matters because a member trusts its peers completely: their votes, their
+/// entries, and the user of a forwarded request.
 /// </summary>
 public sealed class PeerPortTests : IDisposable
 {
@@ -53,7 +53,7 @@ public sealed class PeerPortTests : IDisposable
     {
         await using var cluster = Prepare(3);
         using var members = new TestAuthority("members' authority");
-        await File.WriteAllTextAsync(File_("members.crt"), members.Certificate.ExportCertificatePem(), Stop);
+        await File.WriteAllTextAsync(GetPath("members.crt"), members.Certificate.ExportCertificatePem(), Stop);
         _authority.Issue(_folder.FullName, "alice");
         members.Issue(_folder.FullName, "member");
         cluster.Members.ForEach(member => Start(cluster, member, "member", "members.crt"));
@@ -109,9 +109,9 @@ public sealed class PeerPortTests : IDisposable
 
         void Mount(LocalMember member, (string Name, string Trusted) stage)
         {
-            File.Copy(File_($"{stage.Name}.crt"), File_($"{member.Name}-tls.crt"), overwrite: true);
-            File.Copy(File_($"{stage.Name}.key"), File_($"{member.Name}-tls.key"), overwrite: true);
-            File.WriteAllText(File_($"{member.Name}-ca.crt"), stage.Trusted);
+            File.Copy(GetPath($"{stage.Name}.crt"), GetPath($"{member.Name}-tls.crt"), overwrite: true);
+            File.Copy(GetPath($"{stage.Name}.key"), GetPath($"{member.Name}-tls.key"), overwrite: true);
+            File.WriteAllText(GetPath($"{member.Name}-ca.crt"), stage.Trusted);
         }
     }
 
@@ -213,17 +213,17 @@ public sealed class PeerPortTests : IDisposable
     {
         return new()
         {
-            ClientCertificates = [X509Certificate2.CreateFromPemFile(File_($"{name}.crt"), File_($"{name}.key"))],
+            ClientCertificates = [X509Certificate2.CreateFromPemFile(GetPath($"{name}.crt"), GetPath($"{name}.key"))],
             CertificateChainPolicy = TlsFolder.Trust(authority),
         };
     }
 
     private string[] As(string name) =>
-        ["--cacert", File_("ca.crt"), "--cert", File_($"{name}.crt"), "--key", File_($"{name}.key")];
+        ["--cacert", GetPath("ca.crt"), "--cert", GetPath($"{name}.crt"), "--key", GetPath($"{name}.key")];
 
     private LocalCluster Prepare(int size)
     {
-        File.WriteAllText(File_("ca.crt"), _authority.Certificate.ExportCertificatePem());
+        File.WriteAllText(GetPath("ca.crt"), _authority.Certificate.ExportCertificatePem());
         _authority.Issue(_folder.FullName, "server");
         var cluster = new LocalCluster(ServerProgram.Raft, size);
         cluster.Members.ForEach(member => (member.ClientScheme, member.PeerScheme) = (Uri.UriSchemeHttps, Uri.UriSchemeHttps));
@@ -234,12 +234,12 @@ public sealed class PeerPortTests : IDisposable
     private void Start(LocalCluster cluster, LocalMember member, string name, string trusted, params string[] further) => cluster.Start(
         member, "new",
         [
-            $"--cert-file={File_("server.crt")}", $"--key-file={File_("server.key")}", $"--trusted-ca-file={File_("ca.crt")}",
+            $"--cert-file={GetPath("server.crt")}", $"--key-file={GetPath("server.key")}", $"--trusted-ca-file={GetPath("ca.crt")}",
             "--client-cert-auth",
-            $"--peer-cert-file={File_($"{name}.crt")}", $"--peer-key-file={File_($"{name}.key")}",
-            $"--peer-trusted-ca-file={File_(trusted)}",
+            $"--peer-cert-file={GetPath($"{name}.crt")}", $"--peer-key-file={GetPath($"{name}.key")}",
+            $"--peer-trusted-ca-file={GetPath(trusted)}",
             "--peer-client-cert-auth", .. further,
         ]);
 
-    private string File_(string name) => Path.Combine(_folder.FullName, name);
+    private string GetPath(string name) => Path.Combine(_folder.FullName, name);
 }

@@ -21,15 +21,15 @@ public sealed class TlsTests : IDisposable
     {
         await using var cluster = await StartAsync();
         var endpoint = cluster.Members[0].ClientUrl;
-        string[] trusted = ["--cacert", File_("ca.crt"), "--cert", File_("tls.crt"), "--key", File_("tls.key")];
+        string[] trusted = ["--cacert", GetPath("ca.crt"), "--cert", GetPath("tls.crt"), "--key", GetPath("tls.key")];
 
         await Etcdctl.RunAsync(endpoint, [.. trusted, "put", "a", "1"]);
-        var (withoutCertificate, _) = await Etcdctl.TryAsync(endpoint, "--cacert", File_("ca.crt"), "--command-timeout=2s", "get", "a");
+        var (withoutCertificate, _) = await Etcdctl.TryAsync(endpoint, "--cacert", GetPath("ca.crt"), "--command-timeout=2s", "get", "a");
         using var unknown = new TestAuthority("unknown");
         unknown.Issue(_folder.FullName, "unknown");
         var (withUnknown, _) = await Etcdctl.TryAsync(
-            endpoint, "--cacert", File_("ca.crt"), "--cert", File_("unknown.crt"), "--key", File_("unknown.key"), "--command-timeout=2s",
-            "get", "a");
+            endpoint, "--cacert", GetPath("ca.crt"), "--cert", GetPath("unknown.crt"), "--key", GetPath("unknown.key"),
+            "--command-timeout=2s", "get", "a");
 
         Assert.NotEqual(0, withoutCertificate);
         Assert.NotEqual(0, withUnknown);
@@ -42,7 +42,7 @@ public sealed class TlsTests : IDisposable
         _authority.Issue(_folder.FullName, "server", TestAuthority.ServerUsage);
         _authority.Issue(_folder.FullName, "client", TestAuthority.ClientUsage);
         var endpoint = cluster.Members[0].ClientUrl;
-        string[] As(string name) => ["--cacert", File_("ca.crt"), "--cert", File_($"{name}.crt"), "--key", File_($"{name}.key")];
+        string[] As(string name) => ["--cacert", GetPath("ca.crt"), "--cert", GetPath($"{name}.crt"), "--key", GetPath($"{name}.key")];
 
         await Etcdctl.RunAsync(endpoint, [.. As("client"), "get", "a"]);
         Assert.NotEqual(0, (await Etcdctl.TryAsync(endpoint, [.. As("server"), "--command-timeout=2s", "get", "a"])).ExitCode);
@@ -54,7 +54,7 @@ public sealed class TlsTests : IDisposable
         await using var cluster = await StartAsync();
         _authority.Issue(_folder.FullName, "alice");
         var endpoint = cluster.Members[1].ClientUrl;
-        string[] As(string name) => ["--cacert", File_("ca.crt"), "--cert", File_($"{name}.crt"), "--key", File_($"{name}.key")];
+        string[] As(string name) => ["--cacert", GetPath("ca.crt"), "--cert", GetPath($"{name}.crt"), "--key", GetPath($"{name}.key")];
         string[][] preparation =
         [
             ["user", "add", "--no-password", "root"], ["user", "grant-role", "root", "root"],
@@ -78,17 +78,17 @@ public sealed class TlsTests : IDisposable
     [Fact]
     public async Task Setting_a_trusted_CA_makes_client_certificates_mandatory()
     {
-        await File.WriteAllTextAsync(File_("ca.crt"), _authority.Certificate.ExportCertificatePem());
+        await File.WriteAllTextAsync(GetPath("ca.crt"), _authority.Certificate.ExportCertificatePem());
         _authority.Issue(_folder.FullName, "tls");
         await using var cluster = await LocalCluster.StartAsync(
-            size: 1, $"--cert-file={File_("tls.crt")}", $"--key-file={File_("tls.key")}", $"--trusted-ca-file={File_("ca.crt")}",
-            $"--peer-cert-file={File_("tls.crt")}", $"--peer-key-file={File_("tls.key")}");
+            size: 1, $"--cert-file={GetPath("tls.crt")}", $"--key-file={GetPath("tls.key")}", $"--trusted-ca-file={GetPath("ca.crt")}",
+            $"--peer-cert-file={GetPath("tls.crt")}", $"--peer-key-file={GetPath("tls.key")}");
         var member = cluster.Members[0];
 
         await Etcdctl.RunAsync(
-            member.ClientUrl, "--cacert", File_("ca.crt"), "--cert", File_("tls.crt"), "--key", File_("tls.key"), "get", "a");
+            member.ClientUrl, "--cacert", GetPath("ca.crt"), "--cert", GetPath("tls.crt"), "--key", GetPath("tls.key"), "get", "a");
         Assert.NotEqual(
-            0, (await Etcdctl.TryAsync(member.ClientUrl, "--cacert", File_("ca.crt"), "--command-timeout=2s", "get", "a")).ExitCode);
+            0, (await Etcdctl.TryAsync(member.ClientUrl, "--cacert", GetPath("ca.crt"), "--command-timeout=2s", "get", "a")).ExitCode);
     }
 
     /// <summary>Prometheus and curl also offer HTTP/2, which the metrics listener does not support.</summary>
@@ -96,7 +96,7 @@ public sealed class TlsTests : IDisposable
     public async Task Metrics_over_https_are_available_to_clients_that_prefer_http_2()
     {
         _authority.Issue(_folder.FullName, "tls");
-        var program = ServerProgram.Raft.With($"--cert-file={File_("tls.crt")}", $"--key-file={File_("tls.key")}");
+        var program = ServerProgram.Raft.With($"--cert-file={GetPath("tls.crt")}", $"--key-file={GetPath("tls.key")}");
         await using var cluster = new LocalCluster(program, size: 1);
         var member = cluster.Members[0];
         member.MetricsScheme = Uri.UriSchemeHttps;
@@ -131,7 +131,7 @@ public sealed class TlsTests : IDisposable
         _authority.IssueFor(_folder.FullName, "inside", "*.clients.test");
         _authority.IssueFor(_folder.FullName, "outside", "web.others.test");
         var endpoint = cluster.Members[0].ClientUrl;
-        string[] As(string name) => ["--cacert", File_("ca.crt"), "--cert", File_($"{name}.crt"), "--key", File_($"{name}.key")];
+        string[] As(string name) => ["--cacert", GetPath("ca.crt"), "--cert", GetPath($"{name}.crt"), "--key", GetPath($"{name}.key")];
 
         await Etcdctl.RunAsync(endpoint, [.. As("inside"), "get", "a"]);
         Assert.NotEqual(0, (await Etcdctl.TryAsync(endpoint, [.. As("outside"), "--command-timeout=2s", "get", "a"])).ExitCode);
@@ -147,7 +147,7 @@ public sealed class TlsTests : IDisposable
         }
 
         var (exitCode, output) = await ServerCommand.RunAsync(
-            "--listen-client-urls=https://127.0.0.1:1", $"--cert-file={File_("tls.crt")}", $"--key-file={File_("other.key")}",
+            "--listen-client-urls=https://127.0.0.1:1", $"--cert-file={GetPath("tls.crt")}", $"--key-file={GetPath("other.key")}",
             $"--data-dir={_folder.FullName}/data");
 
         Assert.Equal(ServerCommand.Failed, exitCode);
@@ -157,13 +157,14 @@ public sealed class TlsTests : IDisposable
 
     private async Task<LocalCluster> StartAsync(params string[] further)
     {
-        await File.WriteAllTextAsync(File_("ca.crt"), _authority.Certificate.ExportCertificatePem());
+        await File.WriteAllTextAsync(GetPath("ca.crt"), _authority.Certificate.ExportCertificatePem());
         _authority.Issue(_folder.FullName, "tls");
         return await LocalCluster.StartAsync(size: 3,
         [
-            $"--cert-file={File_("tls.crt")}", $"--key-file={File_("tls.key")}", $"--trusted-ca-file={File_("ca.crt")}",
+            $"--cert-file={GetPath("tls.crt")}", $"--key-file={GetPath("tls.key")}", $"--trusted-ca-file={GetPath("ca.crt")}",
             "--client-cert-auth",
-            $"--peer-cert-file={File_("tls.crt")}", $"--peer-key-file={File_("tls.key")}", $"--peer-trusted-ca-file={File_("ca.crt")}",
+            $"--peer-cert-file={GetPath("tls.crt")}", $"--peer-key-file={GetPath("tls.key")}",
+            $"--peer-trusted-ca-file={GetPath("ca.crt")}",
             "--peer-client-cert-auth", .. further,
         ]);
     }
@@ -172,7 +173,7 @@ public sealed class TlsTests : IDisposable
     {
         var url = new Uri(member.ClientUrl);
         using var client = new System.Net.Sockets.TcpClient(url.Host, url.Port);
-        using var own = X509Certificate2.CreateFromPemFile(File_("tls.crt"), File_("tls.key"));
+        using var own = X509Certificate2.CreateFromPemFile(GetPath("tls.crt"), GetPath("tls.key"));
         await using var tls = new System.Net.Security.SslStream(client.GetStream());
         await tls.AuthenticateAsClientAsync(new System.Net.Security.SslClientAuthenticationOptions
         {
@@ -183,5 +184,5 @@ public sealed class TlsTests : IDisposable
         return tls.RemoteCertificate!.GetSerialNumberString();
     }
 
-    private string File_(string name) => Path.Combine(_folder.FullName, name);
+    private string GetPath(string name) => Path.Combine(_folder.FullName, name);
 }

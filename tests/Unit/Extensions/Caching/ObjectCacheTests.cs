@@ -67,7 +67,7 @@ public sealed class ObjectCacheTests
     }
 
     [Fact]
-    public void The_content_equals_the_last_list_after_any_sequence_of_lists()
+    public void The_cache_matches_the_last_list_after_any_sequence_of_lists()
     {
         var list = Gen.Select(Gen.Int[0, 9], Gen.Int[0, 2], Gen.Int[0, 3], (name, owner, version) => Object($"n{name}", $"{version}", $"o{owner}"))
             .List[0, 12].Select(objects => objects.DistinctBy(each => each.Metadata.Name).ToList());

@@ -8,7 +8,9 @@ using Kind = Raft.Protocol.Etcd.Permission.Types.Type;
 
 namespace Raft.KeyValue.Tests.Auth;
 
-/// <summary>Revoking a lease deletes its keys, so a user needs permission to write all of them to revoke or use the lease.</summary>
+/// <summary>
+/// Verifies that using or revoking a lease requires write permission for all its keys, because revoking the lease deletes them.
+/// </summary>
 public sealed class AuthLeaseTests
 {
     private const long Lease = 7;

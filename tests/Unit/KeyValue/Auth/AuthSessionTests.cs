@@ -8,7 +8,7 @@ using Kind = Raft.Protocol.Etcd.Permission.Types.Type;
 
 namespace Raft.KeyValue.Tests.Auth;
 
-/// <summary>Client sessions of authenticated users.</summary>
+/// <summary>Tests client sessions with authentication enabled.</summary>
 public sealed class AuthSessionTests
 {
     private readonly AuthFixture _fixture = AuthFixture.Enabled();

@@ -12,8 +12,8 @@ using MaintenanceClient = Raft.Protocol.Etcd.Maintenance.MaintenanceClient;
 namespace Raft.KeyValue.Tests.Etcd;
 
 /// <summary>
-/// Sends the same requests to this store and to etcd. The responses must be equal, including revisions and error texts. All sequences use
-/// the same two stores: each sequence first deletes all keys, and its revisions are relative to the current one.
+/// Sends the same requests to this store and to etcd. The responses must be equal, including revisions and error messages. All sequences
+/// use the same two stores: each sequence first deletes all keys, and its revisions are relative to the current one.
 /// </summary>
 [Trait("Starts", "processes")]
 public sealed class EtcdDifferentialTests(EtcdProcess etcd) : IClassFixture<EtcdProcess>

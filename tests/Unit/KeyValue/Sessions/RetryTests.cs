@@ -7,7 +7,7 @@ using static Raft.KeyValue.Tests.TestCommands;
 
 namespace Raft.KeyValue.Tests.Sessions;
 
-/// <summary>Retries within a session return the stored response and have no further effect.</summary>
+/// <summary>Verifies that retries within a session return the stored response and have no further effect.</summary>
 public sealed class RetryTests
 {
     private readonly SessionFixture _fixture = new();

@@ -9,7 +9,7 @@ using static Raft.KeyValue.Tests.TestCommands;
 
 namespace Raft.KeyValue.Tests.Sessions;
 
-/// <summary>The lifetime and the limits of sessions.</summary>
+/// <summary>Tests session lifetimes and limits.</summary>
 public sealed class SessionLifeTests
 {
     private const long TtlMs = 10_000;

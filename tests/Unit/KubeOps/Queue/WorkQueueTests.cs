@@ -17,7 +17,7 @@ public sealed class WorkQueueTests
     private static CancellationToken Stop => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task Combines_repeated_requests()
+    public async Task Deduplicates_repeated_requests()
     {
         for (var request = 0; request < 100; request++)
             _queue.Enqueue("a");

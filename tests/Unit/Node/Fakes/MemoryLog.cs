@@ -55,7 +55,7 @@ internal sealed class MemoryLog : IWriteAheadLog
         completed(write, null);
     }
 
-    /// <summary>Drops the pending writes and returns the durable content.</summary>
+    /// <summary>Drops the pending writes and returns the durable contents.</summary>
     public RecoveredLog Crash()
     {
         _pending.Clear();

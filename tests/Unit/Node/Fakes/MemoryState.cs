@@ -73,7 +73,7 @@ internal sealed class MemoryState : IStateStore
 
     public Task DefragmentAsync() => Task.CompletedTask;
 
-    /// <summary>Returns the content of the given keyspaces as text. The first byte of a key is its keyspace.</summary>
+    /// <summary>Returns the contents of the given keyspaces as text. The first byte of a key is its keyspace.</summary>
     public string Dump(ReadOnlySpan<byte> keyspaces)
     {
         var selected = keyspaces.ToArray();

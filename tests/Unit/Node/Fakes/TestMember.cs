@@ -60,7 +60,7 @@ internal sealed class TestMember : IPeers, IForwarder
         log ?? new RecoveredLog(default, EntryId.Zero, []));
 
     /// <summary>Stops the node and drops everything that is not durable.</summary>
-    /// <returns>The durable content of the log.</returns>
+    /// <returns>The durable contents of the log.</returns>
     public RecoveredLog Crash()
     {
         _node = null;

@@ -7,7 +7,7 @@ using Raft.Operator.Planning.Observation;
 
 namespace Raft.Operator.Planning.Tests.Simulated;
 
-/// <summary>The content of a volume.</summary>
+/// <summary>The contents of a volume.</summary>
 internal sealed class Disk
 {
     public ClusterId? Cluster { get; set; }

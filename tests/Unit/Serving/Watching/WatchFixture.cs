@@ -66,7 +66,7 @@ internal sealed class WatchFixture : IDisposable
 
     public Client Open(string key, long start) => Open(new WatchCreateRequest { Key = Bytes(key), StartRevision = start });
 
-    /// <summary>Lets watchers catch up. The given clients take their messages after each step.</summary>
+    /// <summary>Lets watchers catch up. The given clients dequeue their messages after each step.</summary>
     public void CatchUp(params IEnumerable<Client> clients)
     {
         do

@@ -8,7 +8,7 @@ using static Raft.KeyValue.Tests.TestCommands;
 
 namespace Raft.Serving.Tests.Watching;
 
-/// <summary>The limits for clients that create too many watchers or do not read their events.</summary>
+/// <summary>Tests the limits for clients that create too many watchers or do not read their events.</summary>
 public sealed class WatchLimitsTests : IDisposable
 {
     private const int ValueBytes = 10_000;
