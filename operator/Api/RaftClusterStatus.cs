@@ -98,7 +98,7 @@ public sealed class MemberStatus
     public MemberFailure? Failure { get; set; }
 }
 
-/// <summary>Consecutive exits of a server with the same exit code.</summary>
+/// <summary>Records that a member's server has exited, possibly repeatedly, with a given exit code.</summary>
 public sealed class MemberFailure
 {
     [Description("Exit code of the server.")]
@@ -144,7 +144,7 @@ public static class ConditionTypes
     /// <summary>Fewer members are healthy than desired.</summary>
     public const string Degraded = "Degraded";
 
-    /// <summary>The cluster has had no quorum for longer than a restart takes.</summary>
+    /// <summary>The cluster has been without a quorum for longer than the grace period allowed for restarts.</summary>
     public const string QuorumLost = "QuorumLost";
 
     /// <summary>The store has reached its quota, so the cluster rejects writes that add data.</summary>

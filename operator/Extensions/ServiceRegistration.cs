@@ -33,7 +33,7 @@ internal static class ServiceRegistration
         return services.AddSingleton(leadership);
     }
 
-    /// <summary>Caches the entities, and reconciles each of them periodically.</summary>
+    /// <summary>Caches the entities and reconciles each of them periodically.</summary>
     public static IOperatorBuilder AddEntityCache<T>(this IOperatorBuilder builder, TimeSpan resyncPeriod)
         where T : IKubernetesObject<V1ObjectMeta>
     {

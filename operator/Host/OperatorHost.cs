@@ -37,7 +37,7 @@ internal static class OperatorHost
         // The operator has no configuration files, so stop ASP.NET Core from watching the whole working directory for changes.
         var builder = WebApplication.CreateSlimBuilder(["--hostBuilder:reloadConfigOnChange=false"]);
         AddLogging(builder.Logging, options);
-        // Kestrel listens on [::] only if the machine supports IPv6. With "*", it falls back to IPv4.
+        // Replace [::], which requires IPv6, with "*", which lets Kestrel fall back to IPv4.
         builder.WebHost.UseUrls(options.Listen.ToString().Replace("[::]", "*", StringComparison.Ordinal));
         // Allow enough time to cancel running reconciliations and release the lease.
         builder.Services.Configure<HostOptions>(host => host.ShutdownTimeout = TimeSpan.FromSeconds(20));

@@ -7,9 +7,9 @@ namespace Raft.Operator.Planning;
 /// <summary>The ID of a Raft cluster. It is never 0.</summary>
 internal readonly record struct ClusterId(ulong Value)
 {
-    /// <summary>Returns the hexadecimal form.</summary>
+    /// <summary>Formats the ID as a hexadecimal string.</summary>
     public override string ToString() => Value.ToString("x", CultureInfo.InvariantCulture);
 
-    /// <summary>Parses the hexadecimal form. Returns null if the text is invalid.</summary>
+    /// <summary>Parses a hexadecimal ID. Returns null if the text is invalid.</summary>
     public static ClusterId? Parse(string? text) => MemberId.Parse(text) is { } id ? new ClusterId(id.Value) : null;
 }

@@ -5,7 +5,7 @@ using Raft.Operator.Planning.Rules;
 
 namespace Raft.Operator.Planning;
 
-/// <summary>The result of the planner.</summary>
+/// <summary>The planner's output: the next step and the new status.</summary>
 /// <param name="Rule">Name of the rule that returned the step.</param>
 /// <param name="Step">The next step.</param>
 /// <param name="Status">The new status of the RaftCluster.</param>

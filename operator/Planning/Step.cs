@@ -12,7 +12,7 @@ namespace Raft.Operator.Planning;
 /// <param name="Reason">Why the step is necessary. Users see it in an event and in the <c>Progressing</c> condition.</param>
 internal abstract record Step(string Reason)
 {
-    /// <summary>Whether the step changes anything. Only steps that do are published as events.</summary>
+    /// <summary>Whether the step modifies the cluster. Only modifying steps are published as events.</summary>
     public virtual bool Changes => true;
 
     /// <summary>
@@ -57,7 +57,10 @@ internal abstract record Step(string Reason)
         /// <summary>Whether the ID comes only from the members' responses, and is not in the status yet.</summary>
         public bool IsNewIdentity { get; init; }
 
-        /// <summary>True for a new ID, because it is permanent, and a cached pod address may now belong to another cluster.</summary>
+        /// <summary>
+        /// True for a new ID, which must be confirmed with live reads: recording it is irreversible, and a cached pod address may now
+        /// belong to another cluster.
+        /// </summary>
         public override bool IsDestructive => IsNewIdentity;
     }
 
@@ -77,7 +80,7 @@ internal abstract record Step(string Reason)
     /// <summary>Promotes a learner.</summary>
     public sealed record PromoteLearner(string Reason, string Name, MemberId MemberId) : Step(Reason);
 
-    /// <summary>Removes a member, if it exists.</summary>
+    /// <summary>Removes a member if it exists.</summary>
     public sealed record RemoveMember(string Reason, string Name, MemberId MemberId) : Step(Reason)
     {
         /// <inheritdoc/>

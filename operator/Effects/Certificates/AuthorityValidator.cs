@@ -8,11 +8,15 @@ using k8s.Models;
 namespace Raft.Operator.Effects.Certificates;
 
 /// <summary>
-/// Validates a user's CA before it is adopted. Otherwise, the cluster would fail, and deleting it would also delete the user's key.
+/// Validates a user-provided CA before it is adopted. Adopting an unusable CA would break the cluster, and deleting that cluster would then
+/// also delete the user's private key.
 /// </summary>
 internal static class AuthorityValidator
 {
-    /// <summary>Returns why the operator cannot sign with the Secret, or null if it can. An empty Secret receives a new CA.</summary>
+    /// <summary>
+    /// Returns the reason the Secret cannot be used for signing, or null if it can. An empty Secret is valid, because the operator
+    /// generates a new CA in it.
+    /// </summary>
     public static string? FindProblem(V1Secret secret)
     {
         if (secret.Data is not { Count: > 0 } data)

@@ -25,7 +25,10 @@ internal sealed class SecretStore(IKubernetesClient kubernetes, IEnumerable<IInf
     private readonly ObjectCache<V1Secret>? _metadata = informers.OfType<Informer<V1Secret>>().FirstOrDefault()?.Cache;
     private readonly ConcurrentDictionary<ObjectKey, StoredSecret> _secrets = new();
 
-    /// <summary>Removes metadata before the informer caches a Secret. Annotations that kubectl writes can contain the keys.</summary>
+    /// <summary>
+    /// Strips annotations and owner references before the informer caches a Secret. kubectl's last-applied-configuration annotation can
+    /// contain the private keys.
+    /// </summary>
     public static void Trim(V1Secret secret) => (secret.Metadata.Annotations, secret.Metadata.OwnerReferences) = (null, null);
 
     /// <summary>Returns a Secret that a cluster uses, or null if it does not exist.</summary>

@@ -18,8 +18,8 @@ using Raft.Operator.Planning.Objects;
 namespace Raft.Operator.Effects.Execution;
 
 /// <summary>
-/// Executes one step. Steps are idempotent. The live state is re-read before any data is deleted, and every deletion uses the object's UID
-/// as a precondition.
+/// Executes one step. Steps are idempotent. The live state is read again before any data is deleted, and every deletion uses the object's
+/// UID as a precondition.
 /// </summary>
 internal sealed class StepExecutor(
     IKubernetesClient kubernetes,

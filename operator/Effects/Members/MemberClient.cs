@@ -6,7 +6,7 @@ using Grpc.Net.Client;
 
 namespace Raft.Operator.Effects.Members;
 
-/// <summary>A connection to one port of a member. It is established by the first call.</summary>
+/// <summary>A connection to a member's client port or peer port. It is established lazily on the first call.</summary>
 /// <param name="host">DNS name in the member's certificates.</param>
 /// <param name="address">
 /// IP address of the pod. The channel does not resolve <paramref name="host"/>, because a new pod's DNS record may not exist yet.

@@ -59,7 +59,9 @@ internal sealed class MemberClients(SecretStore secrets) : IDisposable
             Close(cluster);
     }
 
-    /// <summary>The connections to one cluster. They share their credentials, because parsing certificates is slow.</summary>
+    /// <summary>
+    /// The connections to one cluster's members. They share one set of credentials, because parsing certificates is slow.
+    /// </summary>
     private sealed class ClusterConnections
     {
         private readonly Lock _lock = new();

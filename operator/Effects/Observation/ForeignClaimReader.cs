@@ -16,7 +16,8 @@ internal static class ForeignClaimReader
     {
         var names = ClusterNames.Of(cluster);
         var missingPods = cluster.Spec.Replicas - observation.StatefulSetReplicas;
-        // These reads miss the cache, so skip them until pods are about to be created. The client Service precedes the StatefulSet.
+        // These reads go to the API server, so skip them until pods are about to be created. No pods are created until the client Service
+        // exists.
         if (missingPods <= 0 || observation.Objects.All(existing => existing.Metadata.Name != names.ClientService))
             return [];
         var claims = await Task.WhenAll(Enumerable.Range(observation.StatefulSetReplicas, missingPods).Select(

@@ -13,7 +13,8 @@ internal interface IClusterObserver
     /// </summary>
     /// <param name="cluster">The cluster.</param>
     /// <param name="previous">
-    /// The previous observation in the same reconciliation, if any. Objects that did not exist then are not looked up live again.
+    /// The previous observation in the same reconciliation, if any. Objects that it found to be missing are not requested from the API
+    /// server again.
     /// </param>
     /// <param name="cancellationToken">Cancels the requests.</param>
     Task<ClusterObservation?> ObserveAsync(RaftCluster cluster, ClusterObservation? previous, CancellationToken cancellationToken);

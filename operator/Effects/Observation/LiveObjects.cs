@@ -22,7 +22,7 @@ internal sealed class LiveObjects(IKubernetesClient kubernetes, KubernetesFeatur
     {
         var objects = await Task.WhenAll(Enumerable.Range(0, RaftClusterSpec.ReplicasMax)
             .Select(ordinal => GetAsync<T>(names, getName(ordinal), cancellationToken))).ConfigureAwait(false);
-        // The last ordinal is in use, so a user may have scaled the StatefulSet beyond it.
+        // If the highest supported ordinal is in use, a user may have scaled the StatefulSet even further, so fall back to a list request.
         if (objects[^1] is not null)
         {
             return await kubernetes.ListAsync<T>(names.Namespace, Labels.SelectorText(names), cancellationToken: cancellationToken)

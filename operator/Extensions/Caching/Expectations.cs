@@ -23,7 +23,7 @@ internal sealed class Expectations(IEnumerable<IInformer> informers, CacheMetric
 
     private sealed record Expectation(IInformer Informer, long Since, Func<IInformer, bool> HasBeenSeen)
     {
-        // A list that started after the write reflects it, even if the list returned a later version of the object.
+        // A list request that started after the write also fulfills the expectation, even if it returned a later version of the object.
         public bool IsFulfilled => Informer.ListedAt > Since || HasBeenSeen(Informer);
     }
 
@@ -73,7 +73,7 @@ internal sealed class Expectations(IEnumerable<IInformer> informers, CacheMetric
         return remaining.IsEmpty;
     }
 
-    /// <summary>Removes the expectations of a deleted owner.</summary>
+    /// <summary>Discards a deleted owner's expectations.</summary>
     public void Forget(ObjectKey owner) => _pending.TryRemove(owner, out _);
 
     private void Add(ObjectKey owner, Type type, Func<IInformer, bool> hasBeenSeen)

@@ -16,7 +16,7 @@ internal interface IInformer
     /// <summary>Completes when the cache contains all existing objects.</summary>
     Task Synchronized { get; }
 
-    /// <summary>When the latest completed list started, as a <see cref="TimeProvider"/> timestamp.</summary>
+    /// <summary>The start time of the last completed list request, as a <see cref="TimeProvider"/> timestamp.</summary>
     long ListedAt { get; }
 
     /// <summary>Raised for each owner whose objects have changed. Handlers block the watch, so they must return quickly.</summary>
@@ -35,8 +35,8 @@ internal interface IInformer
 }
 
 /// <summary>
-/// Keeps a cache synchronized with the API server. It lists all objects and then watches their changes. An interrupted watch continues from
-/// the last received version. If the server no longer has this version (410 Gone), the informer lists the objects again.
+/// Keeps a cache synchronized with the API server. It lists all objects and then watches for changes. An interrupted watch resumes from the
+/// last resource version received. If the server no longer has this version (410 Gone), the informer lists the objects again.
 /// </summary>
 internal sealed class Informer<T>(
     ObjectSource<T> source, Func<T, string?> getOwner, TimeProvider time, CacheMetrics metrics, ILogger<Informer<T>> logger) : IInformer

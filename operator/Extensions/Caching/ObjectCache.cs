@@ -112,7 +112,7 @@ internal sealed class ObjectCache<T>(Func<T, string?> getOwner, TimeProvider tim
 
     private static byte[] Compress(T target)
     {
-        // Deflate is unsuitable: its large native allocations fragmented the heap of glibc by more than 100 MiB with 1,000 clusters.
+        // Use Brotli, because Deflate's large native allocations fragmented the glibc heap by more than 100 MiB with 1,000 clusters.
         var json = Encoding.UTF8.GetBytes(KubernetesJson.Serialize((object)target));
         var buffer = new byte[BrotliEncoder.GetMaxCompressedLength(json.Length)];
         return BrotliEncoder.TryCompress(json, buffer, out var length, quality: 1, window: 12)

@@ -12,7 +12,7 @@ internal static class Json
 
     /// <summary>Converts one argument. A <see cref="double"/> without a fractional part becomes an integer.</summary>
     /// <param name="value">The argument.</param>
-    /// <param name="isJson">Whether a string contains a JSON document.</param>
+    /// <param name="isJson">Whether to parse a string argument as JSON.</param>
     public static JsonNode? Value(object value, bool isJson = false) => value switch
     {
         string text when isJson => JsonNode.Parse(text),

@@ -7,7 +7,7 @@ using YamlDotNet.Serialization;
 
 namespace Raft.Operator.Extensions.CustomResources;
 
-/// <summary>Converts JSON documents to YAML. Fields keep their order.</summary>
+/// <summary>Converts JSON documents to YAML, preserving field order.</summary>
 internal static class YamlText
 {
     private static readonly ISerializer Serializer = new SerializerBuilder()

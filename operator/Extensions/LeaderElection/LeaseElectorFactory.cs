@@ -9,7 +9,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Raft.Operator.Extensions.LeaderElection;
 
-/// <summary>Identifies the leader election lease and this replica.</summary>
+/// <summary>Identifies the leader election lease and the replica that competes for it.</summary>
 /// <param name="Namespace">Namespace of the lease.</param>
 /// <param name="Name">Name of the lease.</param>
 /// <param name="Holder">Unique name of this replica. By default, KubeOps would use the machine name.</param>

@@ -19,7 +19,7 @@ internal sealed class EntityTriggers<T>(
     : BackgroundService
     where T : IKubernetesObject<V1ObjectMeta>
 {
-    /// <summary>Debounce delay that coalesces bursts of changes, for example to the pods of a StatefulSet.</summary>
+    /// <summary>Debounce delay that coalesces bursts of changes, such as updates to a StatefulSet's pods.</summary>
     private static readonly TimeSpan ChangeDelay = TimeSpan.FromMilliseconds(50);
 
     /// <summary>The period over which reconciliations are spread after an API server outage.</summary>

@@ -21,7 +21,7 @@ internal static class FinalizerPatch
             : PatchAsync(client, entity, [.. finalizers, identifier], cancellationToken);
     }
 
-    /// <summary>Removes a finalizer, if the entity has it. Returns the updated entity.</summary>
+    /// <summary>Removes a finalizer if the entity has it. Returns the updated entity.</summary>
     public static Task<TEntity> DetachAsync<TEntity>(
         IKubernetesClient client, TEntity entity, string identifier, CancellationToken cancellationToken)
         where TEntity : IKubernetesObject<V1ObjectMeta>

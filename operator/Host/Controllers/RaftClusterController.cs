@@ -115,7 +115,9 @@ internal sealed class RaftClusterController(
         return Task.FromResult(ReconciliationResult<RaftCluster>.Success(entity));
     }
 
-    /// <summary>Executes steps until the cluster has to wait. Returns either the error of a step or the requeue interval.</summary>
+    /// <summary>
+    /// Executes steps until the cluster has to wait. Returns either the failed step's error message or the requeue interval.
+    /// </summary>
     /// <remarks>
     /// Each step is planned from a new observation. Requeueing the cluster after each step would be equally correct, but with a long queue,
     /// all clusters would then be in progress at the same time, each with open connections to its members.

@@ -17,7 +17,7 @@ internal sealed class RetryBackoff
 
     private readonly ConcurrentDictionary<string, int> _failures = new(StringComparer.Ordinal);
 
-    /// <summary>Counts a failure, and returns the delay until the next attempt.</summary>
+    /// <summary>Records a failure and returns the delay until the next attempt.</summary>
     public TimeSpan NextDelay(RaftCluster cluster)
     {
         var failures = _failures.AddOrUpdate(cluster.Metadata.Uid, 1, (_, count) => Math.Min(count + 1, 10));

@@ -19,8 +19,8 @@ namespace Raft.Operator.Host.Controllers;
 internal sealed class RolloutLimiter(IKubernetesClient client, OperatorOptions options, TimeProvider time) : IDisposable
 {
     /// <summary>
-    /// How long to wait before counting again once the limit is reached. This bounds the number of list requests when many clusters are
-    /// waiting.
+    /// How long to wait before recounting the active rollouts once the limit is reached. This bounds the number of list requests when many
+    /// clusters are waiting.
     /// </summary>
     private static readonly TimeSpan RecountInterval = TimeSpan.FromSeconds(10);
 
@@ -51,7 +51,8 @@ internal sealed class RolloutLimiter(IKubernetesClient client, OperatorOptions o
                 return true;
             if (time.GetUtcNow() < _fullUntil)
                 return false;
-            // Copy the permits first. A permit can be released during the request, after a status update that the list does not include.
+            // Copy the permits before listing. Otherwise, a cluster that updates its status and releases its permit during the request
+            // could be missing from both the list result and the permits.
             var permitted = _permitted.Keys.ToList();
             var clusters = await client.ListAsync<RaftCluster>(options.Namespace, cancellationToken: cancellationToken);
             var rolling = clusters

@@ -11,7 +11,7 @@ internal static class GeneratedFiles
 {
     private const string Heading = "# Generated from operator/Api by `make crds`; do not edit.\n";
 
-    /// <summary>Returns the repository-relative path and the content of each generated file.</summary>
+    /// <summary>Returns the repository-relative path and contents of each generated file.</summary>
     public static IEnumerable<(string Path, string Content)> All()
     {
         var definition = CustomResourceDefinition.Of(typeof(RaftCluster));

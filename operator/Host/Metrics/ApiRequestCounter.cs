@@ -4,7 +4,7 @@ using Raft.Metrics;
 
 namespace Raft.Operator.Host.Metrics;
 
-/// <summary>Counts the requests to the API server by verb and resource, with the names that RBAC rules use.</summary>
+/// <summary>Counts API server requests by verb and resource, using the same names as RBAC rules.</summary>
 internal sealed class ApiRequestCounter(MetricSet metrics) : DelegatingHandler
 {
     private readonly MetricFamily<Counter> _requests = metrics.Counters(

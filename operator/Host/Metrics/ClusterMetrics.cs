@@ -16,7 +16,7 @@ internal sealed class ClusterMetrics
     private readonly Func<bool> _isLeader;
 
     /// <param name="metrics">The set to which the metrics are added.</param>
-    /// <param name="isLeader">Whether this replica holds the lease. Standby replicas report no clusters, as their data is stale.</param>
+    /// <param name="isLeader">Whether this replica holds the lease. Standby replicas do not report per-cluster metrics.</param>
     public ClusterMetrics(MetricSet metrics, Func<bool> isLeader)
     {
         _isLeader = isLeader;

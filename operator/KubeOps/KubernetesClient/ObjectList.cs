@@ -4,7 +4,7 @@ using k8s.Models;
 
 namespace KubeOps.KubernetesClient;
 
-/// <summary>The response of the API server to a list request.</summary>
+/// <summary>The API server's response to a list request.</summary>
 internal sealed class ObjectList<TEntity>
 {
     public V1ListMeta? Metadata { get; set; }

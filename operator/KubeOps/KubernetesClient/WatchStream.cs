@@ -14,7 +14,7 @@ internal static class WatchStream
 {
     /// <summary>Yields watch events until the server closes the stream.</summary>
     /// <exception cref="HttpOperationException">
-    /// The server ended the stream with an error. 410 Gone means that it no longer has the requested version.
+    /// The server closed the stream with an error. 410 Gone means that it no longer has the requested version.
     /// </exception>
     public static async IAsyncEnumerable<(WatchEventType Type, TEntity Entity)> ReadAsync<TEntity>(
         HttpResponseMessage response, [EnumeratorCancellation] CancellationToken cancellationToken)

@@ -13,8 +13,8 @@ namespace Raft.Operator.Planning.Objects;
 internal static class ObjectDrift
 {
     /// <summary>
-    /// Lists that server-side apply merges by key. It preserves the items of other field managers, so an update could never remove them.
-    /// If the operator drops one of its own items from the pod template, the template hash reveals the change.
+    /// Lists that server-side apply merges by key. Extra items in these lists do not count as drift, because an apply cannot remove items
+    /// owned by other field managers. The template hash detects when the operator drops one of its own items from the pod template.
     /// </summary>
     private static readonly HashSet<string> KeyedLists =
         ["containers", "env", "imagePullSecrets", "ownerReferences", "ports", "topologySpreadConstraints", "volumeMounts", "volumes"];
@@ -55,7 +55,7 @@ internal static class ObjectDrift
             return expected.EnumerateObject().All(field => field.Value.ValueKind == JsonValueKind.Null);
         foreach (var field in expected.EnumerateObject())
         {
-            // Items of a list response have no apiVersion or kind.
+            // Items in a list response have no apiVersion or kind.
             if (isRoot && field.Name is "apiVersion" or "kind")
                 continue;
             if (field.Value.ValueKind == JsonValueKind.Null)

@@ -17,7 +17,7 @@ internal static class PodTemplateBuilder
 
     private static readonly string[] TopologyKeys = ["kubernetes.io/hostname", "topology.kubernetes.io/zone"];
 
-    /// <summary>Builds the template, and adds its hash as an annotation.</summary>
+    /// <summary>Builds the template and adds its hash as an annotation.</summary>
     /// <param name="cluster">The cluster.</param>
     /// <param name="restartRequest">The latest request to restart all members; see <see cref="RestartRequest"/>.</param>
     public static V1PodTemplateSpec Build(RaftCluster cluster, string? restartRequest = null)

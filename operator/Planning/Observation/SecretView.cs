@@ -4,7 +4,7 @@ using System.Collections.Immutable;
 
 namespace Raft.Operator.Planning.Observation;
 
-/// <summary>The properties of a certificate Secret that the planner uses. Private keys are not included.</summary>
+/// <summary>The planner's view of a certificate Secret. Private keys are not included.</summary>
 internal sealed record SecretView
 {
     public required string Name { get; init; }
@@ -30,8 +30,8 @@ internal sealed record SecretView
     public required Ownership Ownership { get; init; }
 }
 
-/// <summary>A certificate without its key.</summary>
-/// <param name="Digest">SHA-256 of the certificate, in hexadecimal.</param>
+/// <summary>The certificate properties that the planner uses.</summary>
+/// <param name="Digest">SHA-256 digest of the certificate, in hexadecimal.</param>
 /// <param name="IssuerDigest">Digest of the issuing CA, or null if the operator did not issue the certificate.</param>
 /// <param name="SubjectNames">DNS names and IP addresses of the certificate, sorted.</param>
 internal sealed record CertificateView(

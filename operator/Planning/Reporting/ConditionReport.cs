@@ -6,7 +6,7 @@ using Raft.Operator.Planning.Rules;
 
 namespace Raft.Operator.Planning.Reporting;
 
-/// <summary>Derives the conditions of the status.</summary>
+/// <summary>Computes the status conditions.</summary>
 internal static class ConditionReport
 {
     /// <summary>
@@ -58,8 +58,8 @@ internal static class ConditionReport
     }
 
     /// <summary>
-    /// Returns why no quorum responds, or null. Corrupt members are unhealthy, but they do not cause quorum loss: the alarms are known only
-    /// if there is a leader and a quorum has confirmed the member list.
+    /// Returns the reason the cluster has no quorum, or null if it has one or has not been bootstrapped. A CORRUPT alarm is not reported as
+    /// quorum loss, because the operator can observe the alarm only while there is a leader and a quorum.
     /// </summary>
     private static string? FindQuorumProblem(ClusterView view) =>
         view.Bootstrapped && !view.CorruptMembers.Any() ? QuorumRule.FindProblem(view) : null;

@@ -23,7 +23,7 @@ internal static class RolloutReport
         var isActive = Rollout.IsActive(view.Status) && !isHeld;
         if (outdated.Count == 0)
         {
-            // The update counts towards the rollout limit until the last pod has shown that the template works.
+            // The update counts towards the rollout limit until all updated members are healthy.
             return isActive && !view.IsComplete
                 ? new Finding(false, Rollout.Rolling, "waiting for the updated members to become healthy")
                 : new Finding(true, "UpToDate", "every pod has the current template");
@@ -34,7 +34,7 @@ internal static class RolloutReport
             return new Finding(false, "Held", $"updates are postponed: {pods}");
         if (!view.CanRoll)
             return new Finding(false, "Queued", $"the update is queued behind other clusters; pods with an outdated template: {pods}");
-        // The update starts with its first step, so a cluster that cannot take this step does not delay other clusters.
+        // Count the update as active only once its first step is planned, so that a blocked cluster does not delay other clusters.
         return isActive || (view.IsComplete && rule.Phase == Phases.Updating && step.Changes)
             ? new Finding(false, Rollout.Rolling, $"pods with an outdated template: {pods}")
             : new Finding(false, "Pending", $"the cluster is not ready for the update; pods with an outdated template: {pods}");

@@ -6,7 +6,7 @@ using Raft.Operator.Planning.Rules;
 
 namespace Raft.Operator.Planning.Reporting;
 
-/// <summary>Derives the status from the current observation. Only the write-once fields are copied from the previous status.</summary>
+/// <summary>Derives the status from the current observation. The write-once fields are copied unchanged from the previous status.</summary>
 internal static class StatusReport
 {
     public static RaftClusterStatus Create(ClusterView view, Rule rule, Step step)

@@ -52,7 +52,7 @@ internal static class DamagedMemberRule
             ? new Step.DisarmCorruptAlarm($"corrupt member {removed} has been removed")
             : null;
 
-    /// <summary>Returns why a member's data is considered damaged, or null if the data appears intact.</summary>
+    /// <summary>Returns the reason a member's data is considered damaged, or null if the data appears intact.</summary>
     public static string? FindDamage(ClusterView view, MemberSlot slot)
     {
         if (slot.Member is not { } member)
@@ -82,8 +82,8 @@ internal static class DamagedMemberRule
     private static bool IsRequested(MemberSlot slot) => slot is { IsVoter: true, Pod.ReplacementRequested: true };
 
     /// <summary>
-    /// Selects the next member to replace on request. A healthy member is removed only from a complete cluster. Until then, the request is
-    /// skipped, so that later rules can finish the previous replacement.
+    /// Selects the next member that a user has marked for replacement. A healthy member is removed only when all desired members are
+    /// healthy voters. Until then, the request is skipped, so that later rules can finish the previous replacement.
     /// </summary>
     private static MemberSlot? SelectRequest(ClusterView view)
     {

@@ -6,12 +6,12 @@ using Raft.Operator.Planning.Observation;
 namespace Raft.Operator.Planning.Rules;
 
 /// <summary>
-/// Tracks exits that may indicate damaged data. Kubernetes reports only the last exit code and the total number of restarts, so the
-/// operator records in the status when it first observed the code.
+/// Tracks container exits that may indicate damaged data. Kubernetes reports only the last exit code and the total number of restarts, so
+/// the operator records in the status the restart count at which it first observed that exit code.
 /// </summary>
 internal static class FailureHistory
 {
-    /// <summary>Two restarts after the first failure correspond to three exits.</summary>
+    /// <summary>Number of restarts after which a failure counts as repeated. Two restarts mean three exits in a row.</summary>
     private const int RestartsMin = 2;
 
     /// <summary>How long a pod must be ready before its earlier failures no longer count.</summary>

@@ -31,7 +31,8 @@ internal static class ObjectRule
 
     /// <summary>
     /// Returns the number of pods that can be evicted at the same time: as many as the quorum tolerates, and none during a membership
-    /// change. Clusters with one or two members tolerate no failure, but permit one eviction. Otherwise, their nodes could not be drained.
+    /// change. Clusters with one or two members cannot tolerate any failure, but still permit one eviction so that their nodes can be
+    /// drained.
     /// </summary>
     public static int MaxUnavailable(ClusterView view)
     {

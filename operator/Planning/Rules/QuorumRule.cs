@@ -4,13 +4,13 @@ using Raft.Operator.Planning.Observation;
 
 namespace Raft.Operator.Planning.Rules;
 
-/// <summary>Waits until the cluster has a quorum, so that later rules can assume that it does.</summary>
+/// <summary>Waits until the cluster has a quorum, which all later rules require.</summary>
 internal static class QuorumRule
 {
     public static Step? Decide(ClusterView view) =>
         FindProblem(view) is { } problem ? new Step.Wait(problem, RequeueIntervals.Short) : null;
 
-    /// <summary>Returns the reason why the cluster has no quorum, or null if it has one.</summary>
+    /// <summary>Returns the reason the cluster has no quorum, or null if it has one.</summary>
     public static string? FindProblem(ClusterView view)
     {
         if (view.Observation.Members is MemberList.Unknown unknown)

@@ -5,15 +5,17 @@ namespace Raft.Operator.Planning.Rules;
 /// <summary>Delays until the next reconciliation. A Kubernetes object change or a leader change triggers a reconciliation sooner.</summary>
 internal static class RequeueIntervals
 {
-    /// <summary>For operations that take seconds, such as catching up, electing a leader, or starting or deleting a pod.</summary>
+    /// <summary>
+    /// The delay for operations that take seconds, such as catching up, electing a leader, or starting or deleting a pod.
+    /// </summary>
     public static readonly TimeSpan Short = TimeSpan.FromSeconds(2);
 
-    /// <summary>For external changes, such as a user or another controller creating a Secret.</summary>
+    /// <summary>The delay while waiting for an external change, such as a user or another controller creating a Secret.</summary>
     public static readonly TimeSpan Medium = TimeSpan.FromSeconds(10);
 
-    /// <summary>For problems that require manual intervention.</summary>
+    /// <summary>The delay for problems that require manual intervention.</summary>
     public static readonly TimeSpan Long = TimeSpan.FromMinutes(1);
 
-    /// <summary>For a settled cluster. Changes to its objects or members trigger a reconciliation sooner.</summary>
+    /// <summary>The delay for a settled cluster. Changes to its objects or members trigger a reconciliation sooner.</summary>
     public static readonly TimeSpan Settled = TimeSpan.FromMinutes(5);
 }

@@ -44,13 +44,16 @@ internal static class RollingUpdateRule
 
     /// <summary>
     /// Waits while too many other clusters are being updated. An operator upgrade can change every cluster's pod template, and the rollout
-    /// limit contains the damage if the new template is broken.
+    /// limit reduces the impact if the new template is broken.
     /// </summary>
     public static Step? WaitForOtherClusters(ClusterView view) => !view.CanRoll && view.Slots.Any(view.IsOutdated)
         ? new Step.Wait("the rolling update is queued behind other clusters", QueueInterval(view))
         : null;
 
-    /// <summary>Returns the polling interval of a queued cluster. A long wait implies a long queue, so the interval increases.</summary>
+    /// <summary>
+    /// Returns the polling interval for a cluster that is waiting to start its update. The interval grows with the time spent waiting,
+    /// because a long wait indicates that many clusters are polling.
+    /// </summary>
     private static TimeSpan QueueInterval(ClusterView view)
     {
         var outdated = view.Status.Conditions?.FirstOrDefault(condition => condition is { Type: ConditionTypes.UpToDate, Status: "False" });

@@ -42,7 +42,7 @@ internal sealed class WorkQueue<TKey>(TimeProvider time)
         }
     }
 
-    /// <summary>Waits until a key is due, and removes it. Only one caller may wait at a time.</summary>
+    /// <summary>Waits until a key is due, then dequeues it. Only one caller may wait at a time.</summary>
     public async Task<TKey> DequeueAsync(CancellationToken cancellationToken)
     {
         while (true)
