@@ -10,7 +10,7 @@ namespace Raft.Consensus;
 /// <param name="Learners">Members without a vote. A member is never in both sets.</param>
 public sealed record Configuration(ImmutableSortedSet<MemberId> Voters, ImmutableSortedSet<MemberId> Learners)
 {
-    /// <summary>The configuration of a new member, until it receives the log or a snapshot.</summary>
+    /// <summary>The empty configuration, which a new member uses until it receives log entries or a snapshot.</summary>
     public static Configuration Empty { get; } = new([], []);
 
     public int Quorum => Consensus.Quorum.Size(Voters.Count);
@@ -40,12 +40,12 @@ public sealed record Configuration(ImmutableSortedSet<MemberId> Voters, Immutabl
     public override string ToString() => $"voters [{string.Join(' ', Voters)}] learners [{string.Join(' ', Learners)}]";
 }
 
-/// <summary>The type of a configuration change. The numbers are part of the log format.</summary>
+/// <summary>The type of a configuration change. The numeric values are part of the log format.</summary>
 public enum ConfigurationChangeKind : byte
 {
     AddLearner = 1,
 
-    /// <summary>Turns a learner into a voter.</summary>
+    /// <summary>Promotes a learner to a voter.</summary>
     PromoteLearner = 2,
 
     /// <summary>Adds a voter, like etcd's <c>MemberAdd</c> without <c>isLearner</c>.</summary>

@@ -6,8 +6,8 @@ using Raft.Consensus.State;
 namespace Raft.Consensus;
 
 /// <summary>
-/// The consensus module of one member (Raft paper, figure 1): a deterministic state machine without I/O, clock or threads. Pass
-/// ticks, messages and proposals in, and process the <see cref="Output"/>. Not thread-safe.
+/// The consensus module of one member (Raft paper, figure 1): a deterministic state machine with no I/O, clock or threads. Pass in ticks,
+/// messages and proposals, and process the <see cref="Output"/>. Not thread-safe.
 /// </summary>
 /// <remarks>
 /// This file contains the entry points. <c>State/RaftState.cs</c> contains the state, <c>ConsensusRules.cs</c> the safety-critical
@@ -83,7 +83,7 @@ public sealed class ConsensusModule
     /// <summary>Exposes the internal state to tests.</summary>
     internal RaftState State => _raft;
 
-    /// <summary>A copy of the state for observers.</summary>
+    /// <summary>An immutable copy of this member's current state.</summary>
     public ConsensusStatus Status => ConsensusStatus.Create(_raft);
 
     /// <summary>
@@ -105,7 +105,7 @@ public sealed class ConsensusModule
         || ReadIndex.CanStartRound(_raft)
         || Replication.HasAppends(_raft);
 
-    /// <summary>Advances the logical clock.</summary>
+    /// <summary>Advances the logical clock by one tick.</summary>
     public void Tick()
     {
         _raft.Tick();
@@ -117,7 +117,7 @@ public sealed class ConsensusModule
 
     /// <summary>Processes a message from another member. Invalid messages are ignored.</summary>
     /// <exception cref="InvariantViolationException">
-    /// The message contradicts the state of this member. Stop the member.
+    /// The message contradicts the state of this member. The caller must stop the member.
     /// </exception>
     public void Receive(Message message)
     {
@@ -180,7 +180,7 @@ public sealed class ConsensusModule
     /// <summary>Starts a leadership transfer to another voter.</summary>
     public TransferResult TransferLeadership(MemberId target) => LeadershipTransfer.Start(_raft, target);
 
-    /// <summary>Starts a campaign without waiting for the election timeout, for example in a new cluster with a single member.</summary>
+    /// <summary>Starts a campaign without waiting for the election timeout, for example in a new single-member cluster.</summary>
     public void Campaign() => Election.Campaign(_raft);
 
     /// <summary>Returns the pending work for the caller and clears it.</summary>
@@ -210,7 +210,7 @@ public sealed class ConsensusModule
     /// <summary>Reports that the state machine has applied all entries up to an index.</summary>
     public void Applied(LogIndex index) => _raft.CompleteApplying(index);
 
-    /// <summary>Removes the entries up to an index from memory. Their effect must be durable in the state machine.</summary>
+    /// <summary>Removes the entries up to an index from memory. Their effects must already be durable in the state machine.</summary>
     public void Compact(LogIndex upTo) => _raft.CompactLog(upTo);
 
     /// <summary>Reports whether a requested snapshot was delivered.</summary>

@@ -14,15 +14,15 @@ public sealed record ConsensusOptions
     public required Func<int, int> Random { get; init; }
 
     /// <summary>
-    /// Minimum election timeout, in ticks. Each timeout is a random number of ticks from this value (inclusive) to twice this
-    /// value (exclusive; Raft paper, §5.2).
+    /// Minimum election timeout, in ticks. Each timeout is a random number of ticks that is at least this value and less than twice this
+    /// value (Raft paper, §5.2).
     /// </summary>
     public int ElectionTicks { get; init; } = 10;
 
     /// <summary>Ticks between heartbeats. Must be considerably less than <see cref="ElectionTicks"/>.</summary>
     public int HeartbeatTicks { get; init; } = 1;
 
-    /// <summary>Maximum size of the entries in one append request, in bytes. A single entry may exceed this limit.</summary>
+    /// <summary>Maximum total size of the entries in one append request, in bytes. A single entry may exceed this limit.</summary>
     public int AppendBytesMax { get; init; } = 1024 * 1024;
 
     /// <summary>Maximum number of append requests in flight to one member.</summary>
@@ -31,7 +31,7 @@ public sealed record ConsensusOptions
     /// <summary>Maximum number of ReadIndex rounds in flight. Further reads wait and share the next round.</summary>
     public int ReadRoundsInFlightMax { get; init; } = 1;
 
-    /// <summary>Maximum size of the committed entries in one output, in bytes. A single entry may exceed this limit.</summary>
+    /// <summary>Maximum total size of the committed entries in one output, in bytes. A single entry may exceed this limit.</summary>
     public int CommittedBytesMax { get; init; } = 4 * 1024 * 1024;
 
     /// <summary>
@@ -40,9 +40,9 @@ public sealed record ConsensusOptions
     /// </summary>
     public int CommittedEntriesMax { get; init; } = 2_000;
 
-    /// <summary>Maximum size of the uncommitted entries, in bytes. Beyond this limit, the leader rejects proposals.</summary>
+    /// <summary>Maximum total size of the uncommitted entries, in bytes. Beyond this limit, the leader rejects proposals.</summary>
     public long UncommittedBytesMax { get; init; } = 256L * 1024 * 1024;
 
-    /// <summary>The rules of Raft. Only tests replace them.</summary>
+    /// <summary>The Raft safety rules. Only tests replace them.</summary>
     internal ConsensusRules Rules { get; init; } = ConsensusRules.Standard;
 }

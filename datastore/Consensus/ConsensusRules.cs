@@ -14,30 +14,32 @@ internal class ConsensusRules
 
     public virtual int QuorumSize(int voters) => Quorum.Size(voters);
 
-    /// <summary>Learners receive the log, but do not count towards the quorum (thesis, §4.2.1).</summary>
+    /// <summary>Whether a member counts towards the quorum. Voters do; learners only receive the log (thesis, §4.2.1).</summary>
     public virtual bool CountsInQuorum(Configuration configuration, MemberId member) => configuration.Voters.Contains(member);
 
     // ---- Leader election (paper, §5.2 and §5.4.1) ----
 
     /// <summary>
     /// Whether a member must win a pre-vote before it increments its term. Without pre-votes, a member that rejoins after a partition
-    /// deposes a working leader with its higher term (thesis, §9.6).
+    /// would have a higher term and depose a healthy leader (thesis, §9.6).
     /// </summary>
     public virtual bool UsesPreVote => true;
 
-    /// <summary>A vote is valid for one term. A member enters a new term without a vote.</summary>
+    /// <summary>
+    /// Returns the vote with which a member enters a new term. This is always none, because a vote is valid for only one term.
+    /// </summary>
     public virtual MemberId VoteInNewTerm(MemberId previousVote) => MemberId.None;
 
     /// <summary>
-    /// A member votes for at most one candidate in each term, first come, first served. It repeats its vote if the same candidate asks
-    /// again, and it does not vote if it already knows the current leader.
+    /// Whether a member may vote for a candidate. A member votes for at most one candidate per term, on a first-come, first-served basis.
+    /// It repeats its vote if the same candidate asks again, and it does not vote if it already knows the current leader.
     /// </summary>
     public virtual bool CanVoteFor(MemberId candidate, MemberId votedFor, MemberId leader) =>
         votedFor == candidate || (votedFor == MemberId.None && leader == MemberId.None);
 
     /// <summary>
-    /// A member only votes for candidates whose log is at least as up-to-date as its own. Thus every leader has all committed
-    /// entries (paper, §5.4.1).
+    /// Whether a candidate's log is at least as up-to-date as this member's. Voting only for such candidates ensures that every leader has
+    /// all committed entries (paper, §5.4.1).
     /// </summary>
     public virtual bool IsUpToDate(EntryId candidateLast, EntryId last) => candidateLast.IsAtLeastAsUpToDateAs(last);
 
@@ -51,14 +53,15 @@ internal class ConsensusRules
     public virtual bool MatchesPrevious(Term previousTerm, Term? ownTerm) => ownTerm == previousTerm;
 
     /// <summary>
-    /// A follower only removes entries that conflict with the leader's: same index, but different terms (step 3). It keeps matching entries
-    /// and those after them, because the request may be stale.
+    /// Whether an existing entry conflicts with a new one: same index, but different terms (step 3). A follower truncates its log only on a
+    /// conflict, because a stale request must not remove newer entries.
     /// </summary>
     public virtual bool Conflicts(Term newTerm, Term existingTerm) => newTerm != existingTerm;
 
     /// <summary>
-    /// A leader commits only entries of its own term by counting replicas; earlier entries are committed with them. An entry from an
-    /// earlier term can be stored on a majority of the members and still be overwritten (paper, §5.4.2, figure 8).
+    /// Whether the leader may commit an entry by counting replicas. Only entries from its own term qualify; earlier entries are committed
+    /// indirectly. An entry from an earlier term can be stored on a majority of the members and still be overwritten (paper, §5.4.2, figure
+    /// 8).
     /// </summary>
     public virtual bool CanCommit(Term entryTerm, Term currentTerm) => entryTerm == currentTerm;
 
@@ -95,12 +98,12 @@ internal class ConsensusRules
 
     /// <summary>
     /// Whether the leader may serve reads. A new leader has all committed entries, but does not know which ones are committed until it has
-    /// committed an entry of its own term (step 1).
+    /// committed an entry from its own term (step 1).
     /// </summary>
     public virtual bool CanRead(Term committedTerm, Term currentTerm) => committedTerm == currentTerm;
 
     /// <summary>
-    /// Whether the leader needs responses from other members to confirm its leadership (step 3). A single voter does not.
+    /// Whether the leader needs responses from other members to confirm its leadership (step 3). It does not if it is the only voter.
     /// </summary>
     public virtual bool NeedsReadRound(int quorum) => quorum > 1;
 
@@ -110,20 +113,21 @@ internal class ConsensusRules
     // ---- Membership changes (thesis, chapter 4) ----
 
     /// <summary>
-    /// Only one membership change may be in progress at a time: the quorums before and after a single change always overlap, but those
-    /// before and after two changes may not (thesis, §4.1). In addition, a leader must have committed an entry of its own term, because an
-    /// earlier leader's change may still be in progress.
+    /// Whether the leader may start a membership change. Only one change may be in progress at a time: the quorums before and after a
+    /// single change always overlap, but those before and after two changes may not (thesis, §4.1). In addition, a leader must have
+    /// committed an entry from its own term, because an earlier leader's change may still be in progress.
     /// </summary>
     public virtual bool CanChangeMembers(LogIndex lastChange, LogIndex applied, Term committedTerm, Term currentTerm) =>
         lastChange <= applied && committedTerm == currentTerm;
 
-    /// <summary>A leader that has removed itself steps down (thesis, §4.2.2).</summary>
+    /// <summary>Whether a member may remain the leader. A leader that has removed itself steps down (thesis, §4.2.2).</summary>
     public virtual bool CanLead(Configuration configuration, MemberId member) => configuration.Voters.Contains(member);
 
     // ---- Snapshots (paper, §7) ----
 
     /// <summary>
-    /// A follower ignores a snapshot that does not extend beyond its commit index, because a delayed snapshot must not replace a newer log.
+    /// Whether a snapshot extends beyond the follower's commit index. If not, the follower ignores it, because a delayed snapshot must not
+    /// replace a newer log.
     /// </summary>
     public virtual bool IsNewerSnapshot(LogIndex snapshot, LogIndex commit) => snapshot > commit;
 }

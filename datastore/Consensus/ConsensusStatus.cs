@@ -19,7 +19,7 @@ public sealed record ConsensusStatus
     /// <summary>On a leader, the target of the leadership transfer in progress, or <see cref="MemberId.None"/>.</summary>
     public required MemberId TransferTarget { get; init; }
 
-    /// <summary>The last entry of the log.</summary>
+    /// <summary>The last entry in the log.</summary>
     public required EntryId Last { get; init; }
 
     /// <summary>The last compacted entry, or <see cref="EntryId.Zero"/>.</summary>

@@ -56,15 +56,15 @@ public readonly record struct LogIndex(ulong Value) : IComparable<LogIndex>
     public override string ToString() => Value.ToString(CultureInfo.InvariantCulture);
 }
 
-/// <summary>The identity of a member. It is never reused, not even after the member has been removed.</summary>
+/// <summary>A unique member ID. It is never reused, even after the member has been removed.</summary>
 public readonly record struct MemberId(ulong Value) : IComparable<MemberId>
 {
-    /// <summary>No member: the leader is unknown, or no vote was granted.</summary>
+    /// <summary>Represents no member, for example when the leader is unknown or no vote has been granted.</summary>
     public static MemberId None => default;
 
     public int CompareTo(MemberId other) => Value.CompareTo(other.Value);
 
-    /// <summary>Parses the hexadecimal form. Returns null if the text is invalid or the ID is 0.</summary>
+    /// <summary>Parses a hexadecimal member ID. Returns null if the text is invalid or the ID is 0.</summary>
     public static MemberId? Parse(string? text) =>
         ulong.TryParse(text, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var value) && value != 0
             ? new MemberId(value)
@@ -86,8 +86,8 @@ public readonly record struct EntryId(Term Term, LogIndex Index)
     public static EntryId Zero => default;
 
     /// <summary>
-    /// Compares the last entries of two logs. The log with the later term is more up-to-date; if the terms are equal, the longer
-    /// log is (Raft paper, §5.4.1).
+    /// Compares the last entries of two logs. The log with the later term is more up-to-date; if the terms are equal, the longer log wins
+    /// (Raft paper, §5.4.1).
     /// </summary>
     public bool IsAtLeastAsUpToDateAs(EntryId other) =>
         Term > other.Term || (Term == other.Term && Index >= other.Index);

@@ -2,7 +2,7 @@
 
 namespace Raft.Consensus;
 
-/// <summary>The type of an entry's data. The numbers are part of the log format.</summary>
+/// <summary>The type of an entry's data. The numeric values are part of the log format.</summary>
 public enum EntryKind : byte
 {
     /// <summary>
@@ -14,7 +14,7 @@ public enum EntryKind : byte
     ConfigurationChange = 1,
 }
 
-/// <summary>An immutable entry of the log.</summary>
+/// <summary>An immutable log entry.</summary>
 /// <param name="Id">Term and index.</param>
 /// <param name="Kind">The type of the data.</param>
 /// <param name="Data">The proposed bytes. The consensus core only interprets configuration changes.</param>
@@ -29,7 +29,7 @@ public sealed record LogEntry(EntryId Id, EntryKind Kind, ReadOnlyMemory<byte> D
 /// </param>
 public readonly record struct HardState(Term Term, MemberId Vote, LogIndex Commit);
 
-/// <summary>Describes the content of a snapshot.</summary>
+/// <summary>Describes the contents of a snapshot.</summary>
 /// <param name="Last">The last entry that the snapshot contains.</param>
 /// <param name="Configuration">The membership as of that entry.</param>
 public sealed record SnapshotMetadata(EntryId Last, Configuration Configuration);

@@ -2,7 +2,7 @@
 
 namespace Raft.Consensus;
 
-/// <summary>The type of a message. The numbers are part of the protocol between members.</summary>
+/// <summary>The type of a message. The numeric values are part of the peer protocol.</summary>
 public enum MessageKind : byte
 {
     /// <summary>Asks whether the receiver would vote for the sender (pre-vote; Raft thesis, §9.6).</summary>
@@ -11,7 +11,7 @@ public enum MessageKind : byte
     /// <summary>Responds to <see cref="PreVoteRequest"/>.</summary>
     PreVoteResponse = 2,
 
-    /// <summary>Asks for a vote (RequestVote; Raft paper, §5.2).</summary>
+    /// <summary>Requests a vote (RequestVote; Raft paper, §5.2).</summary>
     VoteRequest = 3,
 
     /// <summary>Responds to <see cref="VoteRequest"/>.</summary>
@@ -51,15 +51,15 @@ public sealed record Message
     public Term Term { get; init; }
 
     /// <summary>
-    /// Append request: the entry before <see cref="Entries"/> (prevLogIndex and prevLogTerm). Vote request: the candidate's last
-    /// entry. Append response: the last matching entry or, if rejected, the entry that did not match.
+    /// In an append request, the entry before <see cref="Entries"/> (prevLogIndex and prevLogTerm). In a vote request, the candidate's last
+    /// entry. In an append response, the last matching entry or, if the request was rejected, the entry that did not match.
     /// </summary>
     public EntryId Log { get; init; }
 
     /// <summary>In an append or heartbeat request, the leader's commit index. In a response, the sender's durable commit index.</summary>
     public LogIndex Commit { get; init; }
 
-    /// <summary>Whether a vote or an append request is rejected.</summary>
+    /// <summary>In a response, whether the vote or append request was rejected.</summary>
     public bool Reject { get; init; }
 
     /// <summary>

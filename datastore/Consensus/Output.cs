@@ -9,20 +9,19 @@ namespace Raft.Consensus;
 public sealed record Output
 {
     /// <summary>
-    /// Send these messages. They need not wait for this output to be persisted, because the consensus core holds back any message that
+    /// The messages to send. They need not wait for this output to be persisted, because the consensus core holds back any message that
     /// depends on the write.
     /// </summary>
     public IReadOnlyList<Message> Messages { get; init; } = [];
 
-    /// <summary>If not null, replace the log and the state machine with this snapshot, whose data has already been received.</summary>
+    /// <summary>The snapshot that must replace the log and the state machine, or null. Its data has already been received.</summary>
     public SnapshotMetadata? InstallSnapshot { get; init; }
 
-    /// <summary>If not null, persist this hard state.</summary>
+    /// <summary>The hard state to persist, or null.</summary>
     public HardState? HardState { get; init; }
 
     /// <summary>
-    /// Append these entries to the durable log. If the log already has an entry at the first index, remove it and all later ones
-    /// first.
+    /// The entries to append to the durable log. They replace any existing entries at or after the index of the first new entry.
     /// </summary>
     public IReadOnlyList<LogEntry> Entries { get; init; } = [];
 
@@ -33,12 +32,12 @@ public sealed record Output
     public ulong PersistSequence { get; init; }
 
     /// <summary>
-    /// Apply these entries to the state machine, in order, and then call <see cref="ConsensusModule.Applied"/>. They are
-    /// committed, and durable on this member.
+    /// The entries to apply to the state machine, in order, before calling <see cref="ConsensusModule.Applied"/>. They are both committed
+    /// and durable on this member.
     /// </summary>
     public IReadOnlyList<LogEntry> Committed { get; init; } = [];
 
-    /// <summary>Serve these reads as soon as their index is applied.</summary>
+    /// <summary>The confirmed reads. Serve each one as soon as its read index has been applied.</summary>
     public IReadOnlyList<ReleasedRead> ReleasedReads { get; init; } = [];
 
     /// <summary>Contexts of reads that failed because this member has lost leadership.</summary>
@@ -46,6 +45,6 @@ public sealed record Output
 }
 
 /// <summary>A linearizable read that a quorum has confirmed (Raft thesis, §6.4).</summary>
-/// <param name="Context">The argument of <see cref="ConsensusModule.RequestRead"/>.</param>
+/// <param name="Context">The context that was passed to <see cref="ConsensusModule.RequestRead"/>.</param>
 /// <param name="Index">The index that must be applied before the read is served.</param>
 public readonly record struct ReleasedRead(ulong Context, LogIndex Index);

@@ -2,12 +2,12 @@
 
 namespace Raft.Consensus;
 
-/// <summary>A quorum is a majority of the voters: any two quorums have a member in common.</summary>
+/// <summary>Quorum calculations. A quorum is a majority of the voters, so any two quorums have a member in common.</summary>
 public static class Quorum
 {
     public static int Size(int voters) => (voters / 2) + 1;
 
-    /// <summary>Returns the number of voters that can fail while the others still form a quorum.</summary>
+    /// <summary>Returns the number of voters that can fail without causing quorum loss.</summary>
     public static int Tolerance(int voters) => voters - Size(voters);
 
     /// <summary>

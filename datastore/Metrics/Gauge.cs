@@ -9,7 +9,7 @@ public sealed class Gauge : ISeries
 
     public static string Type => "gauge";
 
-    /// <summary>Changes the value; a negative amount decreases it.</summary>
+    /// <summary>Adds an amount, which may be negative, to the value.</summary>
     public void Add(long amount) => Interlocked.Add(ref _value, amount);
 
     public void Write(MetricWriter writer, string name, string labels) => writer.Sample(name, labels, Interlocked.Read(ref _value));

@@ -4,7 +4,7 @@ using System.Text;
 
 namespace Raft.Metrics;
 
-/// <summary>Formats labels as in <c>grpc_method="Put",grpc_type="unary"</c>.</summary>
+/// <summary>Formats Prometheus labels, for example <c>grpc_method="Put",grpc_type="unary"</c>.</summary>
 internal static class LabelFormatter
 {
     public static string Format(ReadOnlySpan<string> names, ReadOnlySpan<string> values)

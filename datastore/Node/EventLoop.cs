@@ -15,8 +15,8 @@ using Raft.Serving.Watching;
 namespace Raft.Node;
 
 /// <summary>
-/// Connects the consensus core with the log, the peers and the store. Each iteration processes the posted inputs, and then the output of
-/// the consensus core. One thread at a time runs an iteration, so the components need no locks. Other threads only post inputs to the
+/// Connects the consensus core to the log, the peers and the store. Each iteration processes the posted inputs, and then the output of
+/// the consensus core. Iterations never run concurrently, so the components need no locks. Other threads only post inputs to the
 /// <see cref="Inbox"/>, either directly or through the components' asynchronous methods.
 /// </summary>
 internal sealed class EventLoop
@@ -105,7 +105,7 @@ internal sealed class EventLoop
 
     public CommitBatching CommitBatching { get; }
 
-    /// <summary>The state at the end of the last iteration. Safe to read from any thread.</summary>
+    /// <summary>The node status as of the end of the last event loop iteration. Safe to read from any thread.</summary>
     public NodeStatus Status => Volatile.Read(ref _status);
 
     /// <inheritdoc cref="Node.IsLightlyLoaded"/>

@@ -33,7 +33,7 @@ public static class InitialState
     /// Turns the state from a backup into the initial state of a new cluster. The data is kept; the previous members are removed. Each
     /// initial member must use the same backup, members and revision bump.
     /// </summary>
-    /// <param name="state">The store with the content of the backup.</param>
+    /// <param name="state">The store that contains the backup data.</param>
     /// <param name="members">The initial members.</param>
     /// <param name="revisionBump">See <see cref="StoreTransaction.ResetForRestore"/>.</param>
     /// <returns>The initial revision of the new cluster.</returns>

@@ -43,13 +43,13 @@ public sealed class Node
 
     // ---- State ----
 
-    /// <summary>The replicated data, for reads.</summary>
+    /// <summary>Provides read access to the replicated data.</summary>
     public ConcurrentStore Store => _loop.Store;
 
     /// <summary>The watch hub. The node's owner is responsible for running it.</summary>
     public WatchHub Watches => _loop.Watches;
 
-    /// <summary>The state at the end of the last iteration.</summary>
+    /// <summary>The node status as of the end of the last event loop iteration.</summary>
     public NodeStatus Status => _loop.Status;
 
     /// <summary>
@@ -69,11 +69,11 @@ public sealed class Node
 
     /// <summary>
     /// Runs one iteration of the event loop. Call it from one thread at a time, until it returns false. After that,
-    /// <see cref="NodePorts.Wake"/> is called for the next input.
+    /// <see cref="NodePorts.Wake"/> is called when the next input arrives.
     /// </summary>
     public bool RunIteration() => _loop.RunIteration();
 
-    /// <summary>Advances the logical clock.</summary>
+    /// <summary>Advances the logical clock by one tick.</summary>
     public void Tick() => _loop.Inbox.Post(_loop.HandleTick);
 
     /// <summary>
@@ -109,7 +109,7 @@ public sealed class Node
 
     /// <summary>Processes a request that a follower has forwarded to this member as the leader.</summary>
     /// <exception cref="RequestRejectedException">
-    /// This member is not the leader or does not support the request, or the request was rejected or has expired.
+    /// This member is not the leader or does not support the request, or the request was rejected or timed out.
     /// </exception>
     /// <exception cref="CommandRejectedException">The state machine rejected the command.</exception>
     public Task<ForwardResponse> HandleForwardedAsync(ForwardRequest request) =>
@@ -122,7 +122,7 @@ public sealed class Node
     // ---- Client requests ----
 
     /// <summary>Replicates and applies a command. The result may be a state machine error.</summary>
-    /// <exception cref="RequestRejectedException">The command was rejected or has expired.</exception>
+    /// <exception cref="RequestRejectedException">The command was rejected or timed out.</exception>
     public Task<CommandResult> ProposeAsync(Command command) => _loop.Proposals.ProposeAsync(command);
 
     /// <summary>
@@ -145,29 +145,29 @@ public sealed class Node
         (await _loop.Leases.SendAsync(new() { LeaseTimeToLive = request }).ConfigureAwait(false)).LeaseTimeToLive;
 
     /// <summary>Adds a member. The leader assigns the member ID.</summary>
-    /// <exception cref="RequestRejectedException">The change was rejected or has expired.</exception>
+    /// <exception cref="RequestRejectedException">The change was rejected or timed out.</exception>
     public Task<MemberAddResponse> AddMemberAsync(MemberAddRequest request) =>
         ChangeAsync<MemberAddResponse>(new() { MemberAdd = request });
 
     /// <summary>Removes a member. Its ID is never reused.</summary>
-    /// <exception cref="RequestRejectedException">The change was rejected or has expired.</exception>
+    /// <exception cref="RequestRejectedException">The change was rejected or timed out.</exception>
     public Task<MemberRemoveResponse> RemoveMemberAsync(MemberRemoveRequest request) =>
         ChangeAsync<MemberRemoveResponse>(new() { MemberRemove = request });
 
     /// <summary>Promotes a learner to a voter.</summary>
-    /// <exception cref="RequestRejectedException">The change was rejected or has expired.</exception>
+    /// <exception cref="RequestRejectedException">The change was rejected or timed out.</exception>
     public Task<MemberPromoteResponse> PromoteMemberAsync(MemberPromoteRequest request) =>
         ChangeAsync<MemberPromoteResponse>(new() { MemberPromote = request });
 
     /// <summary>Changes the peer URLs of a member.</summary>
-    /// <exception cref="RequestRejectedException">The change was rejected or has expired.</exception>
+    /// <exception cref="RequestRejectedException">The change was rejected or timed out.</exception>
     public Task<MemberUpdateResponse> UpdateMemberAsync(MemberUpdateRequest request) =>
         ChangeAsync<MemberUpdateResponse>(new() { MemberUpdate = request });
 
     // ---- Maintenance ----
 
     /// <summary>
-    /// Campaigns without waiting for the election timeout, for example in a new cluster with a single member.
+    /// Campaigns without waiting for the election timeout, for example in a new single-member cluster.
     /// </summary>
     public void Campaign() => _loop.Inbox.Post(_loop.Consensus.Campaign);
 
@@ -178,12 +178,12 @@ public sealed class Node
     public Task TransferLeadershipAsync(MemberId target) => _loop.Transfers.TransferAsync(target);
 
     /// <summary>
-    /// Prepares a graceful shutdown: transfers leadership if this member is the leader, and then rejects new requests. Completes within
+    /// Prepares for a graceful shutdown: transfers leadership if this member is the leader, and then rejects new requests. Completes within
     /// four election timeouts, even if no other member can become the leader.
     /// </summary>
     public Task PrepareShutdownAsync() => _loop.Transfers.PrepareShutdownAsync();
 
-    /// <summary>Returns a copy of the current state for a backup. The caller disposes it.</summary>
+    /// <summary>Returns a copy of the current state for a backup. The caller must dispose it.</summary>
     /// <exception cref="RequestRejectedException">The node has stopped.</exception>
     public Task<IStateSnapshot> TakeSnapshotAsync() => _loop.Snapshots.CreateAsync();
 

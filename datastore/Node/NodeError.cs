@@ -11,24 +11,24 @@ public enum NodeErrorKind
     /// <summary>The current state of the cluster does not allow the request.</summary>
     FailedPrecondition,
 
-    /// <summary>The request refers to something that does not exist.</summary>
+    /// <summary>The requested resource does not exist.</summary>
     NotFound,
 
-    /// <summary>A limit is exceeded.</summary>
+    /// <summary>A resource limit has been exceeded.</summary>
     ResourceExhausted,
 }
 
 /// <summary>The reason for a rejection. Clients match on etcd's error messages, so the messages must not change.</summary>
-/// <param name="Message">The error message, with its prefix.</param>
+/// <param name="Message">The error message, including a prefix such as <c>etcdserver:</c>.</param>
 public sealed record NodeError(NodeErrorKind Kind, string Message)
 {
-    /// <summary>The request expired while there was no leader. It has not taken effect.</summary>
+    /// <summary>The request timed out while there was no leader. It has not taken effect.</summary>
     public static readonly NodeError NoLeader = Unavailable("no leader");
 
     /// <summary>A new leader has overwritten the request's log entry.</summary>
     public static readonly NodeError LeaderChanged = Unavailable("leader changed");
 
-    /// <summary>The request has expired. It may still take effect.</summary>
+    /// <summary>The request timed out. It may still take effect.</summary>
     public static readonly NodeError Timeout = Unavailable("request timed out");
 
     /// <summary>
@@ -62,7 +62,7 @@ public sealed record NodeError(NodeErrorKind Kind, string Message)
     /// <summary>After the change, the started voters would not form a quorum.</summary>
     public static readonly NodeError NotEnoughStarted = Precondition("re-configuration failed due to not enough started members");
 
-    /// <summary>Another membership change was in progress until the request expired.</summary>
+    /// <summary>The request timed out while waiting for another membership change to complete.</summary>
     public static readonly NodeError ChangeInProgress = Unavailable("another membership change is in progress, try again");
 
     /// <summary>The member to promote is already a voter.</summary>

@@ -21,8 +21,8 @@ public sealed record NodeOptions
     public required Func<ulong> NewMemberId { get; init; }
 
     /// <summary>
-    /// Wall-clock time in Unix milliseconds. It is stored in commands, because the state machine has no other clock. If null, the
-    /// caller sets the time of each command.
+    /// Returns the wall-clock time in Unix milliseconds. It is stored in commands, because the state machine has no other clock. If null,
+    /// the caller sets the time of each command.
     /// </summary>
     public Func<long>? UnixTimeMs { get; init; }
 
@@ -37,7 +37,7 @@ public sealed record NodeOptions
     /// <summary>Maximum number of pending requests. Beyond this limit, requests are rejected.</summary>
     public int PendingRequestsMax { get; init; } = 20_000;
 
-    /// <summary>Maximum size of the pending requests in bytes. Beyond this limit, requests are rejected.</summary>
+    /// <summary>Maximum total size of the pending requests, in bytes. Beyond this limit, requests are rejected.</summary>
     public long PendingBytesMax { get; init; } = 128L * 1024 * 1024;
 
     /// <summary>
@@ -82,7 +82,7 @@ public sealed record NodeOptions
     public int CatchUpEntries { get; init; } = 5_000;
 
     /// <summary>
-    /// Limit for the entries that are kept for active followers, as a multiple of <see cref="SnapshotEntries"/> and
+    /// Limit on the log entries retained for lagging but active followers, as a multiple of <see cref="SnapshotEntries"/> and
     /// <see cref="SnapshotBytes"/>. Followers that need older entries receive a snapshot.
     /// </summary>
     public int LagFactorMax { get; init; } = 4;

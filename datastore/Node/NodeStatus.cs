@@ -42,7 +42,7 @@ public readonly record struct NodeCounters
 
     public long Compactions { get; init; }
 
-    /// <summary>Snapshots that were sent to other members, including those that did not arrive.</summary>
+    /// <summary>Snapshots that were sent to other members, including failed transfers.</summary>
     public long SnapshotsSent { get; init; }
 
     /// <summary>Snapshots from a leader that replaced the state of this member.</summary>

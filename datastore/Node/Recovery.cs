@@ -40,7 +40,7 @@ internal static class Recovery
             "a crash after a snapshot was installed and before the log was reset"),
     ];
 
-    /// <exception cref="InvariantViolationException">The log and the store do not belong together.</exception>
+    /// <exception cref="InvariantViolationException">The log and the store are inconsistent with each other.</exception>
     internal static Result Combine(RecoveredLog log, AppliedRecord applied)
     {
         var last = log.Entries.Count > 0 ? log.Entries[^1].Id : log.Base;
@@ -82,8 +82,8 @@ internal static class Recovery
     /// <param name="MustResetLog">Whether the log must first be reset to start after the store's last applied entry.</param>
     internal sealed record Result(RecoveredState State, bool MustResetLog);
 
-    /// <param name="Base">The entry before the first one in the log.</param>
-    /// <param name="Last">The last entry in the log, or its base.</param>
+    /// <param name="Base">The entry that immediately precedes the first entry in the log.</param>
+    /// <param name="Last">The last entry in the log, or the base if the log is empty.</param>
     /// <param name="Applied">The last entry that was applied to the store.</param>
     /// <param name="TermAtApplied">
     /// The term at the applied index in the log, or null if the log does not contain this index.
@@ -102,13 +102,13 @@ internal static class Recovery
 
     internal enum Outcome
     {
-        /// <summary>Continue with the log and the store.</summary>
+        /// <summary>Use the log and the store as they are.</summary>
         Continue,
 
-        /// <summary>Continue with the store, and reset the log.</summary>
+        /// <summary>Keep the store and reset the log.</summary>
         ResetLog,
 
-        /// <summary>Do not start, because the log and the store do not belong together.</summary>
+        /// <summary>Do not start, because the log and the store are inconsistent with each other.</summary>
         Fail,
     }
 }

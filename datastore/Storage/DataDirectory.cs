@@ -60,7 +60,7 @@ public sealed class DataDirectory : IDisposable
         _root = new RealDisk(path);
     }
 
-    /// <summary>The full path.</summary>
+    /// <summary>The absolute path of the data directory.</summary>
     public string Path { get; }
 
     /// <summary>The identity of the member, or null if the directory is uninitialized.</summary>
@@ -79,7 +79,7 @@ public sealed class DataDirectory : IDisposable
     /// Opens a data directory, or creates it if it does not exist, and reads its identity. All files that this process creates from then on
     /// have mode 0600 and all directories 0700, as in etcd. RocksDB has no option for this, so the method sets the process umask.
     /// </summary>
-    /// <exception cref="DataDirectoryException">The directory cannot be used. Nothing was changed.</exception>
+    /// <exception cref="DataDirectoryException">The directory cannot be used. No files were modified.</exception>
     public static DataDirectory Open(string path)
     {
         NativeFile.RestrictNewFiles();
@@ -144,17 +144,17 @@ public sealed class DataDirectory : IDisposable
         Identity = identity;
     }
 
-    /// <summary>Returns the IDs of the other members' data directories, by member ID.</summary>
-    /// <exception cref="DataDirectoryException">The file is damaged or has a newer format. Nothing was changed.</exception>
+    /// <summary>Returns the peers' data directory IDs, by member ID.</summary>
+    /// <exception cref="DataDirectoryException">The file is damaged or has a newer format. No files were modified.</exception>
     public IReadOnlyDictionary<ulong, ulong> ReadPeerDirectories() =>
         _root.List().Contains(PeersFile.Name) ? PeersFile.Read(_root) : new Dictionary<ulong, ulong>();
 
-    /// <summary>Replaces the IDs of the other members' data directories. They are durable when this method returns.</summary>
+    /// <summary>Replaces the peers' data directory IDs. They are durable when this method returns.</summary>
     public void WritePeerDirectories(IReadOnlyDictionary<ulong, ulong> directories) => PeersFile.Write(_root, directories);
 
     /// <summary>Opens the log of an initialized directory.</summary>
-    /// <exception cref="CorruptLogException">The log is damaged. Nothing was changed.</exception>
-    /// <exception cref="ForeignLogException">The log belongs to another member or has a newer format. Nothing was changed.</exception>
+    /// <exception cref="CorruptLogException">The log is damaged. No files were modified.</exception>
+    /// <exception cref="ForeignLogException">The log belongs to another member or has a newer format. No files were modified.</exception>
     public (WriteAheadLog Log, RecoveredLog Recovered) OpenLog(LogOptions options) =>
         WriteAheadLog.Open(new RealDisk(PathOf(LogName)), options, LogIdentityOf(RequireIdentity()));
 

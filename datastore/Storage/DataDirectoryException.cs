@@ -17,12 +17,12 @@ public enum DataDirectoryProblem
     /// <summary>Files are damaged or missing.</summary>
     Corrupt,
 
-    /// <summary>A newer version of this software wrote the directory.</summary>
+    /// <summary>The directory was written by a newer version of this software.</summary>
     NewerVersion,
 }
 
-/// <summary>The data directory cannot be used. Nothing was changed.</summary>
-/// <param name="message">The reason and the remedy.</param>
+/// <summary>Thrown when the data directory cannot be used. No files were modified.</summary>
+/// <param name="message">Describes the problem and how to fix it.</param>
 /// <param name="cause">The underlying error.</param>
 public sealed class DataDirectoryException(DataDirectoryProblem problem, string message, Exception? cause = null)
     : IOException(message, cause)

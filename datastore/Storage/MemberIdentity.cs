@@ -39,7 +39,7 @@ public sealed record MemberIdentity
 /// <param name="IsLearner">Whether the member was a learner.</param>
 public sealed record InitialMember(ulong Id, string Name, IReadOnlyList<string> PeerUrls, bool IsLearner);
 
-/// <summary>The identity file. It is written once.</summary>
+/// <summary>Reads and writes the identity file, which is written only during initialization.</summary>
 internal static class IdentityFile
 {
     public const string Name = "identity";

@@ -25,7 +25,7 @@ public sealed class PeerEndpoint : IDisposable
 
     public void Dispose() => _closed.Dispose();
 
-    /// <summary>Maximum duration of the handshake. It prevents clients from holding idle connections.</summary>
+    /// <summary>Maximum duration of the handshake. It prevents clients from holding idle connections open.</summary>
     internal TimeSpan HandshakeTimeout { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <summary>Canceled by <see cref="Close"/>.</summary>

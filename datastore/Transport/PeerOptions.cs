@@ -32,7 +32,7 @@ public sealed record PeerOptions
     /// <summary>Maximum number of queued messages for one member. Further messages are dropped.</summary>
     public int QueuedMessagesMax { get; init; } = 4096;
 
-    /// <summary>Maximum size of the queued messages for one member, in bytes. Further messages are dropped.</summary>
+    /// <summary>Maximum total size of the queued messages for one member, in bytes. Further messages are dropped.</summary>
     public long QueuedBytesMax { get; init; } = 64L * 1024 * 1024;
 
     /// <summary>Size at which no more messages are added to a frame, in bytes. A frame with a single message can be larger.</summary>
@@ -42,8 +42,8 @@ public sealed record PeerOptions
     public int ReceivedFrameBytesMax { get; init; } = 256 * 1024 * 1024;
 
     /// <summary>
-    /// Maximum size of the unsent responses to one member, in bytes. A response that would exceed the limit is replaced with an error,
-    /// unless the queue is empty.
+    /// Maximum total size of the unsent responses to one member, in bytes. A response that would exceed the limit is replaced with an
+    /// error, unless the queue is empty.
     /// </summary>
     public long UnsentResponseBytesMax { get; init; } = 64L * 1024 * 1024;
 
@@ -65,12 +65,12 @@ public sealed record PeerOptions
     /// <summary>Interval at which a member sends empty frames on an idle connection.</summary>
     public TimeSpan KeepAliveInterval { get; init; } = TimeSpan.FromSeconds(2);
 
-    /// <summary>A connection is closed if no data is received for this long.</summary>
+    /// <summary>How long to wait for data from the peer before closing the connection.</summary>
     public TimeSpan KeepAliveTimeout { get; init; } = TimeSpan.FromSeconds(5);
 
     /// <summary>Timeout for a ReadIndex request to the leader.</summary>
     public TimeSpan CallTimeout { get; init; } = TimeSpan.FromSeconds(7);
 
-    /// <summary>The sender cancels a snapshot transfer that makes no progress for this long.</summary>
+    /// <summary>How long a snapshot transfer may stall before the sender cancels it.</summary>
     public TimeSpan SnapshotIdleTimeout { get; init; } = TimeSpan.FromSeconds(30);
 }

@@ -8,10 +8,10 @@ namespace Raft.Transport;
 /// <summary>Transport log messages. The event IDs are stable.</summary>
 internal static partial class TransportLog
 {
-    [LoggerMessage(3001, LogLevel.Information, "Connected to peer {Peer} at {Url} for {Purpose}")]
+    [LoggerMessage(3001, LogLevel.Information, "Connected to peer {Peer} at {Url} ({Purpose})")]
     public static partial void Connected(ILogger logger, MemberId peer, string purpose, string url);
 
-    [LoggerMessage(3002, LogLevel.Warning, "No connection to peer {Peer} for {Purpose}: {Error}; retrying")]
+    [LoggerMessage(3002, LogLevel.Warning, "Connection to peer {Peer} ({Purpose}) failed; retrying: {Error}")]
     public static partial void NotConnected(ILogger logger, MemberId peer, string purpose, string error);
 
     [LoggerMessage(3003, LogLevel.Warning, "Rejected peer {Peer}: {Reason}")]

@@ -11,7 +11,7 @@ internal static class Apply
         raft.LastApplying < raft.Rules.ApplyLimit(raft.CommitIndex, raft.Writes.DurableIndex)
         && (!Membership.IsChangeNext(raft) || Membership.CanTakeEffect(raft, raft.Log[raft.LastApplying.Next]));
 
-    /// <summary>Returns the next committed entries, in order. The options limit their number and size.</summary>
+    /// <summary>Returns the next committed entries, in order. Their number and total size are limited by the consensus options.</summary>
     public static LogEntry[] TakeCommitted(RaftState raft)
     {
         if (!HasCommitted(raft))

@@ -37,8 +37,9 @@ internal static class CommitRule
     {
         if (index > raft.Log.Last.Index)
         {
-            // The leader only sends indexes that this member has acknowledged, so the disk has lost entries. A voter must stop,
-            // because its acknowledgement may have committed them. A learner can receive them again.
+            // The leader never sends a commit index beyond the entries that this member has acknowledged, so the local log must have lost
+            // entries. A voter must stop, because they may have been committed based on its acknowledgement. A learner can receive them
+            // again.
             Invariant.Holds(
                 !raft.Configuration.Voters.Contains(raft.Id),
                 $"the log has lost acknowledged entries: it ends at {raft.Log.Last}, but entries up to {index} were acknowledged");

@@ -55,8 +55,8 @@ internal static class Election
 
     /// <summary>
     /// Shortens the election timeout if the leader's host refuses connections, which indicates that the leader is not running. The full
-    /// timeout is needed only to distinguish a slow leader from a stopped one. If the report is wrong, the other members still hear from
-    /// the leader and ignore the pre-vote, and this member follows the leader again after the next heartbeat.
+    /// timeout is needed only to distinguish a slow leader from a stopped one. If the leader is in fact running, the other members still
+    /// hear from the leader and ignore the pre-vote, and this member follows the leader again after the next heartbeat.
     /// </summary>
     public static void HandleConnectionRefused(RaftState raft, MemberId member)
     {

@@ -15,7 +15,7 @@ internal static class LeaderLog
             : new(outcome, EntryId.Zero);
     }
 
-    /// <summary>Whether this member currently accepts a proposal of this size.</summary>
+    /// <summary>Checks whether this member can currently accept a proposal of this size.</summary>
     public static ProposalOutcome Check(RaftState raft, int bytes)
     {
         if (raft.LeaderState is not { } leader)
@@ -23,14 +23,14 @@ internal static class LeaderLog
         if (leader.TransferTarget != MemberId.None)
             return ProposalOutcome.TransferInProgress;
 
-        // A single command may exceed the limit. The caller limits the size of commands.
+        // Accept a command of any size if no data is uncommitted. The caller enforces the maximum command size.
         return leader.UncommittedBytes > 0 && leader.UncommittedBytes + bytes > raft.Options.UncommittedBytesMax
             ? ProposalOutcome.Overloaded
             : ProposalOutcome.Accepted;
     }
 
     /// <summary>
-    /// Appends an entry of the current term. A leader never removes or replaces entries (Leader Append-Only, figure 3).
+    /// Appends an entry in the current term. A leader never removes or replaces entries (Leader Append-Only, figure 3).
     /// </summary>
     public static EntryId Append(RaftState raft, LeaderState leader, EntryKind kind, ReadOnlyMemory<byte> data)
     {

@@ -5,7 +5,7 @@ using Raft.Consensus.State;
 namespace Raft.Consensus.Rules;
 
 /// <summary>
-/// Transfers leadership to another voter (Raft thesis, §3.10). The leader rejects new proposals, waits until the target has the whole log,
+/// Transfers leadership to another voter (Raft thesis, §3.10). The leader rejects new proposals, waits until the target has caught up,
 /// and asks the target to campaign. The transfer is aborted after an election timeout.
 /// </summary>
 internal static class LeadershipTransfer
@@ -29,7 +29,7 @@ internal static class LeadershipTransfer
     }
 
     /// <summary>
-    /// Asks the target to campaign if it has the whole log. The leader calls this for each response, so a lost request is resent.
+    /// Asks the target to campaign if it has caught up. The leader calls this for each response, so a lost request is resent.
     /// </summary>
     public static void TryFinish(RaftState raft, Progress member)
     {

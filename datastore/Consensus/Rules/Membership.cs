@@ -71,7 +71,7 @@ internal static class Membership
         return informed >= raft.Rules.QuorumSize(remaining.Count);
     }
 
-    /// <summary>Adopts the new configuration.</summary>
+    /// <summary>Applies a committed configuration change to this member's consensus state.</summary>
     public static void Apply(RaftState raft, LogEntry entry)
     {
         var change = ConfigurationChange.Decode(entry.Data);

@@ -22,7 +22,7 @@ internal static class Persistence
         || (Membership.IsChangeNext(raft) && raft.Writes.SubmittedState.Commit <= raft.LastApplying);
 
     /// <summary>Starts a write containing all changes since the previous write.</summary>
-    /// <returns>The content of the write. Its sequence number is 0 if there is nothing to write.</returns>
+    /// <returns>The data to write. The sequence number is 0 if there is nothing to write.</returns>
     public static (ulong Sequence, SnapshotMetadata? Snapshot, HardState? HardState, LogEntry[] Entries) StartWrite(RaftState raft)
     {
         if (!HasWrite(raft))

@@ -132,7 +132,7 @@ internal static class Replication
         if (!member.IsVoter && member.State != ReplicationState.Snapshot && response.Hint.Index < member.Match)
         {
             // The learner has lost entries, for example after a disk replacement. Resetting its progress is safe, because a learner's
-            // acknowledgements never commit entries.
+            // acknowledgements do not count towards the quorum.
             member.Reset(response.Hint.Index.Next);
             return;
         }

@@ -5,8 +5,8 @@ using Raft.Consensus.State;
 namespace Raft.Consensus.Rules;
 
 /// <summary>
-/// Uses a snapshot to catch up a member that needs compacted entries (Raft paper, §7). The consensus core decides when a snapshot is sent
-/// and installed; the caller transfers the data.
+/// Uses a snapshot to catch up a member whose next log entry has already been compacted (Raft paper, §7). The consensus core decides when a
+/// snapshot is sent and installed; the caller transfers the data.
 /// </summary>
 internal static class Snapshots
 {
@@ -41,7 +41,7 @@ internal static class Snapshots
     }
 
     /// <summary>
-    /// Probes members that have not acknowledged a delivered snapshot: they may have crashed before they installed it.
+    /// Probes members that have not acknowledged a delivered snapshot, because they may have crashed before installing it.
     /// </summary>
     public static void Tick(RaftState raft, LeaderState leader)
     {

@@ -2,7 +2,7 @@
 
 namespace Raft.Consensus.State;
 
-/// <summary>Volatile state on leaders (Raft paper, figure 2). An election creates a new instance.</summary>
+/// <summary>Volatile state on leaders (Raft paper, figure 2). A new instance is created each time this member is elected.</summary>
 internal sealed class LeaderState
 {
     public LeaderState(RaftState raft)
@@ -34,7 +34,7 @@ internal sealed class LeaderState
     /// </summary>
     public LogIndex LastChange { get; set; }
 
-    /// <summary>The removal that has not taken effect yet, if there is one.</summary>
+    /// <summary>The member removal that is in the log but has not taken effect yet, if any.</summary>
     public (MemberId Member, LogIndex Index) PendingRemoval { get; set; }
 
     /// <summary>The target of the leadership transfer in progress, or <see cref="MemberId.None"/>.</summary>

@@ -11,7 +11,7 @@ internal sealed class PendingOutput
 
     public List<ulong> DroppedReads { get; } = [];
 
-    /// <summary>A received snapshot that replaces the log and the state.</summary>
+    /// <summary>A received snapshot that replaces the log and the state machine.</summary>
     public SnapshotMetadata? Snapshot { get; set; }
 
     public bool IsEmpty => Messages.Count == 0 && ReleasedReads.Count == 0 && DroppedReads.Count == 0 && Snapshot is null;

@@ -56,7 +56,7 @@ internal sealed class PendingWrites(LogIndex last, HardState state)
     public void Hold(Message message) => _newMessages.Add(message);
 
     /// <summary>
-    /// Makes new messages wait for the latest write. Call this once the write for all previous changes has started.
+    /// Assigns newly held messages to the latest write. Call this only after all previous changes have been submitted for writing.
     /// </summary>
     public void AssignHeldMessages()
     {
@@ -65,7 +65,7 @@ internal sealed class PendingWrites(LogIndex last, HardState state)
         _newMessages.Clear();
     }
 
-    /// <summary>Removes the oldest message if the write that it depends on is durable.</summary>
+    /// <summary>Dequeues the oldest held message if the write that it depends on is durable.</summary>
     public bool TryRelease(out Message message)
     {
         if (_heldMessages.TryPeek(out var held) && held.Sequence <= _completed)

@@ -5,7 +5,7 @@ namespace Raft.Consensus.State;
 /// <summary>How the leader sends entries to a member (etcd raft, <c>tracker/state.go</c>).</summary>
 internal enum ReplicationState
 {
-    /// <summary>The leader does not know where the logs match. It sends one append request at a time.</summary>
+    /// <summary>The leader is searching for the last matching entry and sends one append request at a time.</summary>
     Probe,
 
     /// <summary>
@@ -92,7 +92,7 @@ internal sealed class Progress(MemberId id, LogIndex next)
     /// <summary>Records an append request with entries up to <paramref name="last"/> and the leader's commit index.</summary>
     public void RecordSent(LogIndex last, LogIndex commit)
     {
-        // The member can only commit entries that it has.
+        // The member cannot advance its commit index beyond the last entry that it has received.
         SentCommit = LogIndex.Max(SentCommit, LogIndex.Min(commit, last));
         NeedsLossCheck = false;
         if (State == ReplicationState.Probe)
@@ -146,8 +146,8 @@ internal sealed class Progress(MemberId id, LogIndex next)
     public void PauseProbing() => _isProbeSent = true;
 
     /// <summary>
-    /// Resets the progress of a learner whose disk was replaced. This is unsafe for a voter: its acknowledgements may have committed
-    /// entries.
+    /// Resets the progress of a learner whose disk was replaced. This is unsafe for a voter, because entries may have been committed based
+    /// on its acknowledgements.
     /// </summary>
     public void Reset(LogIndex next)
     {

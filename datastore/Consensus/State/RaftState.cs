@@ -73,7 +73,7 @@ internal sealed class RaftState
     public MemberId LeaderId { get; private set; }
 
     /// <summary>
-    /// Ticks since this member heard from the leader, granted a vote or campaigned. On a leader: ticks since the last quorum
+    /// Ticks since this member last heard from the leader, granted a vote or campaigned. On a leader, ticks since the last quorum
     /// check.
     /// </summary>
     public int ElectionElapsed { get; private set; }
@@ -88,7 +88,7 @@ internal sealed class RaftState
 
     // ---- Volatile state on candidates ----
 
-    /// <summary>Responses to the current pre-vote or vote: whether each voter granted it.</summary>
+    /// <summary>The responses in the current pre-vote or election, by voter. The value is true if the vote was granted.</summary>
     public Dictionary<MemberId, bool> Votes { get; } = [];
 
     // ---- Volatile state on leaders ----
@@ -171,7 +171,9 @@ internal sealed class RaftState
 
     public void ResetElectionElapsed() => ElectionElapsed = 0;
 
-    /// <summary>Draws a new random timeout, so that split votes are rare and are resolved quickly (Raft paper, §5.2).</summary>
+    /// <summary>
+    /// Restarts the election timer with a new random timeout, so that split votes are rare and are resolved quickly (Raft paper, §5.2).
+    /// </summary>
     public void RestartElectionTimer()
     {
         ElectionElapsed = 0;
@@ -230,7 +232,7 @@ internal sealed class RaftState
         Writes.Truncate(from);
     }
 
-    /// <summary>Replaces the log and the state with a snapshot.</summary>
+    /// <summary>Replaces the log and the state machine with a snapshot.</summary>
     public void InstallSnapshot(SnapshotMetadata snapshot)
     {
         Log.ResetTo(snapshot.Last);

@@ -2,7 +2,9 @@
 
 namespace Raft.Consensus.State;
 
-/// <summary>Tracks a leader's linearizable reads, both those waiting for the next ReadIndex round and those in rounds in flight.</summary>
+/// <summary>
+/// Tracks a leader's linearizable reads, both those waiting for the next ReadIndex round and those whose round is in flight.
+/// </summary>
 internal sealed class ReadQueue
 {
     private readonly Queue<ReadRound> _rounds = new();

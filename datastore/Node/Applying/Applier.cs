@@ -187,5 +187,5 @@ internal sealed class Applier
 }
 
 /// <summary>A command that accesses too many keys to be applied in the event loop.</summary>
-/// <param name="Proposal">The proposal waiting for the result, if it was made on this member.</param>
+/// <param name="Proposal">The pending proposal for this command, or null if this member has none.</param>
 internal sealed record ExpensiveCommand(LogEntry Entry, Command Command, PendingProposal? Proposal);

@@ -25,7 +25,7 @@ internal sealed class ApplyQueue(NodeOptions options, NodePorts ports, Inbox inb
     private volatile int _lastBatchSize;
 
     /// <summary>
-    /// Whether an expensive command blocks the queue. Until it is completed, the store may be ahead of the applied record.
+    /// Whether an expensive command blocks the queue. Until the command completes, the store may be ahead of the applied record.
     /// </summary>
     public bool HasExpensiveCommand { get; private set; }
 
@@ -57,7 +57,8 @@ internal sealed class ApplyQueue(NodeOptions options, NodePorts ports, Inbox inb
             return;
         }
 
-        // Wait for the first of several writes. If the queue waited for the latest, it would never advance under constant load.
+        // If entries are already waiting for a log write, do not switch to a later write. Otherwise, the queue would never advance under
+        // constant load.
         if (afterWrite == 0 || _pending.Count == 0)
             _awaitedWrite = afterWrite;
         _pending.AddRange(committed);

@@ -40,7 +40,7 @@ internal sealed class Inbox(NodeOptions options, Action wake)
 
     public void Post(Action process) => Post(new Callback(process));
 
-    /// <summary>Calls a function in the event loop. The function completes the call, immediately or later.</summary>
+    /// <summary>Calls a function in the event loop. The function must complete the pending call, either immediately or later.</summary>
     public Task<T> CallAsync<T>(Action<PendingCall<T>> start)
     {
         var call = new PendingCall<T>(options.CompletionOptions, start, _startedCalls);
@@ -78,7 +78,7 @@ internal sealed class Inbox(NodeOptions options, Action wake)
         return true;
     }
 
-    /// <summary>Rejects all unfinished calls and all inputs, including later ones. Call this only from the event loop.</summary>
+    /// <summary>Rejects all unfinished calls and all queued and future inputs. Call this only from the event loop.</summary>
     public void Close(NodeError error)
     {
         _closedWith = error;

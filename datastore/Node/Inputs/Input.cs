@@ -5,7 +5,7 @@ namespace Raft.Node.Inputs;
 /// <summary>An input to the event loop, such as a message or a request. Any thread can post it to the <see cref="Inbox"/>.</summary>
 internal abstract class Input
 {
-    /// <summary>Maximum size of the entries that this input can append to the log, in bytes.</summary>
+    /// <summary>Maximum total size of the entries that this input can append to the log, in bytes.</summary>
     public virtual int Bytes => 0;
 
     /// <summary>Processes the input. Only the event loop calls this method.</summary>

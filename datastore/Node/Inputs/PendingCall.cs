@@ -6,7 +6,7 @@ namespace Raft.Node.Inputs;
 /// A call into the event loop; see <see cref="Inbox.CallAsync"/>. The call has no deadline, so the called function must enforce any
 /// timeout.
 /// </summary>
-/// <param name="started">Contains the call from its start until it completes. Only the event loop accesses the set.</param>
+/// <param name="started">The set of calls that have started but not completed. Only the event loop accesses it.</param>
 internal sealed class PendingCall<T>(TaskCreationOptions completionOptions, Action<PendingCall<T>> start, HashSet<Input> started) : Input
 {
     private readonly TaskCompletionSource<T> _response = new(completionOptions);
@@ -33,7 +33,7 @@ internal sealed class PendingCall<T>(TaskCreationOptions completionOptions, Acti
 
     public void Fail(Exception error)
     {
-        if (_hasStarted) // any thread can reject a call that has not started
+        if (_hasStarted) // an unstarted call may be rejected on another thread, which must not access the set
             started.Remove(this);
         _response.TrySetException(error);
     }

@@ -8,7 +8,7 @@ namespace Raft.Node.Inputs;
 /// <summary>A snapshot from the leader.</summary>
 /// <param name="message">The message that describes the snapshot.</param>
 /// <param name="data">The snapshot data, which is complete and durable. It is deleted unless it is installed.</param>
-/// <param name="process">Called by the event loop.</param>
+/// <param name="process">Handles the snapshot in the event loop.</param>
 internal sealed class ReceivedSnapshot(Message message, IReceivedSnapshot data, Action<ReceivedSnapshot> process) : Input
 {
     public Message Message => message;

@@ -6,9 +6,9 @@ namespace Raft.Node.Leadership;
 
 /// <summary>
 /// Decides when the leader sends a new commit index to its followers. The next append request carries the index at no extra cost. A
-/// separate update costs a request and a response per follower, which is half of all messages if a single client writes. Under frequent
-/// writes, the leader therefore waits up to about two milliseconds for the next append request. Otherwise it sends the commit index
-/// immediately, as etcd does.
+/// separate update costs a request and a response per follower, which accounts for half of all messages when a single client is writing.
+/// Under frequent writes, the leader therefore waits up to about two milliseconds for the next append request. Otherwise it sends the
+/// commit index immediately, as etcd does.
 /// </summary>
 /// <param name="wake">Called when batching starts, because the event loop's thread must then wake up more often.</param>
 internal sealed class CommitBatching(ConsensusModule consensus, Action wake)

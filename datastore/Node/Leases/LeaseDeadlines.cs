@@ -5,7 +5,7 @@ using Raft.KeyValue.Leases;
 namespace Raft.Node.Leases;
 
 /// <summary>
-/// Tracks lease deadlines, in ticks. All members learn about leases from the log, but only the leader tracks their expiry. Deadlines are
+/// Holds the lease deadlines, in ticks. All members learn about leases from the log, but only the leader tracks their expiry. Deadlines are
 /// not replicated: a new leader resets them, so a leader change never causes a lease to expire.
 /// </summary>
 /// <param name="tickMs">Duration of a tick, in milliseconds.</param>

@@ -18,7 +18,7 @@ namespace Raft.Node.Leases;
 /// </summary>
 internal sealed class LeaseExpiry
 {
-    /// <summary>Time after which a revocation is proposed again if it has not been applied.</summary>
+    /// <summary>Time in milliseconds after which a revocation is proposed again if it has not been applied.</summary>
     private const long RetryMs = 3000;
 
     private readonly NodeOptions _options;

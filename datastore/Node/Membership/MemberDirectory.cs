@@ -89,7 +89,7 @@ internal sealed class MemberDirectory
     {
         if (!Members.TryGetValue(id, out var member))
             return;
-        var changed = member.Clone(); // observers may hold the previous object
+        var changed = member.Clone(); // readers may still reference the previous instance
         change(changed);
         Members = Members.SetItem(id, changed);
     }

@@ -16,7 +16,7 @@ internal sealed class MembershipRules(NodeOptions options, MemberDirectory direc
     /// <summary>The percentage of the leader's log that a learner must have replicated before it can be promoted.</summary>
     private const ulong ReadyPercent = 90;
 
-    /// <summary>The result for one request. Exactly one property is not null.</summary>
+    /// <summary>The decision on a membership change request. Exactly one property is non-null.</summary>
     /// <param name="Change">The configuration change to propose.</param>
     /// <param name="Command">The command to propose if only a member's peer URLs change.</param>
     /// <param name="Error">The reason for a rejection.</param>
@@ -96,7 +96,7 @@ internal sealed class MembershipRules(NodeOptions options, MemberDirectory direc
         : IsUsed(request.PeerURLs, exceptBy: request.ID) ? NodeError.PeerUrlExists
         : new Decision(null, new Command { MemberUpdate = request }, null);
 
-    /// <summary>Returns an error unless enough of the given voters have started and are active to form a quorum.</summary>
+    /// <summary>Returns an error unless the started and active voters would form a quorum after the change.</summary>
     /// <param name="voters">The existing voters that remain after the change.</param>
     /// <param name="count">The number of voters after the change.</param>
     private NodeError? CheckQuorum(IReadOnlyCollection<MemberId> voters, int count, ConsensusStatus status) =>

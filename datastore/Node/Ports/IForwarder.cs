@@ -17,11 +17,11 @@ public interface IForwarder
     Task<LogIndex> ReadIndexAsync(MemberId leader, CancellationToken cancellation);
 }
 
-/// <summary>A request could not be forwarded.</summary>
+/// <summary>Thrown when forwarding a request to the leader fails.</summary>
 /// <param name="isDefiniteError">Whether the request has not taken effect and never will.</param>
 /// <param name="cause">The original error.</param>
 public sealed class ForwardingException(bool isDefiniteError, string message, Exception? cause = null) : Exception(message, cause)
 {
-    /// <summary>Whether the request has not taken effect and never will, so that it can be sent again.</summary>
+    /// <summary>Whether the request has not taken effect and never will, which makes it safe to retry.</summary>
     public bool IsDefiniteError => isDefiniteError;
 }

@@ -6,7 +6,7 @@ namespace Raft.Node.Ports;
 
 /// <summary>
 /// The ordered store that holds the replicated data. Writes are visible immediately, but durable only after <see cref="FlushAsync"/>. Until
-/// then, the log can restore them.
+/// then, crash recovery relies on replaying them from the log.
 /// </summary>
 public interface IStateStore : IOrderedStore
 {
@@ -14,7 +14,7 @@ public interface IStateStore : IOrderedStore
     Task FlushAsync();
 
     /// <summary>
-    /// Creates a consistent copy of the current content. The copy consists of hard links, so it takes little time and space. Disposing the
+    /// Creates a consistent copy of the store. The copy consists of hard links, so it takes little time and space. Disposing the
     /// copy deletes it.
     /// </summary>
     IStateSnapshot TakeSnapshot();

@@ -26,13 +26,15 @@ public interface IWriteAheadLog
 /// <param name="Sequence">The write's sequence number; see <see cref="Output.PersistSequence"/>.</param>
 /// <param name="HardState">The new hard state, or null if it has not changed.</param>
 /// <param name="Entries">
-/// Consecutive entries to append. If the log already has an entry at the first index, they replace it and all later ones.
+/// Consecutive entries to append. They replace any existing entries at or after the index of the first new entry.
 /// </param>
-/// <param name="Snapshot">If not null, remove all entries first. The log then starts after this entry.</param>
+/// <param name="Snapshot">
+/// The last entry of an installed snapshot, or null. If set, the log is first cleared and restarts after this entry.
+/// </param>
 public sealed record LogWrite(ulong Sequence, HardState? HardState, IReadOnlyList<LogEntry> Entries, EntryId? Snapshot);
 
-/// <summary>The content of a log when it is opened.</summary>
+/// <summary>The log contents recovered at startup.</summary>
 /// <param name="HardState">The last hard state, or the default value if there is none.</param>
-/// <param name="Base">The entry before the first one in the log.</param>
+/// <param name="Base">The entry that immediately precedes the first entry in the log.</param>
 /// <param name="Entries">All entries, in index order and without gaps.</param>
 public sealed record RecoveredLog(HardState HardState, EntryId Base, IReadOnlyList<LogEntry> Entries);

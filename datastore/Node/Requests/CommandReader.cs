@@ -28,7 +28,9 @@ internal static class CommandReader
     /// <exception cref="InvalidProtocolBufferException">The data is not a command.</exception>
     public static Command Read(ReadOnlyMemory<byte> data) => ReadWithPut(data) ?? Command.Parser.ParseFrom(data.Span);
 
-    /// <summary>Returns null if the command is not a put or has fields that this reader does not support.</summary>
+    /// <summary>
+    /// Decodes a put without copying. Returns null if the command is not a put or has fields that this reader does not support.
+    /// </summary>
     private static Command? ReadWithPut(ReadOnlyMemory<byte> data)
     {
         var command = new Command();

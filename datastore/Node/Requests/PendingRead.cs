@@ -4,12 +4,14 @@ using Raft.Consensus;
 
 namespace Raft.Node.Requests;
 
-/// <summary>A linearizable read. The response is the index that the read barrier has waited for.</summary>
+/// <summary>A linearizable read. Its result is the read index.</summary>
 internal sealed class PendingRead(
     Action<PendingRead> process, TaskCreationOptions completionOptions, PendingRequestLimiter limiter, long deadline)
     : PendingResponse<LogIndex>(completionOptions, limiter, bytes: 0, deadline)
 {
-    /// <summary>Whether the request came from a follower. If so, the follower waits for the index to be applied, not this member.</summary>
+    /// <summary>
+    /// Whether the request came from a follower. If so, this member returns the read index without waiting for it to be applied.
+    /// </summary>
     public bool IsFromPeer { get; init; }
 
     public override void Process() => process(this);

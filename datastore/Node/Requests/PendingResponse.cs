@@ -34,7 +34,7 @@ internal abstract class PendingResponse(PendingRequestLimiter limiter, int bytes
     public abstract void Expire(Term term);
 
     /// <summary>
-    /// Called on the caller's thread after the request has been admitted. Allocate memory here, so that rejected requests remain cheap.
+    /// Runs on the caller's thread after the request has been admitted. Allocate memory here, so that rejected requests remain cheap.
     /// </summary>
     public virtual void OnAdmitted()
     {

@@ -19,7 +19,7 @@ internal sealed class ProposalQueue
     /// <summary>The number of proposals that failed because their log entry was superseded by another entry or a snapshot.</summary>
     public long Failed { get; private set; }
 
-    /// <summary>Holds a proposal that cannot be appended now. No log contains it yet.</summary>
+    /// <summary>Holds a proposal that cannot be appended or forwarded yet, so that it can be retried later.</summary>
     /// <param name="reason">The error to report if the proposal expires in the meantime.</param>
     public void Hold(PendingProposal proposal, NodeError reason)
     {
@@ -27,7 +27,7 @@ internal sealed class ProposalQueue
         _held.Add(proposal);
     }
 
-    /// <summary>Returns and removes the held proposals.</summary>
+    /// <summary>Removes and returns the held proposals.</summary>
     public IReadOnlyList<PendingProposal> TakeHeld()
     {
         if (_held.Count == 0)
@@ -76,8 +76,7 @@ internal sealed class ProposalQueue
     }
 
     /// <summary>
-    /// Rejects the proposals whose entries were replaced by a snapshot. It is unknown whether the snapshot contains their
-    /// effect.
+    /// Rejects the proposals whose entries were replaced by a snapshot. It is unknown whether these proposals took effect.
     /// </summary>
     public void RemoveSuperseded(LogIndex upTo)
     {

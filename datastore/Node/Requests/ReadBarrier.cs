@@ -46,7 +46,7 @@ internal sealed class ReadBarrier
     /// <summary>The number of reads since startup.</summary>
     public long Count { get; private set; }
 
-    /// <summary>Requests a read index and waits until it is applied. Called on the caller's thread.</summary>
+    /// <summary>Requests a read index and waits until it is applied. Runs on the caller's thread.</summary>
     /// <param name="isFromPeer">
     /// Whether the request came from a follower. Such a request is rejected unless this member is the leader, and does not wait for the
     /// index to be applied here.

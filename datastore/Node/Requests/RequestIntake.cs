@@ -27,7 +27,7 @@ internal sealed class RequestIntake(NodeOptions options, Inbox inbox, TickClock 
     public bool IsClosed { get; private set; }
 
     /// <summary>
-    /// Passes a request to the event loop, or rejects it if too many requests are pending. Called on the caller's thread.
+    /// Passes a request to the event loop, or rejects it if too many requests are pending. Runs on the caller's thread.
     /// </summary>
     public T Submit<T>(T request)
         where T : PendingResponse
@@ -45,7 +45,9 @@ internal sealed class RequestIntake(NodeOptions options, Inbox inbox, TickClock 
         return request;
     }
 
-    /// <summary>Rejects a request that this member cannot serve. Otherwise starts its timeout and returns true.</summary>
+    /// <summary>
+    /// Starts a request's timeout and returns true. If this member cannot serve the request, rejects it and returns false.
+    /// </summary>
     /// <param name="command">The proposed command, if the request has one.</param>
     public bool TryAccept(PendingResponse request, Command? command = null)
     {
@@ -63,7 +65,7 @@ internal sealed class RequestIntake(NodeOptions options, Inbox inbox, TickClock 
     /// <returns>Whether any requests expired.</returns>
     public bool RejectExpired(Term term) => _deadlines.RejectExpired(clock.Now, term);
 
-    /// <summary>Rejects new requests. Pending requests continue.</summary>
+    /// <summary>Stops accepting new requests. Pending requests are not affected.</summary>
     public void Close() => IsClosed = true;
 
     public void RejectAll(NodeError error) => _deadlines.RejectAll(error);

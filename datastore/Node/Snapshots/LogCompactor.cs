@@ -17,7 +17,7 @@ internal sealed class LogCompactor(NodeOptions options, ConsensusModule consensu
     /// <summary>The number of log compactions since startup.</summary>
     public long Compactions { get; private set; }
 
-    /// <summary>Counts the entries that were applied before the last restart.</summary>
+    /// <summary>Counts the entries that were applied before the last restart towards the compaction thresholds.</summary>
     public void Recover(IReadOnlyList<LogEntry> applied) => _policy.AddApplied(applied);
 
     /// <summary>Counts applied entries, and compacts the log when a threshold is reached.</summary>

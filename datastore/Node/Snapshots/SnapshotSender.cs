@@ -7,7 +7,9 @@ using Raft.Node.Ports;
 
 namespace Raft.Node.Snapshots;
 
-/// <summary>Creates snapshots of the store, for followers that need compacted entries (Raft paper, §7) and for backups.</summary>
+/// <summary>
+/// Creates store snapshots for backups and for followers whose next log entry has already been compacted (Raft paper, §7).
+/// </summary>
 internal sealed class SnapshotSender(ConsensusModule consensus, NodePorts ports, Inbox inbox, ApplyQueue queue, Applier applier)
 {
     private readonly Dictionary<MemberId, LogIndex> _sentIndexes = [];
@@ -15,7 +17,7 @@ internal sealed class SnapshotSender(ConsensusModule consensus, NodePorts ports,
     /// <summary>The number of snapshots sent to other members since startup.</summary>
     public long Sent { get; private set; }
 
-    /// <summary>Returns a copy of the current state. The caller disposes it.</summary>
+    /// <summary>Returns a copy of the current state. The caller must dispose it.</summary>
     public Task<IStateSnapshot> CreateAsync() => inbox.CallAsync<IStateSnapshot>(call => Prepare(error =>
     {
         if (error is null)
@@ -24,7 +26,7 @@ internal sealed class SnapshotSender(ConsensusModule consensus, NodePorts ports,
             call.Fail(error);
     }));
 
-    /// <summary>Creates a snapshot for a snapshot request from the consensus core, and sends it along with the request.</summary>
+    /// <summary>Takes a snapshot and sends it to a follower, together with the consensus core's request message.</summary>
     public void Send(Message message) => Prepare(error =>
     {
         if (error is not null)

@@ -3,8 +3,8 @@
 namespace Raft.Storage.Disk;
 
 /// <summary>
-/// Replaces a small file atomically: after a crash, it has either the old or the new content. The new content is written to a temporary
-/// file, synced and renamed.
+/// Replaces a small file atomically: after a crash, it has either the old or the new contents. The data is written to a temporary file,
+/// which is then synced and renamed.
 /// </summary>
 internal static class AtomicFile
 {

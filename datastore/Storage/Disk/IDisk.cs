@@ -3,15 +3,15 @@
 namespace Raft.Storage.Disk;
 
 /// <summary>
-/// Abstracts the file operations in one directory that affect durability. Tests and the simulator implement it with disks that lose and
-/// tear writes. All methods report failures as an <see cref="IOException"/>.
+/// Abstracts the file operations in one directory that affect durability. Tests and the simulator implement it with fake disks that
+/// simulate lost and torn writes. All methods report failures as an <see cref="IOException"/>.
 /// </summary>
 public interface IDisk
 {
     /// <summary>Returns the names of the files in the directory, sorted.</summary>
     IReadOnlyList<string> List();
 
-    /// <summary>Returns the name of a file for error messages. On a real disk, this is its full path.</summary>
+    /// <summary>Returns the file name to show in error messages. On a real disk, this is the full path.</summary>
     string Describe(string name);
 
     /// <summary>Creates a zero-filled file of the given length and reserves its disk space. Replaces any existing file.</summary>

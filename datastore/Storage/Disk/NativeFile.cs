@@ -23,7 +23,7 @@ internal static partial class NativeFile
     private const int LockNonBlocking = 4;
 
     /// <summary>
-    /// Makes the content of a file durable (fdatasync). <see cref="FileStream.Flush(bool)"/> also syncs the modification time, which
+    /// Makes the contents of a file durable (fdatasync). <see cref="FileStream.Flush(bool)"/> also syncs the modification time, which
     /// doubles the latency of a write to preallocated space.
     /// </summary>
     public static void SyncData(SafeFileHandle file, string path)

@@ -4,7 +4,7 @@ using Microsoft.Win32.SafeHandles;
 
 namespace Raft.Storage.Disk;
 
-/// <summary>A directory in the file system.</summary>
+/// <summary>A disk implementation backed by a directory in the real file system.</summary>
 /// <param name="path">Path of the directory, which must exist.</param>
 public sealed class RealDisk(string path) : IDisk
 {

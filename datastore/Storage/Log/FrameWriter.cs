@@ -25,7 +25,7 @@ internal sealed class FrameWriter
     {
         if (_buffer.Length > ReusedBytesMax)
         {
-            _buffer = new byte[InitialBytes]; // do not retain the memory of a single large write
+            _buffer = new byte[InitialBytes]; // release the oversized buffer after a large write
         }
 
         _length = LogFormat.FrameHeaderBytes;
@@ -64,7 +64,7 @@ internal sealed class FrameWriter
 
     public void AddCompaction(EntryId last) => AddEntryId(RecordKind.Compaction, last);
 
-    /// <summary>Completes the frame and returns its content, which is valid until the next call to <see cref="Begin"/>.</summary>
+    /// <summary>Completes the frame and returns its bytes, which are valid until the next call to <see cref="Begin"/>.</summary>
     public ReadOnlySpan<byte> Complete(ulong number, uint previous, uint salt, out uint checksum)
     {
         var bodyBytes = (uint)(_length - LogFormat.FrameHeaderBytes);

@@ -10,7 +10,7 @@ namespace Raft.Storage.Log;
 /// <param name="File">The file of the last segment, or null for a new log.</param>
 /// <param name="Position">Position of the next frame in the last segment.</param>
 /// <param name="Salt">Salt of the next frame.</param>
-/// <param name="Chain">The last frame.</param>
+/// <param name="Chain">The number and checksum of the last frame.</param>
 /// <param name="Tail">The hard state and index range of the log.</param>
 internal sealed record LogEnd(List<LogSegment> Segments, SegmentFile? File, long Position, uint Salt, FrameChain Chain, LogTail Tail)
 {

@@ -2,10 +2,12 @@
 
 namespace Raft.Storage.Log;
 
-/// <summary>The log is damaged in a way that a crash cannot cause. No file was changed, so that the damage can be analyzed.</summary>
+/// <summary>
+/// Thrown when the log has damage that a crash cannot explain. The files are left unmodified, so that the damage can be analyzed.
+/// </summary>
 /// <param name="file">Path of the damaged file.</param>
 /// <param name="offset">Position of the damage in the file, in bytes.</param>
-/// <param name="finding">Description of the damage: one or more sentences.</param>
+/// <param name="finding">Description of the damage, in complete sentences.</param>
 public sealed class CorruptLogException(string file, long offset, string finding) : IOException(
     $"The write-ahead log is corrupt at byte {offset} of '{file}': {finding} Acknowledged entries may be lost, so this member must not "
     + "continue with this log. Nothing was changed. Copy the data directory for analysis, check the disk, remove the member from the "
@@ -18,13 +20,13 @@ public sealed class CorruptLogException(string file, long offset, string finding
     public long Offset { get; } = offset;
 }
 
-/// <summary>The log belongs to another cluster or member, or has a newer format than this version supports.</summary>
+/// <summary>Thrown when the log belongs to another cluster or member, or has a newer format than this version supports.</summary>
 /// <param name="message">A description of the mismatch.</param>
 public sealed class ForeignLogException(string message) : IOException(message);
 
 /// <summary>
-/// A write or sync failed. The log rejects all later writes until the process restarts, because the state of the disk is unknown: after a
-/// failed sync, Linux discards the unwritten pages, so a second sync can succeed even though data is missing.
+/// Thrown when a write or sync fails. The log rejects all later writes until the process restarts, because the state of the disk is
+/// unknown: after a failed sync, Linux discards the unwritten pages, so a second sync can succeed even though data is missing.
 /// </summary>
 /// <param name="cause">The underlying error.</param>
 public sealed class LogFailedException(Exception cause) : IOException(

@@ -63,7 +63,7 @@ internal readonly record struct FrameHeader(
         BinaryPrimitives.ReadUInt32LittleEndian(bytes[28..]));
 }
 
-/// <summary>The type of a record. The numbers are part of the format; never reuse one.</summary>
+/// <summary>The type of a record. The numeric values are part of the format; never reuse one.</summary>
 internal enum RecordKind : byte
 {
     SegmentHeader = 1,

@@ -128,7 +128,7 @@ internal sealed class LogReplay
         Base = last;
         while (_compacted < _entries.Count && _entries[_compacted].Id.Index <= last.Index)
         {
-            _entries[_compacted++] = null!; // releases the memory; moving all later entries each time would take quadratic time
+            _entries[_compacted++] = null!; // clear the slot; removing entries one by one would take quadratic time
         }
     }
 

@@ -15,7 +15,7 @@ internal sealed class LogSegment(ulong number)
     /// <summary>Whether the segment has frames after its header.</summary>
     public bool HasFrames { get; set; }
 
-    /// <summary>Records that the entry at this index and all later ones are replaced.</summary>
+    /// <summary>Records that the entry at this index and all later entries have been replaced.</summary>
     public static void Truncate(List<LogSegment> segments, LogIndex index)
     {
         foreach (var segment in segments)

@@ -9,7 +9,7 @@ internal readonly record struct FrameChain(ulong Number, uint Checksum);
 /// Reads the frames of one segment and verifies them. A crash can tear only the last frame of the last segment, because the next frame is
 /// written only after the previous one has been synced. Any other invalid frame indicates corruption.
 /// </summary>
-/// <param name="file">Path of the segment for error messages.</param>
+/// <param name="file">The segment path, used in error messages.</param>
 /// <param name="content">The complete segment.</param>
 /// <param name="isLast">Whether this is the last segment in the log.</param>
 internal ref struct SegmentReader(string file, ReadOnlySpan<byte> content, bool isLast)
@@ -19,7 +19,7 @@ internal ref struct SegmentReader(string file, ReadOnlySpan<byte> content, bool 
 
     private readonly ReadOnlySpan<byte> _content = content;
 
-    /// <summary>Path of the segment for error messages.</summary>
+    /// <summary>The segment path, used in error messages.</summary>
     public readonly string File => file;
 
     /// <summary>Offset of the next frame. After the last read, this is the end of the valid frames.</summary>
@@ -110,7 +110,9 @@ internal ref struct SegmentReader(string file, ReadOnlySpan<byte> content, bool 
         HasTornFrame = true;
     }
 
-    /// <summary>Whether changing one bit of an invalid header results in a complete frame. A crash cannot cause this.</summary>
+    /// <summary>
+    /// Whether flipping a single bit in an invalid header yields a complete frame, which indicates corruption rather than a torn write.
+    /// </summary>
     private readonly bool HasFlippedHeaderBit(ReadOnlySpan<byte> rest)
     {
         var header = new byte[LogFormat.FrameHeaderBytes];
@@ -141,7 +143,7 @@ internal ref struct SegmentReader(string file, ReadOnlySpan<byte> content, bool 
     /// </summary>
     private static bool IsComplete(ReadOnlySpan<byte> frame, int position)
     {
-        // An end mark with one flipped bit is not missing.
+        // Treat an end mark with a single flipped bit as present, so that the damage is not mistaken for a torn write.
         if (int.PopCount(frame[^1] ^ LogFormat.EndMark) > 1)
         {
             return false;

@@ -57,8 +57,8 @@ public sealed class SegmentedLog : IDisposable
     }
 
     /// <summary>Opens a log and removes the last frame if it was torn by a crash.</summary>
-    /// <exception cref="CorruptLogException">The log is damaged. Nothing was changed.</exception>
-    /// <exception cref="ForeignLogException">The log belongs to another member or has a newer format. Nothing was changed.</exception>
+    /// <exception cref="CorruptLogException">The log is damaged. No files were modified.</exception>
+    /// <exception cref="ForeignLogException">The log belongs to another member or has a newer format. No files were modified.</exception>
     public static (SegmentedLog Log, RecoveredLog Recovered) Open(IDisk disk, LogOptions options, LogIdentity identity)
     {
         var (end, recovered) = LogRecovery.Run(disk, options, identity);
@@ -67,7 +67,7 @@ public sealed class SegmentedLog : IDisposable
 
     /// <summary>Appends the writes in order, with one sync per frame.</summary>
     /// <returns>The number of frames written.</returns>
-    /// <exception cref="IOException">A write or sync failed. Any of the writes may be durable.</exception>
+    /// <exception cref="IOException">A write or sync failed. It is unknown which of the writes are durable.</exception>
     /// <exception cref="InvalidOperationException">An entry is not contiguous with the log.</exception>
     public int Append(IReadOnlyList<LogWrite> writes)
     {

@@ -61,8 +61,8 @@ public sealed class WriteAheadLog : IWriteAheadLog, IDisposable
     }
 
     /// <summary>Opens a log and starts the writer thread.</summary>
-    /// <exception cref="CorruptLogException">The log is damaged. Nothing was changed.</exception>
-    /// <exception cref="ForeignLogException">The log belongs to another member or has a newer format. Nothing was changed.</exception>
+    /// <exception cref="CorruptLogException">The log is damaged. No files were modified.</exception>
+    /// <exception cref="ForeignLogException">The log belongs to another member or has a newer format. No files were modified.</exception>
     public static (WriteAheadLog Log, RecoveredLog Recovered) Open(IDisk disk, LogOptions options, LogIdentity identity)
     {
         var (log, recovered) = SegmentedLog.Open(disk, options, identity);
@@ -118,9 +118,9 @@ public sealed class WriteAheadLog : IWriteAheadLog, IDisposable
     }
 
     /// <summary>
-    /// Lets the calling thread write the batch that it appends next. If this method returns true, subsequent calls to <see cref="Append"/>
-    /// do not wake the writer thread, and the caller must call <see cref="WritePending"/> afterwards. Returns false if the last write was
-    /// slow, because the caller should not wait for a slow disk.
+    /// Tries to let the calling thread write the next batch instead of the writer thread. If this method returns true, subsequent calls to
+    /// <see cref="Append"/> do not wake the writer thread, and the caller must call <see cref="WritePending"/> afterwards. Returns false if
+    /// the last write was slow, because the caller should not wait for a slow disk.
     /// </summary>
     public bool TryWriteInline()
     {

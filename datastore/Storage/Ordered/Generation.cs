@@ -44,7 +44,9 @@ internal sealed class Generation
         }
     }
 
-    /// <summary>Adds a reference. Returns false if the database is closed, because a newer generation has replaced it.</summary>
+    /// <summary>
+    /// Adds a reference. Returns false if the database has already been closed, for example after a newer generation replaced it.
+    /// </summary>
     public bool TryAcquire()
     {
         for (var references = Volatile.Read(ref _references); references > 0;)

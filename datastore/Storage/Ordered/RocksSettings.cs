@@ -23,7 +23,7 @@ internal sealed class RocksSettings : IDisposable
     // CPU time than with 8. Range reads are no slower, even though they merge all level-0 files.
     private const int Level0FilesMin = 16;
 
-    // Level-0 file counts at which RocksDB throttles writes and stops writes, respectively, until compaction catches up.
+    // Level-0 file counts at which RocksDB throttles and stops writes, respectively, until compaction catches up.
     private const int Level0SlowdownFiles = 40;
     private const int Level0StopFiles = 60;
 

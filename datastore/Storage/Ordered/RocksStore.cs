@@ -9,7 +9,7 @@ using Raft.Storage.Rocks;
 namespace Raft.Storage.Ordered;
 
 /// <summary>
-/// A member's RocksDB-backed store. Its directory contains one database and a file with the name of that database:
+/// A member's RocksDB-backed store. Its directory contains one database and a file that points to it:
 /// <code>
 /// CURRENT                      name of the current generation
 /// generation-0000000000000001  a RocksDB database
@@ -256,7 +256,7 @@ public sealed class RocksStore : IStateStore, ISnapshotReceiver
         StorageMetrics.StoreFlushSeconds.Record(Stopwatch.GetElapsedTime(started).TotalSeconds);
     }
 
-    /// <summary>Runs a long-running operation on a dedicated thread.</summary>
+    /// <summary>Executes a long-running operation on a dedicated thread.</summary>
     private Task RunInBackground(Action<Generation> operation)
     {
         var generation = Acquire();
@@ -289,7 +289,10 @@ public sealed class RocksStore : IStateStore, ISnapshotReceiver
         }
     }
 
-    /// <summary>Whether a directory entry is a generation with table files. A crash while the store is created leaves none.</summary>
+    /// <summary>
+    /// Whether a directory entry is a generation that contains SST files. A generation left by a crash during store creation has no such
+    /// files.
+    /// </summary>
     private static bool HasData(string path, string name) =>
         ParseGenerationNumber(name) is not null && Directory.EnumerateFiles(Path.Combine(path, name), "*.sst").Any();
 

@@ -10,7 +10,7 @@ public sealed record StoreOptions
 
     /// <summary>
     /// Size at which a write buffer is flushed to a file, in bytes. Up to three buffers exist: one receives writes, one is being flushed,
-    /// and one absorbs a burst of writes in the meantime. After a crash, the content of the buffers is replayed from the log.
+    /// and one absorbs a burst of writes in the meantime. After a crash, unflushed writes are replayed from the Raft log.
     /// </summary>
     public long WriteBufferBytes { get; init; } = 40L * 1024 * 1024;
 

@@ -7,8 +7,8 @@ using Reason = Raft.Protocol.V1.Rejection.Types.Reason;
 namespace Raft.Transport.Connections;
 
 /// <summary>
-/// Checks the first frame in each direction. Both members identify themselves and verify each other's identity, because an address can be
-/// reused by another member or cluster.
+/// Validates the handshake, which consists of the first frame in each direction. Both members identify themselves and verify each other's
+/// identity, because an address can be reused by another member or cluster.
 /// </summary>
 internal static class Handshake
 {

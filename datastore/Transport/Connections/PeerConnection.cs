@@ -13,8 +13,8 @@ namespace Raft.Transport.Connections;
 /// by a protobuf message of that length.
 /// </summary>
 /// <remarks>
-/// An idle side sends an empty frame every <see cref="PeerOptions.KeepAliveInterval"/>. A side that is waiting for a frame and receives no
-/// data for <see cref="PeerOptions.KeepAliveTimeout"/> closes the connection.
+/// While idle, each member sends an empty frame every <see cref="PeerOptions.KeepAliveInterval"/>. A member that is waiting for a frame and
+/// receives no data for <see cref="PeerOptions.KeepAliveTimeout"/> closes the connection.
 /// </remarks>
 internal sealed class PeerConnection : IDisposable
 {
@@ -67,7 +67,7 @@ internal sealed class PeerConnection : IDisposable
     }
 
     /// <summary>Reads the next non-empty frame. Returns null if the peer has closed the connection.</summary>
-    /// <param name="parser">Parses the content of the frame.</param>
+    /// <param name="parser">Parses the frame payload.</param>
     /// <param name="bytesMax">Maximum frame size in bytes. The limit in the options applies if it is lower.</param>
     /// <exception cref="InvalidDataException">The frame is too large or incomplete.</exception>
     /// <exception cref="InvalidProtocolBufferException">The frame does not contain the expected message.</exception>
@@ -135,7 +135,7 @@ internal sealed class PeerConnection : IDisposable
         }
     }
 
-    /// <summary>Sends a frame, or an empty one if the message is null. Thread-safe.</summary>
+    /// <summary>Sends a message in one frame, or an empty keepalive frame if the message is null. Thread-safe.</summary>
     /// <returns>The size of the message in bytes.</returns>
     /// <exception cref="IOException">The connection has failed.</exception>
     public async ValueTask<int> WriteAsync(IMessage? message, bool withPreface = false)
@@ -212,8 +212,8 @@ internal sealed class PeerConnection : IDisposable
                 throw new TimeoutException($"received nothing for {_options.KeepAliveTimeout.TotalSeconds} s");
             }
 
-            // Skip the keepalive if a write is already in progress. Do not await it: if the peer stops reading, the write may never
-            // complete.
+            // Skip the keepalive if a write is already in progress. Do not await the keepalive, because it may never complete if the peer
+            // stops reading.
             if (Stopwatch.GetElapsedTime(Volatile.Read(ref _lastSent)) >= _options.KeepAliveInterval / 2 && _writing.CurrentCount > 0)
             {
                 _ = SendEmptyFrameAsync();

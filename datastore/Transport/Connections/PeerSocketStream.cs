@@ -10,7 +10,7 @@ namespace Raft.Transport.Connections;
 /// </summary>
 internal sealed class PeerSocketStream(Socket socket) : NetworkStream(socket, ownsSocket: true)
 {
-    /// <summary>Maximum time for the peer to close its side of the connection after this side is closed.</summary>
+    /// <summary>How long to wait for the peer to close its side of the connection after this side is closed.</summary>
     private static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(1);
 
     private volatile int _readerThread;

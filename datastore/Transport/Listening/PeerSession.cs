@@ -140,7 +140,7 @@ internal sealed class PeerSession(
 
     private async Task RejectAsync(Reason reason, string message)
     {
-        // The ID of an unverified caller must not become a label, because each label value creates a permanent series.
+        // The ID of an unverified caller must not be used as a metric label, because each label value creates a permanent series.
         TransportMetrics.ReceiveFailures.With(_isVerified ? _from : MemberId.None).Add(1);
         if (_from == MemberId.None)
         {

@@ -55,7 +55,7 @@ internal sealed class MessageLink : IAsyncDisposable
     /// <summary>Whether the connection is established.</summary>
     public bool IsConnected => _isConnected;
 
-    /// <summary>Uses these URLs for the next connection.</summary>
+    /// <summary>Sets the peer URLs to use for subsequent connection attempts.</summary>
     public void ChangeUrls(IReadOnlyList<string> urls)
     {
         Volatile.Write(ref _urls, [.. urls]);
@@ -135,7 +135,7 @@ internal sealed class MessageLink : IAsyncDisposable
         }
     }
 
-    /// <summary>Connects and sends messages until the connection fails. Returns the error.</summary>
+    /// <summary>Connects and sends messages until the connection fails. Returns the error message.</summary>
     private async Task<string> ConnectAndSendAsync(string url)
     {
         try
@@ -218,7 +218,7 @@ internal sealed class MessageLink : IAsyncDisposable
 
     private void SetConnected(string url)
     {
-        Volatile.Write(ref _heartbeatTimestamp, 0); // the time without a connection is not part of a round trip
+        Volatile.Write(ref _heartbeatTimestamp, 0); // exclude the time spent disconnected from the round-trip time
         _isConnected = true;
         _lastError = null;
         _connections.Add(1);

@@ -10,7 +10,7 @@ namespace Raft.Transport.Messages;
 /// <summary>Converts between consensus messages and protobuf messages. Entry data is immutable, so it is shared without copying.</summary>
 internal static class MessageMapping
 {
-    /// <summary>Approximate size of an entry without its data.</summary>
+    /// <summary>Approximate size of an entry excluding its data, in bytes.</summary>
     private const int EntryOverheadBytes = 32;
 
     public static RaftMessage ToWire(Message message)
@@ -85,7 +85,7 @@ internal static class MessageMapping
         };
     }
 
-    /// <summary>Returns the approximate size of the message, in memory and as a protobuf message.</summary>
+    /// <summary>Returns the approximate message size in bytes. The estimate is used for both memory usage and encoded size.</summary>
     public static long EstimateBytes(Message message)
     {
         long bytes = 64;

@@ -75,7 +75,7 @@ internal sealed class RequestConnection
         FailPending(error);
     }
 
-    /// <summary>Connects to the first URL that works. If none does, throws the error of the last one.</summary>
+    /// <summary>Tries the URLs in order and returns the first successful connection. If all attempts fail, throws the last error.</summary>
     private async Task<PeerConnection> OpenAsync(MemberId peer, IReadOnlyList<string> urls, CancellationToken stop)
     {
         for (var i = 0; ; i++)

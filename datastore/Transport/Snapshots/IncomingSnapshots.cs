@@ -19,7 +19,8 @@ internal sealed class IncomingSnapshots(MemberId from, PeerOptions options, IPee
     private long _bytes;
 
     /// <summary>
-    /// Processes the next part. Returns true after the last part, when the snapshot is durable and the inbox has received it.
+    /// Processes the next part of a snapshot transfer. Returns true after the last part, when the snapshot is durable and the inbox has
+    /// received it.
     /// </summary>
     /// <exception cref="InvalidDataException">The part is invalid.</exception>
     /// <exception cref="PeerRejectedException">The snapshot could not be stored.</exception>

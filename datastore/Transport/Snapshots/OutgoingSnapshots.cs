@@ -86,7 +86,7 @@ internal sealed class OutgoingSnapshots(PeerOptions options, ILogger logger)
                         await SendAsync(new() { Chunk = CreateChunk(path, data) }).ConfigureAwait(false);
                         sent += data.Length;
                     }
-                    while (sent < length); // an empty file has one empty chunk
+                    while (sent < length); // an empty file is sent as one empty chunk
                     total += sent;
                 }
             }

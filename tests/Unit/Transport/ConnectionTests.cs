@@ -207,7 +207,7 @@ public sealed class ConnectionTests
         using var connection = new RawConnection(await listener.AcceptTcpClientAsync(Stop));
         var rejection = new Rejection { Reason = reason, Message = "this member must stop" };
         await connection.SendAsync(RawConnection.Frame(new PeerReply { ClusterId = cluster, MemberId = member, Rejection = rejection }));
-        await one.Log.UntilContainsAsync("No connection to peer 2222");
+        await one.Log.UntilContainsAsync("Connection to peer 2222");
         Assert.False(one.Inbox.ReportedRemoval.Task.IsCompleted);
         Assert.False(one.Inbox.ReportedDataLoss.Task.IsCompleted);
     }

@@ -70,7 +70,7 @@ public sealed class MessageLinkTests
         await one.UntilConnectedAsync(Two);
         await two.DisposeAsync();
         await Until.TrueAsync("the member is reported as unreachable", () => !one.Inbox.UnreachableMembers.IsEmpty);
-        await one.Log.UntilContainsAsync("No connection to peer 2222");
+        await one.Log.UntilContainsAsync("Connection to peer 2222");
 
         await using var again = await TestPeer.StartAsync(Options(Two), port);
         await one.UntilConnectedAsync(Two);
@@ -101,8 +101,8 @@ public sealed class MessageLinkTests
         var port = two.Port;
         await two.DisposeAsync();
         one.SetPeers((Two, [$"http://127.0.0.1:{port}"]));
-        await one.Log.UntilContainsAsync("for messages");
-        await one.Log.UntilContainsAsync("for appends");
+        await one.Log.UntilContainsAsync("(messages) failed");
+        await one.Log.UntilContainsAsync("(appends) failed");
 
         await using var again = await TestPeer.StartAsync(Options(Two), port);
         again.SetPeers(one);

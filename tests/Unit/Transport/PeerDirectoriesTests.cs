@@ -28,7 +28,7 @@ public sealed class PeerDirectoriesTests
         empty.Transport.Send([Heartbeat(1)]);
 
         Assert.Equal(Two, await empty.Inbox.ReportedDataLoss.Task.WaitAsync(TimeSpan.FromSeconds(30), TestContext.Current.CancellationToken));
-        await two.Log.UntilContainsAsync("No connection to peer 1111");
+        await two.Log.UntilContainsAsync("Connection to peer 1111");
         await two.Log.UntilContainsAsync("member 1111 has lost its data");
         Assert.False(two.Transport.IsConnected(One));
         Assert.Equal(0, two.Inbox.MessageCount);

@@ -33,7 +33,7 @@ public sealed class TlsTests
         await using var one = await TestPeer.StartAsync(Options(One) with { ClientTls = () => Tls(Issue(authority)) });
         await using var two = await TestPeer.StartAsync(Options(Two), useTls: ListenTls);
         one.SetPeers((Two, [$"https://localhost:{two.Port}"]));
-        await one.Log.UntilContainsAsync("No connection to peer 2222");
+        await one.Log.UntilContainsAsync("Connection to peer 2222");
         Assert.False(one.Transport.IsConnected(Two));
         authority = Authority;
         await one.UntilConnectedAsync(Two);
@@ -45,7 +45,7 @@ public sealed class TlsTests
         await using var one = await TestPeer.StartAsync(Options(One) with { ClientTls = () => Tls(Issue(Authority)) });
         await using var two = await TestPeer.StartAsync(Options(Two));
         one.SetPeers((Two, [$"https://localhost:{two.Port}"]));
-        await one.Log.UntilContainsAsync($"No connection to peer 2222 for messages: https://localhost:{two.Port}");
+        await one.Log.UntilContainsAsync($"Connection to peer 2222 (messages) failed; retrying: https://localhost:{two.Port}");
     }
 
     private static void ListenTls(ListenOptions options) => options.UseHttps(https =>
