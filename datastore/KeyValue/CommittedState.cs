@@ -7,7 +7,7 @@ using Raft.KeyValue.Reading;
 
 namespace Raft.KeyValue;
 
-/// <summary>An immutable state of the store, from which views read. A derived class can share it between several views.</summary>
+/// <summary>The immutable store state that backs a view. A derived class can share the state among several views.</summary>
 internal class CommittedState
 {
     private AuthState _auth;
@@ -28,7 +28,7 @@ internal class CommittedState
 
     public CommittedReader Reader { get; }
 
-    /// <summary>The users and roles of this state.</summary>
+    /// <summary>The users and roles in this state.</summary>
     /// <remarks>Concurrent readers may load the users and roles twice. The race is harmless because both results are equal.</remarks>
     public AuthState Auth => _auth.Version == State.Auth ? _auth : _auth = AuthState.Load(Reader, State.Auth);
 

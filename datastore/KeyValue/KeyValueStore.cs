@@ -89,7 +89,7 @@ public sealed class KeyValueStore
     /// <summary>Opens a view of the committed data.</summary>
     public StoreView OpenView() => new(new CommittedState(_ordered.OpenView(), _cache, Auth));
 
-    /// <summary>Reloads the state after a snapshot has replaced the content of the ordered store.</summary>
+    /// <summary>Reloads the state after a snapshot has replaced the contents of the ordered store.</summary>
     public void Reload()
     {
         State = StoreState.Read(_ordered);

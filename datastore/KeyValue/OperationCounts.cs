@@ -17,7 +17,7 @@ public record struct OperationCounts
     /// <summary>The number of transactions with more than one operation.</summary>
     public long Transactions { get; private set; }
 
-    /// <summary>Counts the operations that produced a response. A null response (a rejected request) is ignored.</summary>
+    /// <summary>Counts the operations in a response. Ignores a null response, which indicates a rejected request.</summary>
     public void Add(IMessage? response)
     {
         switch (response)

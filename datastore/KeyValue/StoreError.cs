@@ -32,7 +32,7 @@ public enum StoreErrorKind
     /// <summary>The current state does not permit the request.</summary>
     FailedPrecondition = 9,
 
-    /// <summary>The requested revision is compacted or in the future, or the sequence number has been acknowledged.</summary>
+    /// <summary>The requested revision is compacted or in the future, or the sequence number has already been acknowledged.</summary>
     OutOfRange = 11,
 
     /// <summary>The data differs between members.</summary>
@@ -113,7 +113,7 @@ public sealed record StoreError(StoreErrorKind Kind, string Message)
     public static readonly StoreError InvalidStamp = new(
         StoreErrorKind.InvalidArgument, OwnPrefix + "session and sequence must not be 0, and acknowledged must be less than sequence");
 
-    /// <summary>The sequence number belongs to a request of a different type.</summary>
+    /// <summary>The sequence number has already been used for a request of a different type.</summary>
     public static readonly StoreError SequenceReused =
         new(StoreErrorKind.InvalidArgument, OwnPrefix + "the sequence number has already been used for a different request");
 

@@ -43,10 +43,10 @@ public sealed class StoreTransaction
         _auth = new AuthTable(_overlay, auth);
     }
 
-    /// <summary>The revision after the commands applied so far.</summary>
+    /// <summary>The revision as of the last applied command.</summary>
     public long Revision => _state.Revision;
 
-    /// <summary>The compacted revision after the commands applied so far.</summary>
+    /// <summary>The compacted revision as of the last applied command.</summary>
     public long CompactedRevision => _state.CompactedRevision;
 
     /// <summary>The watch events produced by this transaction, in order.</summary>
@@ -101,7 +101,7 @@ public sealed class StoreTransaction
             Command.OperationOneofCase.KeepAliveSession => _sessions.KeepAlive(command.KeepAliveSession, user).ToCommandResult(),
             Command.OperationOneofCase.CloseSession => _sessions.Close(command.CloseSession, user).ToCommandResult(),
 
-            // Ignore the session stamp, because it is harmless for a retry to grant another token.
+            // Ignore the session stamp, because granting a second token on a retry is harmless.
             Command.OperationOneofCase.GrantToken => _auth.Apply(command),
             _ => command.Session is null ? Execute(command) : _sessions.ExecuteOnce(command, user, Execute),
         };

@@ -13,7 +13,7 @@ namespace Raft.KeyValue;
 
 /// <summary>
 /// A point-in-time view of the committed data. Multiple threads can read from the same view. Dispose of the view promptly, because the
-/// ordered store cannot reclaim the space of data that is visible to an open view.
+/// ordered store cannot reclaim disk space while an open view still references the data.
 /// </summary>
 public sealed class StoreView : IDisposable
 {
@@ -28,7 +28,7 @@ public sealed class StoreView : IDisposable
     /// <summary>The oldest revision that this view can read, or -1 before the first compaction.</summary>
     public long CompactedRevision => State.CompactedRevision;
 
-    /// <summary>The users and roles of this view.</summary>
+    /// <summary>The users and roles visible in this view.</summary>
     public AuthState Auth => _committed.Auth;
 
     public DowngradeInfo Downgrade => DowngradeRecord.Read(Reader);

@@ -2,7 +2,9 @@
 
 namespace Raft.Server;
 
-/// <summary>The member cannot start or cannot participate in its cluster. The message contains the reason and the remedy.</summary>
+/// <summary>
+/// Thrown when the member cannot start or cannot participate in its cluster. The message contains the reason and the remedy.
+/// </summary>
 internal sealed class CannotStartException(string message) : Exception(message)
 {
     /// <summary>Whether the member's data is known to be damaged, so that the member must be replaced.</summary>

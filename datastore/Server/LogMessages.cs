@@ -98,8 +98,8 @@ internal static partial class LogMessages
     public static partial void StoppingAsLeader(this ILogger logger, TimeSpan timeout);
 
     [LoggerMessage(40, LogLevel.Warning,
-        "Other users can access the data directory {Directory} (mode {Mode}), which contains keys, values and password hashes. Set its "
-        + "mode to 700.")]
+        "Data directory {Directory} is accessible to other users (mode {Mode}); set its mode to 700 to protect the stored keys, values "
+        + "and password hashes")]
     public static partial void DataDirectoryExposed(this ILogger logger, string directory, string mode);
 
     [LoggerMessage(

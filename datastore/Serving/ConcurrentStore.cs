@@ -66,7 +66,7 @@ public sealed class ConcurrentStore : IDisposable
     /// <inheritdoc cref="KeyValueStore.Begin"/>
     public StoreTransaction Begin() => _store.Begin();
 
-    /// <summary>Writes all of the transaction's changes atomically. Views that are opened afterwards contain them.</summary>
+    /// <summary>Writes all of the transaction's changes atomically. The changes are visible to all views opened afterwards.</summary>
     public void Commit(StoreTransaction transaction)
     {
         if (_store.Commit(transaction))
@@ -76,7 +76,7 @@ public sealed class ConcurrentStore : IDisposable
         Operations.Add(transaction.Operations);
     }
 
-    /// <summary>Opens a view of the committed data. All readers between two commits share a view of the ordered store.</summary>
+    /// <summary>Opens a view of the committed data. Readers share a single view of the ordered store until the next commit.</summary>
     public StoreView OpenView()
     {
         // Read the commit count before opening the view. If a commit happens concurrently, the view keeps the old count, so later readers
@@ -92,7 +92,7 @@ public sealed class ConcurrentStore : IDisposable
         return view;
     }
 
-    /// <summary>Reloads the state after a snapshot has replaced the content of the ordered store.</summary>
+    /// <summary>Reloads the state after a snapshot has replaced the contents of the ordered store.</summary>
     /// <remarks>
     /// Removes all tokens, because this member has not applied the commands that the snapshot includes. Some of those commands may have
     /// revoked tokens.

@@ -31,7 +31,7 @@ public sealed class TokenTable
     /// <summary>The number of tokens, including expired ones that have not been removed yet.</summary>
     public int Count => _tokens.Count;
 
-    /// <summary>Returns the hash that represents a token in a token grant.</summary>
+    /// <summary>Returns the hash that is replicated in place of the token itself.</summary>
     public static ByteString HashOf(string token)
     {
         Span<byte> hash = stackalloc byte[SHA256.HashSizeInBytes];

@@ -15,8 +15,8 @@ internal sealed class VersionCacheShard(int bytes)
     private const int BytesPerBucket = 128;
 
     /// <summary>
-    /// The maximum length of a chain; older entries are dropped. The average is below 2, but clients choose the keys and can make their
-    /// hashes collide. Without the limit, each write of such a key would search thousands of entries.
+    /// The maximum length of a chain; older entries are dropped. The average length is below 2, but clients choose the keys and can make
+    /// their hashes collide. Without the limit, each write of such a key would search thousands of entries.
     /// </summary>
     private const int ChainMax = 32;
 
@@ -35,7 +35,7 @@ internal sealed class VersionCacheShard(int bytes)
     private long[] _buckets = [];
     private long _end;
 
-    /// <summary>The revision of the last commit that changed a key of this shard.</summary>
+    /// <summary>The revision of the last commit that changed a key in this shard.</summary>
     private long _lastCommit;
 
     public byte[]? Get(int hash, ReadOnlySpan<byte> key, long revision)

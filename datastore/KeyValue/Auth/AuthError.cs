@@ -18,15 +18,15 @@ public static class AuthError
     public static readonly StoreError NoPasswordUser =
         new(StoreErrorKind.Unknown, "auth: authentication failed, password was given for no password user");
 
-    /// <summary>The token is unknown, expired or forged. Clients authenticate again.</summary>
+    /// <summary>The token is unknown, expired or forged. The client must authenticate again.</summary>
     public static readonly StoreError InvalidToken = new(StoreErrorKind.Unauthenticated, Prefix + "invalid auth token");
 
-    /// <summary>Users or roles have changed since the caller was authenticated. Clients authenticate again.</summary>
+    /// <summary>Users or roles have changed since the caller was authenticated. The client must authenticate again.</summary>
     public static readonly StoreError OldRevision = Invalid("revision of auth store is old");
 
     public static readonly StoreError PermissionDenied = new(StoreErrorKind.PermissionDenied, Prefix + "permission denied");
 
-    /// <summary>The request is anonymous although authentication is enabled, or the name of a new user is empty.</summary>
+    /// <summary>The request is anonymous while authentication is enabled, or the name of a new user is empty.</summary>
     public static readonly StoreError UserEmpty = Invalid("user name is empty");
 
     public static readonly StoreError UserNotFound = Precondition("user name not found");
@@ -42,7 +42,7 @@ public static class AuthError
 
     public static readonly StoreError RoleNotGranted = Precondition("role is not granted to the user");
 
-    /// <summary>The request contains no permission.</summary>
+    /// <summary>The request does not specify a permission.</summary>
     public static readonly StoreError PermissionNotGiven = Invalid("permission not given");
 
     /// <summary>The role has no permission for exactly this range.</summary>

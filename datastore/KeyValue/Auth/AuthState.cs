@@ -12,7 +12,7 @@ namespace Raft.KeyValue.Auth;
 /// <summary>The users, the roles and their permissions at one auth revision. Immutable, and held entirely in memory.</summary>
 public sealed class AuthState
 {
-    /// <summary>The name of the superuser, and of the role that permits everything.</summary>
+    /// <summary>The name of both the superuser and the role that grants full access.</summary>
     public const string Root = "root";
 
     /// <summary>Caches each user's combined permissions, which are computed on the user's first request.</summary>
@@ -46,7 +46,9 @@ public sealed class AuthState
     /// <summary>Returns a user, or null if it does not exist. Do not modify the record.</summary>
     public UserRecord? FindUser(string name) => UserRecords.GetValueOrDefault(name);
 
-    /// <summary>Returns the permissions of a role, or null if it does not exist. The root role has none, as in etcd 3.5.</summary>
+    /// <summary>
+    /// Returns a role's permissions, or null if the role does not exist. As in etcd 3.5, the root role has no explicit permissions.
+    /// </summary>
     public IReadOnlyList<Permission>? PermissionsOf(string role) => FindRole(role)?.Permissions;
 
     /// <summary>Checks whether the caller can read a range. Returns the error, or null.</summary>
@@ -159,7 +161,7 @@ public sealed class AuthState
         if (_access.TryGetValue(user, out var access))
             return access;
 
-        // Unknown names are not cached, because clients could exhaust memory with them.
+        // Do not cache unknown user names. Otherwise, clients could exhaust memory by sending arbitrary names.
         if (FindUser(user) is not { } record)
             return null;
         var permissions = record.Roles.SelectMany(role => FindRole(role)?.Permissions ?? []).ToList();

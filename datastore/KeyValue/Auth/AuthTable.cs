@@ -25,7 +25,7 @@ internal sealed class AuthTable(Overlay overlay, AuthState state)
 
     private List<TokenChange>? _tokenChanges;
 
-    /// <summary>The users and roles after the commands applied so far.</summary>
+    /// <summary>The users and roles as of the last applied command.</summary>
     public AuthState State { get; private set; } = state;
 
     /// <summary>The token changes made by the commands applied so far.</summary>

@@ -11,7 +11,7 @@ namespace Raft.KeyValue.Auth;
 /// </summary>
 internal sealed class PermittedRanges
 {
-    /// <summary>Ranges that neither overlap nor touch, sorted by their first key.</summary>
+    /// <summary>Non-overlapping, non-adjacent ranges, sorted by start key.</summary>
     private readonly List<PermittedRange> _ranges = [];
 
     /// <param name="permissions">The permissions from all of the user's roles.</param>

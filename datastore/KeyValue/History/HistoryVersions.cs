@@ -8,12 +8,12 @@ using Raft.KeyValue.Reading;
 namespace Raft.KeyValue.History;
 
 /// <summary>
-/// Finds the version that each put in the history created. A change contains only the version that it replaced, so the created version is
-/// in the next change to the same key, unless it is still the current version.
+/// Finds the version created by each put in the history. A change record contains only the version that it replaced. The version that a put
+/// created is therefore either the current version or stored in the next change to the same key.
 /// </summary>
 /// <remarks>
-/// The algorithm therefore processes the changes backwards and remembers the replaced version of each key. For the last put of each key, it
-/// reads a limited number of later changes. Only versions that it does not find in this way need a lookup, which can take up to twice
+/// The algorithm processes the changes backwards and remembers the replaced version of each key. For the last put of each key, it reads a
+/// limited number of later changes. Only versions that it does not find in this way need a lookup, which can take up to twice
 /// <see cref="StoredVersion.IndexInterval"/> steps.
 /// </remarks>
 internal sealed class HistoryVersions
@@ -27,7 +27,7 @@ internal sealed class HistoryVersions
     /// <summary>For each key, the version that its next change replaced.</summary>
     private readonly Dictionary<ByteString, ReadOnlyMemory<byte>> _replacedByNext = new(KeyComparer.Instance);
 
-    /// <summary>For each key, the index of its last put, as long as the version created by that put has not been found.</summary>
+    /// <summary>Maps a key to the index of its last put. The entry is removed once the version created by that put is found.</summary>
     private readonly Dictionary<ByteString, int> _missing = new(KeyComparer.Instance);
 
     /// <summary>Sets <see cref="HistoryChange.Version"/> on every put.</summary>

@@ -4,9 +4,7 @@ using System.Buffers.Binary;
 
 namespace Raft.KeyValue.Layout;
 
-/// <summary>
-/// Identifies a state of the users and roles, so that a view can check whether the users and roles in memory match its data.
-/// </summary>
+/// <summary>Identifies a version of the auth state, so that a view can check whether the cached users and roles match its data.</summary>
 /// <param name="IsEnabled">Whether authentication is enabled.</param>
 /// <param name="Revision">The auth revision. It starts at 1, as in etcd.</param>
 internal readonly record struct AuthVersion(bool IsEnabled, ulong Revision)

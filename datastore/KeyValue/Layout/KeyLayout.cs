@@ -92,7 +92,8 @@ internal static class KeyLayout
 
     /// <summary>
     /// Writes a history index key. Zero bytes in the user key are escaped (00 becomes 00 FF), and 00 00 terminates the key. The terminator
-    /// sorts before any continuation of the key, so the encoded keys sort by user key first and by position second.
+    /// sorts before the remaining bytes of any longer key with the same prefix, so the encoded keys sort by user key first and by position
+    /// second.
     /// </summary>
     public static void WriteIndex(Span<byte> target, ReadOnlySpan<byte> userKey, ChangePosition position)
     {

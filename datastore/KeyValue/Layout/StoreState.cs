@@ -5,7 +5,7 @@ using Raft.KeyValue.Ports;
 
 namespace Raft.KeyValue.Layout;
 
-/// <summary>The alarm types that are active on at least one member. They are checked on every write.</summary>
+/// <summary>The alarm types that are active for at least one member. They are checked on every write.</summary>
 [Flags]
 internal enum ActiveAlarms : byte
 {

@@ -66,7 +66,7 @@ internal readonly ref struct StoredPair
         BytesLength(key) + NumberLength(createRevision) + NumberLength(modRevision) + NumberLength(version) + BytesLength(value)
         + NumberLength(lease);
 
-    /// <summary>Writes the key-value pair to a span with a length of <see cref="EncodedLength"/>.</summary>
+    /// <summary>Writes the key-value pair to a span whose length must equal <see cref="EncodedLength"/>.</summary>
     public static void Encode(
         Span<byte> target, ReadOnlySpan<byte> key, long createRevision, long modRevision, long version, ReadOnlySpan<byte> value,
         long lease)

@@ -31,7 +31,7 @@ internal static class StoredVersion
 
     public static bool IsTombstone(ReadOnlySpan<byte> version) => (version[^1] & TombstoneFlag) != 0;
 
-    /// <summary>Whether the key exists. Returns false for tombstones and for an empty version.</summary>
+    /// <summary>Whether the version represents a live key, that is, it is neither empty nor a tombstone.</summary>
     public static bool Exists(ReadOnlySpan<byte> version) => !version.IsEmpty && !IsTombstone(version);
 
     public static int AgeOf(ReadOnlySpan<byte> version) => version[^1] & ~TombstoneFlag;

@@ -9,8 +9,8 @@ namespace Raft.KeyValue.Maintenance;
 
 /// <summary>
 /// Hashes all key-value pairs that are readable between the compacted revision and the requested revision. If a pair was replaced within
-/// that range, the replacing revision is hashed with it. The hash is the same on all members, regardless of later revisions and compaction
-/// progress.
+/// that range, the hash also covers the revision that replaced it. The hash is the same on all members, regardless of later revisions and
+/// compaction progress.
 /// </summary>
 /// <remarks>
 /// The hash is a sum so that it is independent of order. Members may read the same key-value pairs in a different order, because a pair can

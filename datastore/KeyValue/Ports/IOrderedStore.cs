@@ -8,7 +8,7 @@ namespace Raft.KeyValue.Ports;
 /// </summary>
 public interface IOrderedStore : IOrderedReader
 {
-    /// <summary>Opens a view of the current content. It can be used from any thread.</summary>
+    /// <summary>Opens a view of the current contents. It can be used from any thread.</summary>
     IOrderedReader OpenView();
 
     /// <summary>Writes a batch atomically. After a crash, the store contains all batches up to some point, and no later batches.</summary>
@@ -20,7 +20,7 @@ public interface IOrderedReader : IDisposable
     /// <summary>Returns a copy of the value, or null if the key does not exist.</summary>
     byte[]? Get(ReadOnlySpan<byte> key);
 
-    /// <summary>Opens a cursor over the current content. Position the cursor before reading from it.</summary>
+    /// <summary>Opens a cursor over the current contents. Position the cursor before reading from it.</summary>
     IOrderedCursor OpenCursor();
 }
 

@@ -19,6 +19,6 @@ internal interface IVersionCache
     /// <param name="revision">The revision after the batch.</param>
     void Update(OrderedBatch batch, long revision);
 
-    /// <summary>Clears the cache after the content of the ordered store has been replaced.</summary>
+    /// <summary>Clears the cache after the contents of the ordered store have been replaced.</summary>
     void Reset(long revision);
 }

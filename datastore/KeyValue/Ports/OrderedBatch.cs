@@ -4,7 +4,7 @@ using System.Runtime.InteropServices;
 
 namespace Raft.KeyValue.Ports;
 
-/// <summary>Writes that take effect atomically, in the given order.</summary>
+/// <summary>A batch of writes that are applied atomically and in order.</summary>
 public sealed class OrderedBatch
 {
     private readonly List<OrderedWrite> _writes = [];
@@ -38,7 +38,7 @@ public sealed class OrderedBatch
 
     internal void EnsureCapacity(int count) => _writes.EnsureCapacity(count);
 
-    /// <summary>Sorts the writes. Each key must occur only once.</summary>
+    /// <summary>Sorts the writes by key. Each key must occur only once.</summary>
     internal void SortByKey() =>
         CollectionsMarshal.AsSpan(_writes).Sort(static (left, right) => left.Key.Span.SequenceCompareTo(right.Key.Span));
 

@@ -4,7 +4,7 @@ using Raft.KeyValue.Layout;
 
 namespace Raft.KeyValue.Reading;
 
-/// <summary>Reads a range at the current revision: the current versions, without tombstones.</summary>
+/// <summary>Scans a range at the current revision, skipping tombstones.</summary>
 internal sealed class CurrentScan(IStateReader reader, KeyRange range) : IPairScan
 {
     private readonly VersionScan _versions = new(reader, range);

@@ -5,8 +5,8 @@ using Google.Protobuf;
 namespace Raft.KeyValue.Reading;
 
 /// <summary>
-/// Compares user keys by their bytes and supports lookups by span, without a copy. Its hash function is seeded, unlike that of
-/// <see cref="ByteString"/>, so clients cannot choose keys with colliding hashes.
+/// Compares user keys by their bytes and supports lookups by span, without a copy. Unlike <see cref="ByteString"/>, it uses a seeded hash
+/// function, so clients cannot choose keys with colliding hashes.
 /// </summary>
 internal sealed class KeyComparer : IEqualityComparer<ByteString>, IAlternateEqualityComparer<ReadOnlySpan<byte>, ByteString>
 {

@@ -15,12 +15,12 @@ namespace Raft.KeyValue.Reading;
 /// </summary>
 internal sealed class RangeQuery
 {
-    /// <summary>Number of visited keys between two progress reports.</summary>
+    /// <summary>The number of keys to visit between progress reports.</summary>
     public const int ReportInterval = 2_048;
 
     /// <summary>
-    /// The comparison cost between two progress reports during a sort. Each comparison costs 1, plus 1 for every
-    /// <see cref="BytesPerComparison"/> bytes of value data.
+    /// The amount of sorting work between progress reports. Each comparison costs 1, plus 1 for every <see cref="BytesPerComparison"/>
+    /// bytes of value data.
     /// </summary>
     private const long SortReportInterval = 65_536;
 

@@ -12,13 +12,13 @@ using static Raft.Protocol.Etcd.RequestOp;
 namespace Raft.KeyValue.Requests;
 
 /// <summary>
-/// Estimates the cost of applying a command, in keys: one for each operation, plus the keys that the operations of both branches read or
-/// delete, and the keys of a revoked lease. The estimation stops at the limit, which bounds its own cost. A transaction that accesses only
-/// a few single keys is always cheap and needs no lookups (see <see cref="RequestShape.TouchesFewKeys"/>).
+/// Estimates the cost of applying a command, measured in keys. Each operation counts as one key, as does each key that either branch reads
+/// or deletes and each key attached to a revoked lease. Counting stops at the limit, so the estimate itself has a bounded cost. A
+/// transaction that accesses only a few single keys is always cheap and needs no lookups (see <see cref="RequestShape.TouchesFewKeys"/>).
 /// </summary>
 internal ref struct CostEstimate
 {
-    /// <summary>A key-value pair counts as one key for each KiB of its size, because the command copies it.</summary>
+    /// <summary>The number of bytes that count as one key. Large key-value pairs cost more because the command has to copy them.</summary>
     private const int BytesPerKey = 1024;
 
     /// <summary>

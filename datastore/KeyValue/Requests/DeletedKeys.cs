@@ -11,7 +11,7 @@ internal sealed class DeletedKeys(IComparer<ByteString> order)
 {
     private readonly HashSet<ByteString> _keys = new(KeyComparer.Instance);
 
-    /// <summary>Ranges that neither overlap nor touch.</summary>
+    /// <summary>Non-overlapping, non-adjacent ranges, sorted by start key.</summary>
     private readonly SortedSet<Span> _ranges = new(Comparer<Span>.Create((left, right) => order.Compare(left.Start, right.Start)));
 
     /// <summary>The smallest start key of any open-ended range.</summary>
@@ -53,7 +53,7 @@ internal sealed class DeletedKeys(IComparer<ByteString> order)
     {
         if (order.Compare(start, end) >= 0)
             return;
-        // Merge all ranges that overlap or touch. Each range is removed at most once, so the amortized time remains logarithmic.
+        // Merge all overlapping or adjacent ranges. Each range is removed at most once, so the amortized time remains logarithmic.
         while (LastStartingAtOrBefore(end) is { } range && order.Compare(range.End, start) >= 0)
         {
             if (order.Compare(range.Start, start) < 0)

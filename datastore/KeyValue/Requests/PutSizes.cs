@@ -8,8 +8,8 @@ using static Raft.Protocol.Etcd.RequestOp;
 namespace Raft.KeyValue.Requests;
 
 /// <summary>
-/// The sizes of the key-value pairs that a transaction puts, in both branches and at all levels. A lookup takes logarithmic time. It
-/// ignores the order of the operations, so it also includes puts that follow the operation in question.
+/// The sizes of the key-value pairs that a transaction puts, in both branches and at all nesting levels. Lookups take logarithmic time.
+/// Execution order is ignored, so the estimate for an operation also includes puts that run after it.
 /// </summary>
 internal sealed class PutSizes
 {

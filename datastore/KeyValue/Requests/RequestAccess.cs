@@ -13,14 +13,15 @@ namespace Raft.KeyValue.Requests;
 
 /// <summary>
 /// Checks the permissions that a request requires. For a transaction, permissions are checked for all comparisons and for the operations of
-/// both branches at every level, before any of them is evaluated. Otherwise its result would reveal keys that the caller may not read.
+/// both branches at every level, before any of them is evaluated. Otherwise, the result could leak information about keys that the caller
+/// is not allowed to read.
 /// </summary>
 /// <param name="auth">The users and roles of the state to which the request is applied.</param>
 /// <param name="identity">The caller.</param>
 /// <param name="reader">Used to look up the keys attached to a lease.</param>
 internal readonly struct RequestAccess(AuthState auth, AuthIdentity? identity, IStateReader reader)
 {
-    /// <summary>Checks a command when a member applies it. Returns the error, or null.</summary>
+    /// <summary>Checks the caller's permissions when a command is applied. Returns the error, or null.</summary>
     public StoreError? Check(Command command) => command.OperationCase switch
     {
         Command.OperationOneofCase.Put => Check(command.Put),

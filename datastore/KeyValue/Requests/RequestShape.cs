@@ -6,7 +6,7 @@ using static Raft.Protocol.Etcd.RequestOp;
 
 namespace Raft.KeyValue.Requests;
 
-/// <summary>Properties of transactions that do not depend on the stored data.</summary>
+/// <summary>Classifies transactions by their structure, without reading the store.</summary>
 public static class RequestShape
 {
     private const int FewKeys = 8;
@@ -21,7 +21,7 @@ public static class RequestShape
     public static bool IsSerializable(TxnRequest request) =>
         All(request, static op => op.RequestCase is RequestOneofCase.RequestRange && op.RequestRange.Serializable);
 
-    /// <summary>Whether the transaction may put a key and therefore needs space.</summary>
+    /// <summary>Whether the transaction may put a key and therefore is subject to the storage quota.</summary>
     public static bool MayPut(TxnRequest request) =>
         !All(request, static op => op.RequestCase is not RequestOneofCase.RequestPut);
 

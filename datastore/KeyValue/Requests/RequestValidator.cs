@@ -14,7 +14,7 @@ namespace Raft.KeyValue.Requests;
 public static class RequestValidator
 {
     /// <summary>
-    /// The default for --max-txn-ops, as in etcd: the maximum number of comparisons in a transaction, and of operations in each branch.
+    /// The default for --max-txn-ops, as in etcd. The limit applies separately to a transaction's comparisons and to each of its branches.
     /// </summary>
     public const int DefaultMaxOperations = 128;
 
@@ -56,7 +56,7 @@ public static class RequestValidator
     /// <summary>Rejects an empty key.</summary>
     public static StoreError? Validate(DeleteRangeRequest request) => request.Key.IsEmpty ? StoreError.KeyNotProvided : null;
 
-    /// <summary>Rejects invalid operations at any level, and keys that would be written twice.</summary>
+    /// <summary>Rejects a transaction that has an invalid operation at any nesting level or would write a key twice.</summary>
     public static StoreError? Validate(TxnRequest request) =>
         new TransactionCheck(long.MaxValue).Run(request, int.MaxValue) ?? ValidateWrites(request);
 
@@ -65,13 +65,13 @@ public static class RequestValidator
     /// server can safely perform it before authenticating the caller.
     /// </summary>
     /// <param name="maxOperations">
-    /// The maximum number of comparisons, and of operations per branch. A nested transaction is limited to the part that its parent has not
-    /// used.
+    /// The maximum length of the comparison list and of each branch. For a nested transaction, the limit is reduced by the length of its
+    /// parent's longest list.
     /// </param>
     public static StoreError? ValidateOperations(TxnRequest request, int maxOperations = DefaultMaxOperations) =>
         new TransactionCheck((long)TotalOperationsFactor * maxOperations).Run(request, maxOperations);
 
-    /// <summary>Rejects keys that would be written twice.</summary>
+    /// <summary>Rejects a transaction that would write a key twice.</summary>
     public static StoreError? ValidateWrites(TxnRequest request) => WriteOverlap.Check(request);
 
     /// <param name="totalLeft">The remaining budget of comparisons and operations, shared by all nesting levels.</param>

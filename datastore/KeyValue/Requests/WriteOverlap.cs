@@ -84,6 +84,9 @@ internal sealed class WriteOverlap(IComparer<ByteString> order)
 
     private bool TryAdd(PutRequest put) => !_deletes.Contains(put.Key) && IsSafe(put) && _puts.TryAdd(put.Key, put);
 
-    /// <summary>Whether the value or lease that the put keeps still exists when the put is executed.</summary>
+    /// <summary>
+    /// Whether the put can be executed. A put with <c>ignore_value</c> or <c>ignore_lease</c> is unsafe if an open-ended range delete may
+    /// already have removed its key.
+    /// </summary>
     private bool IsSafe(PutRequest put) => !(put.IgnoreValue || put.IgnoreLease) || !_deletes.OpenRangeContains(put.Key);
 }

@@ -39,7 +39,7 @@ internal sealed class SessionTable(Overlay overlay, SessionState state, SessionL
     /// <summary>The timestamp that the proposer assigned to the current command.</summary>
     private long _commandUnixMs;
 
-    /// <summary>The state after the commands applied so far.</summary>
+    /// <summary>The state as of the last applied command.</summary>
     public SessionState State { get; private set; } = state;
 
     /// <summary>Advances the session clock to the timestamp of the next command, and deletes expired sessions.</summary>

@@ -34,7 +34,9 @@ internal static class StoredResponse
         return record.ToByteArray();
     }
 
-    /// <summary>Returns the stored response, or an error if the retry has a different type or the response was too large.</summary>
+    /// <summary>
+    /// Returns the stored response, or an error if the retry is a different type of request or the response was too large to store.
+    /// </summary>
     public static CommandResult Decode(ReadOnlySpan<byte> encoded, Command.OperationOneofCase operation)
     {
         var record = Parser.ParseFrom(encoded);

@@ -3,8 +3,8 @@
 namespace Raft.KeyValue.Writing;
 
 /// <summary>
-/// Allocates small buffers from larger arrays: a batch of a thousand puts creates tens of objects instead of thousands. Memory is never
-/// reused, so a buffer remains valid for as long as something references it.
+/// Allocates small buffers from larger arrays, so that a batch of a thousand puts creates tens of objects instead of thousands. Memory is
+/// never reused, so a buffer remains valid for as long as something references it.
 /// </summary>
 internal sealed class ByteArena
 {
@@ -13,7 +13,7 @@ internal sealed class ByteArena
 
     /// <summary>
     /// The transaction size, in bytes, above which chunks are allocated on the large object heap. The garbage collector would otherwise
-    /// copy the data of a large transaction repeatedly, which accounted for a fifth of the time needed to delete 300,000 keys.
+    /// copy the data of a large transaction repeatedly, which was measured at 20% of the time needed to delete 300,000 keys.
     /// </summary>
     private const int LargeTransaction = 4 * 1024 * 1024;
 

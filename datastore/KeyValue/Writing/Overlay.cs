@@ -27,10 +27,10 @@ internal sealed class Overlay : IStateReader
     private Dictionary<ReadOnlyMemory<byte>, int> _indices = new(BytesComparer.Instance);
     private CommittedReader _committed = null!;
 
-    /// <summary>Indices in <see cref="_writes"/>, sorted by key within each run.</summary>
+    /// <summary>Indices into <see cref="_writes"/>, sorted by key within each run.</summary>
     private readonly List<int[]> _runs = [];
 
-    /// <summary>The number of writes that are part of a run.</summary>
+    /// <summary>The number of writes that have already been sorted into runs.</summary>
     private int _sorted;
 
     public bool IsEmpty => _writes.Count == 0;
@@ -59,7 +59,7 @@ internal sealed class Overlay : IStateReader
     {
         if (_writes.Count > KeptWritesMax)
         {
-            // Release the memory of an unusually large transaction.
+            // Release the memory left over from an unusually large transaction.
             (_writes, _indices) = (new(), new(BytesComparer.Instance));
         }
 

@@ -11,7 +11,7 @@ namespace Raft.KeyValue.Writing;
 /// </summary>
 /// <param name="overlay">The overlay whose step counter is incremented.</param>
 /// <param name="writes">The writes of the transaction.</param>
-/// <param name="runs">Indices in <paramref name="writes"/>, sorted by key within each run. No key occurs twice.</param>
+/// <param name="runs">Indices into <paramref name="writes"/>, sorted by key within each run. No key occurs twice.</param>
 /// <param name="below">The committed state.</param>
 internal sealed class OverlayCursor(Overlay overlay, OrderedBatch writes, int[][] runs, IForwardCursor below) : IForwardCursor
 {

@@ -25,7 +25,7 @@ internal static class AdmissionErrors
         StatusCode.ResourceExhausted, "raftserver: too many logins are pending, most of them from this client; retry later");
 
     /// <summary>
-    /// The status for a write that was applied but whose response exceeds the budget. The code must not suggest that the write was
+    /// The status for a write that was applied but whose response exceeds the budget. The status code must not suggest that the write was
     /// rejected.
     /// </summary>
     public static Status NoMemoryForWriteResponse(long bytes) => new(

@@ -8,7 +8,10 @@ namespace Raft.Server.Admission;
 /// </summary>
 internal sealed class ExpensiveReadLimiter : IDisposable
 {
-    /// <summary>Allows several concurrent reads per core, so that a single long-running read does not block all other reads.</summary>
+    /// <summary>
+    /// The maximum number of concurrent expensive reads. Several are allowed per core, so that a single long-running read cannot block the
+    /// rest.
+    /// </summary>
     public static readonly int ReadsMax = 4 * Environment.ProcessorCount;
 
     private readonly SemaphoreSlim _slots = new(ReadsMax);

@@ -124,5 +124,5 @@ internal sealed class FairQueue(int concurrent, int queuedMax)
     }
 }
 
-/// <summary>The queue is full, and this client has the most queued operations.</summary>
+/// <summary>Thrown when the queue is full and the calling client has the most queued operations.</summary>
 internal sealed class QueueFullException() : Exception("too many operations are queued");

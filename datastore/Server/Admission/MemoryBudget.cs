@@ -16,20 +16,21 @@ internal sealed class MemoryBudget(long bytesMax)
     private TaskCompletionSource? _released;
     private long _reservedBytes;
 
-    /// <summary>The memory that all calls have reserved, in bytes.</summary>
+    /// <summary>The total memory reserved by all calls, in bytes.</summary>
     public long ReservedBytes => Interlocked.Read(ref _reservedBytes);
 
     /// <summary>Creates an empty reservation for a call.</summary>
     public Reservation CreateReservation(IPAddress? client) => new(this, client ?? IPAddress.None);
 
-    /// <param name="client">The client that sent the call.</param>
+    /// <param name="client">The client that made the call.</param>
     /// <param name="callBytes">The memory that the call has already reserved, in bytes.</param>
     /// <param name="bytes">The additional memory, in bytes.</param>
     internal bool TryReserve(IPAddress client, long callBytes, long bytes)
     {
         lock (_lock)
         {
-            // A call may exceed a limit if no other call counts towards that limit. Otherwise, an oversized call could never succeed.
+            // Let a call exceed a limit if it is the only call that counts towards that limit. Otherwise, an oversized call could never
+            // succeed.
             var clientBytes = _clientBytes.GetValueOrDefault(client);
             var fitsClient = clientBytes + bytes <= _clientBytesMax || clientBytes == callBytes;
             var fitsBudget = _reservedBytes + bytes <= bytesMax;

@@ -8,7 +8,7 @@ internal sealed class ReadProgress(ResponseBudget budget, HttpContext context)
     /// <summary>Estimated memory overhead per key-value pair, in bytes.</summary>
     public const int PartOverheadBytes = 128;
 
-    /// <summary>The limits up to which a read counts as cheap. Such a read takes one or two milliseconds.</summary>
+    /// <summary>The limits for a cheap read. A read within these limits takes up to about two milliseconds.</summary>
     private const int CheapPartsMax = 2_000;
     private const int CheapBytesMax = 4 * 1024 * 1024;
 
@@ -22,7 +22,7 @@ internal sealed class ReadProgress(ResponseBudget budget, HttpContext context)
     private long _bytes;
     private Reservation? _reservation;
 
-    /// <summary>The memory that the call had reserved before this read.</summary>
+    /// <summary>The memory that the call had already reserved before this read started, in bytes.</summary>
     private long _earlierBytes;
 
     /// <summary>Whether the read has exceeded the limits of a cheap read.</summary>
@@ -71,7 +71,7 @@ internal sealed class ReadProgress(ResponseBudget budget, HttpContext context)
     /// <summary>Releases the unused part of the reservation.</summary>
     public void Complete() => _reservation?.Release(ReservedBytes - (NeededBytes < ResponseBudget.LargeBytes ? 0 : NeededBytes));
 
-    /// <summary>Discards the parts that were read, and releases their memory.</summary>
+    /// <summary>Discards the partial response and releases its memory.</summary>
     public void Restart()
     {
         _bytes = 0;
@@ -79,7 +79,8 @@ internal sealed class ReadProgress(ResponseBudget budget, HttpContext context)
     }
 
     /// <summary>
-    /// Discards the progress and waits to reserve 1.5 times the memory that the read has needed so far. Returns false on timeout.
+    /// Discards the partial response, then waits until it can reserve 1.5 times the memory that the read has needed so far. Returns false
+    /// on timeout.
     /// </summary>
     public ValueTask<bool> RestartWithReservationAsync(TimeSpan timeout, TimeProvider time)
     {
@@ -100,8 +101,8 @@ internal sealed class ReadProgress(ResponseBudget budget, HttpContext context)
     }
 }
 
-/// <summary>A read response does not fit into the <see cref="ResponseBudget"/>.</summary>
+/// <summary>Thrown when a read response does not fit into the <see cref="ResponseBudget"/>.</summary>
 internal sealed class BudgetExceededException : Exception;
 
-/// <summary>A read has exceeded the limits of a cheap read.</summary>
+/// <summary>Thrown when a read turns out to be expensive and must be restarted in the background.</summary>
 internal sealed class ExpensiveReadException : Exception;

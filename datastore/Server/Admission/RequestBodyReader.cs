@@ -9,7 +9,7 @@ using Raft.Server.Rpc;
 namespace Raft.Server.Admission;
 
 /// <summary>
-/// Reads a request body as it arrives. Reserves memory for the bytes that have arrived, not for the announced length, and rejects the
+/// Reads a request body as it arrives. Reserves memory for the bytes that have arrived, not for the declared length, and rejects the
 /// request if the client stops sending. A stalled request would otherwise hold its reservation forever.
 /// </summary>
 /// <param name="reservation">The request's reservation. The caller disposes it after the response.</param>
@@ -103,7 +103,7 @@ internal sealed class RequestBodyReader(
         }
     }
 
-    /// <summary>Leaves the bytes of the last read in the pipe. The next reader receives them immediately.</summary>
+    /// <summary>Leaves the buffered bytes unconsumed, so that the next reader of the pipe receives them immediately.</summary>
     public void LeaveInPipe() => AdvanceTo(Buffer.Start, Buffer.GetPosition(Math.Min(_examinedBytes, Buffer.Length)));
 
     public void Cancel() => _ended.Cancel();

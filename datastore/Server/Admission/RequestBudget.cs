@@ -16,7 +16,7 @@ namespace Raft.Server.Admission;
 /// </summary>
 internal sealed class RequestBudget(ServerOptions options, TimeProvider time, IHostApplicationLifetime lifetime, GrpcMetrics metrics)
 {
-    /// <summary>The compression flag and the length that precede each gRPC message.</summary>
+    /// <summary>The size of the gRPC message prefix (compression flag and length), in bytes.</summary>
     private const int PrefixBytes = 5;
 
     private readonly MemoryBudget _budget = new(MemoryLimits.RequestBytes);
@@ -47,7 +47,7 @@ internal sealed class RequestBudget(ServerOptions options, TimeProvider time, IH
         var isSmall = false;
         if (body.TryRead(out var read))
         {
-            // The pattern matches an uncompressed message whose announced length fits into an int (its first byte is below 0x80).
+            // The pattern matches an uncompressed message whose declared length fits into an int (its first byte is below 0x80).
             isSmall = read.IsCompleted && read.Buffer.Length < RequestBodyReader.LargeBytes && read.Buffer.FirstSpan is [0, < 0x80, ..];
             if (isSmall)
             {
@@ -97,7 +97,7 @@ internal sealed class RequestBudget(ServerOptions options, TimeProvider time, IH
             if (body.IsCompleted
                 || (hasPrefix && (announcedBytes > options.ReceivedBytesMax || body.Buffer.Length > PrefixBytes + announcedBytes)))
             {
-                // A compressed request can expand up to the maximum size.
+                // For a compressed request, reserve the maximum message size, because the decompressed size is not known yet.
                 var isReserved = !IsCompressed(body.Buffer) || body.TryReserve(options.ReceivedBytesMax);
                 CountRequest(context, body.Buffer);
                 body.LeaveInPipe();

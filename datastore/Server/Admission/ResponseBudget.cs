@@ -16,7 +16,9 @@ internal sealed class ResponseBudget(TimeProvider time, long bytesMax)
     /// </summary>
     public const int LargeBytes = 16 * 1024;
 
-    /// <summary>Maximum time that a call waits for memory. Most responses are sent in less time.</summary>
+    /// <summary>
+    /// Maximum time that a call waits for memory. This is long enough for most in-flight responses to be sent and release their memory.
+    /// </summary>
     public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
 
     /// <summary>
@@ -35,7 +37,7 @@ internal sealed class ResponseBudget(TimeProvider time, long bytesMax)
     {
     }
 
-    /// <summary>The memory that all responses have reserved, in bytes.</summary>
+    /// <summary>The total memory reserved for all responses, in bytes.</summary>
     public long ReservedBytes => _budget.ReservedBytes;
 
     /// <summary>Whether a large response has been written but not sent yet.</summary>

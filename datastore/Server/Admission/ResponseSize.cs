@@ -6,7 +6,8 @@ using Raft.Protocol.Etcd;
 namespace Raft.Server.Admission;
 
 /// <summary>
-/// Estimates the size of a response. Responses that are usually small are not measured in full, because that would visit each field.
+/// Estimates the size of a response. Responses that are usually small are not measured in full, because computing the exact size requires
+/// visiting every field.
 /// </summary>
 internal static class ResponseSize
 {

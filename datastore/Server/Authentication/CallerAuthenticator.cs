@@ -69,8 +69,8 @@ internal sealed class CallerAuthenticator(ServerOptions options, TokenSigning to
             return await (tokens.Signed?.ReadAsync(token) ?? FindAsync(member, token)) ?? throw RpcErrors.Create(AuthError.InvalidToken);
         }
 
-        // Read the auth revision before the name. If users or roles change in between, the request is rejected because its revision is
-        // stale.
+        // Read the auth revision before resolving the user name. If users or roles change in between, the request is rejected because its
+        // revision is stale.
         var revision = member.Node.Store.Auth.Revision;
         return options.ClientTls.RequireClientCertificate && FindCommonName(context) is { Length: > 0 } name
             ? new AuthIdentity { User = name, AuthRevision = revision }

@@ -8,7 +8,7 @@ using Raft.Server.Admission;
 
 namespace Raft.Server.Authentication;
 
-/// <summary>Decides whether a login succeeds. A failed login takes the same time whether the user exists or not.</summary>
+/// <summary>Verifies login credentials. A failed login takes the same amount of time whether or not the user exists.</summary>
 internal static class PasswordCheck
 {
     /// <summary>Returns the reason for rejecting the login, or null if the password is correct.</summary>

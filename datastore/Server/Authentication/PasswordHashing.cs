@@ -20,14 +20,17 @@ internal sealed class PasswordHashing(int bcryptCost, Func<string, string, bool>
     /// </summary>
     private const int PasswordBytesMax = 72;
 
-    /// <summary>Maximum number of pending hashes. Clients would time out in a longer queue.</summary>
+    /// <summary>Maximum number of queued hash operations. With a longer queue, clients would time out before being served.</summary>
     private const int QueuedMax = 256;
 
     private const int Ipv6PrefixBytes = 8;
 
     private readonly FairQueue _queue = new(Math.Max(1, Environment.ProcessorCount / 2), QueuedMax);
 
-    /// <summary>A valid hash with the configured cost that does not match any known password. It is used for unknown users.</summary>
+    /// <summary>
+    /// A well-formed dummy hash with the configured cost. Passwords for unknown users are checked against this hash, so that timing does
+    /// not reveal which users exist.
+    /// </summary>
     private readonly string _unknownUsersHash = $"$2a${bcryptCost:00}${new string('.', 53)}";
 
     public PasswordHashing(ServerOptions options)

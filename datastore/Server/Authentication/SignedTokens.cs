@@ -146,5 +146,5 @@ internal sealed class SignedTokens
     }
 }
 
-/// <summary>The service for signed tokens, or null if the server uses simple tokens.</summary>
+/// <summary>Holds the JWT service, which is null if the server uses simple tokens.</summary>
 internal sealed record TokenSigning(SignedTokens? Signed);

@@ -17,13 +17,13 @@ internal interface ICompactionTarget
 
     (long Current, long Compacted) Revisions { get; }
 
-    /// <summary>Compacts the store on all members. Returns the reason for a failure, or null.</summary>
+    /// <summary>Compacts the store on all members. Returns the error message, or null on success.</summary>
     Task<string?> CompactAsync(long revision);
 }
 
 /// <summary>
-/// Compacts the store automatically (etcd: <c>--auto-compaction-mode</c>). All members record the revisions over time, but only the leader
-/// proposes a compaction, so the members' clocks do not need to be synchronized.
+/// Compacts the store automatically (etcd: <c>--auto-compaction-mode</c>). All members sample the current revision periodically, but only
+/// the leader proposes a compaction, so the members' clocks do not need to be synchronized.
 /// </summary>
 internal sealed class AutoCompaction(AutoCompactionPolicy policy, ICompactionTarget store, TimeProvider time, ILogger logger)
 {
@@ -72,7 +72,7 @@ internal sealed class AutoCompaction(AutoCompactionPolicy policy, ICompactionTar
     }
 }
 
-/// <summary>The store of a running node.</summary>
+/// <summary>Adapts a running node for automatic compaction.</summary>
 internal sealed class NodeCompactionTarget(Node.Node node) : ICompactionTarget
 {
     public bool IsLeader => node.Status.IsLeader;

@@ -53,7 +53,7 @@ internal sealed class PeriodicCompaction(TimeSpan period) : AutoCompactionPolicy
     {
         _revisions.Enqueue((now, revision));
 
-        // Of the revisions that are older than the period, only the newest one is needed.
+        // Keep only the newest sample that is older than the retention period.
         while (_revisions.Count > 1 && _revisions.ElementAt(1).Time <= now - _period)
         {
             _revisions.Dequeue();

@@ -10,7 +10,7 @@ internal sealed class BackgroundTaskRunner(TimeProvider time, ILogger logger) : 
     private readonly CancellationTokenSource _stop = new();
     private readonly List<Task> _tasks = [];
 
-    /// <summary>Starts a task that runs until canceled. A failure is logged and ends the task.</summary>
+    /// <summary>Starts a task that runs until canceled. If the task fails, the error is logged and the task is not restarted.</summary>
     public void Start(string name, Func<CancellationToken, Task> run) => _tasks.Add(Task.Run(async () =>
     {
         try

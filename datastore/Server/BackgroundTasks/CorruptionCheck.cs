@@ -59,7 +59,7 @@ internal sealed class CorruptionCheck(Node.Node node, StateHashing hashing, Peer
                 + "it again; it then copies the data from the leader. Otherwise, first determine which member is correct (etcdctl endpoint "
                 + "hashkv --cluster). --initial-corrupt-check=false starts the member without this check.")
             {
-                // Without a majority against it, this member may be the one with the correct data.
+                // Report the data as damaged only if a majority agrees on a different hash. Otherwise, this member's data may be correct.
                 IsDataDamaged = CorruptionVerdict.FindCorruptMembers(self, comparisons).Contains(self),
             };
         }
@@ -184,7 +184,7 @@ internal sealed class CorruptionCheck(Node.Node node, StateHashing hashing, Peer
     }
 
     /// <summary>
-    /// Computes this member's hash for the range of each response. Usually all ranges are equal, so only one hash is computed.
+    /// Computes this member's hash for the revision range in each response. Usually all ranges are equal, so only one hash is computed.
     /// </summary>
     private async Task<IReadOnlyList<HashComparison>> CompareAsync(
         StoreView view, IReadOnlyList<StateHashResponse> responses, bool isThrottled, CancellationToken cancellation)

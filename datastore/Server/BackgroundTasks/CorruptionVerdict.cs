@@ -58,7 +58,9 @@ internal static class CorruptionVerdict
             : [.. comparisons.Select(comparison => comparison.Member).Append(self).Except(majority).Order()];
     }
 
-    /// <summary>Whether a member reports impossible revisions, which prove corruption without comparing hashes.</summary>
+    /// <summary>
+    /// Whether a peer reports revisions that no healthy member could have. Such revisions prove corruption without a hash comparison.
+    /// </summary>
     /// <param name="before">The revisions of this member before it sent the request.</param>
     /// <param name="after">
     /// The revisions of this member after it had applied everything that was committed when the response arrived.

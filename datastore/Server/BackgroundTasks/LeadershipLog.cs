@@ -4,7 +4,7 @@ using Raft.Consensus;
 
 namespace Raft.Server.BackgroundTasks;
 
-/// <summary>Logs each new leader, and a warning when the cluster has lost its leader.</summary>
+/// <summary>Logs leader changes and warns when this member loses its leader.</summary>
 internal sealed class LeadershipLog(ILogger logger)
 {
     private MemberId _leader = MemberId.None;

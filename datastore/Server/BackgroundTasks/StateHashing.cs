@@ -17,7 +17,7 @@ internal sealed class StateHashing(Node.Node node) : IDisposable
 
     private readonly SemaphoreSlim _running = new(1, 1);
 
-    /// <summary>Returns the range that a view can hash.</summary>
+    /// <summary>Returns the revision range that can be hashed using the given view.</summary>
     public static HashRange GetRange(StoreView view) => new(view.Revision, view.CompactedRevision);
 
     /// <summary>Responds to a peer with the hash for the range that both members can read.</summary>

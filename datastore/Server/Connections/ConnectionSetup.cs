@@ -28,7 +28,7 @@ internal static class ConnectionSetup
         kestrel.Limits.Http2.MaxRequestHeaderFieldSize = 2 * MetadataBytesMax;
     }
 
-    /// <summary>Sets limits for long-lived streams and large messages.</summary>
+    /// <summary>Tunes Kestrel's limits for long-lived streams and large messages.</summary>
     public static void UseStreamLimits(this KestrelServerLimits limits)
     {
         limits.MinRequestBodyDataRate = null;
@@ -71,7 +71,7 @@ internal static class ConnectionSetup
         }
         catch (Exception error) when (error is IOException or InvalidOperationException)
         {
-            // The connection is broken, or a response is still being written to it.
+            // Skip close_notify if the connection is broken or a response is still being written.
         }
     }
 }

@@ -30,7 +30,9 @@ internal sealed class GracefulConnection : ConnectionContext, IDuplexPipe
     /// <summary>Maximum size of the output buffer, in bytes. This is Kestrel's default.</summary>
     private const int OutputBytesMax = 64 * 1024;
 
-    /// <summary>Maximum time for each step of closing a connection. grpc-go gives the client the same time to close its side.</summary>
+    /// <summary>
+    /// Timeout for each step of closing a connection. grpc-go uses the same timeout when waiting for the client to close its side.
+    /// </summary>
     private static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(1);
 
     /// <summary>
@@ -169,8 +171,8 @@ internal sealed class GracefulConnection : ConnectionContext, IDuplexPipe
     }
 
     /// <summary>
-    /// Sends the output until Kestrel has completed it, and closes this side of the connection. Runs in the background, so that one
-    /// system call sends the responses of several requests.
+    /// Copies Kestrel's output to the socket until the pipe completes, then shuts down the sending side. Runs in the background, so that
+    /// several responses can be sent in one system call.
     /// </summary>
     private async Task SendAsync()
     {

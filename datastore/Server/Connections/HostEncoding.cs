@@ -6,8 +6,8 @@ using System.Text;
 namespace Raft.Server.Connections;
 
 /// <summary>
-/// Decodes the host header of a request (<c>:authority</c> or <c>Host</c>). A value that is not a host name becomes empty, as if the client
-/// had not sent it.
+/// Decodes the host header of a request (<c>:authority</c> or <c>Host</c>). An invalid host is decoded as an empty string, as if the client
+/// had omitted the header.
 /// </summary>
 /// <remarks>
 /// Kestrel rejects requests for invalid hosts before any middleware runs, and this check cannot be disabled. This server does not use the
@@ -49,7 +49,7 @@ internal sealed class HostEncoding : Encoding
 
     public override int GetMaxByteCount(int charCount) => charCount;
 
-    /// <summary>Whether the value is a name or an address, with or without a port. Kestrel accepts all of these.</summary>
+    /// <summary>Whether the value is a host name or IP address with an optional port, and is therefore accepted by Kestrel.</summary>
     private static bool IsHost(ReadOnlySpan<byte> value)
     {
         if (value.Length > LengthMax)

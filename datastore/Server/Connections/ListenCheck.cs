@@ -9,7 +9,7 @@ namespace Raft.Server.Connections;
 
 /// <summary>
 /// Checks that the process can listen on its URLs before it changes anything on disk. Kestrel binds the URLs only later, and its errors do
-/// not name the setting.
+/// not identify the flag that caused the failure.
 /// </summary>
 internal static class ListenCheck
 {

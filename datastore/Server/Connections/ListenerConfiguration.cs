@@ -22,8 +22,8 @@ internal static class ListenerConfiguration
         // its streams. WatchLimits bounds the unsent events, and pings detect dead clients.
         kestrel.Limits.MinResponseDataRate = null;
 
-        // This also bounds the number of small responses that a client has not read. CallLimiter no longer counts those calls, because they
-        // have completed.
+        // The stream limit also bounds the number of small, unread responses per connection. CallLimiter no longer counts those calls,
+        // because they have completed.
         kestrel.Limits.Http2.MaxStreamsPerConnection = Math.Min(options.MaxConcurrentStreams, MemoryLimits.OpenCalls);
         foreach (var url in options.ListenClientUrls)
         {

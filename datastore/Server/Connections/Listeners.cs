@@ -13,7 +13,7 @@ internal enum Listeners
     /// <summary>--listen-client-urls: etcd's API, its JSON gateway, health checks and metrics.</summary>
     Client = 1,
 
-    /// <summary>--listen-peer-urls: the other members, and the operator that initializes members.</summary>
+    /// <summary>--listen-peer-urls: peer traffic and the operator's bootstrap requests.</summary>
     Peer = 2,
 
     /// <summary>--listen-metrics-urls: health checks and metrics.</summary>
@@ -27,9 +27,9 @@ internal sealed record ListenerFeature(Listeners Listener);
 internal sealed record ListenerMetadata(Listeners Listeners);
 
 /// <summary>
-/// Serves each endpoint only on the listeners that its metadata names; an endpoint without this metadata is not served at all. The decision
-/// uses the selected endpoint and the connection. Paths, ports and host names are unsuitable: routing ignores the case of a path, two
-/// listeners can share a port number on different addresses, and the client chooses the host name.
+/// Serves each endpoint only on the listeners listed in its metadata; an endpoint without this metadata is not served at all. The check
+/// compares the matched endpoint with the listener that accepted the connection. Paths, ports and host names are unsuitable: routing
+/// ignores the case of a path, two listeners can share a port number on different addresses, and the client chooses the host name.
 /// </summary>
 internal static class ListenerRouting
 {

@@ -106,7 +106,7 @@ internal sealed class ElectionService(CoordinationCalls calls) : Protocol.Etcd.E
     }
 
     /// <summary>
-    /// Streams the values that a leader proclaims until the leader's key is deleted or the watch falls behind a compaction.
+    /// Streams the values that a leader proclaims until the leader's key is deleted or the next revision to watch has been compacted.
     /// </summary>
     private static async Task FollowAsync(
         CoordinationCall call, ByteString key, long fromRevision, IServerStreamWriter<LeaderResponse> responses)

@@ -8,7 +8,7 @@ namespace Raft.Server.Coordination;
 
 /// <summary>The position of a lease in a <see cref="WaiterQueue"/>.</summary>
 /// <param name="Key">The key that represents the position.</param>
-/// <param name="Lease">The lease of the key.</param>
+/// <param name="Lease">The lease that the key is attached to.</param>
 /// <param name="CreateRevision">
 /// The revision at which the key was created. The position is lost if the key has been deleted since then.
 /// </param>
@@ -110,7 +110,7 @@ internal sealed class WaiterQueue(CoordinationCall call, ByteString name)
         Success = { new RequestOp { RequestDeleteRange = new DeleteRangeRequest { Key = key } } },
     });
 
-    /// <summary>Reads, at one revision, whether the position still exists and which key precedes it.</summary>
+    /// <summary>Atomically checks whether the waiter's key still exists and finds its predecessor.</summary>
     private async Task<(ResponseHeader Header, bool Exists, ByteString? PreviousKey)> ReadAsync(WaiterPosition position)
     {
         var previous = new RangeRequest

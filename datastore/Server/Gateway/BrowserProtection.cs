@@ -9,16 +9,16 @@ using Raft.Server.Options;
 namespace Raft.Server.Gateway;
 
 /// <summary>
-/// Prevents web pages from accessing the JSON gateway through the browser of a user who can reach the member. Rejecting preflight requests
-/// is not enough, because browsers send simple requests, such as forms and <c>text/plain</c>, without a preflight. However, browsers add an
-/// Origin header to every POST request. This server hosts no pages, so it rejects every origin that --cors does not allow. That includes
-/// same-origin requests, because DNS rebinding can point an attacker's host name at this server.
+/// Protects the JSON gateway against cross-site request forgery (CSRF) and DNS rebinding. Rejecting CORS preflight requests is not enough,
+/// because browsers send simple requests, such as forms and <c>text/plain</c>, without a preflight. However, browsers add an Origin header
+/// to every POST request. This server hosts no pages, so it rejects every origin that --cors does not allow. That includes same-origin
+/// requests, because DNS rebinding can point an attacker's host name at this server.
 /// </summary>
 internal static class BrowserProtection
 {
     /// <summary>
-    /// Applies --cors and --host-whitelist to the endpoints. gRPC needs neither: no page can send the gRPC content type without a preflight
-    /// request.
+    /// Applies --cors and --host-whitelist to the endpoints. gRPC endpoints need neither, because browsers cannot send the gRPC content
+    /// type cross-origin without a CORS preflight request.
     /// </summary>
     public static RouteGroupBuilder ProtectFromBrowsers(this RouteGroupBuilder endpoints, ServerOptions options) => endpoints
         .RequireCors(policy =>
@@ -38,8 +38,8 @@ internal static class BrowserProtection
         var metadata = context.GetEndpoint()!.Metadata;
         var host = context.Request.Host.Host;
 
-        // As in etcd, skip the host check for TLS. DNS rebinding fails there, because the server's certificate does not match the
-        // attacker's host name.
+        // As in etcd, skip the Host header check for HTTPS. DNS rebinding does not work over TLS, because the server's certificate does not
+        // match the attacker's host name.
         if (!context.Request.IsHttps && !metadata.GetRequiredMetadata<AllowedHosts>().Permit(host)
             && context.Features.Get<ListenerFeature>()?.Listener == Listeners.Client)
         {

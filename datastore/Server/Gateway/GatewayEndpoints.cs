@@ -14,7 +14,7 @@ namespace Raft.Server.Gateway;
 
 /// <summary>
 /// etcd's JSON gateway: serves each API method as a POST request with JSON, for clients without gRPC. Each request becomes an in-process
-/// gRPC call (see <see cref="LocalCall"/>). A stream responds with one line per message.
+/// gRPC call (see <see cref="LocalCall"/>). Streaming responses are sent as newline-delimited JSON.
 /// </summary>
 internal static class GatewayEndpoints
 {
@@ -23,7 +23,7 @@ internal static class GatewayEndpoints
     /// </summary>
     private const int JsonOverhead = 2;
 
-    /// <summary>Time for a client to read the response before its connection is closed.</summary>
+    /// <summary>How long a client has to read the response before the server closes the connection.</summary>
     private static readonly TimeSpan CloseDelay = TimeSpan.FromSeconds(1);
 
     public static void MapGateway(this IEndpointRouteBuilder endpoints)

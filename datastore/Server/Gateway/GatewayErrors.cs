@@ -4,10 +4,10 @@ using System.Text.Json.Serialization;
 
 namespace Raft.Server.Gateway;
 
-/// <summary>The response to a rejected call. It contains the message twice, as in grpc-gateway v1.</summary>
+/// <summary>The JSON error response. As in grpc-gateway v1, the <c>error</c> and <c>message</c> fields contain the same text.</summary>
 internal sealed record GatewayError(string Error, string Message, int Code);
 
-/// <summary>The last line of a stream that failed.</summary>
+/// <summary>The final JSON message sent on a failed stream.</summary>
 internal sealed record StreamError(StreamErrorDetails Error);
 
 /// <summary>The reason why a stream failed.</summary>

@@ -79,7 +79,7 @@ internal static class GatewayRoutes
     /// <summary>Whether the method can change the store.</summary>
     public static bool MayWrite(MethodDescriptor method) => !Reads.Contains(method.Name);
 
-    /// <summary>All paths with their methods.</summary>
+    /// <summary>All gateway paths and the gRPC methods that they map to.</summary>
     public static IEnumerable<(string Path, MethodDescriptor Method)> All => Paths.Select(static route =>
     {
         var (service, method) = (route.Method.Split('/')[0], route.Method.Split('/')[1]);

@@ -6,7 +6,7 @@ namespace Raft.Server.Gateway;
 
 /// <summary>
 /// Finds the end of a JSON object in a body that arrives in chunks. It reads each byte once; a parser that restarted for every chunk would
-/// need quadratic time. It does not validate the content of the object.
+/// need quadratic time. It does not validate the contents of the object.
 /// </summary>
 internal sealed class JsonValueEnd
 {
@@ -20,7 +20,7 @@ internal sealed class JsonValueEnd
     /// <summary>Whether the start of an object was found.</summary>
     public bool HasBegun => _depth > 0;
 
-    /// <summary>Continues the search at the position where it stopped.</summary>
+    /// <summary>Resumes scanning where the previous call stopped.</summary>
     /// <param name="rest">The part of the body that has not been consumed yet.</param>
     /// <param name="length">The length of the value in bytes, including the whitespace before it.</param>
     /// <returns>Whether the complete value has arrived.</returns>

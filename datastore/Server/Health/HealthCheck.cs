@@ -4,7 +4,7 @@ namespace Raft.Server.Health;
 
 /// <summary>A named health check. Checks that also exist in etcd have the same names.</summary>
 /// <param name="Name">The name of the check in paths, parameters and responses.</param>
-/// <param name="FindProblemAsync">Returns the reason for a failure, or null.</param>
+/// <param name="FindProblemAsync">Returns the failure reason, or null if the check passes.</param>
 internal sealed record HealthCheck(string Name, Func<CancellationToken, ValueTask<string?>> FindProblemAsync)
 {
     /// <summary>Runs the checks, and returns the response in etcd's format.</summary>

@@ -9,7 +9,7 @@ using Raft.Server.Rpc;
 
 namespace Raft.Server.Health;
 
-/// <summary>Serves <c>/health</c>, <c>/livez</c>, <c>/readyz</c> and <c>/version</c> with etcd's responses.</summary>
+/// <summary>Serves <c>/health</c>, <c>/livez</c>, <c>/readyz</c> and <c>/version</c> in etcd's response formats.</summary>
 internal static class HealthEndpoints
 {
     public static void MapHealth(this IEndpointRouteBuilder endpoints)
@@ -27,7 +27,7 @@ internal static class HealthEndpoints
         endpoints.MapChecks("/livez", checks.LivenessChecks);
         endpoints.MapChecks("/readyz", checks.ReadinessChecks);
 
-        // Served only as /readyz/follows_leader, because etcd's /readyz has no such check.
+        // Serve this check only at /readyz/follows_leader. It is left out of the aggregate /readyz, because etcd has no such check.
         endpoints.MapCheck("/readyz", checks.FollowsLeader);
         endpoints.MapGet("/version", (MemberHost host) => Results.Json(
             new VersionResponse(ProductVersion.EtcdApi, ProductVersion.EtcdCluster, ProductVersion.Own, GetDowngrade(host.Running)),
@@ -111,10 +111,10 @@ internal sealed class GrpcHealthService(Readiness readiness, IHostApplicationLif
     };
 }
 
-/// <summary>The response of <c>/health</c>. As in etcd, Health is the string "true" or "false".</summary>
+/// <summary>The <c>/health</c> response. As in etcd, Health is the string "true" or "false".</summary>
 internal sealed record HealthResponse(string Health, string Reason);
 
-/// <summary>The response of <c>/version</c>. Downgrade is the target version of an enabled downgrade.</summary>
+/// <summary>The <c>/version</c> response. Downgrade is the target version of an enabled downgrade.</summary>
 internal sealed record VersionResponse(string Etcdserver, string Etcdcluster, string Raft, string? Downgrade);
 
 /// <summary>Source-generated JSON serializers for the responses.</summary>

@@ -31,7 +31,7 @@ internal sealed class Readiness(MemberHost host)
 
     /// <summary>
     /// The check for the pod's readiness probe. It sends no request to other members, so that an overloaded cluster does not make all
-    /// members unready at the same time. For the same reason, it ignores alarms, which concern the whole cluster.
+    /// members unready at the same time. For the same reason, it ignores alarms, which affect the whole cluster.
     /// </summary>
     public HealthCheck FollowsLeader => new("follows_leader", _ => new(GetReadinessError()));
 

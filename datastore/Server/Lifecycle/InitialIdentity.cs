@@ -39,7 +39,9 @@ internal static class InitialIdentity
     /// Obtains the identity of a member that was added to a running cluster. Fetches the member list from a peer and finds this member by
     /// its peer URLs.
     /// </summary>
-    /// <exception cref="CannotStartException">No peer responds, or the member was not added, or it was started before.</exception>
+    /// <exception cref="CannotStartException">
+    /// No peer responded, or the member has not been added to the cluster or has been started before.
+    /// </exception>
     public static async Task<MemberIdentity> ForRunningClusterAsync(
         ServerOptions options, PeerOptions peers, CancellationToken cancellation)
     {

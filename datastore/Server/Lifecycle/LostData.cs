@@ -6,7 +6,8 @@ using Raft.Storage;
 namespace Raft.Server.Lifecycle;
 
 /// <summary>
-/// Creates the error that explains why a member that has lost its data cannot rejoin under its old ID, and how to replace the member.
+/// Creates the startup error for a member that has lost its data. The message explains why the member cannot rejoin under its old ID and
+/// how to replace it.
 /// </summary>
 internal static class LostData
 {

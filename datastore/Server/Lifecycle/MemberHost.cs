@@ -100,7 +100,7 @@ internal sealed class MemberHost(
         await RunAsync();
     }
 
-    /// <summary>Gives an uninitialized member its identity and starts it. Idempotent.</summary>
+    /// <summary>Assigns an identity to an uninitialized member and starts it. Idempotent.</summary>
     /// <returns>True if the member now has the requested identity; false if it already had a different identity.</returns>
     public async Task<bool> InitializeAsync(InitializeRequest request)
     {
@@ -207,5 +207,5 @@ internal sealed class MemberHost(
     };
 }
 
-/// <summary>The certificates for connections to peers, or null without TLS.</summary>
+/// <summary>The certificates for connections to peers, or null if peer TLS is disabled.</summary>
 internal sealed record PeerCertificates(CertificateFiles? Files);

@@ -22,7 +22,7 @@ internal sealed class NodeLoop(TimeSpan tick, WriteAheadLog log) : IDisposable
     /// <summary>Interval at which deferred commit-index updates are sent, in milliseconds.</summary>
     private const int DeferredCommitMs = 1;
 
-    // Never disposed, because a thread that posts an input may still signal the event after shutdown.
+    // Wakes the loop's thread. The event is never disposed, because a thread that posts an input may still signal it after shutdown.
     private readonly AutoResetEvent _wake = new(initialState: false);
 
     /// <summary>The lock that is held while an iteration runs.</summary>

@@ -35,7 +35,7 @@ internal sealed class WatchLoop : IDisposable
         _history.Dispose();
     }
 
-    /// <summary>A thread that works until there is nothing to do, and then sleeps until it is woken.</summary>
+    /// <summary>A thread that processes all pending work and then sleeps until it is woken.</summary>
     private sealed class Worker : IDisposable
     {
         private readonly AutoResetEvent _wake = new(initialState: true);

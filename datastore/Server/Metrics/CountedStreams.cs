@@ -12,7 +12,7 @@ internal interface ISizedMessage
     int CalculateSize();
 }
 
-/// <summary>Counts the messages in streaming calls. Unary calls are counted by <see cref="MethodMetrics"/> alone.</summary>
+/// <summary>Counts the messages in streaming calls. Unary calls are counted directly by <see cref="MethodMetrics"/>.</summary>
 internal static class CountedStreams
 {
     public static IAsyncStreamReader<T> Counted<T>(this IAsyncStreamReader<T> requests, ServerCallContext context) =>

@@ -9,7 +9,7 @@ namespace Raft.Server.Metrics;
 /// <summary>Reads the result of a gRPC call from its HTTP response.</summary>
 internal static class GrpcStatus
 {
-    /// <summary>The compression flag and the length that precede each message.</summary>
+    /// <summary>The size of the gRPC message prefix (compression flag and length), in bytes.</summary>
     private const int PrefixBytes = 5;
 
     /// <summary>
@@ -37,7 +37,7 @@ internal static class GrpcStatus
     public static bool HasExpired(HttpContext context, TimeSpan duration) =>
         ParseTimeout(context.Request.Headers.GrpcTimeout.ToString()) is { } timeout && duration >= timeout * 0.9;
 
-    /// <summary>Parses a number and its unit, as in <c>300m</c> for 300 milliseconds (gRPC over HTTP/2, <c>Timeout</c>).</summary>
+    /// <summary>Parses a <c>grpc-timeout</c> header value, such as <c>300m</c> for 300 milliseconds.</summary>
     private static TimeSpan? ParseTimeout(string text)
     {
         if (text.Length < 2 || !int.TryParse(text.AsSpan(..^1), NumberStyles.None, CultureInfo.InvariantCulture, out var number))

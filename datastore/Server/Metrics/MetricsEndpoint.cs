@@ -6,7 +6,7 @@ using Raft.Transport;
 
 namespace Raft.Server.Metrics;
 
-/// <summary>Serves <c>/metrics</c> in Prometheus's text format.</summary>
+/// <summary>Serves <c>/metrics</c> in the Prometheus text format.</summary>
 internal static class MetricsEndpoint
 {
     public static IEndpointConventionBuilder MapMetrics(this IEndpointRouteBuilder endpoints)

@@ -4,7 +4,7 @@ using System.Globalization;
 
 namespace Raft.Server.Options;
 
-/// <summary>The unit of the retention (etcd: <c>--auto-compaction-mode</c>).</summary>
+/// <summary>How the retention value is interpreted (etcd: <c>--auto-compaction-mode</c>).</summary>
 internal enum AutoCompactionMode
 {
     /// <summary>The retention is a duration.</summary>
@@ -14,7 +14,7 @@ internal enum AutoCompactionMode
     Revision,
 }
 
-/// <summary>The history that automatic compaction keeps (etcd: <c>--auto-compaction-retention</c>).</summary>
+/// <summary>How much history automatic compaction keeps (etcd: <c>--auto-compaction-retention</c>).</summary>
 /// <param name="Period">The retention in periodic mode. Zero disables automatic compaction.</param>
 /// <param name="Revisions">The retention in revision mode. Zero disables automatic compaction.</param>
 internal sealed record AutoCompactionSettings(AutoCompactionMode Mode, TimeSpan Period, long Revisions)

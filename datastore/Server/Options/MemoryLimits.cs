@@ -20,20 +20,20 @@ internal static class MemoryLimits
 
     public static int Watchers { get; } = Count(Available / 8, WatcherBytes);
 
-    /// <summary>Maximum size of all watched keys and ranges, in bytes.</summary>
+    /// <summary>Maximum total size of all watched keys and ranges, in bytes.</summary>
     public static long WatchedKeyBytes { get; } = Available / 16;
 
     /// <summary>Maximum total size of unsent events, in bytes.</summary>
     public static long UnsentEventBytes { get; } = Math.Min(128L << 20, Available / 8);
 
     /// <summary>
-    /// Maximum size of all large requests in flight, in bytes. A request exists in several forms at the same time: received, parsed, logged
-    /// and applied.
+    /// Maximum total size of all large requests in flight, in bytes. A request exists in several forms at the same time: received, parsed,
+    /// logged and applied.
     /// </summary>
     public static long RequestBytes { get; } = Math.Min(128L << 20, Available / 8);
 
     /// <summary>
-    /// Maximum size of all large responses in flight, in bytes. A response is held twice: as a message object and in encoded form.
+    /// Maximum total size of all large responses in flight, in bytes. A response is held twice: as a message object and in encoded form.
     /// </summary>
     public static long ResponseBytes { get; } = Math.Min(1L << 30, Available / 8);
 

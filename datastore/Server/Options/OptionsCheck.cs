@@ -4,10 +4,10 @@ using Raft.Server.Tls;
 
 namespace Raft.Server.Options;
 
-/// <summary>Adds the defaults that depend on other settings, and checks that the settings are consistent.</summary>
+/// <summary>Fills in defaults that depend on other settings, and checks that the settings are consistent.</summary>
 internal static class OptionsCheck
 {
-    /// <summary>Returns the complete options. Adds a message to the list for each problem.</summary>
+    /// <summary>Returns the options with all defaults filled in. Adds a message to the list for each problem.</summary>
     public static ServerOptions Complete(ServerOptions options, List<string> problems)
     {
         options = AddDefaults(options);

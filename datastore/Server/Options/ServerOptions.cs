@@ -90,10 +90,10 @@ internal sealed record ServerOptions
 
     public TlsFiles PeerTls { get; init; } = TlsFiles.None;
 
-    /// <summary>Origins whose web pages may use the JSON gateway; "*" permits all.</summary>
+    /// <summary>The allowed CORS origins for the JSON gateway. "*" allows any origin.</summary>
     public IReadOnlyList<string> Cors { get; init; } = [];
 
-    /// <summary>Host names that HTTP requests without TLS may use; "*" permits all.</summary>
+    /// <summary>The host names allowed in the Host header of plain HTTP requests. "*" allows any host.</summary>
     public IReadOnlyList<string> HostWhitelist { get; init; } = ["*"];
 
     public TokenSettings AuthToken { get; init; } = TokenSettings.Simple;

@@ -17,7 +17,7 @@ internal sealed record Setting(string Name, string Default, string Description, 
     public string EnvironmentVariable => "RAFT_" + Name.ToUpperInvariant().Replace('-', '_');
 }
 
-/// <summary>A setting has an invalid value. The message describes the valid values.</summary>
+/// <summary>Thrown when a setting has an invalid value. The message describes the valid values.</summary>
 internal sealed class SettingException(string message) : Exception(message);
 
 /// <summary>All settings. Settings that also exist in etcd have the same names.</summary>
@@ -65,7 +65,7 @@ internal static class SettingList
             (o, v) => o with { HeartbeatInterval = Milliseconds(v) }),
         new(
             "election-timeout", "1000",
-            "Time without a leader after which a member starts an election, in milliseconds or as a duration such as 1s.",
+            "How long a follower waits to hear from the leader before starting an election, in milliseconds or as a duration such as 1s.",
             (o, v) => o with { ElectionTimeout = Milliseconds(v) }),
         new(
             "snapshot-count", "100000",
@@ -83,13 +83,13 @@ internal static class SettingList
             (o, v) => o with { MaxRequestBytes = (int)Number(v, 1024, 128 << 20) }),
         new(
             "max-txn-ops", "128",
-            "Maximum number of comparisons in a transaction, and of operations per branch. Nested transactions can contain eight times "
-            + "as many in total.",
+            "Maximum number of operations in a transaction. Applies separately to the compare, success and failure lists. The total "
+            + "across all lists, including nested transactions, is limited to eight times this value.",
             (o, v) => o with { MaxTxnOps = (int)Number(v, 1, 1 << 20) }),
         new(
             "max-request-keys", "50000",
-            "Maximum number of keys that a write can read or delete. Each operation and each KiB of data counts as one key. 0 means "
-            + "no limit.",
+            "Maximum estimated cost of a write request, such as a range delete or a transaction. Each key read or deleted, each "
+            + "operation and each KiB of data copied adds 1 to the cost. More expensive requests are rejected. 0 disables the limit.",
             (o, v) => o with { MaxRequestKeys = (int)Number(v, 0, int.MaxValue - 1) }),
         new(
             "max-concurrent-streams", "4294967295", "Maximum number of concurrent calls on one client connection.",
@@ -105,12 +105,13 @@ internal static class SettingList
             "max-watchers-per-stream", "200000", "Maximum number of watchers on one stream.",
             (o, v) => o with { MaxWatchersPerStream = (int)Number(v, 1, int.MaxValue) }),
         new(
-            "auto-compaction-mode", "periodic", "Unit of --auto-compaction-retention: periodic (time) or revision.",
+            "auto-compaction-mode", "periodic",
+            "How --auto-compaction-retention is interpreted: periodic (as a duration) or revision (as a number of revisions).",
             (o, v) => o with { AutoCompaction = o.AutoCompaction with { Mode = Choice<AutoCompactionMode>(v) } }),
         new(
             "auto-compaction-retention", "0",
-            "How much history to retain: a duration such as 30m, a number of hours, or a number of revisions. 0 disables "
-            + "automatic compaction.",
+            "How much history to retain. In periodic mode, a duration such as 30m or a number of hours; in revision mode, a number of "
+            + "revisions. 0 disables automatic compaction.",
             (o, v) => o with { AutoCompaction = o.AutoCompaction.WithRetention(v) }),
         new(
             "watch-progress-notify-interval", "10m",
@@ -178,10 +179,14 @@ internal static class SettingList
             "peer-crl-file", "", "Revocation lists for peer certificates (PEM or DER).",
             (o, v) => o with { PeerTls = o.PeerTls with { RevocationListFile = v } }),
         new(
-            "cors", "", "Comma-separated origins whose web pages can use the JSON gateway. Use * to allow all. Default: none.",
+            "cors", "",
+            "Comma-separated origins allowed to access the JSON gateway through CORS (cross-origin resource sharing). Use * to allow any "
+            + "origin. Default: none.",
             (o, v) => o with { Cors = Origins(v) }),
         new(
-            "host-whitelist", "*", "Comma-separated host names that HTTP requests without TLS can use. Use * to allow all.",
+            "host-whitelist", "*",
+            "Comma-separated host names allowed in the Host header of plain HTTP client requests, to prevent DNS rebinding. HTTPS and "
+            + "gRPC requests are not checked. Use * to allow any host.",
             (o, v) => o with { HostWhitelist = v.Length == 0 ? ["*"] : Names(v) }),
         new(
             "auth-token", "simple", "Auth token type: simple, or jwt,sign-method=RS256,priv-key=FILE[,pub-key=FILE][,ttl=5m].",
@@ -212,7 +217,7 @@ internal static class SettingList
     ];
 
     /// <summary>
-    /// Parses URLs on which the server listens. As in etcd, they must contain an IP address, because the addresses of a host name can
+    /// Parses listen URLs. As in etcd, the host must be an IP address or localhost, because the addresses that a host name resolves to can
     /// change.
     /// </summary>
     private static Uri[] ListenUrls(string text, bool allowsUnix = false)

@@ -3,7 +3,7 @@
 namespace Raft.Server.Options;
 
 /// <summary>
-/// The type of user tokens (etcd: <c>--auth-token</c>). Simple tokens are random and stored in the memory of each member. Signed tokens
+/// The auth token settings (etcd: <c>--auth-token</c>). Simple tokens are random and stored in the memory of each member. Signed tokens
 /// (JSON Web Tokens, RFC 7519) contain the user name and are not stored.
 /// </summary>
 /// <param name="SignMethod">The name of the algorithm (RFC 7518), for example RS256. Empty for simple tokens.</param>

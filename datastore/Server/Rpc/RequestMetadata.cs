@@ -5,8 +5,8 @@ using Grpc.Core;
 namespace Raft.Server.Rpc;
 
 /// <summary>
-/// Reads the metadata of a call from its HTTP headers. gRPC's own collection copies all headers first, which costs more than reading a key
-/// from the store.
+/// Reads call metadata directly from the HTTP headers. Accessing <c>ServerCallContext.RequestHeaders</c> would copy all headers, which
+/// costs more than reading a key from the store.
 /// </summary>
 internal static class RequestMetadata
 {

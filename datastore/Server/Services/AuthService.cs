@@ -201,7 +201,7 @@ internal sealed class AuthService(
         return result.Error is { } error ? throw new CommandRejectedException(error) : (TResponse)result.Response!;
     }
 
-    /// <summary>Returns the current users and roles, and the caller.</summary>
+    /// <summary>Returns the current users and roles, along with the caller's identity.</summary>
     private async Task<(RunningMember Member, AuthState Auth, AuthIdentity? Identity)> ReadAsync(ServerCallContext context)
     {
         var member = host.Require();

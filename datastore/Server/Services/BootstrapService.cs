@@ -6,7 +6,7 @@ using Raft.Server.Lifecycle;
 
 namespace Raft.Server.Services;
 
-/// <summary>Implements raft.v1.Bootstrap, which gives an uninitialized member its identity.</summary>
+/// <summary>Implements raft.v1.Bootstrap, which assigns an identity to an uninitialized member.</summary>
 internal sealed class BootstrapService(MemberHost host, Options.ServerOptions options) : Bootstrap.BootstrapBase
 {
     public override Task<IdentityResponse> Identity(IdentityRequest request, ServerCallContext context) =>

@@ -10,11 +10,14 @@ using Raft.Server.Rpc;
 
 namespace Raft.Server.Services;
 
-/// <summary>Checks each call and converts its errors, for all services except KV, which does both itself.</summary>
+/// <summary>
+/// Checks whether this member can serve a call, and converts exceptions to gRPC statuses. The KV service does not use this interceptor and
+/// performs both steps itself.
+/// </summary>
 internal sealed class ErrorInterceptor(MemberHost host, ErrorConverter errors) : Interceptor
 {
     /// <summary>
-    /// The methods that a learner serves: the same etcd API methods as in etcd, plus the health, bootstrap and member status services.
+    /// The methods that a learner serves: those that etcd allows on learners, plus the health, bootstrap and member status services.
     /// </summary>
     private static readonly string[] ServedByLearners =
     [

@@ -149,7 +149,7 @@ internal sealed class KvService(
                 var rejection = CheckCost(member, command);
                 if (rejection == AuthError.PermissionDenied || rejection == AuthError.UserEmpty)
                 {
-                    // This member may not have applied the change that permits the request yet.
+                    // This member's permissions may be stale. Catch up with the leader before rejecting the request.
                     await member.Node.ReadBarrierAsync();
                     rejection = CheckCost(member, command);
                 }
@@ -241,7 +241,7 @@ internal sealed class KvService(
         }
     }
 
-    /// <summary>Counts the operation and completes the header. Throws if the store returned an error.</summary>
+    /// <summary>Counts the operation and fills in the response header. Throws if the store returned an error.</summary>
     private static TResponse Complete<TResponse>(RunningMember member, StoreResult<TResponse> result)
         where TResponse : class, IMessage
     {

@@ -21,7 +21,7 @@ internal sealed class LeaseService(
     MemberHost host, ServerOptions options, CallerAuthenticator callers, ResponseBudget responses, TimeProvider time)
     : Lease.LeaseBase
 {
-    /// <summary>Minimum TTL in seconds. A shorter lease could expire during the election of a new leader.</summary>
+    /// <summary>Minimum TTL in seconds. A shorter lease could expire during a leader election.</summary>
     private readonly long _ttlMin = (long)Math.Ceiling(1.5 * options.ElectionTimeout.TotalSeconds);
 
     public override async Task<LeaseGrantResponse> LeaseGrant(LeaseGrantRequest request, ServerCallContext context)

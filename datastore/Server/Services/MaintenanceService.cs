@@ -78,8 +78,8 @@ internal sealed class MaintenanceService(MemberHost host, ServerOptions options,
     }
 
     /// <summary>
-    /// Returns the disk space used by compacted versions to the file system. First waits for any compaction in progress, so that running
-    /// compact, defrag and alarm disarm in sequence reliably clears the NOSPACE alarm. As in etcd, the response has no header.
+    /// Reclaims the disk space used by compacted versions. First waits for any compaction in progress, so that running compact, defrag and
+    /// alarm disarm in sequence reliably clears the NOSPACE alarm. As in etcd, the response has no header.
     /// </summary>
     public override async Task<DefragmentResponse> Defragment(DefragmentRequest request, ServerCallContext context)
     {

@@ -37,8 +37,8 @@ internal sealed class MemberStatusService(MemberHost host, ServerOptions options
         {
             do
             {
-                // The first message must not come from the shared snapshot. If a member that has just been initialized still reported an
-                // empty data directory, the operator would conclude that it has lost its volume and remove it.
+                // Bypass the cached status for the first message. If a member that has just been initialized still reported an empty data
+                // directory, the operator would conclude that it has lost its volume and remove it.
                 var current = sent is null ? CreateStatus() : GetStatus(notBefore: sentAt);
                 if (sent is not null && !HasChanged(sent, current) && time.GetElapsedTime(sentAt) < MessageInterval)
                 {
@@ -64,7 +64,10 @@ internal sealed class MemberStatusService(MemberHost host, ServerOptions options
         !sent.Identity.Equals(current.Identity) || sent.Term != current.Term || sent.Leader != current.Leader
         || sent.IsLearner != current.IsLearner || !sent.Alarms.Equals(current.Alarms);
 
-    /// <summary>All streams share a status, because any client can open a large number of them.</summary>
+    /// <summary>
+    /// Returns the cached status, refreshing it if it is stale. All streams share the cache, because any client can open a large number of
+    /// streams.
+    /// </summary>
     private WatchStatusResponse GetStatus(long notBefore)
     {
         lock (_lock)

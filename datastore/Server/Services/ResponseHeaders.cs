@@ -9,7 +9,7 @@ using Raft.Server.Rpc;
 
 namespace Raft.Server.Services;
 
-/// <summary>Completes the header of each response.</summary>
+/// <summary>Fills in response headers.</summary>
 internal static class ResponseHeaders
 {
     /// <summary>
@@ -25,7 +25,7 @@ internal static class ResponseHeaders
         return header;
     }
 
-    /// <summary>Completes the header of a write response.</summary>
+    /// <summary>Fills in the header of a write response.</summary>
     public static TResponse CompleteHeader<TResponse>(this RunningMember member, TResponse response)
         where TResponse : class, IMessage
     {

@@ -7,7 +7,7 @@ using Raft.Node.Ports;
 
 namespace Raft.Server.Snapshots;
 
-/// <summary>A file is not a valid snapshot. The message contains the reason.</summary>
+/// <summary>Thrown when a file is not a valid snapshot. The message contains the reason.</summary>
 internal sealed class SnapshotException(string message, Exception? cause = null) : Exception(message, cause);
 
 /// <summary>
@@ -20,7 +20,7 @@ internal sealed class SnapshotFile : IDisposable
     private const int BufferBytes = 1 << 16;
     private const int TarMagicOffset = 257;
 
-    /// <summary>Offset of the magic number in a bbolt file, which is etcd's format snapshots.</summary>
+    /// <summary>Offset of the magic number in a bbolt database file, the format that etcd uses for snapshots.</summary>
     private const int BoltMagicOffset = 16;
     private const uint BoltMagic = 0xED0CDAED;
 

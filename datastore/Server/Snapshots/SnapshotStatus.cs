@@ -12,7 +12,7 @@ using Raft.Storage.Ordered;
 
 namespace Raft.Server.Snapshots;
 
-/// <summary>A summary of a snapshot, as <c>etcdutl snapshot status</c> prints it.</summary>
+/// <summary>A summary of a snapshot, as printed by <c>etcdutl snapshot status</c>.</summary>
 /// <param name="Hash">The hash that <c>etcdctl endpoint hashkv</c> prints for a member with the same data.</param>
 /// <param name="Keys">Number of keys.</param>
 /// <param name="Bytes">Size of the file in bytes.</param>
@@ -51,7 +51,7 @@ internal sealed record SnapshotStatus(uint Hash, long Revision, long Keys, long 
         }
     }
 
-    /// <summary>Formats the summary as etcd does: simple, json or table.</summary>
+    /// <summary>Formats the summary in one of etcdutl's output formats: simple, json or table.</summary>
     public string Write(string form) => form switch
     {
         "json" => Json(),

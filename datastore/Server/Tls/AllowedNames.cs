@@ -6,7 +6,7 @@ using System.Security.Cryptography.X509Certificates;
 namespace Raft.Server.Tls;
 
 /// <summary>
-/// The names that a certificate signed by a trusted CA is checked against (etcd: <c>--peer-cert-allowed-cn</c> and similar flags). The
+/// An allowlist of certificate names, checked in addition to the CA signature (etcd: <c>--peer-cert-allowed-cn</c> and similar flags). The
 /// certificate must match at least one name. If no names are configured, every trusted certificate is accepted.
 /// </summary>
 /// <param name="CommonNames">Permitted subject common names. They are case-sensitive.</param>

@@ -9,7 +9,7 @@ namespace Raft.Server.Tls;
 
 /// <summary>
 /// Loads certificates from files. Changed files are reloaded, so a renewed certificate or a new revocation list applies to the next
-/// connection. If a changed file cannot be used, the previous content stays in use.
+/// connection. If a changed file cannot be used, the previous contents stay in use.
 /// </summary>
 internal sealed class CertificateFiles
 {
@@ -208,5 +208,5 @@ internal sealed class CertificateFiles
     }
 }
 
-/// <summary>A certificate file cannot be used. The message names the file and the reason.</summary>
+/// <summary>Thrown when a certificate file cannot be used. The message names the file and the reason.</summary>
 internal sealed class CertificateException(string message, Exception cause) : Exception(message, cause);

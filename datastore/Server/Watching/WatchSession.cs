@@ -23,7 +23,8 @@ internal sealed class WatchSession : IDisposable
     private const int PendingMax = 10_000;
 
     /// <summary>
-    /// Maximum size of buffered events, in bytes. Above this size, the server flushes them, which waits if the client is slow.
+    /// Maximum size of buffered events, in bytes. Above this size, the server flushes the buffer, which applies backpressure if the client
+    /// is slow.
     /// </summary>
     private const int UnflushedBytesMax = 64 * 1024;
 
@@ -56,7 +57,7 @@ internal sealed class WatchSession : IDisposable
         _stream = member.Node.Watches.OpenChannel(() => _work.Writer.TryWrite(true));
     }
 
-    /// <summary>Runs until canceled. The stream continues after the client has sent its last request.</summary>
+    /// <summary>Runs until canceled. The stream stays open after the client has sent its last request.</summary>
     /// <exception cref="OperationCanceledException">The stream was canceled.</exception>
     /// <exception cref="RpcException">A request could not be decoded.</exception>
     public async Task RunAsync(CancellationToken cancellation)
@@ -190,8 +191,7 @@ internal sealed class WatchSession : IDisposable
     }
 
     /// <summary>
-    /// Starts progress notifications. The interval varies by up to ten percent, as in etcd, so that not all clients are notified at the
-    /// same time.
+    /// Starts progress notifications. As in etcd, the interval has up to 10% jitter, so that not all clients are notified at the same time.
     /// </summary>
     private void StartProgressNotifications()
     {

@@ -75,7 +75,7 @@ internal sealed class ChannelWatchers(
         TrySendRequestedProgress();
     }
 
-    /// <summary>Cancels a watcher that needs compacted revisions.</summary>
+    /// <summary>Cancels a watcher whose next revision has already been compacted.</summary>
     public void CancelCompacted(Watcher watcher, long compacted)
     {
         if (!_watchers.Remove(watcher.Id))
@@ -87,7 +87,7 @@ internal sealed class ChannelWatchers(
         wake();
     }
 
-    /// <summary>Sends a progress notification as soon as all watchers are synced.</summary>
+    /// <summary>Requests a progress notification to be sent as soon as all watchers are synced.</summary>
     public void RequestProgress()
     {
         _isProgressRequested = _watchers.Count > 0;
@@ -144,7 +144,9 @@ internal sealed class ChannelWatchers(
         TrySendRequestedProgress();
     }
 
-    /// <summary>Lets an unsynced watcher read the history, as soon as the client has received enough of the queued events.</summary>
+    /// <summary>
+    /// Schedules an unsynced watcher to read the history. If the send queue is too full, the watcher is paused until the queue drains.
+    /// </summary>
     public void CatchUp(Watcher watcher)
     {
         if (watcher.IsCanceled)

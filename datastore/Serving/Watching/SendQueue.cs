@@ -73,7 +73,7 @@ internal sealed class SendQueue(WatchBudget budget)
     }
 
     /// <summary>Adds a message without events.</summary>
-    /// <param name="watcher">The watcher that the message concerns. Later events of this watcher must follow the message.</param>
+    /// <param name="watcher">The watcher that the message is for. Its later events are queued after the message.</param>
     public void Enqueue(WatchMessage message, Watcher? watcher)
     {
         lock (_lock)
@@ -108,7 +108,7 @@ internal sealed class SendQueue(WatchBudget budget)
         }
     }
 
-    /// <summary>Adds a message that concerns all watchers. Their later events must follow it.</summary>
+    /// <summary>Queues a message that applies to all watchers. Their later events are queued after this message.</summary>
     public void EnqueueForAll(WatchMessage message, IEnumerable<Watcher> watchers)
     {
         lock (_lock)

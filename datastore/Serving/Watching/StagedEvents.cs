@@ -3,8 +3,8 @@
 namespace Raft.Serving.Watching;
 
 /// <summary>
-/// Collects the events of a channel before they are added to its queue, so that clients always receive complete revisions. Each channel has
-/// one instance for new events and one for events from the history, because different threads produce them.
+/// Collects a channel's events before they are added to its queue, so that clients always receive complete revisions. Each channel has one
+/// instance for new events and one for events from the history, because different threads produce them.
 /// </summary>
 internal sealed class StagedEvents(SendQueue queue, WatchBudget budget)
 {

@@ -38,7 +38,7 @@ internal sealed class SyncedWatchers(long revision)
         _index.Remove(watcher);
     }
 
-    /// <summary>Adds the events to the queues of their watchers.</summary>
+    /// <summary>Queues each event for all matching watchers.</summary>
     public void Dispatch(IReadOnlyList<PublishedBatch> batches)
     {
         foreach (var (events, revision) in batches)
@@ -71,7 +71,8 @@ internal sealed class SyncedWatchers(long revision)
             }
             else
             {
-                // The client is a slow consumer. Its watcher reads this and later events from the history.
+                // The client is a slow consumer, so the watcher becomes unsynced and catches up from the history, starting at this
+                // revision.
                 watcher.Next = change.Revision;
                 Remove(watcher);
                 watcher.Channel.OnUnsynced(watcher);

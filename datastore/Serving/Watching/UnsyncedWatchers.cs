@@ -11,7 +11,7 @@ namespace Raft.Serving.Watching;
 /// reads a limited number of changes for one group at a time.
 /// </para>
 /// <para>
-/// Every second step advances a sweep. A sweep starts with the group that needs the oldest revision and merges with all groups that it
+/// Every other step advances a sweep. A sweep starts with the group that needs the oldest revision and merges with all groups that it
 /// reaches, until it arrives at the revision that was current when the sweep began. The history is therefore read about once, regardless of
 /// the number of watchers and their start revisions, and no watcher waits for more than two sweeps, even if new watchers are added
 /// continuously. The remaining steps serve the group that has waited longest, so that watchers of recent revisions do not wait for a sweep
@@ -22,7 +22,7 @@ namespace Raft.Serving.Watching;
 /// <param name="wake">Called when a group is ready to read the history.</param>
 internal sealed class UnsyncedWatchers(WatchLimits limits, SyncedWatchers synced, Action wake)
 {
-    /// <summary>The groups waiting to read, sorted by <see cref="UnsyncedGroup.Next"/>, which is unique.</summary>
+    /// <summary>The groups waiting to read, sorted by <see cref="UnsyncedGroup.Next"/>. No two groups have the same value.</summary>
     private readonly List<UnsyncedGroup> _waiting = [];
 
     /// <summary>Watchers that were canceled while their group was reading.</summary>
@@ -42,7 +42,7 @@ internal sealed class UnsyncedWatchers(WatchLimits limits, SyncedWatchers synced
     /// </summary>
     private long _sweepEnd;
 
-    /// <summary>Adds a watcher that needs all events from <see cref="Watcher.Next"/> on.</summary>
+    /// <summary>Adds a watcher that needs all events starting at <see cref="Watcher.Next"/>.</summary>
     public void Add(Watcher watcher)
     {
         var index = IndexOf(watcher.Next);
@@ -92,7 +92,7 @@ internal sealed class UnsyncedWatchers(WatchLimits limits, SyncedWatchers synced
         return _reading;
     }
 
-    /// <summary>Cancels the watchers in the current group that need compacted revisions.</summary>
+    /// <summary>Cancels each watcher in the current group whose next revision has already been compacted.</summary>
     public void CancelCompacted(long compacted)
     {
         var group = _reading!;

@@ -20,7 +20,7 @@ internal sealed class WatchBudget(WatchLimits limits)
     public int ChannelBytesMax =>
         QueuedBytes > limits.QueuedBytesMax ? Math.Min(limits.ReducedChannelBytesMax, limits.ChannelBytesMax) : limits.ChannelBytesMax;
 
-    /// <summary>Adds a watcher. Returns false if a limit is exceeded.</summary>
+    /// <summary>Adds a watcher. Returns false if a limit would be exceeded.</summary>
     public bool TryAddWatcher(WatchedRange range)
     {
         var bytes = Interlocked.Add(ref _watchedBytes, range.Bytes);

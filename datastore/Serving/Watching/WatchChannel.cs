@@ -33,7 +33,7 @@ public sealed class WatchChannel : IDisposable
     public void Cancel(long watchId) => _hub.Cancel(_watchers, watchId);
 
     /// <summary>
-    /// Requests a progress notification for all watchers of this channel, with the ID <see cref="WatchMessage.NoWatch"/>. It is sent once
+    /// Requests a progress notification for all watchers on this channel, with the ID <see cref="WatchMessage.NoWatch"/>. It is sent once
     /// every watcher has received all events up to its revision.
     /// </summary>
     public void RequestProgress() => _hub.RequestProgress(_watchers);

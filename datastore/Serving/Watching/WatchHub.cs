@@ -49,7 +49,7 @@ public sealed class WatchHub
     /// <summary>Channels whose paused watchers can continue to read the history.</summary>
     private readonly ConcurrentQueue<ChannelWatchers> _drained = new();
 
-    /// <summary>Used by <see cref="CatchUp"/> only, outside the lock.</summary>
+    /// <summary>Reads the history for unsynced watchers. Used only by <see cref="CatchUp"/>, outside the lock.</summary>
     private readonly HistoryReader _reader;
 
     public WatchHub(ConcurrentStore store, WatchLimits limits)

@@ -22,8 +22,8 @@ public sealed record WatchLimits
     public long QueuedBytesMax { get; init; } = 128L * 1024 * 1024;
 
     /// <summary>
-    /// The maximum size of a channel's unsent events while <see cref="QueuedBytesMax"/> is exceeded, in bytes. It is greater than 0, so
-    /// that clients that read their events make progress, regardless of the number of slow consumers.
+    /// The maximum size of a channel's unsent events while <see cref="QueuedBytesMax"/> is exceeded, in bytes. It must be positive, so that
+    /// responsive clients keep making progress, regardless of the number of slow consumers.
     /// </summary>
     public int ReducedChannelBytesMax { get; init; } = 16 * 1024;
 
@@ -36,7 +36,8 @@ public sealed record WatchLimits
     public long PublishedBytesMax { get; init; } = 64L * 1024 * 1024;
 
     /// <summary>
-    /// The number of changes that one step of <see cref="WatchHub.CatchUp"/> reads. A step always completes its last revision.
+    /// The number of changes that one step of <see cref="WatchHub.CatchUp"/> reads. A step may exceed this limit to avoid splitting a
+    /// revision.
     /// </summary>
     public int CatchUpChangesMax { get; init; } = 1000;
 }

@@ -5,7 +5,9 @@ namespace Raft.Serving.Watching;
 /// <summary>A message to a watching client. It corresponds to etcd's <c>WatchResponse</c>, but its events are already encoded.</summary>
 public sealed class WatchMessage
 {
-    /// <summary>The watch ID of messages that concern all watchers of a channel, or a watcher that was not created.</summary>
+    /// <summary>
+    /// The watch ID used in messages that apply to all watchers on a channel or report that a watcher could not be created.
+    /// </summary>
     public const long NoWatch = -1;
 
     private readonly List<ReadOnlyMemory<byte>> _events = [];
@@ -22,7 +24,8 @@ public sealed class WatchMessage
     public bool IsCanceled { get; init; }
 
     /// <summary>
-    /// The oldest revision at which a new watcher can start. Set only if the watcher was canceled because it needs compacted revisions.
+    /// The oldest revision at which a new watcher can start. Set only if the watcher was canceled because its next revision had already
+    /// been compacted.
     /// </summary>
     public long CompactRevision { get; init; }
 

@@ -48,13 +48,13 @@ internal sealed class Watcher(long id, WatchedRange range, WatchCreateRequest re
     /// <summary>Whether the watcher received events since the last periodic progress notification.</summary>
     public bool HasRecentEvents { get; set; }
 
-    /// <summary>The last queued message with events of this watcher. Owned by <see cref="SendQueue"/>.</summary>
+    /// <summary>The last queued message that contains events for this watcher. Owned by <see cref="SendQueue"/>.</summary>
     public WatchMessage? LastQueued { get; set; }
 
     /// <summary>Events that are not in the queue yet. Owned by <see cref="StagedEvents"/>.</summary>
     public WatchMessage? Staged { get; set; }
 
-    /// <summary>Whether the filters of the watcher accept a change.</summary>
+    /// <summary>Whether the watcher's filters accept a change.</summary>
     public bool Accepts(bool isDelete) => !(isDelete ? _excludesDeletes : _excludesPuts);
 
     /// <summary>Stages an event. Returns its size in bytes.</summary>
