@@ -51,6 +51,7 @@ internal static class Planner
         new("quorum", QuorumRule.Decide),
         new("corrupt alarm", DamagedMemberRule.DisarmAlarm, Phases.Healing),
         new("no space", NoSpaceRule.Decide),
+        new("leader to replace", DamagedMemberRule.TransferLeadership, Phases.Healing),
         new("learner", LearnerRule.Decide, Phases.Scaling),
         new("lost pod", LostPodRule.Decide, Phases.Healing),
         new("damaged member", DamagedMemberRule.Decide, Phases.Healing),

@@ -43,7 +43,7 @@ internal sealed class StepExecutor(
         catch (RpcException error) when (!cancellationToken.IsCancellationRequested)
         {
             // The member may have executed the request anyway. The next observation shows the result.
-            return $"{error.StatusCode}: {error.Status.Detail}";
+            return $"{error.StatusCode}: {error.Status.Detail}".TrimEnd(':', ' ');
         }
         catch (HttpOperationException error)
         {

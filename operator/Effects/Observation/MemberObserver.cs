@@ -162,5 +162,5 @@ internal sealed class MemberObserver(MemberClients clients, LeaderWatches leader
         error is RpcException or HttpRequestException or IOException or CryptographicException or ObjectDisposedException;
 
     private static string Describe(Exception error) =>
-        error is RpcException { StatusCode: var code, Status.Detail: var detail } ? $"{code}: {detail}" : error.Message;
+        error is RpcException { StatusCode: var code, Status.Detail: var detail } ? $"{code}: {detail}".TrimEnd(':', ' ') : error.Message;
 }

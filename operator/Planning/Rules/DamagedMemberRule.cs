@@ -36,6 +36,16 @@ internal static class DamagedMemberRule
         };
     }
 
+    /// <summary>
+    /// Transfers leadership away from a member that a user wants to replace. This must happen before a learner is added, because new
+    /// members copy the leader's data.
+    /// </summary>
+    public static Step? TransferLeadership(ClusterView view) =>
+        view.Leader is { } leader && IsRequested(leader) && TransferTarget.Select(view, mustBeUpdated: false) is { } target
+        && !IsRequested(target)
+            ? MoveLeader(leader, target)
+            : null;
+
     /// <summary>Returns a description of all damaged members, or null if there are none.</summary>
     public static string? Describe(ClusterView view)
     {
@@ -85,13 +95,12 @@ internal static class DamagedMemberRule
     /// Selects the next member that a user has marked for replacement. A healthy member is removed only when all desired members are
     /// healthy voters. Until then, the request is skipped, so that later rules can finish the previous replacement.
     /// </summary>
-    private static MemberSlot? SelectRequest(ClusterView view)
-    {
-        var requested = view.Slots.Where(slot => IsRequested(slot) && view.CanRemove(slot) && (view.IsComplete || !slot.Healthy)).ToList();
-        // New members copy the leader's data, so first transfer leadership to a member that the user wants to keep.
-        var hasSuccessor = TransferTarget.Select(view, mustBeUpdated: false) is { } target && !IsRequested(target);
-        return requested.Find(slot => slot.IsLeader && hasSuccessor) ?? requested.Find(slot => !slot.IsLeader);
-    }
+    private static MemberSlot? SelectRequest(ClusterView view) => view.Slots.FirstOrDefault(
+        slot => IsRequested(slot) && !slot.IsLeader && view.CanRemove(slot) && (view.IsComplete || !slot.Healthy));
+
+    private static Step.MoveLeader MoveLeader(MemberSlot leader, MemberSlot target) => new(
+        $"transferring leadership from {leader.Name}, which will be replaced, to {target.Name}",
+        leader.Name, target.Member!.Id, target.Name);
 
     private static Step Replace(ClusterView view, MemberSlot member, string reason)
     {
@@ -104,9 +113,7 @@ internal static class DamagedMemberRule
         if (member.IsLeader)
         {
             return TransferTarget.Select(view, mustBeUpdated: false) is { } target
-                ? new Step.MoveLeader(
-                    $"transferring leadership from {member.Name}, which will be replaced, to {target.Name}",
-                    member.Name, target.Member!.Id, target.Name)
+                ? MoveLeader(member, target)
                 : new Step.Wait(
                     $"{member.Name} must be replaced ({reason}), but no other member can take over as leader", RequeueIntervals.Short);
         }

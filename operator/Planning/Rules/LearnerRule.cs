@@ -19,6 +19,8 @@ internal static class LearnerRule
             return Remove(learner, slot, "is no longer needed");
         if (DamagedMemberRule.FindDamage(view, slot) is { } damage)
             return Remove(learner, slot, $"cannot be used: {damage}");
+        if (slot is { Pod: { ReplacementRequested: true, Terminating: false }, AwaitsIdentity: false })
+            return Remove(learner, slot, "is being replaced at a user's request");
         if (slot.AwaitsIdentity)
         {
             // The learner has lost its volume if it has started before, or if its PVC is not marked as joining.

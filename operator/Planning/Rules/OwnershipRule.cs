@@ -47,18 +47,27 @@ internal static class OwnershipRule
                 + $"{Labels.AdoptBy}={names.Cluster} (deleting the RaftCluster can then delete this object)";
     }
 
+    /// <summary>Returns why an object cannot be adopted. A Service with several ports needs a name for each.</summary>
+    private static string? FindProblem(object existing) =>
+        existing is k8s.Models.V1Service { Spec.Ports: [{ Name: null or "" }] } service && service.Metadata.Annotations is { } annotations
+        && annotations.ContainsKey(Labels.AdoptBy)
+            ? "give its port a name, so that the cluster's ports can be added"
+            : null;
+
     private static IEnumerable<Ownership> FindObjects(ClusterView view)
     {
         var desired = view.Desired;
         foreach (var existing in view.Observation.Objects)
         {
             if (desired.Cluster.Spec.DisruptionBudget.Enabled || existing is not k8s.Models.V1PodDisruptionBudget)
-                yield return Ownership.Of(existing);
+                yield return Ownership.Of(existing) with { Problem = FindProblem(existing) };
         }
 
         if (view.Observation.StatefulSet is { } statefulSet)
             yield return Ownership.Of(statefulSet);
-        foreach (var claim in view.Observation.ForeignClaims)
+        // In a running cluster, a foreign PVC blocks only ScaleOutRule, so that repairs continue.
+        var isRunning = view.Bootstrapped && view.Observation.StatefulSet is not null;
+        foreach (var claim in isRunning ? [] : view.Observation.ForeignClaims)
             yield return claim;
         // Secrets named in the spec belong to the user and are only read, so they need no ownership check.
         if (!desired.Cluster.Spec.Tls.Enabled || CertificateNames.Of(desired.Cluster) is not { IssuedByOperator: true } names)

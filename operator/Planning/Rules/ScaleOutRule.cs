@@ -15,10 +15,22 @@ internal static class ScaleOutRule
         var replicas = view.Desired.Replicas;
         if (view.StatefulSetReplicas < replicas && view.Observation.StatefulSet is { } statefulSet)
         {
+            if (view.Observation.ForeignClaims is [var foreign, ..])
+            {
+                return AddLearner(view, view.StatefulSetReplicas) ?? new Step.Wait(
+                    $"volume claim {foreign.Name} was not created for this RaftCluster: delete it, or reduce spec.replicas",
+                    RequeueIntervals.Long);
+            }
+
             return RemoveEarlierClaim(view) ?? new Step.ScaleStatefulSet(
                 $"scaling to {replicas} members", statefulSet.Metadata.Name, statefulSet.Metadata.Uid, replicas);
         }
 
+        return AddLearner(view, replicas);
+    }
+
+    private static Step? AddLearner(ClusterView view, int replicas)
+    {
         var vacant = view.Slots.Where(slot => slot.Ordinal < replicas && slot.Member is null).ToList();
         if (vacant.Count == 0)
             return null;

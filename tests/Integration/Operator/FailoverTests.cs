@@ -21,7 +21,7 @@ public sealed class FailoverTests(ApiServer server)
     private int _readsBeforeAcquiring;
 
     [Fact]
-    public async Task Another_replica_takes_over_within_three_seconds_after_a_graceful_shutdown()
+    public async Task Another_replica_takes_over_without_waiting_for_lease_expiry_after_a_graceful_shutdown()
     {
         var @namespace = await server.NewNamespaceAsync();
         await using var first = await RunningOperator.StartAsync(server, @namespace, "first", leaderElection: true);
@@ -35,7 +35,8 @@ public sealed class FailoverTests(ApiServer server)
         var readsBeforeRelease = Volatile.Read(ref _leaseReads);
 
         await WaitForReconciliationAsync(@namespace);
-        Assert.True((_readsBeforeAcquiring - readsBeforeRelease) * Settings(second).LeaderElectionRetryPeriod <= TimeSpan.FromSeconds(3));
+        // The next read finds the released lease. The elector repeats a slow read, whereas waiting for expiry would take five or more.
+        Assert.InRange(_readsBeforeAcquiring - readsBeforeRelease, 0, 2);
     }
 
     [Fact]

@@ -159,6 +159,18 @@ public sealed class DamagedMemberTests
         Assert.Equal("store-2", Cluster().WithLeader(leader).WithPod(0, Annotate).WithPod(1, Annotate).PlanStep<Step.MoveLeader>().ToName);
 
     [Fact]
+    public void Transfers_leadership_away_from_an_annotated_member_before_adding_a_learner()
+    {
+        var builder = Cluster().WithLeader(1).WithPod(1, Annotate).WithoutMember(0).WithUninitializedMember(0);
+
+        Assert.Equal("store-2", builder.PlanStep<Step.MoveLeader>().ToName);
+    }
+
+    [Fact]
+    public void Removes_a_learner_on_request() =>
+        Cluster().WithMember(2, learner: true).WithUnreachableMember(2).WithPod(2, Annotate).PlanStep<Step.RemoveMember>();
+
+    [Fact]
     public void Removes_a_learner_with_damaged_data() =>
         Cluster().WithMember(2, learner: true).WithFailedStarts(2, DataDamaged).PlanStep<Step.RemoveMember>();
 

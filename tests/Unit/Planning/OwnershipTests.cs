@@ -93,6 +93,32 @@ public sealed class OwnershipTests
         _builder.PlanStep<Step.Wait>();
     }
 
+    [Fact]
+    public void Does_not_adopt_a_service_with_an_unnamed_port()
+    {
+        var service = AddService("store-client", owner: null);
+        service.Metadata.Annotations = new Dictionary<string, string> { [Labels.AdoptBy] = "store" };
+        service.Spec = new V1ServiceSpec { Ports = [new V1ServicePort { Port = 80 }] };
+
+        Assert.Contains("give its port a name", _builder.PlanStep<Step.Wait>().Reason, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_foreign_PVC_blocks_scaling_out_but_not_repairs()
+    {
+        var builder = new ObservationBuilder(TestResources.Cluster(5, configure: spec => spec.DisruptionBudget.Enabled = false), 3);
+        var claim = Ownership.Of(new V1PersistentVolumeClaim { Metadata = TestResources.Metadata("data-store-3", owner: null) });
+        Assert.Contains("data-store-3", Assert.IsType<Step.Wait>(NextStep()).Reason, StringComparison.Ordinal);
+
+        builder.WithUninitializedMember(1);
+        Assert.IsType<Step.RemoveMember>(NextStep());
+
+        builder.WithoutMember(1);
+        Assert.IsType<Step.AddLearner>(NextStep());
+
+        Step NextStep() => Planner.Plan(builder.Desired, builder.Build() with { ForeignClaims = [claim] }, builder.Now).Step;
+    }
+
     private static SecretView Secret(string name, RaftCluster? owner) =>
         new() { Name = name, Ownership = Ownership.Of(new V1Secret { Metadata = TestResources.Metadata(name, owner) }) };
 

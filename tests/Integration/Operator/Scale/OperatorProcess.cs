@@ -46,6 +46,7 @@ internal sealed class OperatorProcess : IAsyncDisposable
                 ["KUBERNETES_SERVICE_HOST"] = "127.0.0.1",
                 ["KUBERNETES_SERVICE_PORT"] = server.Port.ToString(CultureInfo.InvariantCulture),
                 // The operator image sets the same values.
+                ["DOTNET_EnableDiagnostics"] = "0",
                 ["MALLOC_ARENA_MAX"] = "1",
                 ["MALLOC_MMAP_THRESHOLD_"] = "16384",
                 ["MALLOC_TOP_PAD_"] = "0",
