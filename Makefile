@@ -51,7 +51,7 @@ sim: ## run the simulator (SEED=42 replays a run, SEEDS=1000 FROM=5000 runs many
 	@tests/Simulation/run.sh $(if $(SEED),--seed $(SEED)) $(if $(SEEDS),--seeds $(SEEDS)) $(if $(FROM),--from $(FROM)) \
 		$(if $(MUTATIONS),--mutations) $(if $(MUTATION),--mutation '$(MUTATION)')
 
-lab: ## build the lab, a web page that runs the consensus core, and open it (SEEDS="3 42" adds simulator timelines)
+lab: ## build the lab, a web page that runs the consensus core, and open it (SEEDS="3 42" or none selects simulator timelines)
 	@SEEDS="$(SEEDS)" tests/Lab/build.sh --open
 
 robustness: ## inject faults into a cluster of real processes (MINUTES=60, SEED=7 repeats the faults)

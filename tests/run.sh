@@ -61,7 +61,10 @@ summary_of() {
     awk '{ print $1 - $2 - $3 - $4, $2 + $3, $4, $5 }'
 }
 
-failures_in() { grep -E -A 12 '\[FAIL\]|\[ERROR\]' "$1" | sed -n 1,80p || true; }
+failures_in() {
+  grep -E -A 12 '\[FAIL\]|\[ERROR\]' "$1" | grep -vF '#recording=' | sed -n 1,80p || true
+  grep -m 1 -F '#recording=' "$1" || true # The lab link of the first failed consensus test, which follows its stack trace.
+}
 
 # The operator tests need a full kube-apiserver, and a CRD-only API server from a current Kubernetes release. Both are built from Debian
 # packages. On other systems, they must already exist.

@@ -11,6 +11,8 @@ namespace Raft.Lab;
 [SupportedOSPlatform("browser")]
 internal static partial class Program
 {
+    private const int EventsPerCall = 2000;
+
     private static readonly Dictionary<string, Recorder> Runs = [];
 
     private static void Main()
@@ -18,25 +20,23 @@ internal static partial class Program
         // The runtime requires an entry point. The runtime stays loaded after Main returns.
     }
 
-    /// <summary>Returns the rules that can be broken, one per line, each with its ID, name, code location and example.</summary>
+    /// <summary>Returns the rules that can be broken, one per line, each with its ID, name, code location, example and topic.</summary>
     [JSExport]
     internal static string GetRules() =>
-        string.Join('\n', BrokenRules.All.Select(static rule => $"{rule.Id}\t{rule.Name}\t{rule.Code}\t{rule.Example}"));
+        string.Join('\n', BrokenRules.All.Select(static rule => $"{rule.Id}\t{rule.Name}\t{rule.Code}\t{rule.Example}\t{rule.Topic}"));
 
     /// <summary>Starts a run, which replaces the previous one with the same name.</summary>
-    /// <returns>The frames in the given time range; see <see cref="Recorder"/>.</returns>
     [JSExport]
-    internal static string Start(string name, string link, double from, double until)
-    {
-        var run = new Recorder(Scenario.Parse(link));
-        var frames = run.Record((long)from, (long)until);
-        Runs[name] = run;
-        return frames;
-    }
+    internal static void Start(string name, string link) => Runs[name] = new Recorder(Scenario.Parse(link));
 
-    /// <summary>Continues a run and returns the new frames.</summary>
+    /// <summary>Continues a run for a limited number of events, so that a long run does not block other calls.</summary>
+    /// <returns>The new frames in the given time range (see <see cref="Recorder"/>), and whether the run has reached its end.</returns>
     [JSExport]
-    internal static string Continue(string name, double until) => Runs[name].Record(0, (long)until);
+    internal static string Continue(string name, double from, double until)
+    {
+        var frames = Runs[name].Record((long)from, (long)until, EventsPerCall);
+        return $$"""{"frames":{{frames}},"isComplete":{{(Runs[name].IsComplete ? "true" : "false")}} }""";
+    }
 
     /// <summary>Tries random scripts with consecutive seeds. Returns a link to a counterexample, or an empty string.</summary>
     [JSExport]

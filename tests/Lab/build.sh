@@ -5,20 +5,31 @@
 #   build.sh          compiles the consensus core and builds the page
 #   build.sh --page   builds only the page, after a change in Page/
 #   build.sh --open   also opens the page if there is a desktop
-# SEEDS="3 42" adds the simulator timelines for these seeds.
+# SEEDS="3 42" selects the simulator timelines that the page contains. SEEDS=none omits them and does not build the simulator.
 set -euo pipefail
 CDPATH='' cd "$(dirname "$0")/../.."
 page=tests/Lab/Page
 published=artifacts/lab/published
 runtime=$published/wwwroot/_framework
 output=artifacts/lab/raft-lab.html
+timelines=artifacts/lab/timelines
+seeds=${SEEDS:-1 3 42}
+
+record_timelines() {
+  local seed
+  dotnet build tests/Simulation -c Release --nologo -v quiet >&2
+  for seed in $seeds; do
+    # A run fails if the user has broken the core on purpose. Its timeline then shows the violation.
+    tests/Simulation/bin/Release/net10.0/Raft.Simulation.Tests --seed "$seed" --pages "$timelines" > /dev/null ||
+      [ -f "$timelines/seed-$seed.html" ]
+  done
+}
 
 if [ "${1:-}" != --page ] || [ ! -d "$runtime" ]; then
-  rm -rf "$published" # Files from earlier builds have different names and would not be overwritten.
+  rm -rf "$published" "$timelines" # Files from earlier builds have different names and would not be overwritten.
   dotnet publish tests/Lab -c Release -o "$published" --nologo -v quiet >&2
+  [ "$seeds" = none ] || record_timelines
 fi
-
-for seed in ${SEEDS:-}; do tests/Simulation/run.sh --seed "$seed" > /dev/null; done
 
 encode() { base64 | tr -d '\n'; }
 
@@ -28,8 +39,9 @@ files() {
   local file name separator=
   printf '{'
   for file in "$runtime"/*.js "$runtime"/*.wasm datastore/Consensus/*.cs datastore/Consensus/*/*.cs tests/World/Rules/BrokenRules.cs \
-    $(printf 'artifacts/sim/seed-%s.html ' ${SEEDS:-}); do
-    case $file in */obj/* | */bin/* | */seed-.html) continue ;; esac
+    "$timelines"/*.html; do
+    case $file in */obj/* | */bin/*) continue ;; esac
+    [ -f "$file" ] || continue
     name=${file#"$runtime"/}
     printf '%s"%s":"' "$separator" "$name"
     case $name in

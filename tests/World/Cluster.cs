@@ -23,7 +23,7 @@ internal sealed class Cluster
     /// <summary>The entry that represents the initial configuration.</summary>
     public static readonly EntryId Origin = new(new Term(1), new LogIndex(1));
 
-    private readonly SortedDictionary<MemberId, ClusterMember> _members = [];
+    private readonly SortedList<MemberId, ClusterMember> _members = [];
     private readonly List<Violation> _violations = [];
     private readonly List<string> _notes = [];
     private readonly SafetyChecker _checker = new(static _ => null);
@@ -51,7 +51,7 @@ internal sealed class Cluster
     /// <summary>The latest committed configuration.</summary>
     public Configuration Configuration { get; private set; }
 
-    public IReadOnlyCollection<ClusterMember> Members => _members.Values;
+    public IReadOnlyList<ClusterMember> Members { get; private set; } = [];
 
     public IReadOnlyList<Violation> Violations => _violations;
 
@@ -59,7 +59,7 @@ internal sealed class Cluster
     public IReadOnlyList<string> Notes => _notes;
 
     /// <summary>The leader of the latest term. A leader of an earlier term may not have stepped down yet.</summary>
-    private ClusterMember? Leader =>
+    public ClusterMember? Leader =>
         _members.Values.Where(static member => member.Core?.Role == Role.Leader).MaxBy(static member => member.Core!.Term.Value);
 
     /// <summary>Runs a scenario to its end.</summary>
@@ -90,29 +90,35 @@ internal sealed class Cluster
     /// <returns>False if no event is due by then, in which case the clock advances to <paramref name="until"/>.</returns>
     public bool Step(long until)
     {
-        var (at, next) = (long.MaxValue, (Action?)null);
-        foreach (var flight in Network.InFlight)
+        // This method dominates the cost of a search in the browser, so it avoids enumerators and delegates.
+        var (at, flight, due) = (long.MaxValue, (Flight?)null, (ClusterMember?)null);
+        for (var i = 0; i < Network.InFlight.Count; i++)
         {
-            if (flight.ArrivesAt < at)
-                (at, next) = (flight.ArrivesAt, () => Deliver(flight));
+            if (Network.InFlight[i].ArrivesAt < at)
+                (at, flight) = (Network.InFlight[i].ArrivesAt, Network.InFlight[i]);
         }
 
-        foreach (var member in _members.Values)
+        for (var i = 0; i < Members.Count; i++)
         {
-            if (member.NextSync < at)
-                (at, next) = (member.NextSync, member.Sync);
-            if (member.NextTick < at)
-                (at, next) = (member.NextTick, member.Tick);
+            var member = Members[i];
+            var next = Math.Min(member.NextSync, member.NextTick);
+            if (next < at)
+                (at, due) = (next, member);
         }
 
-        if (next is null || at > until)
+        if (at == long.MaxValue || at > until)
         {
             Now = Math.Max(Now, until);
             return false;
         }
 
         Now = Math.Max(Now, at);
-        next();
+        if (due is null)
+            Deliver(flight!);
+        else if (due.NextSync == at)
+            due.Sync();
+        else
+            due.Tick();
         return true;
     }
 
@@ -276,6 +282,7 @@ internal sealed class Cluster
     private void Add(MemberId id, Configuration founders)
     {
         var member = _members[id] = new ClusterMember(this, id, _random.Fork(), founders);
+        Members = [.. _members.Values];
         member.Start();
     }
 

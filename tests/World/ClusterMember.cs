@@ -19,12 +19,9 @@ internal sealed class ClusterMember(Cluster cluster, MemberId id, SeededRandom r
     /// </summary>
     private const int SilenceMsMax = ((2 * Cluster.ElectionTicks) + 5) * Cluster.TickMs;
 
-    private readonly MemberLog _disk = new();
     private readonly Queue<(long CompletesAt, Output Output)> _writes = new();
     private readonly Dictionary<ulong, long> _reads = [];
     private readonly Dictionary<MemberId, long> _heardAt = [];
-    private HardState _hardState;
-    private Configuration _baseConfiguration = Configuration.Empty;
     private LogIndex _checkedCommit;
     private Term _ledTerm;
     private long _quorumSince;
@@ -38,12 +35,12 @@ internal sealed class ClusterMember(Cluster cluster, MemberId id, SeededRandom r
     /// <summary>The log as the member sees it, including entries that are not durable yet.</summary>
     public MemberLog Log { get; } = new();
 
-    public HardState HardStateOnDisk => _hardState;
+    public CoreDisk Disk { get; } = new();
 
     public long NextTick { get; private set; } = long.MaxValue;
 
     /// <summary>The time at which the election timer was started.</summary>
-    public long TimerStart => NextTick - ((Core!.State.ElectionElapsed + 1) * Cluster.TickMs);
+    public long TimerStart => Core is null ? 0 : NextTick - ((Core.State.ElectionElapsed + 1) * Cluster.TickMs);
 
     public long NextSync => _writes.TryPeek(out var write) ? Math.Max(write.CompletesAt, StalledUntil) : long.MaxValue;
 
@@ -53,13 +50,13 @@ internal sealed class ClusterMember(Cluster cluster, MemberId id, SeededRandom r
     /// <summary>A counter that is incremented on every visible state change.</summary>
     public int Version { get; private set; }
 
-    public bool HoldsDurably(EntryId entry) => _disk.Holds(entry);
+    public bool HoldsDurably(EntryId entry) => Disk.Log.Holds(entry);
 
     public void Start()
     {
-        if (_hardState.Term == Term.Zero && founders != Configuration.Empty)
+        if (Disk.HardState.Term == Term.Zero && founders != Configuration.Empty)
             Initialize();
-        Log.Reset(_disk.Base, _disk.Entries);
+        Log.Reset(Disk.Log.Base, Disk.Log.Entries);
         (_checkedCommit, _ledTerm, _lastCommand) = (default, default, "");
         NextTick = cluster.Now + 10 + (long)(id.Value * 17 % Cluster.TickMs);
         Run(() =>
@@ -74,7 +71,7 @@ internal sealed class ClusterMember(Cluster cluster, MemberId id, SeededRandom r
                     AppendBytesMax = 1, // One entry per message, so that entries can be shown and dropped individually.
                     Rules = cluster.Rule.Rules,
                 },
-                new RecoveredState(_hardState, _disk.Base, [.. _disk.Entries], _disk.Base.Index, _baseConfiguration));
+                Disk.Recover());
             ProcessOutput();
         });
     }
@@ -99,10 +96,11 @@ internal sealed class ClusterMember(Cluster cluster, MemberId id, SeededRandom r
         foreach (var entryTerm in entryTerms)
         {
             var word = ((char)('a' + ((entryTerm - 1) % 26))).ToString();
-            _disk.Write(new LogEntry(new EntryId(new Term(entryTerm), _disk.Last.Index.Next), EntryKind.Command, Encoding.UTF8.GetBytes(word)));
+            Disk.Log.Write(new LogEntry(
+                new EntryId(new Term(entryTerm), Disk.Log.Last.Index.Next), EntryKind.Command, Encoding.UTF8.GetBytes(word)));
         }
 
-        _hardState = new HardState(new Term(Math.Max(term, _disk.Last.Term.Value)), MemberId.None, Cluster.Origin.Index);
+        Disk.HardState = new HardState(new Term(Math.Max(term, Disk.Log.Last.Term.Value)), MemberId.None, Cluster.Origin.Index);
         Start();
     }
 
@@ -113,8 +111,8 @@ internal sealed class ClusterMember(Cluster cluster, MemberId id, SeededRandom r
     {
         var applied = core.State.LastApplied;
         core.Compact(applied);
-        _baseConfiguration = core.State.Configuration;
-        _disk.CompactTo(applied);
+        Disk.BaseConfiguration = core.State.Configuration;
+        Disk.Log.CompactTo(applied);
         Log.CompactTo(applied);
     });
 
@@ -182,9 +180,9 @@ internal sealed class ClusterMember(Cluster cluster, MemberId id, SeededRandom r
     /// </summary>
     private void Initialize()
     {
-        _hardState = new HardState(Cluster.Origin.Term, MemberId.None, Cluster.Origin.Index);
-        _baseConfiguration = founders;
-        _disk.Reset(Cluster.Origin, []);
+        Disk.HardState = new HardState(Cluster.Origin.Term, MemberId.None, Cluster.Origin.Index);
+        Disk.BaseConfiguration = founders;
+        Disk.Log.Reset(Cluster.Origin, []);
     }
 
     /// <summary>Runs an action and stops the member if it detects an inconsistency in its own state, as in production.</summary>
@@ -238,16 +236,9 @@ internal sealed class ClusterMember(Cluster cluster, MemberId id, SeededRandom r
 
     private void Write(Output output)
     {
+        Disk.Write(output);
         if (output.HardState is { } state)
-            _hardState = cluster.Rule.Persist(state);
-        if (output.InstallSnapshot is { } snapshot)
-        {
-            _disk.Reset(snapshot.Last, []);
-            _baseConfiguration = snapshot.Configuration;
-        }
-
-        foreach (var entry in output.Entries)
-            _disk.Write(entry);
+            Disk.HardState = cluster.Rule.Persist(state);
     }
 
     private void Send(ConsensusModule core, Message message)
@@ -256,7 +247,7 @@ internal sealed class ClusterMember(Cluster cluster, MemberId id, SeededRandom r
         if (message.Kind is MessageKind.PreVoteResponse or MessageKind.VoteRequest)
             cluster.Check(checker => checker.CheckPreVote(message, core.Status, core.State.Configuration.Quorum));
         else if (message.Kind is MessageKind.VoteResponse or MessageKind.AppendResponse)
-            cluster.Check(checker => checker.CheckSent(message, core.Term, _hardState, HoldsDurably));
+            cluster.Check(checker => checker.CheckSent(message, core.Term, Disk.HardState, HoldsDurably));
         if (message.Kind == MessageKind.SnapshotRequest)
             message = message with { Snapshot = new(Log.IdAt(core.State.LastApplied), core.State.Configuration) };
         cluster.Network.Send(message, cluster.Now);
@@ -286,7 +277,8 @@ internal sealed class ClusterMember(Cluster cluster, MemberId id, SeededRandom r
     {
         var (commit, term) = (core.Commit, core.Term);
         cluster.Check(_ => SafetyChecker.Verify(
-            commit >= _checkedCommit, SafetyRule.CommitIndex, $"the commit index of member {id} decreases from {_checkedCommit} to {commit}", id));
+            commit >= _checkedCommit, SafetyRule.CommitIndex,
+            $"the commit index of member {id} decreases from {_checkedCommit} to {commit}", id));
         if (_ledTerm == term && commit > _checkedCommit)
             cluster.Check(_ => SafetyChecker.CheckCommittedTerm(id, Log.IdAt(commit), term));
         _checkedCommit = commit;
@@ -306,7 +298,8 @@ internal sealed class ClusterMember(Cluster cluster, MemberId id, SeededRandom r
     {
         var configuration = core.State.Configuration;
         cluster.Check(_ => SafetyChecker.Verify(
-            configuration.Voters.Contains(id), SafetyRule.RemovedLeader, $"member {id} still leads term {core.Term}, although it was removed", id));
+            configuration.Voters.Contains(id), SafetyRule.RemovedLeader,
+            $"member {id} still leads term {core.Term}, although it was removed", id));
         var active = configuration.Voters.Count(voter =>
             voter == id || cluster.Now - Math.Max(_quorumSince, _heardAt.GetValueOrDefault(voter)) <= SilenceMsMax);
         cluster.Check(_ => SafetyChecker.Verify(

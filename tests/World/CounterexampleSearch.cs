@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-using System.Globalization;
 using Raft.World.Rules;
 
 namespace Raft.World;
@@ -10,11 +9,11 @@ namespace Raft.World;
 /// </summary>
 internal static class CounterexampleSearch
 {
-    private const int ActionsMin = 3;
-    private const int ActionsMax = 16;
-
     /// <summary>How long to wait for damage after the last action.</summary>
     private const int SettleMs = 4000;
+
+    /// <summary>How much later the damage may occur after an action has been removed.</summary>
+    private const int DelayMsMax = 500;
 
     /// <summary>How long a scenario continues after the damage, so that the viewer can see it.</summary>
     private const int TailMs = 300;
@@ -37,91 +36,52 @@ internal static class CounterexampleSearch
     /// <returns>The scenario and the first violation that counts as a counterexample, if any.</returns>
     public static (Scenario Scenario, Violation? Hit) Generate(BrokenRule rule, ulong seed, Predicate<Violation> isHit)
     {
-        var random = new SeededRandom(seed);
-        var members = random.Below(3) == 0 ? 5 : 3 + random.Below(2);
-        var cluster = new Cluster(members, seed: 1, rule);
-        var script = new List<ScriptAction>();
+        var script = new RandomScript(rule, seed);
         Violation? hit = null;
-        for (var remaining = random.Between(ActionsMin, ActionsMax); remaining > 0 && hit is null; remaining--)
-        {
-            // Some actions must happen while a message is in flight, others only after an election.
-            cluster.RunTo(cluster.Now + (random.Below(2) == 0 ? random.Between(10, 150) : random.Between(300, 2500)));
-            foreach (var what in Draw(cluster, random).Split(','))
-            {
-                var action = ScriptAction.Parse($"{cluster.Now.ToString(CultureInfo.InvariantCulture)} {what}");
-                script.Add(action);
-                cluster.Act(action);
-            }
-
-            hit = cluster.Violations.FirstOrDefault(violation => isHit(violation));
-        }
-
+        while (hit is null && script.TryExtend())
+            hit = FindHit(script.Cluster, isHit);
         if (hit is null)
-        {
-            cluster.RunTo(cluster.Now + SettleMs);
-            hit = cluster.Violations.FirstOrDefault(violation => isHit(violation));
-        }
-
-        return (new Scenario(members, Seed: 1, rule.Id, script, cluster.Now), hit);
+            script.Cluster.RunTo(script.Cluster.Now + SettleMs);
+        return (script.Scenario, FindHit(script.Cluster, isHit));
     }
 
+    /// <summary>Removes actions until every remaining one is necessary. Removing groups of actions first saves runs.</summary>
     private static Scenario Shrink(Scenario scenario, Predicate<Violation> isHit)
     {
-        for (var i = scenario.Script.Count - 1; i >= 0; i--)
+        scenario = EndAt(scenario, scenario.Until);
+        for (var size = scenario.Script.Count / 3; size > 1; size /= 2)
+            scenario = RemoveGroups(scenario, size, isHit);
+        int before;
+        do
         {
-            var shorter = scenario with { Script = [.. scenario.Script.Where((_, position) => position != i)], Until = scenario.Until + SettleMs };
-            if (FindHit(shorter, isHit) is { } hit)
-                scenario = shorter with { Until = hit.At };
+            before = scenario.Script.Count;
+            scenario = RemoveGroups(scenario, 1, isHit);
         }
-
+        while (scenario.Script.Count < before);
         return scenario with { Until = scenario.Until + TailMs };
     }
 
-    private static Violation? FindHit(Scenario scenario, Predicate<Violation> isHit) =>
-        Cluster.Run(scenario).Violations.FirstOrDefault(violation => isHit(violation));
-
-    /// <summary>Returns a random action, or a comma-separated list of simultaneous actions.</summary>
-    private static string Draw(Cluster cluster, SeededRandom random)
+    private static Scenario RemoveGroups(Scenario scenario, int size, Predicate<Violation> isHit)
     {
-        var members = cluster.Members.ToList();
-        var (member, other) = (random.Pick(members), random.Pick(members).Id);
-        if (member.Core is null && random.Below(2) == 0)
-            return $"start {member.Id}";
-        return random.Below(24) switch
+        for (var first = 0; first < scenario.Script.Count;)
         {
-            0 or 1 => $"crash {member.Id}",
-            2 => $"power {member.Id}",
-            3 or 4 => $"timeout {member.Id}",
-            5 => $"cut {member.Id} / {other}",
-            6 or 7 => Partition(members, random),
-            8 => "heal",
-            9 => $"get {member.Id}",
-            10 => $"stall {member.Id} 1500",
-            11 => $"compact {member.Id}",
-            12 => random.Below(2) == 0 ? $"remove {member.Id}" : $"voter {members.Count + 1 - random.Below(2)}",
-            13 => random.Below(2) == 0 ? $"add {members.Count + 1 - random.Below(2)}" : $"promote {members[^1].Id}",
-            14 => $"lead {member.Id}",
-            15 or 16 when cluster.Network.InFlight.Count > 0 => Disturb(cluster.Network, random),
-            17 or 18 => $"power {member.Id},start {member.Id}",
-            19 => string.Join(',', members.Select(static one => $"power {one.Id}").Concat(members.Skip(random.Below(2)).Select(static one => $"start {one.Id}"))),
-            20 => string.Join(',', members.Where(one => one.Id != member.Id).Select(static one => $"stall {one.Id} 3000")),
-            21 when other != member.Id => $"timeout {member.Id},timeout {other}",
-            _ => $"put {(char)('a' + random.Below(26))}",
-        };
+            var shorter = scenario with
+            {
+                Script = [.. scenario.Script.Take(first), .. scenario.Script.Skip(first + size)],
+                Until = scenario.Until + DelayMsMax,
+            };
+            if (FindHit(Cluster.Run(shorter), isHit) is { } hit)
+                scenario = EndAt(shorter, hit.At);
+            else
+                first += size;
+        }
+
+        return scenario;
     }
 
-    private static string Partition(List<ClusterMember> members, SeededRandom random)
-    {
-        var sides = members.ToLookup(_ => random.Below(2), static member => member.Id);
-        return sides.Count == 2 ? $"cut {string.Join(' ', sides[0])} / {string.Join(' ', sides[1])}" : "heal";
-    }
+    private static Scenario EndAt(Scenario scenario, long time) =>
+        scenario with { Script = [.. scenario.Script.Where(action => action.At <= time)], Until = time };
 
-    private static string Disturb(Network network, SeededRandom random)
-    {
-        var message = random.Pick(network.InFlight).Message;
-        var newer = network.InFlight.Reverse()
-            .Where(flight => (flight.Message.Kind, flight.Message.From, flight.Message.To) == (message.Kind, message.From, message.To))
-            .TakeWhile(flight => flight.Message != message).Count();
-        return $"{random.Pick(["drop", "hold", "now", "twice"])} {message.Kind} {message.From} {message.To} {newer}";
-    }
+    private static Violation? FindHit(Cluster cluster, Predicate<Violation> isHit) =>
+        cluster.Violations.FirstOrDefault(violation => isHit(violation));
 }

@@ -48,7 +48,8 @@ internal sealed class Network(SeededRandom random)
     {
         Version++;
         if (_inFlight.Count < InFlightMax)
-            _inFlight.Add(new Flight(++_sent, message, now) { ArrivesAt = now + DelayMs + random.Below(JitterMs), IsLost = IsCut(message) });
+            _inFlight.Add(
+                new Flight(++_sent, message, now) { ArrivesAt = now + DelayMs + random.Below(JitterMs), IsLost = IsCut(message) });
     }
 
     /// <summary>Removes a message that has arrived.</summary>

@@ -38,36 +38,40 @@ internal sealed class Recorder
     /// </summary>
     public string Hash => (_hash & 0xffffff).ToString("x6", CultureInfo.InvariantCulture);
 
+    /// <summary>Whether the last call of <see cref="Record"/> reached its end time. If not, repeat the call to continue.</summary>
+    public bool IsComplete { get; private set; }
+
     /// <summary>Advances the run to the given time and records its frames.</summary>
     /// <param name="from">The time at which recording starts. The first recorded frame contains the complete state.</param>
     /// <param name="until">The time at which recording stops, in milliseconds.</param>
+    /// <param name="eventsMax">The maximum number of events that this call executes.</param>
     /// <returns>A JSON array of frames.</returns>
-    public string Record(long from, long until)
+    public string Record(long from, long until, int eventsMax = int.MaxValue)
     {
         var buffer = new ArrayBufferWriter<byte>(64 * 1024);
         using (var json = new Utf8JsonWriter(buffer))
         {
             json.WriteStartArray();
-            Advance(json, from, until);
+            IsComplete = Advance(json, from, until, eventsMax);
             json.WriteEndArray();
         }
 
         return Encoding.UTF8.GetString(buffer.WrittenSpan);
     }
 
-    private void Advance(Utf8JsonWriter json, long from, long until)
+    private bool Advance(Utf8JsonWriter json, long from, long until, int eventsMax)
     {
         var isIncluded = _cluster.Now >= from;
         if (isIncluded)
             WriteFrame(json, null);
-        while (true)
+        for (var events = 0; events < eventsMax; events++)
         {
             ScriptAction? action = null;
             var limit = _script.TryPeek(out var next) ? Math.Min(until, next.At) : until;
             if (!_cluster.Step(limit))
             {
                 if (next is null || next.At > until)
-                    break;
+                    return true;
                 action = _script.Dequeue();
                 _cluster.Act(action);
             }
@@ -79,6 +83,8 @@ internal sealed class Recorder
             else
                 (_violations, _notes) = (_cluster.Violations.Count, _cluster.Notes.Count);
         }
+
+        return false;
     }
 
     private void WriteFrame(Utf8JsonWriter json, ScriptAction? action)
@@ -91,7 +97,8 @@ internal sealed class Recorder
 
         var members = _cluster.Members.Where(member => HasChanged(member, _versions)).ToList();
         var hasMessages = _networkVersion != _cluster.Network.Version;
-        if (members.Count == 0 && !hasMessages && action is null && _violations == _cluster.Violations.Count && _notes == _cluster.Notes.Count)
+        if (members.Count == 0 && !hasMessages && action is null
+            && _violations == _cluster.Violations.Count && _notes == _cluster.Notes.Count)
             return;
         json.WriteStartObject();
         json.WriteNumber("at", _cluster.Now);
@@ -102,12 +109,13 @@ internal sealed class Recorder
         {
             json.WriteStartArray("members");
             foreach (var member in members)
-                WriteMember(json, member);
+                LabFrames.WriteMember(json, member.Id, member.Core, member.Disk, _configuration, member.TimerStart);
             json.WriteEndArray();
         }
 
         if (hasMessages)
-            WriteNetwork(json);
+            LabFrames.WriteNetwork(json, _cluster.Network.InFlight, _cluster.Network.Cut);
+        _networkVersion = _cluster.Network.Version;
         WriteViolations(json);
         WriteNotes(json);
         json.WriteEndObject();
@@ -135,123 +143,6 @@ internal sealed class Recorder
             _hash = Fnv.Mix(Fnv.Mix(Fnv.Mix(_hash, member.Id.Value), (ulong)core.Role), core.Term.Value);
             _hash = Fnv.Mix(Fnv.Mix(Fnv.Mix(_hash, core.Commit.Value), member.Log.Last.Term.Value), member.Log.Last.Index.Value);
         }
-    }
-
-    private void WriteMember(Utf8JsonWriter json, ClusterMember member)
-    {
-        json.WriteStartObject();
-        json.WriteNumber("id", member.Id.Value);
-        json.WriteString("kind", _configuration.Voters.Contains(member.Id) ? "voter" : _configuration.Learners.Contains(member.Id) ? "learner" : "none");
-        if (member.Core is { } core)
-            WriteState(json, member, core);
-        else
-            WriteDisk(json, member.HardStateOnDisk);
-        json.WriteNumber("base", member.Log.Base.Index.Value);
-        json.WriteStartArray("log");
-        foreach (var entry in member.Log.Entries.Where(entry => member.Core is not null || member.HoldsDurably(entry.Id)))
-        {
-            json.WriteStartArray();
-            json.WriteNumberValue(entry.Id.Term.Value);
-            json.WriteStringValue(ClusterMember.WordOf(entry));
-            json.WriteNumberValue(member.HoldsDurably(entry.Id) ? 1 : 0);
-            json.WriteEndArray();
-        }
-
-        json.WriteEndArray();
-        json.WriteEndObject();
-    }
-
-    private static void WriteDisk(Utf8JsonWriter json, HardState state)
-    {
-        json.WriteString("role", "stopped");
-        json.WriteNumber("term", state.Term.Value);
-        json.WriteNumber("vote", state.Vote.Value);
-        json.WriteNumber("commit", 0);
-    }
-
-    private static void WriteState(Utf8JsonWriter json, ClusterMember member, ConsensusModule core)
-    {
-        var state = core.State;
-        json.WriteString("role", core.Role switch
-        {
-            Role.Follower => "follower",
-            Role.PreCandidate => "precandidate",
-            Role.Candidate => "candidate",
-            _ => "leader",
-        });
-        json.WriteNumber("term", core.Term.Value);
-        json.WriteNumber("vote", state.VotedFor.Value);
-        json.WriteNumber("leader", core.Leader.Value);
-        json.WriteNumber("commit", core.Commit.Value);
-        json.WriteNumber("timerStart", member.TimerStart);
-        json.WriteNumber("timerEnd", member.TimerStart + (state.ElectionTimeout * Cluster.TickMs));
-        if (core.Role is Role.Candidate or Role.PreCandidate)
-        {
-            json.WriteStartArray("votes");
-            foreach (var (voter, isGranted) in state.Votes.OrderBy(static vote => vote.Key))
-            {
-                if (isGranted)
-                    json.WriteNumberValue(voter.Value);
-            }
-
-            json.WriteEndArray();
-            json.WriteNumber("quorum", state.Rules.QuorumSize(state.Configuration.Voters.Count));
-        }
-
-        if (state.LeaderState is not { } leader)
-            return;
-        json.WriteStartObject("progress");
-        foreach (var progress in leader.Members)
-        {
-            json.WriteStartArray(progress.Id.ToString());
-            json.WriteNumberValue(progress.Match.Value);
-            json.WriteNumberValue(progress.Next.Value);
-            json.WriteEndArray();
-        }
-
-        json.WriteEndObject();
-    }
-
-    private void WriteNetwork(Utf8JsonWriter json)
-    {
-        _networkVersion = _cluster.Network.Version;
-        json.WriteStartArray("messages");
-        foreach (var flight in _cluster.Network.InFlight)
-        {
-            var message = flight.Message;
-            json.WriteStartObject();
-            json.WriteNumber("id", flight.Number);
-            json.WriteString("kind", message.Kind.ToString());
-            json.WriteNumber("from", message.From.Value);
-            json.WriteNumber("to", message.To.Value);
-            json.WriteNumber("term", message.Term.Value);
-            json.WriteNumber("sent", flight.SentAt);
-            json.WriteNumber("arrives", flight.ArrivesAt == Flight.Held ? -1 : flight.ArrivesAt);
-            json.WriteBoolean("lost", flight.IsLost);
-            json.WriteBoolean("rejects", message.Reject);
-            json.WriteNumber("index", message.Log.Index.Value);
-            json.WriteNumber("indexTerm", message.Log.Term.Value);
-            json.WriteNumber("commit", message.Commit.Value);
-            if (message.Entries is [var entry, ..])
-            {
-                json.WriteString("word", ClusterMember.WordOf(entry));
-                json.WriteNumber("entryTerm", entry.Id.Term.Value);
-            }
-
-            json.WriteEndObject();
-        }
-
-        json.WriteEndArray();
-        json.WriteStartArray("cut");
-        foreach (var (from, to) in _cluster.Network.Cut)
-        {
-            json.WriteStartArray();
-            json.WriteNumberValue(from.Value);
-            json.WriteNumberValue(to.Value);
-            json.WriteEndArray();
-        }
-
-        json.WriteEndArray();
     }
 
     private void WriteViolations(Utf8JsonWriter json)

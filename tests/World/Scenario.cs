@@ -24,7 +24,8 @@ internal sealed record Scenario(int Members, ulong Seed, string Rule, IReadOnlyL
     {
         var fields = link.TrimStart('#').Split('&', StringSplitOptions.RemoveEmptyEntries)
             .Select(static field => field.Split('=', 2))
-            .ToDictionary(static field => field[0], static field => field.Length > 1 ? Uri.UnescapeDataString(field[1].Replace('+', ' ')) : "");
+            .ToDictionary(static field => field[0],
+                static field => field.Length > 1 ? Uri.UnescapeDataString(field[1].Replace('+', ' ')) : "");
         if (fields.GetValueOrDefault("v", Version) is var version && version != Version)
             throw new FormatException($"unsupported version '{version}' of a link: this page supports version {Version}");
         return new(

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using Microsoft.Playwright;
+using Raft.Consensus;
 using Raft.World;
 
 namespace Raft.Lab.Tests;
@@ -22,7 +23,8 @@ public sealed class LabTests(Browser browser)
         await open.ScreenshotAsync($"lab-{scheme}-{width}");
 
         await Assertions.Expect(open.Page.GetByLabel("member 3, leader, term 2")).ToBeVisibleAsync();
-        Assert.True(await open.EvaluateAsync<bool>("document.documentElement.scrollWidth <= innerWidth"), "the page is wider than the window");
+        Assert.True(
+            await open.EvaluateAsync<bool>("document.documentElement.scrollWidth <= innerWidth"), "the page is wider than the window");
         Assert.Empty(open.Problems);
     }
 
@@ -68,7 +70,7 @@ public sealed class LabTests(Browser browser)
     [Fact]
     public async Task A_link_reproduces_the_state_of_a_native_run()
     {
-        var scenario = Scenario.Parse("members=5&seed=3&do=10+timeout+1,1000+put+a,2000+cut+1+/+2+3+4+5,5000+heal&at=7000");
+        var scenario = Scenario.Parse("members=5&seed=3&do=10+timeout+1,1000+put+a,2000+cut+1+/+2+3+4+5,5000+heal&at=40000");
         var native = new Recorder(scenario);
         native.Record(0, scenario.Until);
 
@@ -81,6 +83,7 @@ public sealed class LabTests(Browser browser)
 
     [Theory]
     [InlineData("#do=9000+explode+1", "unknown verb")]
+    [InlineData("#recording=H4sI", "whole link")]
     [InlineData("#v=2", "version")]
     [InlineData("#rule=%3Cimg%3E", "<img>")]
     public async Task An_invalid_link_is_explained(string link, string reason)
@@ -101,6 +104,50 @@ public sealed class LabTests(Browser browser)
         await open.Page.Keyboard.PressAsync("w");
 
         Assert.Equal("put b 1", await open.EvaluateAsync<string>("lab.scenario.script.at(-1).what"));
+    }
+
+    [Fact]
+    public async Task A_network_link_can_be_cut_with_the_keyboard()
+    {
+        await using var open = await browser.OpenLabAsync("#do=10+timeout+1&at=1500");
+
+        await open.Page.GetByLabel("link between 1 and 2, connected").PressAsync("Tab");
+        await open.Page.Keyboard.PressAsync("Enter");
+        await open.Page.Keyboard.PressAsync("Enter");
+        await open.Page.WaitForFunctionAsync("() => lab.player.isPlaying");
+
+        await Assertions.Expect(open.Page.GetByLabel("link between 1 and 3, cut")).ToBeFocusedAsync();
+    }
+
+    [Fact]
+    public async Task Opens_the_timeline_of_a_simulator_seed()
+    {
+        await using var open = await browser.OpenLabAsync("#members=3");
+
+        var timeline = await open.Page.RunAndWaitForPopupAsync(() => open.Page.GetByText("Seed 42").ClickAsync());
+
+        await timeline.Locator("#seed", new() { HasText = "42" }).WaitForAsync();
+        Assert.Empty(await timeline.PageErrorsAsync());
+        Assert.Empty(open.Problems);
+    }
+
+    [Fact]
+    public async Task Opens_the_recording_of_a_failed_test()
+    {
+        var cluster = Cluster.Run(Scenario.Parse("do=10+timeout+1&at=20"));
+        var recording = new TestRecording();
+        foreach (var member in cluster.Members)
+            recording.AddMember(member.Id, () => member.Core, member.Disk);
+        recording.AddStep(cluster.Network.InFlight.First(static one => one.Message.Kind == MessageKind.PreVoteRequest).Message, true);
+        cluster.RunTo(1000);
+
+        await using var open = await browser.OpenLabAsync($"#{recording.Finish("An election", "expected <b>")}");
+
+        await Assertions.Expect(open.Page.Locator("#intro")).ToContainTextAsync("expected <b>");
+        await Assertions.Expect(open.Page.GetByLabel("member 1, leader")).ToBeVisibleAsync();
+        await open.Page.Keyboard.PressAsync("ArrowLeft");
+        await Assertions.Expect(open.Page.GetByLabel("member 1, pre-candidate")).ToBeVisibleAsync();
+        Assert.Empty(open.Problems);
     }
 
     [Fact]

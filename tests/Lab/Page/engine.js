@@ -4,6 +4,7 @@
 const files = JSON.parse(document.getElementById('files').textContent);
 const worker = new Worker(URL.createObjectURL(new Blob([document.getElementById('worker').textContent], { type: 'text/javascript' })));
 const pending = new Map();
+const queues = new Map();
 let calls = 0;
 
 worker.onmessage = ({ data: { id, result, error } }) => {
@@ -26,20 +27,40 @@ export const loaded = call('load', Object.fromEntries(Object.entries(files).filt
 
 /** The rules that can be broken. */
 export const rules = loaded.then(() => call('GetRules')).then(text => text.split('\n').map(line => {
-  const [id, name, code, example] = line.split('\t');
-  return { id, name, code, example };
+  const [id, name, code, example, topic] = line.split('\t');
+  return { id, name, code, example, topic };
 }));
 
-export const start = async (name, link, from, until) => JSON.parse(await call('Start', name, link, from, until));
-export const extend = async (name, until) => JSON.parse(await call('Continue', name, until));
+/** Runs the operations of one run in order, because each of them consists of several calls. */
+function enqueue(name, operation) {
+  queues.set(name, (queues.get(name) ?? loaded).then(operation, operation));
+  return queues.get(name);
+}
+
+/** Collects the frames in a time range. Stops early if the caller no longer needs them. */
+async function record(name, from, until, isNeeded) {
+  const frames = [];
+  for (let part; !part?.isComplete && isNeeded();) {
+    part = JSON.parse(await call('Continue', name, from, until));
+    frames.push(...part.frames);
+  }
+  return frames;
+}
+
+export const start = (name, link, from, until, isNeeded) =>
+  enqueue(name, () => call('Start', name, link).then(() => record(name, from, until, isNeeded)));
+export const extend = (name, until, isNeeded) => enqueue(name, () => record(name, 0, until, isNeeded));
 export const search = (rule, seed, attempts) => call('Search', rule, seed, attempts);
 
 /** Runs a link up to the given time without recording it. Rejects if the link or one of its actions is invalid. */
-export const validate = (link, until) => call('Start', 'validation', link, until + 1, until);
+export const validate = (link, until) => start('validation', link, until + 1, until, () => true);
 
-/** Returns the text of an embedded consensus source file. */
-export async function source(name) {
-  const bytes = Uint8Array.from(atob(files[name]), character => character.charCodeAt(0));
+/** Returns the text of an embedded file. */
+export const source = name => unpack(files[name]);
+
+/** Decodes text that was compressed with gzip and encoded as base64. */
+export async function unpack(packed) {
+  const bytes = Uint8Array.from(atob(packed), character => character.charCodeAt(0));
   return new Response(new Blob([bytes]).stream().pipeThrough(new DecompressionStream('gzip'))).text();
 }
 

@@ -30,9 +30,9 @@ export function listenToKeys(lab) {
     const isButton = event.target.closest('button, summary');
     if (event.key === ' ' && isButton)
       return;
-    if ((event.key === 'Enter' || event.key === ' ') && event.target.closest('[data-member], [data-message]')) {
+    if ((event.key === 'Enter' || event.key === ' ') && event.target.closest('[data-member], [data-message], [data-link]')) {
       event.preventDefault();
-      event.target.closest('[data-member], [data-message]').dispatchEvent(new MouseEvent('click', { bubbles: true }));
+      event.target.closest('[data-member], [data-message], [data-link]').dispatchEvent(new MouseEvent('click', { bubbles: true }));
       return;
     }
     if (event.key >= '1' && event.key <= '9')

@@ -8,6 +8,7 @@ import { $ } from 'lab/html.js';
 import { listenToKeys } from 'lab/keys.js';
 import { closeMenu, openDialog, openMenu } from 'lab/menu.js';
 import { Player } from 'lab/player.js';
+import { isRecording, readRecording } from 'lab/recording.js';
 import { Run } from 'lab/run.js';
 import * as scenario from 'lab/scenario.js';
 import { View } from 'lab/view.js';
@@ -38,6 +39,8 @@ class Lab {
 
   get state() { return this.run.stateAt(this.at); }
 
+  get isRecording() { return this.experiment?.id === 'recording'; }
+
   get isEnd() { return this.experiment?.steps && this.at >= this.experiment.end; }
 
   async open(experiment) {
@@ -63,6 +66,8 @@ class Lab {
 
   /** Opens a link. If the link is invalid, explains why and keeps the current run. */
   async openLink(link) {
+    if (isRecording(link))
+      return this.openRecording(link);
     const parsed = scenario.parse(link);
     try {
       await engine.validate(link, parsed.script.at(-1)?.at ?? 0);
@@ -79,6 +84,19 @@ class Lab {
       this.view.notify('The consensus core has changed since this link was made, so this run may differ from the original.');
   }
 
+  /** Shows the final state of a failed test. The user can move through its steps, but cannot act on them. */
+  async openRecording(link) {
+    const recording = await readRecording(link).catch(() => null);
+    if (!recording)
+      return this.view.showInvalidLink('The recording cannot be read. Check that you have copied the whole link.');
+    closeMenu();
+    this.player.isPlaying = false;
+    Object.assign(this, { experiment: recording, scenario: scenario.parse(''), mode: 'intact', undone: [], until: null });
+    this.run.adopt(recording.frames);
+    this.view.reset();
+    this.show(recording.end);
+  }
+
   /** Recomputes the run from the given time, for example after a new action. */
   async replay(from, at = this.at) {
     const end = Math.max(at, this.experiment?.end ?? 0) + LOOKAHEAD_MS;
@@ -90,6 +108,8 @@ class Lab {
   }
 
   async extend(until) {
+    if (this.isRecording)
+      return;
     await this.run.extend(until);
     if (this.mode === 'compare')
       await this.other.extend(until);
@@ -102,6 +122,8 @@ class Lab {
 
   /** Inserts actions at the current time. WORD stands for a new value. Later actions are dropped; undo restores them. */
   async act(...actions) {
+    if (this.isRecording)
+      return this.view.notify('A recorded test cannot be changed.');
     const at = Math.ceil(this.at);
     const kept = this.scenario.script.filter(action => action.at <= at);
     actions = actions.map(action => action.replace('WORD', scenario.nextWord(kept)));
@@ -158,8 +180,6 @@ class Lab {
   showExample() {
     const { id, example } = this.rule;
     const known = experiments.find(one => scenario.parse(one.link).rule === id);
-    if (!known && !example)
-      return this.view.showSearch('Only the simulator shows the effect of this rule.');
     return this.open(known ?? { ...freePlay, link: `rule=${id}&${example}` });
   }
 
@@ -182,6 +202,8 @@ class Lab {
   }
 
   link() {
+    if (this.isRecording)
+      return this.experiment.link.slice(1);
     const rule = this.mode === 'intact' ? '' : this.scenario.rule;
     return scenario.format({ ...this.scenario, rule, at: this.at, state: this.state.hash });
   }

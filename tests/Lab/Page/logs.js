@@ -5,9 +5,9 @@ import { html, roleLetters, roleNames, termColor } from 'lab/html.js';
 const CELLS = 7;
 
 /** Renders the logs of all members as a table. Entries are colored by term, so matching entries have the same color. */
-export function logs(state, title) {
+export function logs(state, title, firstIndex = 2) {
   const last = Math.max(...state.members.map(member => member.base + member.log.length));
-  const first = Math.max(Math.min(...state.members.map(member => member.base)) + 1, last - CELLS + 1, 2);
+  const first = Math.max(Math.min(...state.members.map(member => member.base)) + 1, last - CELLS + 1, firstIndex);
   const indexes = Array.from({ length: CELLS }, (_, i) => first + i);
   const leader = state.members.filter(member => member.role === 'leader').sort((one, other) => other.term - one.term)[0];
   return html`<table class="logs"><caption>${title}</caption>

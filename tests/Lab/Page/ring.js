@@ -7,6 +7,8 @@ const RADIUS = 158;
 const SIZE = 38;
 const svg = 'http://www.w3.org/2000/svg';
 
+const linkStates = [['', 'connected'], ['half', 'cut in one direction'], ['cut', 'cut']];
+
 const labels = {
   PreVoteRequest: () => 'pre-vote?',
   VoteRequest: () => 'vote?',
@@ -44,9 +46,10 @@ export class Ring {
     this.caption.textContent = title;
     this.element.append(this.caption);
     this.svg = create(this.element, 'svg', { viewBox: '-245 -216 490 446' });
-    this.links = create(this.svg, 'g', { class: 'links' });
+    this.linkLayer = create(this.svg, 'g', { class: 'links' });
     this.memberLayer = create(this.svg, 'g');
     this.messageLayer = create(this.svg, 'g');
+    this.links = new Map();
     this.members = new Map();
     this.messages = new Map();
     parent.append(this.element);
@@ -88,21 +91,24 @@ export class Ring {
 
   drawLinks({ members, cut }) {
     const isCut = new Set(cut.map(link => link.join()));
-    const lines = [];
-    for (const { id: one } of members) {
-      for (const { id: other } of members.filter(member => member.id > one)) {
-        const lost = [isCut.has(`${one},${other}`), isCut.has(`${other},${one}`)];
-        const [from, to] = [this.places.get(one), this.places.get(other)];
-        const type = lost[0] && lost[1] ? 'cut' : lost[0] || lost[1] ? 'half' : '';
-        const ends = `x1="${from.x}" y1="${from.y}" x2="${to.x}" y2="${to.y}"`;
-        lines.push(`<g data-link="${one} ${other}"><line class="target" ${ends}/><line class="${type}" ${ends}/></g>`);
-      }
+    const ids = members.map(member => member.id);
+    const links = ids.flatMap(one => ids.filter(other => other > one).map(other => ({ id: `${one} ${other}`, one, other })));
+    this.keep(this.links, links, link => this.createLink(link));
+    for (const { id, one, other } of links) {
+      const { group, target, line } = this.links.get(id);
+      const directionsCut = [`${one},${other}`, `${other},${one}`].filter(direction => isCut.has(direction)).length;
+      const [type, description] = linkStates[directionsCut];
+      const [from, to] = [this.places.get(one), this.places.get(other)];
+      const ends = { x1: from.x, y1: from.y, x2: to.x, y2: to.y };
+      set(group, { 'aria-label': `link between ${one} and ${other}, ${description}` });
+      set(target, ends);
+      set(line, { ...ends, class: type });
     }
-    const text = lines.join('');
-    if (this.drawnLinks !== text) {
-      this.drawnLinks = text;
-      this.links.innerHTML = text;
-    }
+  }
+
+  createLink({ id }) {
+    const group = create(this.linkLayer, 'g', { 'data-link': id, tabindex: 0, role: 'button' });
+    return { group, target: create(group, 'line', { class: 'target' }), line: create(group, 'line') };
   }
 
   createMember({ id }) {

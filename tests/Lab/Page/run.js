@@ -20,12 +20,22 @@ export class Run {
   /** Replays a scenario. States before `from` are kept, because the same actions lead to them. */
   async start(scenario, from, until) {
     const generation = ++this.generation;
-    const frames = await engine.start(this.name, format(scenario), from, until);
+    const frames = await engine.start(this.name, format(scenario), from, until, () => generation === this.generation);
     if (generation !== this.generation)
       return;
     this.frames = this.frames.filter(frame => frame.at < from);
     this.events = this.events.filter(event => event.at < from);
     this.append(frames, until);
+  }
+
+  /** Replaces the run with frames that were recorded elsewhere. */
+  adopt(frames) {
+    this.generation++;
+    this.frames = [];
+    this.events = [];
+    this.append(frames, frames.at(-1).at);
+    for (const frame of this.frames)
+      frame.isNotable = true;
   }
 
   async extend(until) {
@@ -34,7 +44,7 @@ export class Run {
     this.isBusy = true;
     const generation = this.generation;
     try {
-      const frames = await engine.extend(this.name, until);
+      const frames = await engine.extend(this.name, until, () => generation === this.generation);
       if (generation === this.generation)
         this.append(frames, until);
     } finally {

@@ -40,12 +40,14 @@ export class View {
     render($('intro'), html`<h2>${experiment.question}</h2><p>${experiment.text ?? 'Select a member, a message or a link, and see what happens. Drag a line across the ring to split the network.'}</p>
       ${experiment.id === 'free' ? html`<p class="choices"><label>Members <select id="member-choice">${[1, 2, 3, 4, 5, 6, 7].map(count => html`<option ${count === lab.scenario.members ? 'selected' : ''}>${count}</option>`)}</select></label>
       <button type="button" data-seed="next">New random seed</button><button type="button" data-act="add">Add a learner</button></p>` : ''}`);
+    $('tools').hidden = $('violation').hidden = lab.isRecording;
     $('rings').replaceChildren();
     const isComparison = mode === 'compare';
     $('rings').classList.toggle('comparison', isComparison);
     this.ring = new Ring($('rings'), isComparison ? 'Rule broken' : '');
     this.reference = isComparison ? new Ring($('rings'), 'Rule holds') : null;
     this.reference?.element.classList.add('reference');
+    this.reference?.svg.setAttribute('aria-disabled', 'true');
     this.drawnState = null;
     this.drawRule();
   }
@@ -55,8 +57,10 @@ export class View {
     const { experiment, mode, scenario, rule } = lab;
     const code = rule?.code ?? experiment.code;
     const segment = (name, label) => html`<button type="button" data-mode="${name}" aria-pressed="${mode === name}">${label}</button>`;
+    const option = ({ id, name }) => html`<option value="${id}" ${id === scenario.rule ? 'selected' : ''}>${name}</option>`;
+    const group = topic => html`<optgroup label="${topic}">${lab.rules.filter(one => one.topic === topic).map(option)}</optgroup>`;
     const choice = lab.rules ? html`<label class="rule-choice">${rule ? '' : 'Break a rule '}<select id="rule-choice" aria-label="Rule">
-      <option value="">${rule ? 'No broken rule' : 'All rules hold'}</option>${lab.rules.map(({ id, name }) => html`<option value="${id}" ${id === scenario.rule ? 'selected' : ''}>${name}</option>`)}</select></label>` : '';
+      <option value="">${rule ? 'No broken rule' : 'All rules hold'}</option>${[...new Set(lab.rules.map(one => one.topic))].sort().map(group)}</select></label>` : '';
     const source = code ? await ruleCode(code, mode !== 'intact') : '';
     if (mode !== lab.mode || scenario !== lab.scenario || experiment !== lab.experiment)
       return;
@@ -89,7 +93,7 @@ export class View {
     if (state === this.drawnState && other === this.drawnOther && end === this.drawnEnd)
       return;
     [this.drawnState, this.drawnOther, this.drawnEnd] = [state, other, end];
-    render($('logs'), html`${logs(state, other ? 'Logs: rule broken' : 'Logs')}${other ? logs(other, 'Logs: rule holds') : ''}${legend}`);
+    render($('logs'), html`${logs(state, other ? 'Logs: rule broken' : 'Logs', lab.isRecording ? 1 : 2)}${other ? logs(other, 'Logs: rule holds') : ''}${legend}`);
     this.drawViolation(run.violationsAt(at));
     this.drawEvents(at);
     this.drawMarks(end);
@@ -101,7 +105,8 @@ export class View {
     const { experiment, mode } = lab;
     if (!experiment.steps || lab.undone.length > 0) {
       const latest = lab.run.events.findLast(event => event.at <= at && event.type !== 'vote');
-      render($('caption'), html`<p>${latest?.text ?? 'The followers wait for a leader.'}</p>`);
+      const start = lab.isRecording ? 'These are the last steps of the test.' : 'The followers wait for a leader.';
+      render($('caption'), html`<p>${latest?.text ?? start}</p>`);
       return;
     }
     const step = experiment.steps.findLast(([from]) => from <= at);
@@ -177,7 +182,7 @@ export class View {
         <dt><span class="badge leader">L</span></dt><dd>leader: accepts writes and replicates them.</dd></dl>
       <p>Squares are requests, circles are responses, and small gray dots are heartbeats. Select a member, a message or a link to act on it.</p>
       <h2>Keys</h2><dl class="keys">${key('space', 'play or pause')}${key('← →', 'previous or next event')}${key('n v', 'next election, next violation')}
-      ${key('1 … 7', 'select a member')}${key('t k p s i', 'trigger its election timeout, crash, cut the power, start, isolate')}${key('w', 'write to the selected member, or to the leader')}
+      ${key('tab enter', 'select a member, a message or a link, and open its menu')}${key('1 … 7', 'select a member')}${key('t k p s i', 'trigger its election timeout, crash, cut the power, start, isolate')}${key('w', 'write to the selected member, or to the leader')}
       ${key('x h', 'split or repair the network')}${key('b', 'break the rule, or repair it')}${key('u', 'undo')}</dl>
       <p>“Copy link” copies a URL that reproduces the current state.</p>`);
   }

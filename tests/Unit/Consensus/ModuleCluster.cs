@@ -15,6 +15,7 @@ internal sealed class ModuleCluster
     public ModuleCluster(int voters, int learners = 0, Func<ConsensusOptions, ConsensusOptions>? tune = null)
     {
         _tune = tune ?? (options => options);
+        LabLinkAttribute.Recording.Cut = _cut.Select(static link => (Id(link.From), Id(link.To)));
         var configuration = new Configuration(
             [.. Enumerable.Range(1, voters).Select(id => new MemberId((ulong)id))],
             [.. Enumerable.Range(voters + 1, learners).Select(id => new MemberId((ulong)id))]);
@@ -146,14 +147,20 @@ internal sealed class ModuleCluster
             if (!_cut.Contains((message.From.Value, message.To.Value)) && Delivers(message))
                 _network.Enqueue(message);
             else
-                OnMessage?.Invoke(message, false);
+                Report(message, false);
         }
+    }
+
+    private void Report(Message message, bool isDelivered)
+    {
+        LabLinkAttribute.Recording.AddStep(message, isDelivered);
+        OnMessage?.Invoke(message, isDelivered);
     }
 
     private void Deliver(Message message)
     {
         _members.TryGetValue(message.To.Value, out var receiver);
-        OnMessage?.Invoke(message, receiver is { IsUp: true });
+        Report(message, receiver is { IsUp: true });
         if (receiver is not { IsUp: true })
         {
             if (message.Kind == MessageKind.SnapshotRequest)

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using System.Text;
+using Raft.World;
 
 namespace Raft.Consensus.Tests;
 
@@ -9,20 +10,17 @@ internal sealed class ModuleHost
 {
     private readonly Func<MemberId, ConsensusOptions> _options;
     private readonly Queue<Output> _writes = new();
-    private readonly List<LogEntry> _durableLog = [];
+    private readonly CoreDisk _disk = new();
     private readonly SortedDictionary<ulong, string> _applied = [];
-    private readonly Configuration _bootConfiguration;
-    private HardState _durableState;
-    private EntryId _durableBase;
-    private Configuration _baseConfiguration;
     private SortedDictionary<ulong, string> _baseState = [];
 
     public ModuleHost(MemberId id, Configuration configuration, Func<MemberId, ConsensusOptions> options)
     {
         Id = id;
         _options = options;
-        _bootConfiguration = _baseConfiguration = configuration;
+        _disk.BaseConfiguration = configuration;
         Module = Start();
+        LabLinkAttribute.Recording.AddMember(id, () => IsUp ? Module : null, _disk);
     }
 
     public MemberId Id { get; }
@@ -46,14 +44,14 @@ internal sealed class ModuleHost
     /// <summary>The entries of the durable log, as "index@term".</summary>
     public IEnumerable<string> DurableLog => DurableEntries.Select(static id => id.ToString());
 
-    public IEnumerable<EntryId> DurableEntries => _durableLog.Select(static entry => entry.Id);
+    public IEnumerable<EntryId> DurableEntries => _disk.Log.Entries.Select(static entry => entry.Id);
 
-    public bool HoldsDurably(EntryId id) => id == _durableBase || DurableEntries.Contains(id);
+    public bool HoldsDurably(EntryId id) => id == _disk.Log.Base || DurableEntries.Contains(id);
 
     /// <summary>All entries applied since the last start, as "index@term".</summary>
     public List<string> AppliedIds { get; } = [];
 
-    public HardState DurableState => _durableState;
+    public HardState DurableState => _disk.HardState;
 
     public ConsensusStatus Status => Module.Status;
 
@@ -102,12 +100,12 @@ internal sealed class ModuleHost
     public void RestartWith(HardState state, params ReadOnlySpan<ulong> termsOfEntries)
     {
         Crash();
-        _durableState = state;
-        _durableLog.Clear();
+        _disk.HardState = state;
+        _disk.Log.Reset(EntryId.Zero, []);
         foreach (var term in termsOfEntries)
         {
-            var id = new EntryId(new Term(term), new LogIndex((ulong)_durableLog.Count + 1));
-            _durableLog.Add(new LogEntry(id, EntryKind.Command, ModuleCluster.Bytes(id.ToString())));
+            var id = new EntryId(new Term(term), _disk.Log.Last.Index.Next);
+            _disk.Log.Write(new LogEntry(id, EntryKind.Command, ModuleCluster.Bytes(id.ToString())));
         }
 
         Restart();
@@ -131,11 +129,9 @@ internal sealed class ModuleHost
     /// <summary>Persists the state machine and compacts the log.</summary>
     public void Compact(LogIndex upTo)
     {
-        var at = _durableLog.Single(entry => entry.Id.Index == upTo);
-        _baseConfiguration = Module.Status.Configuration;
+        _disk.BaseConfiguration = Module.Status.Configuration;
         _baseState = new(_applied.Where(word => word.Key <= upTo.Value).ToDictionary());
-        _durableBase = at.Id;
-        _durableLog.RemoveAll(entry => entry.Id.Index <= upTo);
+        _disk.Log.CompactTo(upTo);
         Module.Compact(upTo);
     }
 
@@ -143,10 +139,7 @@ internal sealed class ModuleHost
     public (SnapshotMetadata Metadata, SortedDictionary<ulong, string> State) TakeSnapshot()
     {
         var status = Module.Status;
-        var last = status.Applied == _durableBase.Index
-            ? _durableBase
-            : _durableLog.Single(entry => entry.Id.Index == status.Applied).Id;
-        return (new SnapshotMetadata(last, status.Configuration), new(_applied));
+        return (new SnapshotMetadata(_disk.Log.IdAt(status.Applied), status.Configuration), new(_applied));
     }
 
     public void ReceiveSnapshotData(SortedDictionary<ulong, string> state) => _received = state;
@@ -155,24 +148,13 @@ internal sealed class ModuleHost
 
     private void Write(Output output)
     {
-        if (output.InstallSnapshot is { } snapshot)
-        {
-            _durableBase = snapshot.Last;
-            _baseConfiguration = snapshot.Configuration;
-            _baseState = _received!;
-            _durableLog.Clear();
-            _applied.Clear();
-            foreach (var (index, word) in _baseState)
-                _applied[index] = word;
-        }
-
-        if (output.HardState is { } state)
-            _durableState = state;
-        if (output.Entries is [var first, ..])
-        {
-            _durableLog.RemoveAll(entry => entry.Id.Index >= first.Id.Index);
-            _durableLog.AddRange(output.Entries);
-        }
+        _disk.Write(output);
+        if (output.InstallSnapshot is null)
+            return;
+        _baseState = _received!;
+        _applied.Clear();
+        foreach (var (index, word) in _baseState)
+            _applied[index] = word;
     }
 
     private void Apply(LogEntry entry)
@@ -183,12 +165,5 @@ internal sealed class ModuleHost
         Module.Applied(entry.Id.Index);
     }
 
-    private ConsensusModule Start() => new(
-        _options(Id),
-        new RecoveredState(
-            _durableState,
-            _durableBase,
-            [.. _durableLog],
-            _durableBase.Index,
-            _durableBase == EntryId.Zero ? _bootConfiguration : _baseConfiguration));
+    private ConsensusModule Start() => new(_options(Id), _disk.Recover());
 }

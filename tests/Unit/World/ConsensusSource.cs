@@ -12,8 +12,10 @@ internal static class ConsensusSource
     {
         var (file, method) = (code.Split('#')[0], code.Split('#')[1]);
         var path = Path.Combine(Root(AppContext.BaseDirectory), "datastore", "Consensus", file);
-        return File.Exists(path) && Regex.IsMatch(File.ReadAllText(path), $@"^    (public|private|internal) .*\b{method}\b", RegexOptions.Multiline);
+        return File.Exists(path)
+            && Regex.IsMatch(File.ReadAllText(path), $@"^    (public|private|internal) .*\b{method}\b", RegexOptions.Multiline);
     }
 
-    private static string Root(string folder) => File.Exists(Path.Combine(folder, "Raft.sln")) ? folder : Root(Path.GetDirectoryName(folder)!);
+    private static string Root(string folder) =>
+        File.Exists(Path.Combine(folder, "Raft.sln")) ? folder : Root(Path.GetDirectoryName(folder)!);
 }

@@ -49,10 +49,12 @@ public sealed class ExperimentTests
         var cluster = Cluster.Run(Experiment.Find(id).Scenario);
 
         var roles = cluster.Members.Select(static member =>
-            member.Core is { } core ? $"{core.Role.ToString()[0]}{core.Term}" : $"-{member.HardStateOnDisk.Term}");
-        var committed = cluster.Members.Select(static member => member.Core?.Commit ?? default).Order().ElementAt(cluster.Members.Count / 2);
+            member.Core is { } core ? $"{core.Role.ToString()[0]}{core.Term}" : $"-{member.Disk.HardState.Term}");
+        var committed = cluster.Members.Select(static member => member.Core?.Commit ?? default)
+            .Order().ElementAt(cluster.Members.Count / 2);
         var commands = cluster.Members.MaxBy(static member => member.Core?.Commit ?? default)!.Log.Entries
-            .Where(entry => entry.Id.Index <= committed && entry.Kind == EntryKind.Command && !entry.Data.IsEmpty).Select(ClusterMember.WordOf);
+            .Where(entry => entry.Id.Index <= committed && entry.Kind == EntryKind.Command && !entry.Data.IsEmpty)
+            .Select(ClusterMember.WordOf);
         Assert.Equal(expected, string.Join(' ', roles.Concat(commands)));
     }
 

@@ -9,6 +9,8 @@ namespace Raft.World.Tests;
 /// </summary>
 public sealed class RandomScriptTests
 {
+    private const int AttemptsMax = 40;
+
     [Fact]
     public void Random_scripts_cause_no_violation_if_all_rules_hold()
     {
@@ -19,7 +21,8 @@ public sealed class RandomScriptTests
         }
     }
 
-    public static TheoryData<string> Rules => [.. BrokenRules.All.Where(static rule => rule.Example.Length > 0).Select(static rule => rule.Id)];
+    public static TheoryData<string> Rules =>
+        [.. BrokenRules.All.Where(static rule => rule.Example.Length > 0).Select(static rule => rule.Id)];
 
     [Theory]
     [MemberData(nameof(Rules))]
@@ -31,21 +34,33 @@ public sealed class RandomScriptTests
         Assert.Empty(Cluster.Run(scenario).Violations);
     }
 
-    /// <summary>The one exception requires a combination of delayed responses that only the simulator produces.</summary>
     [Fact]
-    public void Each_rule_except_one_has_an_example_or_an_experiment()
-    {
-        var without = BrokenRules.All.Where(static rule => rule.Example.Length == 0 && !Experiment.All.Any(one => one.Scenario.Rule == rule.Id));
+    public void Each_rule_has_an_example_or_an_experiment() => Assert.All(
+        BrokenRules.All, static rule => Assert.True(rule.Example.Length > 0 || Experiment.All.Any(one => one.Scenario.Rule == rule.Id)));
 
-        Assert.Equal(["reused-read-round"], without.Select(static rule => rule.Id));
+    /// <summary>The lab tries the same seeds. The budget is a number of attempts, so the speed of the machine does not matter.</summary>
+    [Fact]
+    public void The_search_finds_counterexamples_for_most_rules_in_few_attempts()
+    {
+        var found = BrokenRules.All.Where(static rule => Search(rule) is not null).Select(static rule => rule.Id).ToList();
+
+        Assert.True(found.Count >= 14, $"found counterexamples only for {string.Join(", ", found)}");
     }
 
-    /// <summary>The seeds are fixed, so the result does not depend on the speed of the machine.</summary>
     [Fact]
-    public void The_search_finds_counterexamples_for_many_rules()
+    public void A_counterexample_needs_the_broken_rule_and_each_of_its_actions()
     {
-        var found = BrokenRules.All.Where(static rule => Enumerable.Range(1, 1_000).Any(seed => CounterexampleSearch.Try(rule, (ulong)seed) is not null));
+        static bool Fails(Scenario scenario) => Cluster.Run(scenario).Violations.Any(static one => one.IsDamage || one.IsStop);
 
-        Assert.InRange(found.Count(), 9, BrokenRules.All.Count);
+        Assert.All(BrokenRules.All.Select(Search).OfType<Scenario>(), static found =>
+        {
+            Assert.True(Fails(Scenario.Parse(found.ToString())));
+            Assert.Empty(Cluster.Run(found with { Rule = "" }).Violations);
+            for (var i = 0; i < found.Script.Count; i++)
+                Assert.False(Fails(found with { Script = [.. found.Script.Take(i), .. found.Script.Skip(i + 1)] }));
+        });
     }
+
+    private static Scenario? Search(BrokenRule rule) => Enumerable.Range(1, AttemptsMax)
+        .Select(seed => CounterexampleSearch.Try(rule, (ulong)seed)).FirstOrDefault(static found => found is not null);
 }

@@ -7,7 +7,8 @@ namespace Raft.World.Tests;
 /// <summary>Tests lab links and run recordings.</summary>
 public sealed class ScenarioTests
 {
-    private const string Link = "v=1&members=5&seed=7&rule=half-quorum&do=10+timeout+1,1000+cut+1+/+2+3,1200+drop+AppendRequest+1+3&at=2500";
+    private const string Link =
+        "v=1&members=5&seed=7&rule=half-quorum&do=10+timeout+1,1000+cut+1+/+2+3,1200+drop+AppendRequest+1+3&at=2500";
 
     [Fact]
     public void A_link_contains_the_complete_scenario() => Assert.Equal(Link, Scenario.Parse("#" + Link).ToString());
@@ -56,6 +57,22 @@ public sealed class ScenarioTests
 
         Assert.Equal(5, JsonDocument.Parse(end[0]).RootElement.GetProperty("members").GetArrayLength());
         Assert.Equal(whole[^end.Count..][1..], end[1..]);
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1000)]
+    public void A_recording_continues_after_the_limit_of_events(long from)
+    {
+        var recorder = new Recorder(Scenario.Parse(Link));
+        var parts = new List<List<string>>();
+
+        while (!recorder.IsComplete)
+            parts.Add(Frames(recorder.Record(from, 2500, eventsMax: 10)));
+
+        Assert.All(parts.Skip(1), static part => Assert.InRange(part.Count, 0, 10));
+        Assert.True(parts.Count > 1);
+        Assert.Equal(Frames(new Recorder(Scenario.Parse(Link)).Record(from, 2500)), parts.SelectMany(static part => part));
     }
 
     private static List<string> Frames(string json) =>

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using System.Diagnostics.CodeAnalysis;
+using System.Runtime.CompilerServices;
 using Raft.Consensus;
 
 namespace Raft.World.Checks;
@@ -81,7 +82,7 @@ internal sealed class SafetyChecker(Func<LogEntry, string?> getWrittenValue)
                 _entries[entry.Id] == (previous, content),
                 SafetyRule.LogMatching,
                 $"entry {entry.Id.Index} of term {entry.Id.Term} in the log of member {member}, or the entry before it, differs from that "
-                + "of another member",
+                + $"of another member",
                 member);
         }
     }
@@ -218,5 +219,16 @@ internal sealed class SafetyChecker(Func<LogEntry, string?> getWrittenValue)
     {
         if (!condition)
             throw new SafetyViolationException(rule, observation, member);
+    }
+
+    /// <exception cref="SafetyViolationException">The condition does not hold.</exception>
+    public static void Verify(
+        [DoesNotReturnIf(false)] bool condition,
+        SafetyRule rule,
+        [InterpolatedStringHandlerArgument(nameof(condition))] ref ObservationHandler observation,
+        MemberId? member = null)
+    {
+        if (!condition)
+            throw new SafetyViolationException(rule, observation.ToStringAndClear(), member);
     }
 }

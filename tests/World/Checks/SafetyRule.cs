@@ -38,7 +38,8 @@ internal sealed record SafetyRule(string Name, string Explanation)
     public static readonly SafetyRule DurableApply = new(
         "Durable Apply", "A member persists an entry before it applies it, so that its state never contains entries that its log lacks.");
 
-    public static readonly SafetyRule RemovedLeader = new("Removed Leader", "A leader steps down after it has removed itself (Raft thesis, §4.2.2).");
+    public static readonly SafetyRule RemovedLeader = new(
+        "Removed Leader", "A leader steps down after it has removed itself (Raft thesis, §4.2.2).");
 
     public static readonly SafetyRule CommitRule = new(
         "Commit Rule", "A leader commits entries of earlier terms only together with an entry of its own term (Raft paper, §5.4.2).");

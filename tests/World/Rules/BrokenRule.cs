@@ -5,10 +5,11 @@ using Raft.Consensus;
 namespace Raft.World.Rules;
 
 /// <summary>A deliberately broken consensus rule.</summary>
+/// <param name="Topic">The part of Raft that the rule belongs to.</param>
 /// <param name="Id">The identifier used in lab links. It must not change.</param>
 /// <param name="Name">A description of the incorrect behaviour.</param>
 /// <param name="Code">The code that contains the rule: a file in <c>datastore/Consensus</c> and the name of a method.</param>
-internal sealed record BrokenRule(string Id, string Name, string Code)
+internal sealed record BrokenRule(RuleTopic Topic, string Id, string Name, string Code)
 {
     /// <summary>The rule implementation that the members use.</summary>
     public ConsensusRules Rules { get; init; } = ConsensusRules.Standard;
@@ -18,7 +19,7 @@ internal sealed record BrokenRule(string Id, string Name, string Code)
 
     /// <summary>
     /// A scenario link, without its rule parameter, that shows the effect of breaking the rule. With the rule intact, the scenario causes
-    /// no violation. Empty if a lab experiment already shows the effect, or if the effect is too rare for a short scenario.
+    /// no violation. Empty if a lab experiment already shows the effect.
     /// </summary>
     public string Example { get; init; } = "";
 }

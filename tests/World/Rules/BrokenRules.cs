@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using Raft.Consensus;
+using static Raft.World.Rules.RuleTopic;
 
 namespace Raft.World.Rules;
 
@@ -9,57 +10,65 @@ internal static class BrokenRules
 {
     public static IReadOnlyList<BrokenRule> All { get; } =
     [
-        new("term-not-persisted", "terms are not persisted", "Rules/Persistence.cs#StartWrite")
+        new(Persistence, "term-not-persisted", "terms are not persisted", "Rules/Persistence.cs#StartWrite")
         {
             Persist = static state => state with { Term = new Term(1), Vote = MemberId.None },
             Example = "members=3&do=1500+crash+1,1600+start+1&at=2000",
         },
-        Of("early-response", "votes and acknowledgements are sent before the sync", "DependsOnWrite", new RespondsBeforeSync()),
-        Of("early-apply", "entries are applied before the sync", "ApplyLimit", new AppliesUnsyncedEntries(),
+        Of(Persistence, "early-response", "votes and acknowledgements are sent before the sync", "DependsOnWrite",
+            new RespondsBeforeSync()),
+        Of(Persistence, "early-apply", "entries are applied before the sync", "ApplyLimit", new AppliesUnsyncedEntries(),
             "members=3&do=10+timeout+1,1000+stall+1+3000,1100+put+a&at=1800"),
-        Of("learners-count", "learners count towards the quorum", "CountsInQuorum", new LearnersCount(),
+        Of(Membership, "learners-count", "learners count towards the quorum", "CountsInQuorum", new LearnersCount(),
             "members=3&do=2177+add+4,3207+put+g,3255+cut+1+2+/+3+4&at=6991"),
-        Of("half-quorum", "half of the voters are a quorum", "QuorumSize", new HalfIsQuorum()),
-        Of("no-read-round", "reads skip the ReadIndex round", "NeedsReadRound", new SkipsReadIndex()),
-        Of("early-read", "a new leader serves reads before it has committed an entry of its term", "CanRead", new ReadsTooEarly(),
+        Of(Elections, "half-quorum", "half of the voters are a quorum", "QuorumSize", new HalfIsQuorum()),
+        Of(Reads, "no-read-round", "reads skip the ReadIndex round", "NeedsReadRound", new SkipsReadIndex()),
+        Of(Reads, "early-read", "a new leader serves reads before it has committed an entry of its term", "CanRead", new ReadsTooEarly(),
             "members=5&do=203+stall+3+1500,2661+crash+1,4928+put+u,5053+lead+5,5518+get+5&at=6002"),
-        Of("outdated-candidate", "members vote for candidates with an outdated log", "IsUpToDate", new VotesForOutdatedLogs()),
-        Of("many-votes", "members vote for several candidates in one term", "CanVoteFor", new VotesRepeatedly(),
+        Of(Elections, "outdated-candidate", "members vote for candidates with an outdated log", "IsUpToDate", new VotesForOutdatedLogs()),
+        Of(Elections, "many-votes", "members vote for several candidates in one term", "CanVoteFor", new VotesRepeatedly(),
             "members=5&do=429+timeout+5&at=966"),
-        Of("no-consistency-check", "followers append entries without the consistency check", "MatchesPrevious", new SkipsConsistencyCheck(),
+        Of(Replication, "no-consistency-check", "followers append entries without the consistency check", "MatchesPrevious",
+            new SkipsConsistencyCheck(),
             "members=4&do=2369+add+5&at=2982"),
-        Of("concurrent-changes", "several configuration changes are in progress at once", "CanChangeMembers", new AllowsConcurrentChanges()),
-        Of("removed-leader", "a removed leader does not step down", "CanLead", new RemovedLeaderStays(),
+        Of(Membership, "concurrent-changes", "several configuration changes are in progress at once", "CanChangeMembers",
+            new AllowsConcurrentChanges()),
+        Of(Membership, "removed-leader", "a removed leader does not step down", "CanLead", new RemovedLeaderStays(),
             "members=3&do=10+timeout+1,1500+remove+1&at=2500"),
-        Of("commit-earlier-terms", "entries of earlier terms are committed by counting replicas", "CanCommit", new CommitsEarlierTerms()),
-        new("vote-not-persisted", "votes are not persisted", "Rules/Persistence.cs#StartWrite")
+        Of(Replication, "commit-earlier-terms", "entries of earlier terms are committed by counting replicas", "CanCommit",
+            new CommitsEarlierTerms()),
+        new(Persistence, "vote-not-persisted", "votes are not persisted", "Rules/Persistence.cs#StartWrite")
         {
             Persist = static state => state with { Vote = MemberId.None },
         },
-        Of("early-count", "the leader counts its own entries before the sync", "LeaderMatch", new CountsOwnUnsyncedEntries(),
+        Of(Persistence, "early-count", "the leader counts its own entries before the sync", "LeaderMatch", new CountsOwnUnsyncedEntries(),
             "members=3&do=10+timeout+1,1000+crash+3,1100+put+a,1110+put+b,1121+stall+1+3000&at=2200"),
-        Of("reused-read-round", "all ReadIndex rounds have the same number", "NextReadRound", new ReusesReadRound()),
-        Of("stale-snapshot", "a stale snapshot replaces a newer log", "IsNewerSnapshot", new InstallsStaleSnapshots(),
-            "members=3&do=10+timeout+1,1000+crash+3,1100+put+a,1500+compact+1,1600+start+3,2200+twice+SnapshotRequest+1+3,2200+hold+SnapshotRequest+1+3,2600+put+b,3400+now+SnapshotRequest+1+3&at=3800"),
-        Of("no-pre-vote", "candidates skip the pre-vote", "UsesPreVote", new SkipsPreVote()),
-        Of("no-check-quorum", "a leader without an active quorum does not step down", "HasActiveQuorum", new LeadsWithoutQuorum(),
+        Of(Reads, "reused-read-round", "all ReadIndex rounds have the same number", "NextReadRound", new ReusesReadRound(),
+            "members=5&do=10+timeout+1,1000+put+a,1500+crash+2,2000+get+1,3000+cut+1+2+/+3+4+5,5150+timeout+3,5700+put+b,"
+            + "6050+start+2,6050+get+1&at=6600"),
+        Of(Replication, "stale-snapshot", "a stale snapshot replaces a newer log", "IsNewerSnapshot", new InstallsStaleSnapshots(),
+            "members=3&do=10+timeout+1,1000+crash+3,1100+put+a,1500+compact+1,1600+start+3,2200+twice+SnapshotRequest+1+3,"
+            + "2200+hold+SnapshotRequest+1+3,2600+put+b,3400+now+SnapshotRequest+1+3&at=3800"),
+        Of(Elections, "no-pre-vote", "candidates skip the pre-vote", "UsesPreVote", new SkipsPreVote()),
+        Of(Elections, "no-check-quorum", "a leader without an active quorum does not step down", "HasActiveQuorum",
+            new LeadsWithoutQuorum(),
             "members=3&do=10+timeout+1,1000+cut+1+/+2+3&at=6000"),
-        Of("truncate-matching", "a delayed append request truncates newer entries", "Conflicts", new TruncatesNewerEntries(),
+        Of(Replication, "truncate-matching", "a delayed append request truncates newer entries", "Conflicts", new TruncatesNewerEntries(),
             "members=5&do=1279+put+n,1301+put+a&at=2164"),
-        Of("vote-kept", "the vote of a term is kept in the next term", "VoteInNewTerm", new KeepsVoteInNextTerm(),
+        Of(Elections, "vote-kept", "the vote of a term is kept in the next term", "VoteInNewTerm", new KeepsVoteInNextTerm(),
             "members=3&do=2000+lead+1&at=2500"),
     ];
 
     /// <summary>The baseline in which no rule is broken.</summary>
-    public static BrokenRule None { get; } = new("", "all rules hold", "");
+    public static BrokenRule None { get; } = new(default, "", "all rules hold", "");
 
     /// <exception cref="FormatException">No rule has this ID.</exception>
     public static BrokenRule Find(string id) => id.Length == 0
         ? None
         : All.FirstOrDefault(rule => rule.Id == id) ?? throw new FormatException($"unknown rule '{id}'");
 
-    private static BrokenRule Of(string id, string name, string method, ConsensusRules rules, string example = "") =>
-        new(id, name, $"ConsensusRules.cs#{method}") { Rules = rules, Example = example };
+    private static BrokenRule Of(RuleTopic topic, string id, string name, string method, ConsensusRules rules, string example = "") =>
+        new(topic, id, name, $"ConsensusRules.cs#{method}") { Rules = rules, Example = example };
 
     private sealed class RespondsBeforeSync : ConsensusRules
     {
