@@ -17,7 +17,7 @@ internal static partial class Program
 
     private static void Main()
     {
-        // The runtime requires an entry point. The runtime stays loaded after Main returns.
+        // The runtime requires an entry point, but stays loaded after Main returns.
     }
 
     /// <summary>Returns the rules that can be broken, one per line, each with its ID, name, code location, example and topic.</summary>

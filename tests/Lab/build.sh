@@ -4,7 +4,7 @@
 # Builds the lab: one HTML file with the consensus core as WebAssembly, its source code and the page. Prints the path of the file.
 #   build.sh          compiles the consensus core and builds the page
 #   build.sh --page   builds only the page, after a change in Page/
-#   build.sh --open   also opens the page if there is a desktop
+#   build.sh --open   also opens the page if a desktop session is available
 # SEEDS="3 42" selects the simulator timelines that the page contains. SEEDS=none omits them and does not build the simulator.
 set -euo pipefail
 CDPATH='' cd "$(dirname "$0")/../.."
@@ -19,7 +19,7 @@ record_timelines() {
   local seed
   dotnet build tests/Simulation -c Release --nologo -v quiet >&2
   for seed in $seeds; do
-    # A run fails if the user has broken the core on purpose. Its timeline then shows the violation.
+    # Tolerate a failed run: the user may have broken the core on purpose, and the timeline then shows the violation.
     tests/Simulation/bin/Release/net10.0/Raft.Simulation.Tests --seed "$seed" --pages "$timelines" > /dev/null ||
       [ -f "$timelines/seed-$seed.html" ]
   done

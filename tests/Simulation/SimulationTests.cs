@@ -9,7 +9,7 @@ public class SimulationTests
 
     [Theory]
     [MemberData(nameof(Batches))]
-    public void Every_seed_satisfies_all_rules(int batch)
+    public void Random_runs_violate_no_invariants(int batch)
     {
         var seeds = RandomCases.Scale(20);
         for (var seed = (ulong)(batch * seeds); seed < (ulong)((batch + 1) * seeds); seed++)

@@ -55,7 +55,7 @@ internal sealed class Cluster
 
     public IReadOnlyList<Violation> Violations => _violations;
 
-    /// <summary>Messages that describe action results which the member state does not show.</summary>
+    /// <summary>User-facing notes about action results that are not visible in the member state.</summary>
     public IReadOnlyList<string> Notes => _notes;
 
     /// <summary>The leader of the latest term. A leader of an earlier term may not have stepped down yet.</summary>

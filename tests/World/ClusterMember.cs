@@ -44,7 +44,7 @@ internal sealed class ClusterMember(Cluster cluster, MemberId id, SeededRandom r
 
     public long NextSync => _writes.TryPeek(out var write) ? Math.Max(write.CompletesAt, StalledUntil) : long.MaxValue;
 
-    /// <summary>The time until which the disk completes no writes.</summary>
+    /// <summary>The time at which a stalled disk resumes completing writes.</summary>
     public long StalledUntil { get; private set; }
 
     /// <summary>A counter that is incremented on every visible state change.</summary>

@@ -4,7 +4,7 @@ using Raft.Consensus;
 
 namespace Raft.World;
 
-/// <summary>The durable state of a member. Its owner decides when a write completes.</summary>
+/// <summary>A simulated disk that holds a member's durable state. The caller decides when a write completes.</summary>
 internal sealed class CoreDisk
 {
     public HardState HardState { get; set; }

@@ -9,22 +9,22 @@ namespace Raft.World;
 /// </summary>
 internal static class CounterexampleSearch
 {
-    /// <summary>How long to wait for damage after the last action.</summary>
+    /// <summary>How long to wait for a violation after the last action.</summary>
     private const int SettleMs = 4000;
 
-    /// <summary>How much later the damage may occur after an action has been removed.</summary>
+    /// <summary>Extra time allowed for the violation to recur after shrinking removes an action.</summary>
     private const int DelayMsMax = 500;
 
-    /// <summary>How long a scenario continues after the damage, so that the viewer can see it.</summary>
+    /// <summary>How long a scenario continues after the violation, so that its effect is visible during playback.</summary>
     private const int TailMs = 300;
 
     /// <summary>Tries one random script.</summary>
     /// <param name="rule">The broken rule.</param>
     /// <param name="seed">The seed from which the script is generated.</param>
     /// <param name="isHit">
-    /// Decides whether a violation counts as a counterexample. By default, only actual damage or a stopped member counts.
+    /// Decides whether a violation counts as a counterexample. By default, only data loss, incorrect data or a stopped member counts.
     /// </param>
-    /// <returns>A short scenario that reproduces the damage, or null if the script causes none.</returns>
+    /// <returns>A short scenario that reproduces the violation, or null if the script causes none.</returns>
     public static Scenario? Try(BrokenRule rule, ulong seed, Predicate<Violation>? isHit = null)
     {
         isHit ??= static violation => violation.IsDamage || violation.IsStop;

@@ -8,7 +8,7 @@ namespace Raft.World;
 /// <summary>Writes members and messages in the JSON format that <c>tests/Lab/Page/run.js</c> reads.</summary>
 internal static class LabFrames
 {
-    /// <summary>Writes a member. A stopped member has no core, and shows the contents of its disk.</summary>
+    /// <summary>Writes a member's state as JSON. For a stopped member, the state is read from its disk.</summary>
     public static void WriteMember(
         Utf8JsonWriter json, MemberId id, ConsensusModule? core, CoreDisk disk, Configuration configuration, long timerStart)
     {

@@ -34,7 +34,7 @@ internal sealed class RandomScript
 
     public Cluster Cluster { get; }
 
-    /// <summary>The scenario that repeats the run so far.</summary>
+    /// <summary>A scenario that replays the run so far.</summary>
     public Scenario Scenario => new(_founders, Seed: 1, Cluster.Rule.Id, [.. _actions], Cluster.Now);
 
     /// <summary>Runs the next fault pattern. Returns false if the script is complete.</summary>
@@ -55,7 +55,7 @@ internal sealed class RandomScript
         _ => [ChangeMembers, AddLearnerAndIsolateLeader],
     };
 
-    /// <summary>Two members campaign at almost the same time, and the first member that votes restarts.</summary>
+    /// <summary>Makes two members campaign almost simultaneously, then restarts the first member that votes.</summary>
     private void CompeteForVotes()
     {
         if (Cluster.Leader is not null)
@@ -71,7 +71,7 @@ internal sealed class RandomScript
         Do("heal");
     }
 
-    /// <summary>The leader is cut off just after a commit, alone or with one member. Clients keep using both sides.</summary>
+    /// <summary>Isolates the leader, alone or with one peer, just after a commit. Clients keep using both sides.</summary>
     private void IsolateLeader()
     {
         var leader = WaitForLeader();
@@ -80,7 +80,7 @@ internal sealed class RandomScript
         Wait(100, 800);
     }
 
-    /// <summary>A response to the heartbeats of a read arrives only after another leader has been elected.</summary>
+    /// <summary>Delays a heartbeat response from a ReadIndex round until another leader has been elected.</summary>
     private void DelayReadConfirmation()
     {
         var leader = WaitForLeader();
@@ -117,7 +117,7 @@ internal sealed class RandomScript
         Do($"get {leader.Id},heal");
     }
 
-    /// <summary>A follower misses a write. When it returns, it either needs a snapshot or campaigns.</summary>
+    /// <summary>Makes a follower miss a write. When the follower rejoins, it either needs a snapshot or campaigns.</summary>
     private void LeaveFollowerBehind()
     {
         var leader = WaitForLeader();
@@ -144,7 +144,7 @@ internal sealed class RandomScript
         RepeatLater(MessageKind.AppendRequest, leader);
     }
 
-    /// <summary>Duplicates the next message of a kind, and delivers the copy after another write.</summary>
+    /// <summary>Duplicates the next message of the given kind and delivers the copy after another write.</summary>
     private void RepeatLater(MessageKind kind, ClusterMember leader)
     {
         if (WaitForMessage(kind) is not { } sent)
@@ -157,7 +157,7 @@ internal sealed class RandomScript
         Wait(100, 600);
     }
 
-    /// <summary>Some disks stall during two writes, and then all members lose power.</summary>
+    /// <summary>Stalls some disks during two writes, then cuts the power to all members.</summary>
     private void LoseUnsyncedWrites()
     {
         var leader = WaitForLeader();
@@ -210,7 +210,7 @@ internal sealed class RandomScript
     {
         foreach (var words in actions.Split(',').Select(static action => action.Split(' ')))
         {
-            Cluster.RunTo(Cluster.Now); // As in a replay, all events that are due precede the action.
+            Cluster.RunTo(Cluster.Now); // Run all due events before the action, to match the order in a replay.
             _actions.Add(new ScriptAction(Cluster.Now, words[0], words[1..]));
             Cluster.Act(_actions[^1]);
         }

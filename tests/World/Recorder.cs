@@ -38,7 +38,7 @@ internal sealed class Recorder
     /// </summary>
     public string Hash => (_hash & 0xffffff).ToString("x6", CultureInfo.InvariantCulture);
 
-    /// <summary>Whether the last call of <see cref="Record"/> reached its end time. If not, repeat the call to continue.</summary>
+    /// <summary>Whether the last call to <see cref="Record"/> reached its end time. If not, repeat the call to continue.</summary>
     public bool IsComplete { get; private set; }
 
     /// <summary>Advances the run to the given time and records its frames.</summary>

@@ -8,14 +8,14 @@ using Raft.Consensus;
 namespace Raft.World;
 
 /// <summary>
-/// The last steps of a test that calls the consensus core directly. No script can repeat such a test, so its lab link contains the states
-/// themselves. <c>tests/Lab/Page/recording.js</c> reads the link.
+/// Records the last steps of a test that calls the consensus core directly. Such a test cannot be replayed from a script, so its lab link
+/// embeds the recorded states. <c>tests/Lab/Page/recording.js</c> reads the link.
 /// </summary>
 internal sealed class TestRecording
 {
     private const int StepsMax = 60;
 
-    /// <summary>These tests have no clock, so the lab shows every step for the same time.</summary>
+    /// <summary>The playback duration of each step. It is fixed because the recorded tests have no clock.</summary>
     private const int StepMs = 100;
 
     private readonly SortedDictionary<MemberId, (Func<ConsensusModule?> Core, CoreDisk Disk)> _members = [];

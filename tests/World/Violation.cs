@@ -5,11 +5,11 @@ using Raft.World.Checks;
 
 namespace Raft.World;
 
-/// <summary>A violated rule.</summary>
+/// <summary>A safety rule violation observed during a run.</summary>
 internal sealed record Violation(long At, SafetyRule Rule, string Observation, MemberId? Member)
 {
     /// <summary>
-    /// The safety properties whose violation means lost or incorrect data. Violations of the other rules can only lead to such damage.
+    /// The safety properties whose violation means lost or incorrect data. Other violations are only precursors of such damage.
     /// </summary>
     private static readonly SafetyRule[] Properties =
     [

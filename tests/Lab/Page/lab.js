@@ -22,7 +22,7 @@ const freePlay = { id: 'free', question: 'Free play', link: 'members=3' };
 /** The state of the page. */
 class Lab {
   run = new Run('main');
-  other = new Run('other'); // the same actions with all rules intact, for a comparison
+  other = new Run('other'); // the same actions with all rules intact, for comparison
   at = 0;
   until = null; // the time at which playback next pauses
   experiment = null;

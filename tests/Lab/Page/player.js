@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-const AHEAD_MS = 3000; // simulated time that is calculated in advance
+const AHEAD_MS = 3000; // how far the simulation runs ahead of playback
 const STEP_MS = 1100; // real time between two events if the user prefers reduced motion
 
 /** Advances the displayed time: slowly while events occur, and quickly while there are only heartbeats. */

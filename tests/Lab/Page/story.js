@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Describes the difference between two states of a run in words.
+// Generates a text description of the changes between two states of a run.
 const list = numbers => numbers.join(', ').replace(/, ([^,]*)$/, ' and $1');
 const members = numbers => `${numbers.length > 1 ? 'members' : 'member'} ${list(numbers)}`;
 const capital = text => text[0].toUpperCase() + text.slice(1);

@@ -8,7 +8,7 @@ import { openDialog } from 'lab/menu.js';
 import { Ring } from 'lab/ring.js';
 
 const EVENTS_SHOWN = 7;
-const narrow = matchMedia('(max-width: 900px)'); // as in lab.css
+const narrow = matchMedia('(max-width: 900px)'); // must match the breakpoint in lab.css
 const severity = { damage: 0, stop: 1, cause: 2 };
 
 /** Draws the page. Apart from moving messages, elements change only when the cluster state changes. */
@@ -110,7 +110,7 @@ export class View {
       return;
     }
     const step = experiment.steps.findLast(([from]) => from <= at);
-    // The run decides the result, not the mode: the user may have broken the rule in the source code.
+    // Check the actual violations regardless of the mode, because the user may have broken the rule in the source code.
     const isViolated = lab.run.violationsAt(at).some(violation => violation.rule === experiment.violation);
     const result = at >= experiment.end && (isViolated ? experiment.broken : experiment.intact);
     const next = this.experiments[this.experiments.indexOf(this.experiments.find(one => one.id === experiment.id)) + 1];

@@ -8,7 +8,7 @@ public sealed partial class FileNameTests
 {
     /// <summary>A file name must convey the file's purpose, so generic names are not allowed.</summary>
     [Fact]
-    public void Files_are_named_after_a_concept()
+    public void Source_files_do_not_have_vague_names()
     {
         var vague = new[] { "datastore", "operator", "tests" }
             .SelectMany(SourceTree.Sources)

@@ -65,7 +65,7 @@ public sealed class FolderDependencyTests
     }
 
     [Fact]
-    public void Ignores_comments_members_nested_types_and_other_projects()
+    public void Does_not_mistake_comments_member_access_nested_types_or_other_projects_for_dependencies()
     {
         var graph = new FolderGraph("Raft.Sample",
         [

@@ -48,7 +48,7 @@ public sealed class ProjectDependencyTests
     /// still do.
     /// </summary>
     [Fact]
-    public void The_published_packages_can_replace_the_bundled_runtime()
+    public void UseKubeOpsPackage_switches_from_the_bundled_runtime_to_the_published_package()
     {
         var users = SourceTree.Files(".", "*.csproj")
             .Where(project => SourceTree.References(project, "ProjectReference").Contains("Raft.Operator.KubeOps"))

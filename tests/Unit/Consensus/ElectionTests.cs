@@ -82,7 +82,7 @@ public class ElectionTests
     }
 
     [Fact]
-    public void A_member_votes_for_one_candidate_per_term_and_repeats_its_vote_section_5_2()
+    public void A_member_votes_for_at_most_one_candidate_per_term_section_5_2()
     {
         var cluster = new ModuleCluster(3);
         cluster.Isolate(1);
@@ -125,7 +125,7 @@ public class ElectionTests
     }
 
     [Fact]
-    public void A_member_without_all_committed_entries_loses_the_election_section_5_4_1()
+    public void A_member_that_is_missing_a_committed_entry_loses_the_election_section_5_4_1()
     {
         var cluster = new ModuleCluster(3);
         cluster.Elect(1);
@@ -176,7 +176,7 @@ public class ElectionTests
     }
 
     [Fact]
-    public void A_member_stops_if_a_term_has_two_leaders_figure_3()
+    public void A_member_stops_if_it_detects_two_leaders_in_one_term_figure_3()
     {
         var cluster = new ModuleCluster(3);
         cluster.Elect(1);

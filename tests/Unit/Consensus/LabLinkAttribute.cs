@@ -10,7 +10,7 @@ using Xunit.v3;
 
 namespace Raft.Consensus.Tests;
 
-/// <summary>Adds a link to the output of a failed test. The link shows the last steps of the test in the lab.</summary>
+/// <summary>When a test fails, prints a link that opens the test's last steps in the lab.</summary>
 [AttributeUsage(AttributeTargets.Assembly)]
 internal sealed class LabLinkAttribute : BeforeAfterTestAttribute
 {

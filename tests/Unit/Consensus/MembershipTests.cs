@@ -50,7 +50,7 @@ public class MembershipTests
         Assert.Equal(ProposalOutcome.ChangeInProgress, cluster.Change(ConfigurationChangeKind.RemoveMember, 3).Outcome);
     }
 
-    /// <summary>Raft thesis, §4.2.1.</summary>
+    /// <summary>Learners are non-voting members (Raft thesis, §4.2.1).</summary>
     [Fact]
     public void Learners_do_not_count_towards_the_quorum()
     {
@@ -66,7 +66,7 @@ public class MembershipTests
     }
 
     [Fact]
-    public void A_member_does_not_need_the_vote_of_a_removed_member_after_a_restart()
+    public void A_restarted_member_wins_an_election_without_the_vote_of_a_removed_member()
     {
         var cluster = new ModuleCluster(2);
         cluster.Elect(2);
@@ -97,7 +97,7 @@ public class MembershipTests
     }
 
     [Fact]
-    public void A_removed_leader_leads_again_after_a_restart_until_its_peers_know_of_its_removal()
+    public void The_cluster_recovers_from_a_restart_when_only_the_leader_knows_that_its_removal_is_committed()
     {
         var cluster = new ModuleCluster(2);
         cluster.Elect(1);
@@ -202,7 +202,7 @@ public class MembershipTests
     }
 
     [Fact]
-    public void A_voter_that_lost_acknowledged_entries_does_not_receive_them_again_and_stops()
+    public void The_leader_does_not_resend_acknowledged_entries_to_a_voter_that_lost_them()
     {
         var cluster = new ModuleCluster(3);
         cluster.Elect(1);

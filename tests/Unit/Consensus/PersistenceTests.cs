@@ -86,7 +86,7 @@ public class PersistenceTests
     }
 
     [Fact]
-    public void A_write_survives_a_crash_before_its_completion_is_reported()
+    public void A_follower_recovers_from_a_crash_between_a_sync_and_its_acknowledgement()
     {
         var cluster = new ModuleCluster(3);
         cluster.Elect(1);

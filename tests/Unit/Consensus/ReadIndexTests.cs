@@ -19,7 +19,7 @@ public class ReadIndexTests
     }
 
     [Fact]
-    public void Pending_reads_share_a_round()
+    public void Concurrent_reads_share_one_heartbeat_round()
     {
         var cluster = new ModuleCluster(3);
         cluster.Elect(1);
@@ -52,7 +52,7 @@ public class ReadIndexTests
         Assert.Equal(before, cluster.Sent.Count);
         Assert.Empty(cluster[1].Reads);
 
-        // The responses for this round were lost, so the next heartbeat confirms it. The remaining reads then start a new round.
+        // The first round's responses were dropped. The next heartbeat completes that round, and the queued reads then share a new one.
         cluster.Delivers = _ => true;
         cluster.TickOnly(1, 1);
         Assert.Equal([1UL, 2, 3, 4, 5], cluster[1].Reads.Select(read => read.Context));
@@ -107,7 +107,7 @@ public class ReadIndexTests
     }
 
     [Fact]
-    public void Responses_from_learners_do_not_confirm_a_round()
+    public void Heartbeat_responses_from_learners_do_not_release_reads()
     {
         var cluster = new ModuleCluster(3, learners: 2);
         cluster.Elect(1);
@@ -121,7 +121,7 @@ public class ReadIndexTests
     }
 
     [Fact]
-    public void A_single_voter_releases_reads_without_a_round()
+    public void A_single_voter_releases_reads_without_a_heartbeat_round()
     {
         var cluster = new ModuleCluster(1, learners: 1);
         cluster.Elect(1);
@@ -134,7 +134,7 @@ public class ReadIndexTests
     }
 
     [Fact]
-    public void A_follower_rejects_reads()
+    public void A_follower_rejects_ReadIndex_requests()
     {
         var cluster = new ModuleCluster(3);
         cluster.Elect(1);

@@ -14,7 +14,7 @@ public class ReplicationTests
     [InlineData("d: has extra entries of a newer term", new ulong[] { 1, 1, 1, 4, 4, 5, 5, 6, 6, 6, 7, 7 })]
     [InlineData("e: lacks entries and has conflicting ones", new ulong[] { 1, 1, 1, 4, 4, 4, 4 })]
     [InlineData("f: was the leader of two terms without committing", new ulong[] { 1, 1, 1, 2, 2, 2, 3, 3, 3, 3, 3 })]
-    public void All_logs_of_figure_7_converge_to_the_log_of_the_leader_section_5_3(string follower, ulong[] log)
+    public void Each_follower_log_in_figure_7_converges_to_the_leader_log_section_5_3(string follower, ulong[] log)
     {
         var cluster = new ModuleCluster(3);
         var state = new HardState(new Term(7), MemberId.None, LogIndex.Zero);
@@ -31,7 +31,7 @@ public class ReplicationTests
     }
 
     [Fact]
-    public void A_conflict_costs_one_round_trip_per_term_section_5_3()
+    public void Resolving_a_log_conflict_takes_at_most_one_round_trip_per_term_section_5_3()
     {
         var cluster = new ModuleCluster(3);
         var state = new HardState(new Term(7), MemberId.None, LogIndex.Zero);
@@ -55,7 +55,7 @@ public class ReplicationTests
         cluster[2].RestartWith(state, 1);
         cluster[3].RestartWith(state, 1);
 
-        // The leader replicates the entry of term 2 to all members, but the requests with its own entry are lost.
+        // The leader replicates the term 2 entry to all members, but requests that carry its term 4 entry are dropped.
         cluster.LoseEntriesOf(new Term(4));
         cluster.Elect(1);
         cluster.TickOnly(1, 3);
@@ -68,7 +68,7 @@ public class ReplicationTests
     }
 
     [Fact]
-    public void A_follower_commits_at_most_the_last_entry_that_matches_the_request_figure_2()
+    public void A_follower_does_not_commit_past_the_last_entry_known_to_match_the_leader_figure_2()
     {
         var cluster = new ModuleCluster(3);
         cluster[2].RestartWith(new HardState(new Term(2), MemberId.None, new LogIndex(1)), 1, 1, 2);
@@ -201,7 +201,7 @@ public class ReplicationTests
     }
 
     [Fact]
-    public void The_leader_rejects_proposals_beyond_the_limit_for_uncommitted_entries()
+    public void The_leader_rejects_proposals_that_would_exceed_the_uncommitted_size_limit()
     {
         var cluster = new ModuleCluster(3, tune: options => options with { UncommittedBytesMax = 1000 });
         cluster.Elect(1);

@@ -20,7 +20,7 @@ internal sealed class ScenarioRunner
     private bool _showsMessages;
 
     /// <summary>Runs all commands.</summary>
-    /// <returns>The file with the actual output.</returns>
+    /// <returns>The scenario text, with the expected output replaced by the actual output.</returns>
     public static string Run(string file)
     {
         var scenario = new ScenarioRunner();

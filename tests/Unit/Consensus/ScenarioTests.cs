@@ -14,7 +14,7 @@ public class ScenarioTests
 
     [Theory]
     [MemberData(nameof(Files))]
-    public void The_output_of_a_scenario_is_as_documented(string file)
+    public void Each_scenario_produces_its_documented_output(string file)
     {
         var path = Path.Combine(Folder, file);
         var documented = File.ReadAllText(path);

@@ -6,7 +6,7 @@ namespace Raft.Consensus.Tests;
 public class SnapshotTests
 {
     [Fact]
-    public void A_follower_that_needs_compacted_entries_receives_a_snapshot_and_then_the_log()
+    public void A_follower_whose_next_entry_was_compacted_catches_up_from_a_snapshot()
     {
         var cluster = Compacted();
 
@@ -20,7 +20,7 @@ public class SnapshotTests
     }
 
     [Fact]
-    public void The_leader_sends_one_snapshot_to_a_member_at_a_time()
+    public void The_leader_does_not_resend_a_snapshot_that_is_still_in_flight()
     {
         var cluster = Compacted();
         cluster.DeliversSnapshots = false;

@@ -37,7 +37,7 @@ public sealed class AlarmTests
     }
 
     [Fact]
-    public void Ignores_undefined_alarms_and_actions()
+    public void Ignores_unknown_alarm_types_and_actions()
     {
         Alarm(AlarmAction.Activate, (AlarmType)258, 7);
         Assert.Equal(2, _store.Put("a", "1").Header.Revision);
@@ -47,7 +47,7 @@ public sealed class AlarmTests
     }
 
     [Fact]
-    public void An_alarm_remains_active_until_all_members_have_deactivated_it()
+    public void An_alarm_remains_active_until_it_is_disarmed_for_every_member_that_raised_it()
     {
         Alarm(AlarmAction.Activate, AlarmType.Nospace, 7);
         Alarm(AlarmAction.Activate, AlarmType.Nospace, 9);

@@ -53,7 +53,7 @@ public sealed class CompactionTests
     }
 
     [Fact]
-    public void A_step_deletes_at_most_the_given_number_of_changes()
+    public void A_compaction_step_deletes_at_most_the_given_number_of_changes()
     {
         _store.Compact(7);
         var before = CountOf('H');
@@ -94,7 +94,7 @@ public sealed class CompactionTests
     }
 
     [Fact]
-    public void A_view_can_read_revisions_that_were_compacted_later()
+    public void A_view_can_still_read_revisions_that_are_compacted_after_it_was_opened()
     {
         _store.Put("c", "1");
         using var view = _store.Store.OpenView();
@@ -117,7 +117,7 @@ public sealed class CompactionTests
     }
 
     [Fact]
-    public void The_hash_includes_the_history()
+    public void Puts_deletes_and_compactions_each_change_the_hash()
     {
         var other = new TestStore();
         for (var round = 1; round <= 4; round++)

@@ -177,7 +177,7 @@ public sealed class CostTests
     /// Even an empty range can be expensive to read, because the store must skip the entries that compaction has deleted.
     /// </summary>
     [Fact]
-    public void Counts_the_deleted_entries_that_the_store_skips()
+    public void The_cost_estimate_includes_deleted_entries_that_a_scan_must_skip()
     {
         var store = new KeyValueStore(new StoreWithDeletedEntries(120));
         using var view = store.OpenView();
@@ -189,7 +189,7 @@ public sealed class CostTests
     }
 
     [Fact]
-    public void Accepts_transactions_with_few_operations_regardless_of_the_size_of_the_values()
+    public void Accepts_transactions_with_few_operations_even_if_their_values_are_large()
     {
         var store = new TestStore();
         var large = new string('v', 1_500_000);

@@ -31,7 +31,7 @@ public sealed class HashTests
         }, iter: RandomCases.Scale(300));
 
     [Fact]
-    public void Differences_affect_the_hash_until_they_are_compacted()
+    public void Stores_with_different_histories_hash_differently_until_the_difference_is_compacted()
     {
         var (one, other) = (new TestStore(), new TestStore());
         one.Put("a", "1");
@@ -48,7 +48,7 @@ public sealed class HashTests
     }
 
     [Fact]
-    public void The_hash_of_all_revisions_equals_the_response_to_HashKV()
+    public void Hashing_the_full_revision_range_gives_the_same_result_as_HashKV()
     {
         var store = new TestStore();
         store.Put("a", "1");

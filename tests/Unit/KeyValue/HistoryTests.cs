@@ -13,7 +13,7 @@ namespace Raft.KeyValue.Tests;
 public sealed class HistoryTests
 {
     [Fact]
-    public void Finds_each_version_that_is_not_compacted() =>
+    public void Reads_return_the_correct_value_at_every_uncompacted_revision() =>
         Gen.Select(Gen.Int[1, 150], Gen.Int, Gen.Int[0, 150], Gen.Int[1, 40]).Sample((changes, seed, compacted, step) =>
         {
             var (store, random) = (new TestStore(), new Random(seed));
@@ -46,7 +46,7 @@ public sealed class HistoryTests
         }, iter: RandomCases.Scale(300));
 
     [Fact]
-    public void The_number_of_versions_does_not_affect_the_cost_of_a_read()
+    public void The_cost_of_a_historical_read_is_bounded_by_the_index_interval()
     {
         var disk = new ReadCountingStore();
         var store = new KeyValueStore(disk);

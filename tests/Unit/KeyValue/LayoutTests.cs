@@ -108,7 +108,7 @@ public sealed class LayoutTests
             });
 
     [Fact]
-    public void Corrupt_key_value_pairs_cause_only_the_documented_exception() =>
+    public void Decoding_random_bytes_throws_nothing_but_InvalidDataException() =>
         Gen.Byte.Array[0, 40].Sample(bytes =>
         {
             try

@@ -11,7 +11,7 @@ public sealed class LeaseTests
     private readonly TestStore _store = new();
 
     [Fact]
-    public void Rejects_puts_with_a_missing_lease()
+    public void Rejects_a_put_whose_lease_does_not_exist()
     {
         Assert.Equal(StoreError.LeaseNotFound, _store.GetError(Put("a", lease: 7)));
         Assert.Equal(
@@ -42,7 +42,7 @@ public sealed class LeaseTests
     }
 
     [Fact]
-    public void Grants_and_revocations_without_keys_do_not_create_a_revision()
+    public void Granting_or_revoking_a_lease_with_no_keys_does_not_create_a_revision()
     {
         Assert.Equal(1, Grant(7).Header.Revision);
         Assert.Equal(1, Revoke(7).Header.Revision);
@@ -70,7 +70,7 @@ public sealed class LeaseTests
     }
 
     [Fact]
-    public void Rejects_invalid_grants_like_etcd()
+    public void Rejects_invalid_grants_and_revocations_with_the_same_errors_as_etcd()
     {
         Grant(7);
         Assert.Equal(StoreError.LeaseExists, _store.GetError(new LeaseGrantRequest { ID = 7, TTL = 10 }));
@@ -85,7 +85,7 @@ public sealed class LeaseTests
 
     /// <summary>Compares the keys stored for each lease with the lease ID in each key-value pair.</summary>
     [Fact]
-    public void The_keys_attached_to_a_lease_are_consistent_with_the_key_value_pairs() =>
+    public void The_lease_index_stays_consistent_with_the_stored_keys_under_random_requests() =>
         Gen.Int[1, int.MaxValue].Sample(
             static seed =>
             {

@@ -46,7 +46,7 @@ public sealed class ResetForRestoreTests
     }
 
     [Fact]
-    public void Deletes_the_alarms_of_the_old_members()
+    public void A_restore_clears_all_alarms()
     {
         _store.Do<AlarmResponse>(new AlarmRequest { Action = AlarmAction.Activate, Alarm = AlarmType.Nospace, MemberID = 7 });
         _store.Do<AlarmResponse>(new AlarmRequest { Action = AlarmAction.Activate, Alarm = AlarmType.Corrupt, MemberID = 8 });

@@ -10,7 +10,7 @@ public sealed class RevisionTests
     private readonly TestStore _store = new();
 
     [Fact]
-    public void The_largest_limit_returns_all_keys()
+    public void A_range_with_a_limit_of_long_MaxValue_returns_all_keys()
     {
         _store.Put("a", "1");
         _store.Put("b", "1");
@@ -57,7 +57,7 @@ public sealed class RevisionTests
     }
 
     [Fact]
-    public void A_recreated_key_has_a_new_create_revision_and_version()
+    public void A_recreated_key_has_a_new_create_revision_and_restarts_at_version_1()
     {
         _store.Put("a", "1");
         _store.Delete("a");

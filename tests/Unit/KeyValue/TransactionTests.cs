@@ -49,7 +49,7 @@ public sealed class TransactionTests
     }
 
     [Fact]
-    public void Evaluates_comparisons_of_nested_transactions_before_all_writes()
+    public void Evaluates_nested_comparisons_before_applying_any_writes()
     {
         var nested = new TxnRequest { Compare = { VersionIs("a", 0) }, Success = { Put("b", "a did not exist") } };
         _store.Txn(new TxnRequest { Success = { Put("a", "1"), new RequestOp { RequestTxn = nested } } });
@@ -57,7 +57,7 @@ public sealed class TransactionTests
     }
 
     [Fact]
-    public void Comparisons_with_the_value_of_a_missing_key_never_hold()
+    public void A_value_comparison_on_a_missing_key_always_fails()
     {
         foreach (var result in Enum.GetValues<CompareResult>())
         {
@@ -134,7 +134,7 @@ public sealed class TransactionTests
     }
 
     [Fact]
-    public void Views_execute_read_only_transactions_with_the_same_result()
+    public void A_read_only_transaction_returns_the_same_result_from_a_view_as_from_the_store()
     {
         _store.Put("a", "1");
         var request = new TxnRequest { Compare = { VersionIs("a", 1) }, Success = { Range("a"), Nested(Range("a", "\0")) } };

@@ -19,7 +19,7 @@ public sealed class PublicApiTests
         BindingFlags.Public | BindingFlags.Instance | BindingFlags.Static | BindingFlags.DeclaredOnly;
 
     [Fact]
-    public void All_public_members_exist_in_KubeOps()
+    public void The_public_API_matches_the_approved_baseline()
     {
         var file = Path.Combine(ProjectFolder(), "PublicApi.txt");
         var actual = typeof(IOperatorBuilder).Assembly.GetExportedTypes().SelectMany(Describe).Order(StringComparer.Ordinal).ToList();

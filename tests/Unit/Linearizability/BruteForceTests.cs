@@ -12,7 +12,7 @@ public sealed class BruteForceTests
     [InlineData(true, false)]
     [InlineData(false, true)]
     [InlineData(true, true)]
-    public void Search_is_exact_without_revisions(bool unknownOutcomes, bool transactions)
+    public void The_search_agrees_with_brute_force_on_histories_without_revisions(bool unknownOutcomes, bool transactions)
     {
         var kind = new SmallHistories(HasRevisions: false, unknownOutcomes, transactions);
         var linearizable = 0;
@@ -32,7 +32,7 @@ public sealed class BruteForceTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void Revision_check_is_exact_if_all_outcomes_are_known(bool transactions)
+    public void The_revision_checker_agrees_with_brute_force_if_all_outcomes_are_known(bool transactions)
     {
         var kind = new SmallHistories(HasRevisions: true, HasUnknownOutcomes: false, transactions);
         var linearizable = 0;

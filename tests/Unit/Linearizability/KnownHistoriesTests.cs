@@ -19,7 +19,7 @@ public sealed class KnownHistoriesTests
     }
 
     [Fact]
-    public void Accepts_the_old_and_then_the_new_value_during_a_write()
+    public void Accepts_reads_that_see_the_old_value_and_then_the_new_value_during_a_write()
     {
         Completed(0, 10, Request.Put("k", "a"), Response.Put(2));
         Completed(1, 4, Request.Get("k"), Response.Got(Observation.Absent, 1));
@@ -28,7 +28,7 @@ public sealed class KnownHistoriesTests
     }
 
     [Fact]
-    public void Operations_overlap_if_one_starts_when_the_other_returns()
+    public void Treats_operations_as_concurrent_if_one_starts_at_the_instant_the_other_returns()
     {
         Completed(0, 5, Request.Put("k", "a"), Response.Put(2));
         Completed(5, 9, Request.Get("k"), Response.Got(Observation.Absent, 1));
@@ -36,7 +36,7 @@ public sealed class KnownHistoriesTests
     }
 
     [Fact]
-    public void Accepts_writes_with_unknown_outcomes_that_take_effect_late_or_never()
+    public void Accepts_ambiguous_writes_that_take_effect_late_or_never()
     {
         Unknown(0, Request.Put("k", "a"));
         Unknown(0, Request.Put("k", "never"));
@@ -64,7 +64,7 @@ public sealed class KnownHistoriesTests
     }
 
     [Fact]
-    public void Detects_repeated_writes_by_their_version()
+    public void Detects_a_write_applied_twice_when_the_key_version_is_too_high()
     {
         Completed(0, 5, Request.Put("k", "a"), Response.Put(2));
         Completed(6, 7, Request.Get("k"), Got("a", 2, 3, at: 3));
@@ -72,7 +72,7 @@ public sealed class KnownHistoriesTests
     }
 
     [Fact]
-    public void Detects_repeated_writes_by_intervening_values()
+    public void Detects_a_write_applied_twice_when_an_overwritten_value_reappears()
     {
         Completed(0, 9, Request.Put("k", "a"), Response.Put(2));
         Completed(1, 2, Request.Get("k"), Got("a"));
@@ -83,7 +83,7 @@ public sealed class KnownHistoriesTests
     }
 
     [Fact]
-    public void Detects_repeated_writes_by_an_additional_revision()
+    public void Detects_a_revision_that_no_write_accounts_for()
     {
         Completed(0, 5, Request.Put("k", "a"), Response.Put(2));
         Completed(6, 7, Request.Put("other", "b"), Response.Put(4));
@@ -91,7 +91,7 @@ public sealed class KnownHistoriesTests
     }
 
     [Fact]
-    public void Detects_repeated_writes_with_unknown_outcomes()
+    public void Detects_an_ambiguous_write_that_is_applied_twice()
     {
         Unknown(0, Request.Put("k", "a"));
         Unknown(0, Request.Put("other", "b"));
@@ -137,7 +137,7 @@ public sealed class KnownHistoriesTests
     }
 
     [Fact]
-    public void Detects_two_successful_swaps_of_the_same_value()
+    public void Detects_two_successful_swaps_with_the_same_expected_value()
     {
         Completed(0, 1, Request.Put("k", "a"), Response.Put(2));
         Completed(2, 5, Request.CompareAndSwap("k", "a", "b"), Response.Swapped(3));
@@ -174,7 +174,7 @@ public sealed class KnownHistoriesTests
     }
 
     [Fact]
-    public void Detects_writes_with_a_revision_that_was_already_returned()
+    public void Detects_a_write_that_reuses_a_revision_seen_by_an_earlier_read()
     {
         Unknown(0, Request.Put("a", "x"));
         Completed(1, 2, Request.Get("a"), Response.Got(Observation.Absent, 2));
@@ -207,7 +207,7 @@ public sealed class KnownHistoriesTests
     }
 
     [Fact]
-    public void Accepts_serializable_reads_of_revisions_before_the_history()
+    public void Accepts_serializable_reads_at_revisions_that_predate_the_recorded_history()
     {
         Completed(0, 1, Request.Put("k", "a"), Response.Put(102));
         Completed(2, 3, Request.Get("k") with { IsSerializable = true }, Response.Got(Observation.Absent, 1));

@@ -45,12 +45,12 @@ public sealed class CommandReaderTests
         select Command(time, session, hasIdentity ? new AuthIdentity { User = "alice", AuthRevision = 3 } : null, put, isPut > 0);
 
     [Fact]
-    public void Decodes_encoded_commands() =>
+    public void Random_commands_survive_a_round_trip() =>
         Commands.Sample(command => Assert.Equal(command, CommandReader.Read(command.ToByteArray())));
 
     /// <summary>The input is truncated, has a modified byte, or contains extra fields such as a newer member might write.</summary>
     [Fact]
-    public void Decodes_or_rejects_modified_data_like_protobuf() => Gen.Select(Commands, Gen.Int[0, 200], Gen.Byte, Bytes).Sample(
+    public void Matches_the_protobuf_parser_on_corrupt_input() => Gen.Select(Commands, Gen.Int[0, 200], Gen.Byte, Bytes).Sample(
         (command, position, changed, added) =>
         {
             var bytes = command.ToByteArray();

@@ -35,7 +35,7 @@ public sealed class CommitBatchingTests
     }
 
     [Fact]
-    public void Deferred_updates_are_sent_after_two_polls()
+    public void A_deferred_commit_index_update_is_sent_within_two_polls()
     {
         WriteFrequently();
         _cluster.Complete(_cluster.Leader.Put("a", "last"));
@@ -64,7 +64,7 @@ public sealed class CommitBatchingTests
     }
 
     [Fact]
-    public void Followers_apply_entries_under_constant_writes()
+    public void Follower_apply_lag_stays_bounded_under_continuous_writes()
     {
         _cluster.Network.Isolate(_cluster[3].Id);
         WriteFrequently();

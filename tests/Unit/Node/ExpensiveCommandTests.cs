@@ -27,7 +27,7 @@ public sealed class ExpensiveCommandTests
     }
 
     [Fact]
-    public void Later_entries_are_committed_immediately_and_applied_in_order()
+    public void Entries_behind_an_expensive_command_commit_immediately_but_are_applied_after_it()
     {
         var leader = WriteKeys();
         PauseCommands();
@@ -131,7 +131,7 @@ public sealed class ExpensiveCommandTests
     }
 
     [Fact]
-    public void A_received_snapshot_waits_for_an_expensive_command()
+    public void A_snapshot_is_not_installed_while_an_expensive_command_is_running()
     {
         var cluster = new TestCluster(
             configure: static options => options with { KeysPerIterationMax = 0, SnapshotEntries = 3, CatchUpEntries = 0 }).Elect();
@@ -190,7 +190,7 @@ public sealed class ExpensiveCommandTests
     }
 
     [Fact]
-    public void The_revocation_of_a_lease_with_many_keys_is_expensive()
+    public void Revoking_a_lease_with_many_keys_runs_in_the_background()
     {
         var leader = _cluster.Leader;
         _cluster.Complete(leader.Node.ProposeAsync(new Command { LeaseGrant = new LeaseGrantRequest { ID = 5, TTL = 60 } }));

@@ -9,7 +9,7 @@ namespace Raft.Node.Tests;
 public sealed class ForwardingTests
 {
     [Fact]
-    public void A_follower_has_applied_a_forwarded_write_when_it_completes()
+    public void A_forwarded_write_completes_only_after_the_follower_has_applied_it()
     {
         var cluster = new TestCluster().Elect();
         var follower = cluster.Follower;
@@ -87,7 +87,7 @@ public sealed class ForwardingTests
     }
 
     [Fact]
-    public void A_write_that_did_not_reach_the_leader_is_sent_to_the_next_one()
+    public void A_write_that_never_reached_the_old_leader_is_forwarded_to_the_new_leader()
     {
         var cluster = new TestCluster().Elect();
         cluster.Network.Isolate(cluster[1].Id);

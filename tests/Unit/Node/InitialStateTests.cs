@@ -41,7 +41,7 @@ public sealed class InitialStateTests
     }
 
     [Fact]
-    public async Task Rejects_a_store_that_contains_no_member_state()
+    public async Task Restoring_a_backup_without_member_state_fails()
     {
         using var state = new MemoryState();
         await Assert.ThrowsAsync<InvalidDataException>(() => InitialState.RestoreAsync(state, [new Member { ID = 11 }], revisionBump: 0));

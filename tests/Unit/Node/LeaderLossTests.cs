@@ -28,7 +28,7 @@ public sealed class LeaderLossTests
     }
 
     [Fact]
-    public void A_write_that_a_snapshot_replaces_fails_with_an_ambiguous_error()
+    public void A_pending_write_superseded_by_a_snapshot_fails_with_an_ambiguous_error()
     {
         var cluster = new TestCluster(
             configure: options => options with { SnapshotEntries = 10, CatchUpEntries = 5, LagFactorMax = 2 }).Elect();
@@ -71,7 +71,7 @@ public sealed class LeaderLossTests
     }
 
     [Fact]
-    public void The_previous_leader_acknowledges_a_write_that_the_next_one_commits()
+    public void A_deposed_leader_acknowledges_a_write_that_its_successor_commits()
     {
         var cluster = new TestCluster().Elect();
         var previous = cluster[1];

@@ -9,7 +9,7 @@ namespace Raft.Node.Tests;
 public sealed class LeadershipTransferTests
 {
     [Fact]
-    public void Before_a_shutdown_the_voter_with_the_most_complete_log_becomes_the_leader()
+    public void A_leader_that_shuts_down_transfers_leadership_to_the_most_up_to_date_voter()
     {
         var cluster = new TestCluster().Elect();
         cluster.Network.Drops = message => message.To == cluster[2].Id && message.Kind == MessageKind.AppendRequest;
@@ -21,7 +21,7 @@ public sealed class LeadershipTransferTests
     }
 
     [Fact]
-    public void Writes_during_the_transfer_reach_the_next_leader_and_later_ones_are_rejected()
+    public void A_stopping_leader_forwards_writes_during_the_transfer_and_rejects_them_afterwards()
     {
         var cluster = new TestCluster().Elect();
         var shutdown = cluster[1].Node.PrepareShutdownAsync();

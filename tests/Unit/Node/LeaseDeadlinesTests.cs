@@ -11,7 +11,7 @@ public sealed class LeaseDeadlinesTests
 
     /// <summary>Regression test: revoked leases used to occupy memory until their original deadline.</summary>
     [Fact]
-    public void Revoked_leases_release_their_memory()
+    public void Deadlines_of_revoked_leases_do_not_accumulate()
     {
         var deadlines = new LeaseDeadlines(TickMs, LeaseRules.Standard);
         deadlines.Start(now: 0);

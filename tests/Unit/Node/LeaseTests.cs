@@ -63,7 +63,7 @@ public sealed class LeaseTests
     }
 
     [Fact]
-    public void Requests_for_a_lease_that_does_not_exist_are_not_errors()
+    public void Renewing_or_querying_an_unknown_lease_returns_a_sentinel_TTL_instead_of_an_error()
     {
         var cluster = new TestCluster().Elect();
         var renewal = cluster.Complete(Renew(cluster.Follower, 9));

@@ -14,7 +14,7 @@ public sealed class LogCompactionPolicyTests
     [InlineData("a follower needs some entries", 100, 88, 88)]
     [InlineData("a follower needs too many entries", 100, 20, 80)]
     [InlineData("only a part is flushed", 50, null, 45)]
-    public void Keeps_entries_for_followers(string name, int flushed, int? lowestMatch, int expected)
+    public void Compaction_retains_entries_for_lagging_followers(string name, int flushed, int? lowestMatch, int expected)
     {
         var policy = new LogCompactionPolicy(Options(snapshotEntries: 10, catchUpEntries: 5));
         for (var i = 1; i <= 100; i++)

@@ -55,7 +55,7 @@ public sealed class MembershipTests
     }
 
     [Fact]
-    public void A_new_member_has_no_name_until_it_publishes_one()
+    public void A_new_member_starts_unnamed_and_publishes_its_client_URLs_later()
     {
         var cluster = new TestCluster().Elect();
         var added = cluster.Complete(cluster.Leader.Node.AddMemberAsync(AddRequest("http://m4:2380")));
@@ -77,7 +77,7 @@ public sealed class MembershipTests
     }
 
     [Fact]
-    public void Rejections_use_the_same_error_messages_as_etcd()
+    public void Rejects_invalid_membership_requests_with_the_same_errors_as_etcd()
     {
         var cluster = new TestCluster().Elect();
         var leader = cluster.Leader.Node;
@@ -129,7 +129,7 @@ public sealed class MembershipTests
     }
 
     [Fact]
-    public void All_members_remember_a_removed_member()
+    public void A_removed_member_is_marked_as_removed_on_every_member()
     {
         var cluster = new TestCluster().Elect();
         cluster.Complete(cluster.Leader.Node.RemoveMemberAsync(new() { ID = 3 }));

@@ -10,7 +10,7 @@ public sealed class ProposalQueueTests
     private readonly ProposalQueue _queue = new();
 
     [Fact]
-    public void A_replaced_entry_can_still_be_committed_figure_8()
+    public void A_proposal_stays_pending_when_its_entry_is_replaced_because_it_may_still_commit_figure_8()
     {
         var older = CreateProposal();
         var newer = CreateProposal();

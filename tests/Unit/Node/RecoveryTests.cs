@@ -40,14 +40,14 @@ public sealed class RecoveryTests
     [InlineData("state within the log", 3, 1, "", 3, 1)]
     [InlineData("snapshot that conflicts with the log", 1, 1, "1,1,1", 3, 2)]
     [InlineData("snapshot beyond the log", 1, 1, "1", 5, 1)]
-    public void Recognizes_an_example_of_each_case(string name, int baseIndex, int baseTerm, string terms, int applied, int appliedTerm)
+    public void Selects_the_expected_recovery_case(string name, int baseIndex, int baseTerm, string terms, int applied, int appliedTerm)
     {
         var log = Log(Id(baseTerm, baseIndex), [.. terms.Split(',', StringSplitOptions.RemoveEmptyEntries).Select(int.Parse)]);
         Assert.Equal(name, Match(log, Id(appliedTerm, applied)).Name);
     }
 
     [Fact]
-    public void The_error_message_contains_the_cause_and_the_remedy()
+    public void The_error_for_a_store_older_than_the_log_states_the_cause_and_the_remedy()
     {
         var log = Log(Id(1, 3), [1]);
         var error = Assert.Throws<InvariantViolationException>(

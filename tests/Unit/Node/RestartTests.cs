@@ -60,7 +60,7 @@ public sealed class RestartTests
     }
 
     [Fact]
-    public void A_single_member_restarts_without_peers()
+    public void A_single_member_cluster_keeps_its_data_across_a_restart()
     {
         var cluster = new TestCluster(members: 1).Elect();
         cluster.Complete(cluster.Leader.Put("a", "1"));

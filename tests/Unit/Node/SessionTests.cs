@@ -85,7 +85,7 @@ public sealed class SessionTests
     }
 
     [Fact]
-    public void A_write_can_be_retried_after_its_response_was_lost()
+    public void A_write_that_is_retried_after_a_lost_response_takes_effect_once()
     {
         var cluster = new TestCluster().Elect();
         var session = Open(cluster, cluster.Leader);

@@ -14,7 +14,7 @@ public sealed class SnapshotTests
         configure: static options => options with { SnapshotEntries = 10, CatchUpEntries = 5, LagFactorMax = 2 }).Elect();
 
     [Fact]
-    public void The_size_of_the_log_is_limited()
+    public void Compaction_keeps_the_log_length_bounded()
     {
         Write(100);
         Assert.All(_cluster.Running, static member =>
@@ -40,7 +40,7 @@ public sealed class SnapshotTests
     }
 
     [Fact]
-    public void A_member_recovers_from_a_crash_between_the_snapshot_and_the_log_reset()
+    public void A_member_recovers_from_a_crash_between_installing_a_snapshot_and_resetting_the_log()
     {
         var log = CompactWithoutMember3();
         _cluster[3].Start(log);

@@ -8,7 +8,7 @@ namespace Raft.Node.Tests;
 public sealed class WritePathTests
 {
     [Fact]
-    public void Returns_the_result_of_the_state_machine()
+    public void A_write_returns_the_state_machine_response()
     {
         var cluster = new TestCluster(members: 1).Elect();
         var write = cluster.Complete(cluster.Leader.Put("a", "1"));
@@ -17,7 +17,7 @@ public sealed class WritePathTests
     }
 
     [Fact]
-    public void All_members_have_the_same_state()
+    public void All_members_reach_the_same_state_after_a_series_of_writes()
     {
         var cluster = new TestCluster().Elect();
         for (var i = 0; i < 50; i++)

@@ -9,7 +9,7 @@ namespace Raft.Operator.Planning.Tests;
 public sealed class BootstrapTests
 {
     [Fact]
-    public void Confirms_the_ID_of_an_existing_cluster_against_the_live_state()
+    public void Recording_the_ID_of_an_existing_cluster_counts_as_a_destructive_step()
     {
         var builder = new ObservationBuilder(TestResources.Cluster(configure: spec => spec.DisruptionBudget.Enabled = false));
         builder.Cluster.Status = new();
@@ -18,7 +18,7 @@ public sealed class BootstrapTests
     }
 
     [Fact]
-    public void Records_the_IDs_before_initializing_the_first_member()
+    public void Records_the_cluster_and_member_IDs_before_initializing_the_first_member()
     {
         var builder = NewCluster(1).WithUninitializedMember(0);
 
@@ -58,7 +58,7 @@ public sealed class BootstrapTests
         Assert.Equal(ObservationBuilder.ClusterId, NewCluster(3).PlanStep<Step.RecordBootstrapped>().ClusterId);
 
     [Fact]
-    public void Does_not_choose_between_retained_volumes_of_two_clusters() =>
+    public void Waits_if_the_retained_volumes_belong_to_different_clusters() =>
         NewCluster(3).WithProbe(1, new MemberProbe.Initialized(new ClusterId(0xbad), new MemberId(9))).PlanStep<Step.Wait>();
 
     /// <summary>Builds a cluster whose pods exist but whose status is still empty.</summary>

@@ -35,7 +35,7 @@ public sealed class CertificateRuleTests
     private sealed record LeafVersion(DateTimeOffset Created, string Secret, string Issuer, ImmutableArray<string> Trusted);
 
     [Fact]
-    public void Issues_all_certificates_before_other_steps_and_leaves_them_unchanged_until_their_renewal()
+    public void Issues_all_certificates_and_leaves_them_unchanged_until_renewal_is_due()
     {
         Run(TimeSpan.FromMinutes(1));
         Assert.Equal(
@@ -62,7 +62,7 @@ public sealed class CertificateRuleTests
     }
 
     [Fact]
-    public void Client_certificates_are_not_trusted_on_the_peer_port()
+    public void Client_and_peer_certificates_use_separate_CAs()
     {
         Run(TimeSpan.FromMinutes(1));
 
@@ -124,7 +124,7 @@ public sealed class CertificateRuleTests
     }
 
     [Fact]
-    public void Clusters_in_one_namespace_have_different_secrets()
+    public void Secret_names_do_not_collide_between_similarly_named_clusters()
     {
         string[] suffixes = ["", "-ca", "-peer", "-peers", "-ca-peers", "-server", "-client", "-tls"];
         var secrets = suffixes.SelectMany(suffix =>

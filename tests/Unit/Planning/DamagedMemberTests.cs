@@ -13,7 +13,7 @@ public sealed class DamagedMemberTests
     private const int DataDamaged = 74;
 
     [Fact]
-    public void Keeps_the_volume_and_replaces_a_member_with_damaged_data()
+    public void Retains_the_volume_of_a_damaged_member_before_replacing_the_member()
     {
         var builder = Cluster(keepLostVolumes: true).WithFailedStarts(2, DataDamaged);
         Assert.Equal("volume-2", builder.PlanStep<Step.RetainVolume>().ClaimUid);
@@ -104,7 +104,7 @@ public sealed class DamagedMemberTests
     }
 
     [Fact]
-    public void Counts_only_consecutive_exits_with_the_same_code()
+    public void Replaces_a_member_only_after_three_consecutive_exits_with_the_same_code()
     {
         var builder = Cluster().WithFailedStarts(2, CannotStart, restarts: 10);
         for (var exits = 1; exits <= 3; exits++)
@@ -159,7 +159,7 @@ public sealed class DamagedMemberTests
         Assert.Equal("store-2", Cluster().WithLeader(leader).WithPod(0, Annotate).WithPod(1, Annotate).PlanStep<Step.MoveLeader>().ToName);
 
     [Fact]
-    public void Transfers_leadership_away_from_an_annotated_member_before_adding_a_learner()
+    public void Transfers_leadership_away_from_a_member_marked_for_replacement_before_adding_a_learner()
     {
         var builder = Cluster().WithLeader(1).WithPod(1, Annotate).WithoutMember(0).WithUninitializedMember(0);
 

@@ -13,7 +13,7 @@ namespace Raft.Operator.Planning.Tests;
 public sealed class ObjectTests
 {
     [Fact]
-    public void A_settled_cluster_remains_unchanged() => Cluster().PlanStep<Step.Nothing>();
+    public void Plans_no_step_for_a_cluster_that_matches_its_spec() => Cluster().PlanStep<Step.Nothing>();
 
     [Fact]
     public void Waits_for_the_deletion_of_an_earlier_cluster_with_the_same_name()
@@ -68,7 +68,7 @@ public sealed class ObjectTests
     }
 
     [Fact]
-    public void Ignores_additional_list_items_only_if_an_update_would_keep_them()
+    public void Tolerates_injected_ports_containers_and_env_vars_but_reverts_extra_args_and_removed_ports()
     {
         var builder = Cluster();
         var service = ObjectBuilder.ClientService(builder.Cluster);
@@ -88,7 +88,7 @@ public sealed class ObjectTests
     }
 
     [Fact]
-    public void Expands_volumes_without_a_quorum_and_then_replaces_the_stateful_set()
+    public void Expands_volumes_and_recreates_the_StatefulSet_even_without_a_quorum()
     {
         var builder = Cluster(configure: spec => spec.Storage.Size = "16Gi")
             .WithUnreachableMember(1).WithUnreachableMember(2).WithUnknownMemberList();
@@ -113,7 +113,7 @@ public sealed class ObjectTests
     /// were removed from the Service.
     /// </summary>
     [Fact]
-    public void Probes_do_not_depend_on_other_members()
+    public void Probes_use_the_follows_leader_and_livez_endpoints()
     {
         var container = PodTemplateBuilder.Build(TestResources.Cluster()).Spec.Containers.Single();
 
@@ -137,7 +137,7 @@ public sealed class ObjectTests
 
     /// <summary>OpenShift assigns a range of IDs to each namespace, and rejects pods with IDs outside that range.</summary>
     [Fact]
-    public void The_user_and_groups_of_the_pods_can_be_omitted()
+    public void An_empty_security_context_omits_the_user_and_group_IDs_but_keeps_the_hardening_defaults()
     {
         var cluster = TestResources.Cluster();
         Assert.Equal(65532, PodTemplateBuilder.Build(cluster).Spec.SecurityContext.FsGroup);

@@ -48,11 +48,11 @@ public sealed class RollingUpdateTests
         Assert.Equal("store-0", Cluster(1).WithOutdatedPods(0).PlanStep<Step.DeletePod>().Name);
 
     [Fact]
-    public void Stops_at_the_first_pod_that_cannot_start() =>
+    public void Pauses_the_rollout_if_an_updated_pod_cannot_start() =>
         Cluster().WithOutdatedPods(0, 1).WithUnreachableMember(2, "ImagePullBackOff").PlanStep<Step.Wait>();
 
     [Fact]
-    public void A_corrected_template_replaces_the_broken_pod_first()
+    public void Replaces_the_broken_pod_first_after_the_template_is_fixed()
     {
         var builder = Cluster().WithOutdatedPods(0, 1, 2).WithUnreachableMember(2, "ImagePullBackOff");
 
@@ -60,7 +60,7 @@ public sealed class RollingUpdateTests
     }
 
     [Fact]
-    public void A_corrected_template_replaces_broken_pods_without_a_quorum()
+    public void Replaces_broken_pods_after_the_template_is_fixed_even_without_a_quorum()
     {
         var builder = Cluster().WithOutdatedPods(1, 2).WithUnknownMemberList()
             .WithUnreachableMember(1, "CrashLoopBackOff").WithUnreachableMember(2, "CrashLoopBackOff");
@@ -73,7 +73,7 @@ public sealed class RollingUpdateTests
     /// requires the corrected template for store-1.
     /// </summary>
     [Fact]
-    public void The_pods_of_removed_members_do_not_delay_a_corrected_template()
+    public void Pods_of_removed_members_do_not_delay_the_rollout_of_a_fixed_template()
     {
         var builder = Cluster(1, members: 4).WithoutMember(3).WithUnreachableMember(3).WithoutMember(2).WithUnreachableMember(2)
             .WithOutdatedPods(1).WithUnreachableMember(1, "ImagePullBackOff");
@@ -128,7 +128,7 @@ public sealed class RollingUpdateTests
     }
 
     [Fact]
-    public void An_update_counts_towards_the_limit_until_the_last_pod_is_healthy()
+    public void A_rollout_counts_as_active_until_the_last_pod_is_healthy()
     {
         var builder = Cluster(1).WithOutdatedPods(0);
         builder.Cluster.Status = builder.Plan().Status;
@@ -145,7 +145,7 @@ public sealed class RollingUpdateTests
     }
 
     [Fact]
-    public void An_update_that_cannot_start_does_not_count_towards_the_limit()
+    public void A_rollout_that_cannot_start_does_not_count_as_active()
     {
         var (conflicting, invalid) = (Cluster(), Cluster());
         conflicting.StatefulSet!.Metadata.OwnerReferences = null;
@@ -157,7 +157,7 @@ public sealed class RollingUpdateTests
     }
 
     [Fact]
-    public void A_cluster_in_a_long_queue_polls_less_often()
+    public void The_requeue_interval_grows_while_a_rollout_is_queued()
     {
         var builder = Cluster().WithOutdatedPods(0, 1, 2);
         builder.CanStartRollout = false;
@@ -180,7 +180,7 @@ public sealed class RollingUpdateTests
     }
 
     [Fact]
-    public void The_spec_can_schedule_a_restart()
+    public void RestartAt_triggers_one_rolling_restart_at_the_scheduled_time()
     {
         var builder = Cluster(configure: spec => spec.RestartAt = TestResources.Start.UtcDateTime + TimeSpan.FromHours(2));
         builder.PlanStep<Step.Nothing>();

@@ -61,7 +61,7 @@ public sealed class ScalingTests
         Cluster(2, members: 3).WithUnreachableMember(1).PlanStep<Step.Wait>();
 
     [Fact]
-    public void Restores_the_pods_of_members_after_the_stateful_set_was_scaled_in()
+    public void Reverts_a_manual_scale_down_of_the_StatefulSet()
     {
         var builder = Cluster(3);
         builder.StatefulSet!.Spec.Replicas = 1;

@@ -35,7 +35,7 @@ public sealed class SpecValidatorTests
 
     [Theory]
     [MemberData(nameof(Problems))]
-    public void Explains_an_invalid_spec(string problem) =>
+    public void Reports_the_expected_error_for_each_invalid_spec(string problem) =>
         Assert.Equal([problem], SpecValidator.Validate(TestResources.Cluster(configure: InvalidSpecs[problem])));
 
     [Fact]

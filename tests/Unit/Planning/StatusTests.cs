@@ -7,7 +7,7 @@ namespace Raft.Operator.Planning.Tests;
 public sealed class StatusTests
 {
     [Fact]
-    public void The_status_of_a_paused_cluster_is_up_to_date()
+    public void Keeps_updating_the_status_while_the_cluster_is_paused()
     {
         var plan = Cluster(spec => spec.Paused = true).WithUnreachableMember(2).Plan();
 
@@ -37,7 +37,7 @@ public sealed class StatusTests
     [Theory]
     [InlineData("4Gi", null)]
     [InlineData("8Gi", "fast")]
-    public void Rejects_a_smaller_volume_and_a_different_storage_class(string size, string? storageClass)
+    public void Rejects_shrinking_a_volume_or_changing_its_storage_class(string size, string? storageClass)
     {
         var builder = Cluster(spec =>
         {
@@ -79,7 +79,7 @@ public sealed class StatusTests
     }
 
     [Fact]
-    public void A_cluster_without_space_is_read_only()
+    public void A_cluster_with_the_NOSPACE_alarm_is_reported_as_read_only()
     {
         var status = Cluster().WithNoSpaceAlarm(usedPercent: 100).Plan().Status;
 
@@ -92,11 +92,11 @@ public sealed class StatusTests
     [Theory]
     [InlineData(95, typeof(Step.Nothing))]
     [InlineData(80, typeof(Step.DisarmNoSpaceAlarm))]
-    public void The_alarm_is_disarmed_once_enough_space_is_available(int usedPercent, Type expected) =>
+    public void Disarms_the_NOSPACE_alarm_once_enough_space_is_free(int usedPercent, Type expected) =>
         Assert.IsType(expected, Cluster().WithNoSpaceAlarm(usedPercent).Plan().Step);
 
     [Fact]
-    public void The_alarm_remains_while_a_member_is_unreachable() =>
+    public void Does_not_disarm_the_NOSPACE_alarm_while_a_member_is_unreachable() =>
         Assert.IsNotType<Step.DisarmNoSpaceAlarm>(Cluster().WithNoSpaceAlarm(80).WithUnreachableMember(2).Plan().Step);
 
     /// <summary>

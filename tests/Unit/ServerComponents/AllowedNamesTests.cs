@@ -25,7 +25,7 @@ public sealed class AllowedNamesTests : IDisposable
         Assert.Equal(isAllowed, new AllowedNames(["spare", "member"], []).Permits(Certificate([name], [])));
 
     [Fact]
-    public void Compares_the_last_of_several_common_names()
+    public void Uses_the_last_common_name_if_a_certificate_has_several()
     {
         var allowed = new AllowedNames(["member"], []);
         Assert.True(allowed.Permits(Certificate(["alice", "member"], [])));
@@ -46,7 +46,7 @@ public sealed class AllowedNamesTests : IDisposable
     [InlineData("10.0.0.1", "10.0.0.1", true)]
     [InlineData("10.0.0.1", "10.0.0.2", false)]
     [InlineData("::1", "::1", true)]
-    public void Matches_host_names_as_in_server_certificates(string allowed, string covered, bool isAllowed) =>
+    public void Matches_host_names_against_subject_alternative_names(string allowed, string covered, bool isAllowed) =>
         Assert.Equal(isAllowed, new AllowedNames([], ["spare.test", allowed]).Permits(Certificate(["alice"], [covered])));
 
     [Fact]
@@ -54,7 +54,7 @@ public sealed class AllowedNamesTests : IDisposable
         Assert.False(new AllowedNames([], ["a.members.test"]).Permits(Certificate(["a.members.test"], [])));
 
     [Fact]
-    public void Rejects_malformed_names()
+    public void Rejects_a_certificate_with_a_malformed_SAN_extension()
     {
         var request = new CertificateRequest(new X500DistinguishedName("CN=alice"), _key, HashAlgorithmName.SHA256);
         request.CertificateExtensions.Add(new X509Extension("2.5.29.17", [1, 2, 3], critical: false));

@@ -25,7 +25,7 @@ public sealed class BackgroundTaskTests : IDisposable
     public void Dispose() => _store.Dispose();
 
     [Fact]
-    public void Reports_a_lost_leader_but_not_a_missing_leader_at_startup()
+    public void Logs_leader_loss_once_and_only_after_a_leader_was_elected()
     {
         var leadership = new LeadershipLog(_log);
         var leader = new MemberId(1);
@@ -77,7 +77,7 @@ public sealed class BackgroundTaskTests : IDisposable
     }
 
     [Fact]
-    public void Removes_tokens_that_were_not_used_for_their_time_to_live()
+    public void Removes_tokens_that_have_been_idle_for_longer_than_their_TTL()
     {
         Apply(new() { AuthUserAdd = new() { Name = AuthState.Root, Options = new() { NoPassword = true } } });
         Apply(new() { AuthUserGrantRole = new() { User = AuthState.Root, Role = AuthState.Root } });
@@ -98,7 +98,7 @@ public sealed class BackgroundTaskTests : IDisposable
     }
 
     [Fact]
-    public async Task A_failed_task_runs_again()
+    public async Task A_periodic_task_runs_again_after_a_failure()
     {
         using var runner = new BackgroundTaskRunner(TimeProvider.System, _log);
         var second = new TaskCompletionSource();
@@ -114,7 +114,7 @@ public sealed class BackgroundTaskTests : IDisposable
     }
 
     [Fact]
-    public async Task Logs_a_task_that_ends_with_an_error_but_not_a_canceled_task()
+    public async Task Logs_task_failures_but_not_cancellations()
     {
         using var runner = new BackgroundTaskRunner(_time, _log);
         runner.Start("A failing task", _ => throw new InvalidOperationException("the task fails"));

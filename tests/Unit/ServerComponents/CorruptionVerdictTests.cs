@@ -21,7 +21,7 @@ public sealed class CorruptionVerdictTests
     [InlineData("two groups of two", new uint[] { 10, 11, 11 }, 0ul)]
     [InlineData("two other members", new uint[] { 10, 11, 10, 12 }, 3ul, 5ul)]
     [InlineData("this member and another one", new uint[] { 11, 11, 12, 11 }, 1ul, 4ul)]
-    public void Members_outside_the_majority_are_corrupt(string description, uint[] others, params ulong[] corrupt) =>
+    public void Flags_members_whose_hash_differs_from_the_majority(string description, uint[] others, params ulong[] corrupt) =>
         Assert.True(CorruptionVerdict.FindCorruptMembers(1, Compared(others)).SequenceEqual(corrupt), description);
 
     [Fact]
@@ -43,7 +43,7 @@ public sealed class CorruptionVerdictTests
     [InlineData(false, new uint[] { 11, 11 })]
     [InlineData(false, new uint[] { 11, 12 })]
     [InlineData(false, new uint[] { 10, 11, 11 })]
-    public void A_member_outside_the_majority_does_not_serve_clients(bool serves, uint[] others) =>
+    public void A_member_whose_hash_differs_from_the_majority_does_not_serve_clients(bool serves, uint[] others) =>
         Assert.Equal(serves, CorruptionVerdict.CanServe(Compared(others)));
 
     [Theory]
@@ -59,7 +59,7 @@ public sealed class CorruptionVerdictTests
         Assert.True(isImpossible == CorruptionVerdict.IsImpossible(Range, new(25, 8), new(revision, compacted), isCurrent), description);
 
     [Fact]
-    public void Compares_the_range_that_both_members_can_read()
+    public void Intersecting_hash_ranges_keeps_only_the_revisions_that_both_members_can_read()
     {
         Assert.Equal(new(15, 7), new HashRange(15, 5).Intersect(new(20, 7)));
         Assert.False(new HashRange(15, -1).Intersect(new(20, 15)).IsEmpty);

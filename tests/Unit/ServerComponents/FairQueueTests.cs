@@ -15,7 +15,7 @@ public sealed class FairQueueTests : IDisposable
     public void Dispose() => _finish.Dispose();
 
     [Fact]
-    public async Task Clients_take_turns()
+    public async Task Serves_clients_in_round_robin_order()
     {
         var queue = new FairQueue(concurrent: 1, queuedMax: 1000);
         var attacks = Enumerable.Range(0, 100).Select(_ => RunAsync(queue, "attacker")).ToList();

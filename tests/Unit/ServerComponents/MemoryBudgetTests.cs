@@ -39,7 +39,7 @@ public sealed class MemoryBudgetTests
     }
 
     [Fact]
-    public async Task A_waiting_call_receives_released_memory()
+    public async Task A_reservation_waits_until_enough_memory_is_released_or_it_times_out()
     {
         var time = new FakeTimeProvider();
         using var first = _budget.CreateReservation(One);

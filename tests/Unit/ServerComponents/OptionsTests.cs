@@ -59,7 +59,7 @@ public sealed class OptionsTests : IDisposable
     [InlineData("--log-level=fatal")]
     [InlineData("--listen-client-urls=http://[::1]:2379,http://localhost:2379")]
     [InlineData("--advertise-client-urls=http://localhost:80,https://localhost:443/,http://[::1]:80")]
-    public void Accepts(string flag) => Read([flag]);
+    public void Accepts_a_valid_flag(string flag) => Read([flag]);
 
     [Theory]
     [InlineData("--watch-progress-notify-interval=5", "invalid duration '5'")]
@@ -72,7 +72,7 @@ public sealed class OptionsTests : IDisposable
     [InlineData("--advertise-client-urls=http://[::1]", "expected a port")]
     [InlineData("--advertise-client-urls=http://localhost", "expected a port")]
     [InlineData("--advertise-client-urls=http://localhost:", "expected a port")]
-    public void Rejects(string flag, string expected)
+    public void Rejects_an_invalid_flag_with_the_expected_message(string flag, string expected)
     {
         var error = new StringWriter();
 

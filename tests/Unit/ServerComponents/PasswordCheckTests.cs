@@ -53,7 +53,7 @@ public sealed class PasswordCheckTests : IDisposable
     }
 
     [Fact]
-    public async Task No_login_computes_a_hash_while_authentication_is_disabled()
+    public async Task Logins_skip_password_hashing_while_authentication_is_disabled()
     {
         foreach (var user in new[] { AuthState.Root, "unknown", "machine" })
         {
@@ -65,7 +65,7 @@ public sealed class PasswordCheckTests : IDisposable
 
     /// <summary>bcrypt rejects a malformed hash immediately, which would reveal that a user does not exist.</summary>
     [Fact]
-    public async Task The_hash_for_unknown_users_is_valid()
+    public async Task The_dummy_hash_for_unknown_users_is_a_valid_bcrypt_hash()
     {
         Apply(new() { AuthEnable = new() });
         await LoginAsync("unknown");

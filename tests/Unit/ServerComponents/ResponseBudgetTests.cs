@@ -99,7 +99,7 @@ public sealed class ResponseBudgetTests : IDisposable
 
     /// <summary>Regression test: calls reserved memory for the response first and for its JSON later, and blocked each other.</summary>
     [Fact]
-    public async Task A_JSON_response_reserves_memory_for_all_its_copies_together()
+    public async Task A_JSON_response_reserves_memory_for_all_of_its_copies_up_front()
     {
         var (first, second, third) = (new Call(), new Call(), new Call());
         foreach (var call in new[] { first, second, third })

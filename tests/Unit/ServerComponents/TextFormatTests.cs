@@ -11,7 +11,7 @@ public sealed class TextFormatTests
     private readonly MetricSet _metrics = new();
 
     [Fact]
-    public void Counters_without_labels_exist_before_their_first_event()
+    public void A_counter_without_labels_is_exported_as_zero_before_its_first_increment()
     {
         _metrics.Counter("requests_total", "Requests.");
 

@@ -78,7 +78,7 @@ public sealed class ConcurrentStoreTests
 
     /// <summary>Each commit sets two keys to the same value, so different values would reveal a partial commit.</summary>
     [Fact]
-    public async Task Concurrent_readers_see_complete_commits()
+    public async Task Concurrent_readers_never_see_a_partial_commit()
     {
         const int Commits = 2000;
         using var store = new ConcurrentStore(new InMemoryOrderedStore());

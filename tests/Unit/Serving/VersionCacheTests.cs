@@ -14,7 +14,7 @@ public sealed class VersionCacheTests
     private readonly VersionCache _cache = CreateCache(Small);
 
     [Fact]
-    public void Views_that_contain_a_commit_find_its_versions()
+    public void A_committed_version_is_cached_for_views_at_its_revision()
     {
         Commit(2, "a", "1");
 
@@ -23,7 +23,7 @@ public sealed class VersionCacheTests
     }
 
     [Fact]
-    public void Earlier_views_do_not_find_later_versions()
+    public void A_view_does_not_see_versions_cached_at_a_later_revision()
     {
         Commit(2, "a", "1");
         Commit(3, "a", "2");
@@ -33,7 +33,7 @@ public sealed class VersionCacheTests
     }
 
     [Fact]
-    public void Deleted_versions_are_not_found()
+    public void Deleting_a_key_evicts_its_cached_version()
     {
         Commit(2, "a", "1");
         Commit(2, "a", null);
@@ -46,7 +46,7 @@ public sealed class VersionCacheTests
     /// A slow reader must not add a version that was replaced while it was reading, even if the cache has evicted the new version.
     /// </summary>
     [Fact]
-    public void Ignores_versions_from_views_before_the_last_commit()
+    public void Does_not_cache_a_version_read_from_a_stale_view()
     {
         Commit(2, "a", "1");
         Commit(3, "a", null);
@@ -72,7 +72,7 @@ public sealed class VersionCacheTests
 
     /// <summary>While a snapshot is being installed, views can already contain its data, which the cache has not seen.</summary>
     [Fact]
-    public void Views_after_the_last_known_commit_do_not_use_the_cache()
+    public void Views_newer_than_the_last_known_commit_bypass_the_cache()
     {
         Commit(2, "a", "1");
 
@@ -87,7 +87,7 @@ public sealed class VersionCacheTests
     }
 
     [Fact]
-    public void Does_not_store_large_versions_or_other_keyspaces()
+    public void Does_not_cache_large_values_or_keys_from_other_keyspaces()
     {
         Commit(2, "a", "1");
         Commit(3, "a", new string('x', (int)Small));

@@ -26,7 +26,7 @@ public sealed class DataDirectoryTests : IDisposable
     private string Data => Path.Combine(_folder.Path, "data");
 
     [Fact]
-    public void A_new_directory_is_uninitialized_and_then_keeps_its_identity()
+    public void A_directory_keeps_its_identity_after_it_is_initialized_and_reopened()
     {
         ulong id;
         using (var uninitialized = DataDirectory.Open(Data))
@@ -67,7 +67,7 @@ public sealed class DataDirectoryTests : IDisposable
     }
 
     [Fact]
-    public void Keeps_the_directory_IDs_of_other_members()
+    public void Persists_peer_directory_IDs_and_detects_a_corrupt_peers_file()
     {
         using (var directory = Initialized())
         {
@@ -95,7 +95,7 @@ public sealed class DataDirectoryTests : IDisposable
     }
 
     [Fact]
-    public void Rejects_a_directory_that_another_process_uses()
+    public void Rejects_a_directory_that_is_already_in_use()
     {
         using var first = DataDirectory.Open(Data);
         Assert.Equal(DataDirectoryProblem.InUse, OpenError().Problem);
@@ -136,7 +136,7 @@ public sealed class DataDirectoryTests : IDisposable
     }
 
     [Fact]
-    public void Detects_each_flipped_bit_in_the_identity_file()
+    public void Detects_bit_flips_in_the_identity_file()
     {
         Initialized().Dispose();
         var path = Path.Combine(Data, "identity");

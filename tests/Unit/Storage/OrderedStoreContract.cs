@@ -12,7 +12,7 @@ public abstract class OrderedStoreContract
     protected abstract IOrderedStore Create();
 
     [Fact]
-    public void Writes_the_changes_of_a_batch_in_order()
+    public void Applies_batch_operations_in_order()
     {
         using var store = Create();
         Write(store, batch =>
@@ -34,7 +34,7 @@ public abstract class OrderedStoreContract
     }
 
     [Fact]
-    public void Copies_keys_and_values_during_the_write()
+    public void Modifying_the_input_buffers_after_a_write_does_not_change_the_stored_data()
     {
         using var store = Create();
         var (key, value) = (B("key"), B("value"));

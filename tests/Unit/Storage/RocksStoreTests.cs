@@ -98,7 +98,7 @@ public sealed class RocksStoreTests : OrderedStoreContract, IDisposable
     [InlineData("..")]
     [InlineData("")]
     [InlineData("nul\0")]
-    public async Task Rejects_file_names_that_refer_to_other_directories(string name)
+    public async Task Rejects_unsafe_snapshot_file_names(string name)
     {
         using var store = Open("s");
         using var received = store.Begin();
@@ -138,7 +138,7 @@ public sealed class RocksStoreTests : OrderedStoreContract, IDisposable
     }
 
     [Fact]
-    public async Task Compacting_the_files_releases_the_space_of_deleted_data()
+    public async Task Defragmentation_reclaims_the_space_used_by_deleted_data()
     {
         using var store = Open("s");
         var random = new Random(1);

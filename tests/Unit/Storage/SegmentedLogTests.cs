@@ -183,7 +183,7 @@ public sealed class SegmentedLogTests
     }
 
     [Fact]
-    public void Ignores_a_frame_inside_the_value_of_an_entry()
+    public void Does_not_mistake_entry_data_for_a_frame_when_recovering_from_a_torn_write()
     {
         var (disk, ends) = ThreeFrames();
         var frame = disk[Segment(1)][ends[0]..ends[1]];

@@ -15,7 +15,7 @@ public class StoreSizeTests
     }
 
     [Fact]
-    public void Discards_a_measurement_that_was_in_progress_when_the_files_were_compacted()
+    public void Does_not_cache_a_measurement_that_was_invalidated_while_in_progress()
     {
         var size = new StoreSize();
         size.Get(() =>

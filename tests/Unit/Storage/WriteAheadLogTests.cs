@@ -48,7 +48,7 @@ public sealed class WriteAheadLogTests
     }
 
     [Fact]
-    public void After_a_failed_sync_the_log_rejects_all_writes_in_order()
+    public void After_a_disk_error_all_later_writes_fail_in_order()
     {
         var (log, _) = WriteAheadLog.Open(_disk, Options, Identity);
         var acknowledged = new ConcurrentQueue<ulong>();
@@ -77,7 +77,7 @@ public sealed class WriteAheadLogTests
     }
 
     [Fact]
-    public void A_full_disk_fails_the_log_and_acknowledged_writes_remain()
+    public void A_full_disk_fails_new_writes_without_losing_acknowledged_writes()
     {
         _disk.CapacityBytes = 3 * Options.SegmentBytes;
         var (log, _) = WriteAheadLog.Open(_disk, Options, Identity);
@@ -187,7 +187,7 @@ public sealed class WriteAheadLogTests
     }
 
     [Fact]
-    public void A_failed_inline_write_fails_the_log()
+    public void After_a_failed_inline_write_later_writes_also_fail()
     {
         var (log, _) = WriteAheadLog.Open(_disk, Options, Identity);
         Exception? failure = null;

@@ -83,7 +83,7 @@ public sealed class ConnectionTests
     }
 
     [Fact]
-    public async Task Rejects_a_frame_that_is_too_large_before_it_has_arrived()
+    public async Task Rejects_an_oversized_frame_based_on_its_length_prefix()
     {
         await using var two = await TestPeer.StartAsync(Options(Two));
         using var connection = await RawConnection.OpenAcceptedAsync(two);
@@ -139,7 +139,7 @@ public sealed class ConnectionTests
     }
 
     [Fact]
-    public async Task Closes_the_connection_of_a_caller_that_sends_nothing()
+    public async Task Closes_a_silent_connection_after_the_keepalive_timeout()
     {
         await using var two = await TestPeer.StartAsync(WithKeepAlive(Options(Two), timeout: TimeSpan.FromMilliseconds(40)));
         using var connection = await RawConnection.OpenAcceptedAsync(two);
@@ -147,7 +147,7 @@ public sealed class ConnectionTests
     }
 
     [Fact]
-    public async Task Sends_empty_frames_on_an_idle_connection()
+    public async Task Sends_keepalive_frames_on_an_idle_connection()
     {
         await using var two = await TestPeer.StartAsync(WithKeepAlive(Options(Two), timeout: TimeSpan.FromMinutes(1)));
         using var connection = await RawConnection.OpenAcceptedAsync(two);
@@ -197,7 +197,7 @@ public sealed class ConnectionTests
     [InlineData(8, 0x2222, Reason.Removed)]
     [InlineData(7, 0x3333, Reason.Removed)]
     [InlineData(7, 0x3333, Reason.DataLost)]
-    public async Task Ignores_a_removal_or_data_loss_that_an_unidentified_peer_reports(ulong cluster, ulong member, Reason reason)
+    public async Task Ignores_removal_and_data_loss_reports_from_an_unverified_peer(ulong cluster, ulong member, Reason reason)
     {
         Assert.Equal(0x2222UL, Two.Value);
         using var listener = new TcpListener(IPAddress.Loopback, 0);

@@ -38,7 +38,7 @@ public sealed class MemberDiscoveryTests
     }
 
     [Fact]
-    public async Task Reports_the_members_that_have_been_started_but_not_unknown_callers()
+    public async Task Lists_a_peer_as_started_only_if_it_is_a_known_member_that_has_connected()
     {
         await using var one = await TestPeer.StartAsync(Options(One));
         await using var two = await TestPeer.StartAsync(Options(Two));
@@ -56,7 +56,7 @@ public sealed class MemberDiscoveryTests
     }
 
     [Fact]
-    public async Task Serves_only_discovery_to_a_caller_without_a_cluster()
+    public async Task A_caller_without_a_cluster_ID_can_only_use_discovery()
     {
         await using var two = await TestPeer.StartAsync(Options(Two));
         using var connection = await RawConnection.OpenAsync(two);

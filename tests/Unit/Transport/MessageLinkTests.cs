@@ -79,7 +79,7 @@ public sealed class MessageLinkTests
     }
 
     [Fact]
-    public async Task Reports_that_a_member_refuses_connections_at_all_its_URLs()
+    public async Task Reports_a_refused_connection_only_if_every_peer_URL_refuses_it()
     {
         await using var one = await TestPeer.StartAsync(Options(One));
         await using (var two = await TestPeer.StartAsync(Options(Two)))
@@ -93,7 +93,7 @@ public sealed class MessageLinkTests
     }
 
     [Fact]
-    public async Task Reconnects_immediately_when_the_peer_connects()
+    public async Task An_incoming_connection_from_a_peer_cuts_the_reconnect_backoff_short()
     {
         var slow = Options(One) with { BackoffMin = TimeSpan.FromHours(1), BackoffMax = TimeSpan.FromHours(1) };
         await using var one = await TestPeer.StartAsync(slow);
@@ -209,7 +209,7 @@ public sealed class MessageLinkTests
     }
 
     [Fact]
-    public async Task The_round_trip_time_excludes_the_time_without_a_connection()
+    public async Task Heartbeats_queued_while_disconnected_are_not_used_to_measure_the_round_trip_time()
     {
         await using var two = await TestPeer.StartAsync(Options(Two));
         await using var link = new MessageLink(Two, "messages", [], Options(One), new TestInbox(), NullLogger.Instance);

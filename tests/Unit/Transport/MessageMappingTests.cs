@@ -22,7 +22,7 @@ public sealed class MessageMappingTests
         });
 
     [Fact]
-    public void Rejects_unknown_kinds()
+    public void Rejects_unknown_message_and_entry_kinds()
     {
         Assert.Throws<InvalidDataException>(() => MessageMapping.FromWire(new() { Kind = 99 }));
         Assert.Throws<InvalidDataException>(() => MessageMapping.FromWire(new() { Kind = 257 }));

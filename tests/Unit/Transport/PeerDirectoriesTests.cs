@@ -36,7 +36,7 @@ public sealed class PeerDirectoriesTests
 
     /// <summary>Member 3 starts while member 1 is down, and member 1 loses its data while member 3 is down.</summary>
     [Fact]
-    public async Task Rejects_a_member_whose_earlier_data_directory_is_only_known_from_a_third_member()
+    public async Task Detects_a_replaced_data_directory_using_an_ID_learned_from_a_third_member()
     {
         await using var three = await TestPeer.StartAsync(Options(Three) with { DirectoryId = 3 });
         await using (var two = await TestPeer.StartAsync(Options(Two) with { DirectoryId = 2 }))
@@ -58,7 +58,7 @@ public sealed class PeerDirectoriesTests
     }
 
     [Fact]
-    public async Task Accepts_a_member_that_returns_with_its_data_directory()
+    public async Task Accepts_a_member_that_returns_with_the_same_data_directory()
     {
         Dictionary<ulong, ulong> saved = [];
         for (var run = 0; run < 2; run++)

@@ -16,7 +16,7 @@ public sealed class RequestTests
     private static CancellationToken Stop => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task Returns_the_response_or_the_original_error()
+    public async Task A_forwarded_request_returns_the_response_or_error_from_the_leader()
     {
         await using var one = await TestPeer.StartAsync(Options(One));
         await using var two = await TestPeer.StartAsync(Options(Two));
@@ -83,7 +83,7 @@ public sealed class RequestTests
     }
 
     [Fact]
-    public async Task A_restart_of_the_member_fails_pending_requests_with_an_ambiguous_error_and_later_requests_succeed()
+    public async Task A_peer_restart_fails_pending_requests_with_an_ambiguous_error_but_later_requests_succeed()
     {
         await using var one = await TestPeer.StartAsync(Options(One));
         var arrived = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -120,7 +120,7 @@ public sealed class RequestTests
     }
 
     [Fact]
-    public async Task A_new_member_connects_to_its_initial_peers_until_it_knows_the_members()
+    public async Task A_new_member_uses_its_initial_peers_until_it_receives_the_member_list()
     {
         await using var two = await TestPeer.StartAsync(Options(Two));
         await using var one = await TestPeer.StartAsync(
@@ -149,7 +149,7 @@ public sealed class RequestTests
     }
 
     [Fact]
-    public async Task Returns_the_state_hash_only_from_the_expected_member_and_only_within_the_cluster()
+    public async Task A_state_hash_request_succeeds_only_if_the_member_and_cluster_IDs_match()
     {
         await using var one = await TestPeer.StartAsync(Options(One));
         await using var foreign = await TestPeer.StartAsync(Options(new(3), cluster: 8));

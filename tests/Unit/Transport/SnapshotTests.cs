@@ -28,7 +28,7 @@ public sealed class SnapshotTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Delivers_the_message_with_all_files()
+    public async Task Delivers_a_snapshot_with_its_metadata_and_all_of_its_files()
     {
         var large = new byte[1_234_567];
         new Random(1).NextBytes(large);
@@ -77,7 +77,7 @@ public sealed class SnapshotTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Deletes_a_snapshot_whose_sender_disconnects()
+    public async Task Deletes_a_partial_snapshot_when_its_sender_disconnects()
     {
         using var connection = await RawConnection.OpenAcceptedAsync(_two);
         await connection.SendAsync(new PeerFrame { Snapshot = Start });
@@ -88,7 +88,7 @@ public sealed class SnapshotTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Rejects_snapshot_parts_without_a_valid_first_part()
+    public async Task Rejects_a_snapshot_stream_that_does_not_begin_with_a_valid_start_message()
     {
         var heartbeat = new SnapshotPart { Start = MessageMapping.ToWire(Heartbeat(1)) };
         var otherSender = new SnapshotPart { Start = MessageMapping.ToWire(Snapshot(9) with { From = new(3) }) };

@@ -40,7 +40,7 @@ public sealed class TlsTests
     }
 
     [Fact]
-    public async Task Reports_the_URL_of_a_member_without_TLS()
+    public async Task Logs_the_peer_URL_when_a_TLS_connection_reaches_a_plaintext_listener()
     {
         await using var one = await TestPeer.StartAsync(Options(One) with { ClientTls = () => Tls(Issue(Authority)) });
         await using var two = await TestPeer.StartAsync(Options(Two));

@@ -26,7 +26,7 @@ public sealed class ExperimentTests
 
     [Theory]
     [MemberData(nameof(All))]
-    public void The_same_script_causes_no_violation_if_all_rules_hold(string id)
+    public void An_experiment_causes_no_violation_with_its_rule_intact(string id)
     {
         var cluster = Cluster.Run(Experiment.Find(id).Scenario with { Rule = "" });
 
@@ -34,7 +34,7 @@ public sealed class ExperimentTests
     }
 
     /// <summary>
-    /// The result consists of the roles and terms of all members, and the commands that a majority knows to be committed.
+    /// The expected string lists each member's role and term, followed by the commands that a majority knows to be committed.
     /// </summary>
     [Theory]
     [InlineData("election", "F2 F2 L2")]
@@ -59,7 +59,7 @@ public sealed class ExperimentTests
     }
 
     [Fact]
-    public void Five_members_elect_a_leader_where_four_cannot()
+    public void The_majority_side_of_a_partitioned_five_member_cluster_elects_a_new_leader()
     {
         var scenario = Scenario.Parse("members=5&do=10+timeout+1,1000+cut+1+2+/+3+4+5&at=6000");
 

@@ -26,7 +26,7 @@ public sealed class RandomScriptTests
 
     [Theory]
     [MemberData(nameof(Rules))]
-    public void The_example_of_a_rule_shows_its_effect(string id)
+    public void Each_example_causes_a_violation_only_when_its_rule_is_broken(string id)
     {
         var scenario = Scenario.Parse(BrokenRules.Find(id).Example);
 
@@ -38,7 +38,7 @@ public sealed class RandomScriptTests
     public void Each_rule_has_an_example_or_an_experiment() => Assert.All(
         BrokenRules.All, static rule => Assert.True(rule.Example.Length > 0 || Experiment.All.Any(one => one.Scenario.Rule == rule.Id)));
 
-    /// <summary>The lab tries the same seeds. The budget is a number of attempts, so the speed of the machine does not matter.</summary>
+    /// <summary>Uses the same seeds as the lab. The search is limited by attempt count, so machine speed has no effect.</summary>
     [Fact]
     public void The_search_finds_counterexamples_for_most_rules_in_few_attempts()
     {
@@ -48,7 +48,7 @@ public sealed class RandomScriptTests
     }
 
     [Fact]
-    public void A_counterexample_needs_the_broken_rule_and_each_of_its_actions()
+    public void Counterexamples_are_minimal_and_fail_only_when_the_rule_is_broken()
     {
         static bool Fails(Scenario scenario) => Cluster.Run(scenario).Violations.Any(static one => one.IsDamage || one.IsStop);
 

@@ -11,7 +11,7 @@ public sealed class ScenarioTests
         "v=1&members=5&seed=7&rule=half-quorum&do=10+timeout+1,1000+cut+1+/+2+3,1200+drop+AppendRequest+1+3&at=2500";
 
     [Fact]
-    public void A_link_contains_the_complete_scenario() => Assert.Equal(Link, Scenario.Parse("#" + Link).ToString());
+    public void Parsing_and_formatting_a_link_reproduces_it_exactly() => Assert.Equal(Link, Scenario.Parse("#" + Link).ToString());
 
     [Theory]
     [InlineData("v=2")]
@@ -37,7 +37,7 @@ public sealed class ScenarioTests
         Assert.Throws<FormatException>(() => Cluster.Run(Scenario.Parse($"do=10+{action.Replace(' ', '+')}&at=20")));
 
     [Fact]
-    public void Recording_in_several_parts_gives_the_same_result()
+    public void Recording_in_chunks_produces_the_same_frames_as_a_single_call()
     {
         var whole = new Recorder(Scenario.Parse(Link));
         var parts = new Recorder(Scenario.Parse(Link));
@@ -62,7 +62,7 @@ public sealed class ScenarioTests
     [Theory]
     [InlineData(0)]
     [InlineData(1000)]
-    public void A_recording_continues_after_the_limit_of_events(long from)
+    public void A_recording_can_be_resumed_after_it_reaches_the_event_limit(long from)
     {
         var recorder = new Recorder(Scenario.Parse(Link));
         var parts = new List<List<string>>();

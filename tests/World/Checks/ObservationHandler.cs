@@ -5,7 +5,7 @@ using System.Runtime.CompilerServices;
 
 namespace Raft.World.Checks;
 
-/// <summary>Formats the observation of a check only if the check fails. Checks run after every event, and almost all pass.</summary>
+/// <summary>Defers formatting a failure message until a check fails, because checks run after every event.</summary>
 [InterpolatedStringHandler]
 internal ref struct ObservationHandler
 {

@@ -27,10 +27,10 @@ internal sealed class SafetyChecker(Func<LogEntry, string?> getWrittenValue)
     private readonly Dictionary<ulong, (EntryId Id, Term CommittedIn)> _committed = [];
     private readonly Dictionary<MemberId, (Term Term, LogIndex Last)> _leaderLogs = [];
 
-    /// <summary>The latest revision in a response to a write or a linearizable read.</summary>
+    /// <summary>The highest revision returned by any write or linearizable read.</summary>
     public long KnownRevision { get; private set; }
 
-    /// <summary>The highest index that a member has applied.</summary>
+    /// <summary>The highest index that any member has applied.</summary>
     public LogIndex LastApplied { get; private set; }
 
     public int Elections => _leaders.Count;
@@ -72,7 +72,7 @@ internal sealed class SafetyChecker(Func<LogEntry, string?> getWrittenValue)
         _leaderLogs[leader] = (term, last);
     }
 
-    /// <summary>Checks an entry that a member appends to its log. By induction, equal predecessors mean equal logs.</summary>
+    /// <summary>Checks the Log Matching property for an appended entry. By induction, comparing one predecessor is enough.</summary>
     public void CheckLogged(MemberId member, EntryId previous, LogEntry entry)
     {
         var content = Fnv.Of(entry);
@@ -164,7 +164,7 @@ internal sealed class SafetyChecker(Func<LogEntry, string?> getWrittenValue)
             message.From);
     }
 
-    /// <summary>Checks that votes and acknowledgements are consistent with earlier ones and with the disk of the sender.</summary>
+    /// <summary>Checks that votes and acknowledgements are consistent with earlier ones and with the sender's durable state.</summary>
     public void CheckSent(Message message, Term memberTerm, HardState onDisk, Func<EntryId, bool> holdsDurably)
     {
         if (message.Kind == MessageKind.VoteResponse && !message.Reject)

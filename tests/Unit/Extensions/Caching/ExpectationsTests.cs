@@ -25,7 +25,7 @@ public sealed class ExpectationsTests
     private static CancellationToken Stop => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task A_write_is_expected_until_the_cache_contains_its_version_or_a_later_one()
+    public async Task A_write_expectation_is_fulfilled_once_the_cache_has_seen_the_written_version()
     {
         _expectations.AddWritten(Owner, ObjectCacheTests.Object("a", "2"));
         Assert.False(await _expectations.AreFulfilledAsync(Owner, Stop));
@@ -41,7 +41,7 @@ public sealed class ExpectationsTests
     }
 
     [Fact]
-    public async Task A_deletion_is_expected_until_the_cache_shows_it()
+    public async Task A_deletion_expectation_is_fulfilled_once_the_deleted_UID_leaves_the_cache()
     {
         _informer.Cache.Replace([ObjectCacheTests.Object("a", uid: "old")]);
         _expectations.AddDeleted<V1ConfigMap>(Owner, "a", "old");
@@ -62,7 +62,7 @@ public sealed class ExpectationsTests
     }
 
     [Fact]
-    public async Task A_list_fulfills_only_the_expectations_that_precede_it()
+    public async Task A_relist_fulfills_only_the_expectations_recorded_before_it()
     {
         _expectations.AddWritten(Owner, ObjectCacheTests.Object("a", "2"));
         _time.Advance(TimeSpan.FromSeconds(1));

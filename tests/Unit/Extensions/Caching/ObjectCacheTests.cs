@@ -18,7 +18,7 @@ public sealed class ObjectCacheTests
     public ObjectCacheTests() => _cache = NewCache(_time);
 
     [Fact]
-    public void A_new_list_removes_objects_whose_deletion_the_watch_has_missed()
+    public void A_relist_removes_objects_whose_delete_event_was_missed()
     {
         _cache.Replace([Object("a"), Object("b")]);
 
@@ -28,7 +28,7 @@ public sealed class ObjectCacheTests
     }
 
     [Fact]
-    public void An_unchanged_version_causes_no_change()
+    public void Reports_a_change_only_if_the_resource_version_differs()
     {
         _cache.Replace([Object("a", version: "1")]);
 
@@ -51,7 +51,7 @@ public sealed class ObjectCacheTests
     }
 
     [Fact]
-    public void Recognizes_a_superseded_resource_version()
+    public void Remembers_a_superseded_resource_version_for_a_limited_time()
     {
         _cache.Replace([Object("a", version: "x")]);
         Assert.False(_cache.HasSeen(Owner, "a", "y"));

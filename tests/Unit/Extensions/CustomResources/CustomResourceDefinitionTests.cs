@@ -65,7 +65,7 @@ public sealed class CustomResourceDefinitionTests
     }
 
     [Fact]
-    public void Accepts_a_rule_that_checks_an_optional_field() =>
+    public void Accepts_a_validation_rule_that_guards_access_to_an_optional_field() =>
         Assert.NotNull(CustomResourceDefinition.Of(typeof(Buoy<CheckedField>)));
 
     [Fact]

@@ -33,7 +33,7 @@ public sealed class AuthLeaseTests
     }
 
     [Fact]
-    public void Using_and_revoking_a_lease_requires_permission_for_all_of_its_keys()
+    public void Using_or_revoking_a_lease_requires_permission_for_all_of_its_keys()
     {
         Assert.Null(_fixture.GetError("alice", Put("a")));
         Assert.Equal(AuthError.PermissionDenied, _fixture.GetError("bob", Put("b")));
@@ -55,7 +55,7 @@ public sealed class AuthLeaseTests
 
     /// <summary>The leader does not know the auth revision at which its command will be applied.</summary>
     [Fact]
-    public void The_leader_can_revoke_a_lease_without_an_auth_revision()
+    public void A_root_identity_without_an_auth_revision_can_revoke_a_lease()
     {
         Assert.Null(_fixture.GetError("alice", Put("a")));
         Assert.Null(_fixture.Send(new AuthIdentity { User = AuthState.Root }, new LeaseRevokeRequest { ID = Lease }).Error);

@@ -184,7 +184,7 @@ public sealed class AuthManagementTests
     }
 
     [Fact]
-    public void The_root_role_has_no_permissions()
+    public void The_root_role_is_created_with_an_empty_permission_list()
     {
         Assert.Null(_fixture.Auth.PermissionsOf("root"));
         _fixture.Do(new AuthRoleAddRequest { Name = "root" });
@@ -220,7 +220,7 @@ public sealed class AuthManagementTests
     }
 
     [Fact]
-    public void Cannot_set_a_password_for_a_user_created_without_one()
+    public void A_password_change_is_ignored_for_a_user_created_with_NoPassword()
     {
         _fixture.Do(new AuthUserAddRequest { Name = "a", HashedPassword = "aGFzaA==" });
         _fixture.Do(new AuthUserAddRequest { Name = "b", HashedPassword = "aGFzaA==", Options = new UserAddOptions { NoPassword = true } });

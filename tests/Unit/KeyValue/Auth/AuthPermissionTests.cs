@@ -135,7 +135,7 @@ public sealed class AuthPermissionTests
     }
 
     [Fact]
-    public void A_view_checks_the_permissions_at_its_own_revision()
+    public void A_view_enforces_the_permissions_in_effect_when_it_was_opened()
     {
         _fixture.Do(Put("r1"));
         using var before = _fixture.Store.Store.OpenView();
@@ -227,7 +227,7 @@ public sealed class AuthPermissionTests
     [InlineData("k", "l", "kz", "l\0", false)]
     [InlineData("k", "l", "j", "k", false)]
     [InlineData("\0", "\0", "\0", "\0", true)]
-    public void A_permission_covers_ranges_within_its_own_range(
+    public void A_permission_grants_access_only_if_it_contains_the_entire_requested_range(
         string key, string end, string requested, string requestedEnd, bool isPermitted)
     {
         var ranges = new PermittedRanges([new Permission { Key = Bytes(key), RangeEnd = Bytes(end) }], Kind.Read);

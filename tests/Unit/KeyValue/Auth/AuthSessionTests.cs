@@ -48,7 +48,7 @@ public sealed class AuthSessionTests
     }
 
     [Fact]
-    public void A_retry_requires_the_same_permission_as_the_request()
+    public void A_retry_is_denied_if_the_user_has_since_lost_permission()
     {
         var session = Open("alice");
         Assert.Null(Put("alice", session, "a1").Error);

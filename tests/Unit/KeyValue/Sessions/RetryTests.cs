@@ -91,7 +91,7 @@ public sealed class RetryTests
     }
 
     [Fact]
-    public void Sessions_are_independent()
+    public void Each_session_tracks_its_own_sequence_numbers()
     {
         var (one, other) = (_fixture.Open(), _fixture.Open());
         _fixture.Send(one, 1, Put("1"));
@@ -103,7 +103,7 @@ public sealed class RetryTests
     }
 
     [Fact]
-    public void Each_request_without_a_session_takes_effect()
+    public void Requests_without_a_session_are_not_deduplicated()
     {
         _fixture.Open();
         _fixture.Send(Put("1"));

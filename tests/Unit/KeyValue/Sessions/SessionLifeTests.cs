@@ -17,7 +17,7 @@ public sealed class SessionLifeTests
     private SessionFixture _fixture = new();
 
     [Fact]
-    public void Rejects_requests_in_a_missing_session()
+    public void Rejects_requests_for_an_unknown_session()
     {
         Assert.Equal(StoreError.SessionNotFound, _fixture.Send(77, 1, Put("1")).Error);
         Assert.Equal(StoreError.SessionNotFound, _fixture.Send(new KeepAliveSessionRequest { Session = 77 }).Error);
@@ -29,7 +29,7 @@ public sealed class SessionLifeTests
     [InlineData(1, 1000)]
     [InlineData(7777, 7777)]
     [InlineData(long.MaxValue, 86_400_000)]
-    public void Grants_a_time_to_live_within_the_limits(long requested, long granted)
+    public void Clamps_the_requested_TTL_to_the_allowed_range(long requested, long granted)
     {
         _fixture.Open(requested, out var ttl);
         Assert.Equal(granted, ttl);
@@ -55,7 +55,7 @@ public sealed class SessionLifeTests
     }
 
     [Fact]
-    public void The_session_clock_is_the_latest_timestamp_of_any_command()
+    public void An_earlier_command_timestamp_does_not_move_the_session_clock_backwards()
     {
         var session = _fixture.Open(TtlMs);
         _fixture.NowUnixMs += TtlMs;
@@ -66,7 +66,7 @@ public sealed class SessionLifeTests
     }
 
     [Fact]
-    public void Expired_sessions_reject_requests_before_they_are_deleted()
+    public void Rejects_requests_for_expired_sessions_that_have_not_been_deleted_yet()
     {
         var sessions = Enumerable.Range(0, 30).Select(_ => _fixture.Open(TtlMs)).ToList();
         foreach (var session in sessions)
@@ -188,7 +188,7 @@ public sealed class SessionLifeTests
     [Theory]
     [InlineData(9, 3)]
     [InlineData(60, 2)]
-    public void Does_not_correct_the_clock_for_small_differences_or_below_the_limit(int minutesAhead, int open)
+    public void Does_not_correct_the_clock_if_the_skew_is_small_or_the_session_limit_is_not_reached(int minutesAhead, int open)
     {
         _fixture = new(new SessionLimits { SessionsMax = 3 });
         AdvanceSessionClock(TimeSpan.FromMinutes(minutesAhead));
@@ -223,7 +223,7 @@ public sealed class SessionLifeTests
     }
 
     [Fact]
-    public void A_request_with_a_response_that_is_too_large_to_store_takes_effect_once()
+    public void A_retry_is_not_executed_again_even_if_the_response_was_too_large_to_store()
     {
         _fixture = new(new SessionLimits { ResponseBytesMax = 100 });
         var session = _fixture.Open();

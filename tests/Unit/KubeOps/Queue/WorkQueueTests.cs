@@ -17,7 +17,7 @@ public sealed class WorkQueueTests
     private static CancellationToken Stop => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task Deduplicates_repeated_requests()
+    public async Task A_key_that_is_enqueued_repeatedly_is_dequeued_once()
     {
         for (var request = 0; request < 100; request++)
             _queue.Enqueue("a");
@@ -55,7 +55,7 @@ public sealed class WorkQueueTests
     }
 
     [Fact]
-    public async Task Uses_the_earliest_requested_time()
+    public async Task A_key_enqueued_with_several_delays_is_returned_after_the_shortest()
     {
         _queue.Enqueue("a", 60 * Second);
         var next = _queue.DequeueAsync(Stop);
@@ -69,7 +69,7 @@ public sealed class WorkQueueTests
     }
 
     [Fact]
-    public async Task A_change_interrupts_the_backoff()
+    public async Task Enqueuing_a_key_overrides_its_pending_requeue_delay()
     {
         _queue.Enqueue("a");
         await _queue.DequeueAsync(Stop);
@@ -98,7 +98,7 @@ public sealed class WorkQueueTests
     }
 
     [Fact]
-    public async Task Concurrent_workers_never_process_the_same_key_and_lose_no_request()
+    public async Task A_key_is_never_processed_concurrently_and_no_request_is_lost()
     {
         var queue = new WorkQueue<int>(TimeProvider.System);
         var running = new int[20];

@@ -66,7 +66,7 @@ public sealed class ReconcilerTests : IDisposable
     }
 
     [Fact]
-    public async Task Reports_a_deletion_once()
+    public async Task Notifies_the_controller_of_a_deletion_only_once()
     {
         var reconciler = NewReconciler();
         reconciler.MarkDeleted(Object());

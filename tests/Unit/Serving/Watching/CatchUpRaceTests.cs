@@ -46,7 +46,7 @@ public sealed class CatchUpRaceTests : IDisposable
 
     /// <summary>By the time a watcher is paused because its queue was full, the client may already have drained the queue.</summary>
     [Fact]
-    public void A_watcher_continues_if_the_client_has_already_drained_the_queue()
+    public void Catch_up_does_not_stall_if_the_client_drains_the_queue_in_the_wake_callback()
     {
         using var fixture = new WatchFixture(new() { ChannelBytesMax = 100, CatchUpChangesMax = 10 });
         fixture.PutMany("a", 50);

@@ -111,7 +111,7 @@ public sealed class CatchUpTests
     }
 
     [Fact]
-    public void A_watcher_catches_up_even_if_new_ones_are_created_continuously()
+    public void A_steady_stream_of_new_watchers_does_not_starve_an_unsynced_watcher()
     {
         using var fixture = new WatchFixture(new() { CatchUpChangesMax = 10 });
         fixture.PutMany("a", Changes);
@@ -173,7 +173,7 @@ public sealed class CatchUpTests
     }
 
     [Fact]
-    public void Corrupt_history_closes_only_the_channels_that_need_it()
+    public void Corrupt_history_fails_only_the_channels_that_read_it()
     {
         using var fixture = new WatchFixture();
         fixture.PutMany("a", 3);
@@ -194,7 +194,7 @@ public sealed class CatchUpTests
     [Theory]
     [InlineData(1)]
     [InlineData(20)]
-    public void Reads_the_history_of_a_key_with_few_lookups(int keys)
+    public void Catching_up_with_PrevKv_needs_few_point_lookups(int keys)
     {
         using var fixture = new WatchFixture(new() { CatchUpChangesMax = 10 });
         for (var round = 0; round < Changes / keys; round++)

@@ -53,7 +53,7 @@ public sealed class WatchLimitsTests : IDisposable
     }
 
     [Fact]
-    public void Limits_the_unsent_events_of_all_channels_without_blocking_clients_that_read()
+    public void Limits_the_total_size_of_unsent_events_without_blocking_active_consumers()
     {
         for (var count = 0; count < Puts; count++)
             PutLargeValue();
