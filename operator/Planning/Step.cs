@@ -54,7 +54,7 @@ internal abstract record Step(string Reason)
     /// <summary>Marks the cluster as bootstrapped in the status, which prevents a second bootstrap.</summary>
     public sealed record RecordBootstrapped(string Reason, ClusterId ClusterId, MemberId FirstMemberId) : Step(Reason)
     {
-        /// <summary>Whether the ID comes only from the members' responses, and is not in the status yet.</summary>
+        /// <summary>Whether the ID was reported by the members but is not yet recorded in the status.</summary>
         public bool IsNewIdentity { get; init; }
 
         /// <summary>

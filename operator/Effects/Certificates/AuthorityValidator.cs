@@ -14,7 +14,7 @@ namespace Raft.Operator.Effects.Certificates;
 internal static class AuthorityValidator
 {
     /// <summary>
-    /// Returns the reason the Secret cannot be used for signing, or null if it can. An empty Secret is valid, because the operator
+    /// Returns the reason the Secret cannot be used for signing, or null if it is usable. An empty Secret is valid, because the operator
     /// generates a new CA in it.
     /// </summary>
     public static string? FindProblem(V1Secret secret)

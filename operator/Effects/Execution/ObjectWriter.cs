@@ -64,7 +64,7 @@ internal sealed class ObjectWriter(IKubernetesClient kubernetes, LiveObjects liv
     public Task AdoptAsync(RaftCluster cluster, Ownership target, CancellationToken cancellationToken)
     {
         var (owners, labels) = (target.Owners, Labels.All(cluster));
-        // Treat a PVC like one retained from an earlier cluster: it may contain data, and the retention policy determines its owner.
+        // Treat an adopted PVC like a retained PVC: it may contain data, and the retention policy determines its owner.
         if (target.Kind == V1PersistentVolumeClaim.KubeKind)
             labels.Remove(Labels.ClusterUid);
         else

@@ -119,8 +119,8 @@ internal sealed class RaftClusterController(
     /// Executes steps until the cluster has to wait. Returns either the failed step's error message or the requeue interval.
     /// </summary>
     /// <remarks>
-    /// Each step is planned from a new observation. Requeueing the cluster after each step would be equally correct, but with a long queue,
-    /// all clusters would then be in progress at the same time, each with open connections to its members.
+    /// Each step is planned from a new observation. Requeueing the cluster after each step would also be correct, but with a long queue,
+    /// all clusters would be in progress at the same time, each with open connections to its members.
     /// </remarks>
     private async Task<(string? Error, TimeSpan RequeueAfter)> RunAsync(RaftCluster entity, CancellationToken cancellationToken)
     {

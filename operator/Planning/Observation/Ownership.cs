@@ -28,7 +28,7 @@ internal sealed record Ownership(
     /// <summary>The owner that manages the object, or null if there is none.</summary>
     public V1OwnerReference? Controller => Owners.FirstOrDefault(owner => owner.Controller == true);
 
-    /// <summary>Why the cluster could not use the object after adopting it, or null if no problem is known.</summary>
+    /// <summary>The reason the object is unsuitable for adoption, or null if no problem is known.</summary>
     public string? Problem { get; init; }
 
     public static Ownership Of(IKubernetesObject<V1ObjectMeta> target) => new(

@@ -7,7 +7,7 @@ namespace Raft.Operator.Planning.Rules;
 
 /// <summary>
 /// Tracks container exits that may indicate damaged data. Kubernetes reports only the last exit code and the total number of restarts, so
-/// the operator records in the status the restart count at which it first observed that exit code.
+/// the status stores the restart count at which the operator first observed that exit code.
 /// </summary>
 internal static class FailureHistory
 {

@@ -47,7 +47,7 @@ internal static class OwnershipRule
                 + $"{Labels.AdoptBy}={names.Cluster} (deleting the RaftCluster can then delete this object)";
     }
 
-    /// <summary>Returns why an object cannot be adopted. A Service with several ports needs a name for each.</summary>
+    /// <summary>Returns the reason an object cannot be adopted, or null. A multi-port Service must name all its ports.</summary>
     private static string? FindProblem(object existing) =>
         existing is k8s.Models.V1Service { Spec.Ports: [{ Name: null or "" }] } service && service.Metadata.Annotations is { } annotations
         && annotations.ContainsKey(Labels.AdoptBy)

@@ -15,7 +15,7 @@ public sealed class WireTests
     private const string Kv = "/etcdserverpb.KV/";
 
     [Fact]
-    public async Task Rejects_invalid_calls_like_etcd()
+    public async Task Handles_invalid_and_unusual_calls_like_etcd()
     {
         await using var pair = await StartAsync();
         await pair.CompareAsync(async server => (await server.CallAsync(Kv + "NoSuchMethod", new RangeRequest())).WithoutMessage());
@@ -36,7 +36,7 @@ public sealed class WireTests
     }
 
     [Fact]
-    public async Task The_JSON_gateway_returns_the_same_bytes()
+    public async Task JSON_gateway_responses_match_etcd()
     {
         await using var pair = await StartAsync();
         foreach (var (path, json) in new[]

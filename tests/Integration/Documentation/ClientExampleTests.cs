@@ -6,8 +6,8 @@ using Raft.Processes;
 namespace Raft.Documentation.Tests;
 
 /// <summary>
-/// Verifies that the examples in <c>docs/examples</c> run against a cluster, and <c>docs/tutorials/clients.md</c> shows exactly these
-/// files.
+/// Verifies that the examples in <c>docs/examples</c> run against a cluster, and that <c>docs/tutorials/clients.md</c> includes them
+/// verbatim.
 /// </summary>
 public sealed class ClientExampleTests : IDisposable
 {
@@ -24,14 +24,15 @@ public sealed class ClientExampleTests : IDisposable
     public void Dispose() => _folder.Delete(recursive: true);
 
     [Fact]
-    public async Task CSharp() => await VerifyAsync(url => RunAsync(Path.Combine(Examples, "csharp", BuildFolder, "Example"), url));
+    public async Task The_CSharp_example_runs() =>
+        await VerifyAsync(url => RunAsync(Path.Combine(Examples, "csharp", BuildFolder, "Example"), url));
 
     [Fact]
-    public async Task Python() => await VerifyAsync(
+    public async Task The_Python_example_runs() => await VerifyAsync(
         url => RunAsync("/usr/bin/python3", Path.Combine(Examples, "python", "main.py"), new Uri(url).Authority));
 
     [Fact]
-    public async Task NodeJs()
+    public async Task The_NodeJs_example_runs()
     {
         foreach (var file in Directory.GetFiles(Path.Combine(Examples, "nodejs"), "*.js*"))
         {
@@ -46,7 +47,7 @@ public sealed class ClientExampleTests : IDisposable
     /// Runs in GOPATH mode, because Debian 12 ships the client sources without Go modules, under the etcd 3.4 import path.
     /// </summary>
     [Fact]
-    public async Task Go()
+    public async Task The_Go_example_runs()
     {
         const string Sources = "/usr/share/gocode";
         var packages = Directory.CreateDirectory(Path.Combine(_folder.FullName, "src", "go.etcd.io", "etcd", "client"));

@@ -14,13 +14,13 @@ namespace Raft.Documentation.Tests;
 public sealed partial class ReferencePageTests
 {
     [Fact]
-    public void Flags() => new ReferencePage("flags.md").Verify(SettingList.All.Select(setting => (
+    public void The_flags_reference_is_up_to_date() => new ReferencePage("flags.md").Verify(SettingList.All.Select(setting => (
         "--" + setting.Name,
         new[] { setting.Default.Length > 0 ? $"`{setting.Default}`" : "", setting.Description.Replace(
             "|", "\\|", StringComparison.Ordinal) })));
 
     [Fact]
-    public void Fields_of_the_RaftCluster()
+    public void The_RaftCluster_reference_matches_the_CRD()
     {
         var yaml = new YamlStream();
         using var file = File.OpenText(Path.Combine(ReferencePage.Root, "crds", "raftclusters.raft.io.yaml"));
@@ -30,7 +30,7 @@ public sealed partial class ReferencePageTests
     }
 
     [Fact]
-    public async Task Metrics()
+    public async Task The_metrics_reference_is_up_to_date()
     {
         await using var cluster = await LocalCluster.StartAsync(ServerProgram.Raft, size: 2);
         using var http = new HttpClient();
@@ -41,7 +41,7 @@ public sealed partial class ReferencePageTests
     }
 
     [Fact]
-    public void Errors()
+    public void The_errors_reference_is_up_to_date()
     {
         var store = ConstantsOf<StoreError>().Select(error => (error.Message, new[] { error.Kind.ToString() }));
         var node = ConstantsOf<NodeError>().Select(error => (error.Message, new[] { error.Kind.ToString() }));

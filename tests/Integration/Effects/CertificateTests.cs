@@ -53,7 +53,7 @@ public sealed class CertificateTests
     }
 
     [Fact]
-    public void Presents_the_intermediate_certificates_of_a_secret()
+    public void Loads_intermediate_certificates_from_a_secret()
     {
         var root = CertificateFactory.CreateAuthority("root", Now, TimeSpan.FromDays(100));
         var intermediate = Intermediate(root);

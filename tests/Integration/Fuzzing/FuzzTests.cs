@@ -18,7 +18,7 @@ public sealed class FuzzTests
     [InlineData("restore", 300)]
     [InlineData("token", 2000)]
     [InlineData("metadata", 4000)]
-    public void Accepts_or_rejects_each_input(string name, int inputs)
+    public void Each_target_handles_mutated_inputs_without_failures(string name, int inputs)
     {
         var target = FuzzCommand.Targets.Single(target => target.Name == name);
         var fuzzer = new Fuzzer(target, seed: 1);

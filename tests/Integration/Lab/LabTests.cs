@@ -29,7 +29,7 @@ public sealed class LabTests(Browser browser)
     }
 
     [Fact]
-    public void The_file_is_small_enough_for_an_attachment() => Assert.InRange(new FileInfo(LabBrowser.File).Length, 1, BytesMax);
+    public void The_lab_file_stays_within_its_size_limit() => Assert.InRange(new FileInfo(LabBrowser.File).Length, 1, BytesMax);
 
     [Fact]
     public async Task Figure_8_loses_a_committed_entry_only_under_the_broken_rule()
@@ -52,7 +52,7 @@ public sealed class LabTests(Browser browser)
     }
 
     [Fact]
-    public async Task All_experiments_end_as_stated()
+    public async Task Every_experiment_ends_with_its_expected_outcome()
     {
         await using var open = await browser.OpenLabAsync();
         var experiments = await open.EvaluateAsync<string[][]>(
@@ -86,7 +86,7 @@ public sealed class LabTests(Browser browser)
     [InlineData("#recording=H4sI", "whole link")]
     [InlineData("#v=2", "version")]
     [InlineData("#rule=%3Cimg%3E", "<img>")]
-    public async Task An_invalid_link_is_explained(string link, string reason)
+    public async Task An_invalid_link_shows_an_error_dialog(string link, string reason)
     {
         await using var open = await browser.OpenLabAsync(link);
 
@@ -151,7 +151,7 @@ public sealed class LabTests(Browser browser)
     }
 
     [Fact]
-    public async Task Free_play_can_add_a_learner()
+    public async Task A_learner_can_be_added_in_free_play()
     {
         await using var open = await browser.OpenLabAsync("#do=10+timeout+1&at=1500");
 
@@ -173,7 +173,7 @@ public sealed class LabTests(Browser browser)
     }
 
     [Fact]
-    public async Task An_experiment_needs_only_the_keyboard()
+    public async Task An_experiment_can_be_run_with_only_the_keyboard()
     {
         await using var open = await browser.OpenLabAsync();
         var keyboard = open.Page.Keyboard;

@@ -57,7 +57,7 @@ public sealed class CustomResourceTests
     }
 
     [Fact]
-    public async Task Stores_all_defaults()
+    public async Task Applies_all_defaults_to_a_minimal_spec()
     {
         var created = await CreateAsync("minimal", MinimalSpec);
         Assert.Equal(
@@ -123,7 +123,7 @@ public sealed class CustomResourceTests
     }
 
     [Fact]
-    public async Task Scales_through_the_subresource()
+    public async Task The_scale_subresource_updates_and_validates_the_replica_count()
     {
         await CreateAsync("scaled", MinimalSpec);
         await _server.KubectlAsync(["scale", "raftcluster/scaled", "--replicas=5", "--namespace", _namespace]);

@@ -35,7 +35,7 @@ public sealed class FailoverTests(ApiServer server)
         var readsBeforeRelease = Volatile.Read(ref _leaseReads);
 
         await WaitForReconciliationAsync(@namespace);
-        // The next read finds the released lease. The elector repeats a slow read, whereas waiting for expiry would take five or more.
+        // Allow one read to find the released lease, plus one retry. Waiting for the lease to expire would take at least five reads.
         Assert.InRange(_readsBeforeAcquiring - readsBeforeRelease, 0, 2);
     }
 

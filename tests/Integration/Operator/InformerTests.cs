@@ -55,7 +55,7 @@ public sealed class InformerTests(ApiServer server) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Reports_changes()
+    public async Task Reports_created_updated_and_deleted_objects()
     {
         var informer = Start();
         await informer.Synchronized;

@@ -49,9 +49,9 @@ public sealed class MemberAddressTests
         static string ToIPv6(string text) => text.Replace("127.0.0.1", "[::1]", StringComparison.Ordinal);
     }
 
-    /// <summary>The member uses the operator's certificate and advertised URL. A second loopback address acts as the load balancer.</summary>
+    /// <summary>Uses an operator-generated certificate and advertised URL. A second loopback address acts as the load balancer.</summary>
     [Fact]
-    public async Task An_external_client_can_write_after_synchronizing_its_endpoints()
+    public async Task An_external_client_can_write_through_the_advertised_URL()
     {
         const string External = "127.0.0.77";
         var resource = new RaftCluster { Metadata = new() { Name = "db", NamespaceProperty = "space" } };

@@ -140,7 +140,7 @@ public sealed class OperatorTests(ApiServer server) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Reports_an_invalid_change_that_the_API_server_accepts_and_changes_nothing()
+    public async Task Reports_a_reduced_storage_size_and_does_not_apply_the_spec()
     {
         await using var running = await RunningOperator.StartAsync(server, _namespace);
         await _clusters.CreateAsync("db", spec => spec.Storage.Size = "8Gi");
@@ -172,7 +172,7 @@ public sealed class OperatorTests(ApiServer server) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_cluster_that_is_deleted_during_a_change_takes_ownership_of_its_PVCs()
+    public async Task A_cluster_with_the_Delete_policy_takes_ownership_of_its_PVCs_on_deletion()
     {
         await using var running = await RunningOperator.StartAsync(server, _namespace);
         var cluster = await _clusters.CreateAsync("db", spec => spec.Storage.Retention.WhenDeleted = VolumeRetentionSpec.Delete);
@@ -248,7 +248,7 @@ public sealed class OperatorTests(ApiServer server) : IAsyncLifetime
     [InlineData("PUT .*/secrets/")]
     [InlineData("PATCH .*/persistentvolumeclaims/")]
     [InlineData("DELETE .*/poddisruptionbudgets/")]
-    public async Task Continues_after_a_write_fails(string write)
+    public async Task Reconciliation_recovers_from_a_failed_API_write(string write)
     {
         var attempts = 0;
         var failure = new RequestInterceptor(request =>
@@ -302,7 +302,7 @@ public sealed class OperatorTests(ApiServer server) : IAsyncLifetime
         await Until.TrueAsync("the StatefulSet exists", () => ExistsAsync(StatefulSetAsync));
     }
 
-    /// <summary>After a name conflict, the operator would otherwise wait a minute for the next periodic reconciliation.</summary>
+    /// <summary>Without this trigger, the operator would take up to a minute to notice that a name conflict is resolved.</summary>
     [Fact]
     public async Task An_annotation_triggers_a_reconciliation()
     {

@@ -46,7 +46,7 @@ public sealed class RolloutLimiterTests
     }
 
     [Fact]
-    public async Task The_limit_includes_updates_that_another_replica_has_started()
+    public async Task The_limit_includes_rollouts_started_by_another_replica()
     {
         foreach (var cluster in _clusters.Take(Limit))
             cluster.Status = Rolling;
@@ -58,7 +58,7 @@ public sealed class RolloutLimiterTests
 
     /// <summary>If the status update fails, the next reconciliation reads the old status and requests a permit again.</summary>
     [Fact]
-    public async Task A_permitted_update_remains_permitted_until_the_status_shows_it()
+    public async Task A_rollout_keeps_its_permit_before_its_status_is_updated()
     {
         using var limiter = NewLimiter();
         foreach (var cluster in _clusters)
@@ -69,7 +69,7 @@ public sealed class RolloutLimiterTests
     }
 
     [Fact]
-    public async Task The_limit_includes_an_update_whose_status_is_written_during_the_list_request()
+    public async Task The_limit_includes_a_rollout_whose_status_is_written_during_the_list_request()
     {
         Action? duringList = null;
         using var limiter = NewLimiter(() => duringList?.Invoke());

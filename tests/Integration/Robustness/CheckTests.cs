@@ -27,7 +27,7 @@ public sealed class CheckTests
     public CheckTests() => _leases = new LeaseHistoryChecker(_violations.Add);
 
     [Fact]
-    public void Accepts_complete_events_on_several_streams()
+    public void Accepts_complete_event_histories_from_several_watchers()
     {
         Assert.Null(Check([[Put("a", "1", 11)], [Put("a", "2", 12, 11, 2), Delete("a", 13)], [Put("b", "3", 14)]], [[.. AllEvents()]]));
         Assert.Null(Check([[.. AllEvents().Skip(2)]], [[.. AllEvents()]], skipTo: 13));
@@ -45,7 +45,7 @@ public sealed class CheckTests
             "received for revision 12: ;", Check([[Put("a", "1", 11), Delete("a", 13), Put("b", "3", 14)]]), StringComparison.Ordinal);
 
     [Fact]
-    public void Detects_repeated_and_late_events()
+    public void Detects_duplicate_events_and_spurious_compaction_errors()
     {
         var record = new WatchRecord("watcher", 11);
         Assert.Null(record.Take([Put("a", "1", 11), Put("a", "2", 12, 11, 2)]));
@@ -83,7 +83,7 @@ public sealed class CheckTests
     }
 
     [Fact]
-    public void Detects_keys_of_revoked_leases()
+    public void Detects_keys_that_outlive_their_revoked_lease()
     {
         var key = LeaseHistoryChecker.KeyOf(7, 0);
         _leases.OnPut(7, key, "1");

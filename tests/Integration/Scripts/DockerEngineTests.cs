@@ -24,7 +24,7 @@ public sealed class DockerEngineTests : IDisposable
     [Theory]
     [InlineData("exec sleep 5")]
     [InlineData("echo 'failed to start daemon'; exit 1")]
-    public async Task A_docker_engine_that_does_not_start_is_a_failure(string engine)
+    public async Task Fails_if_the_docker_engine_does_not_start(string engine)
     {
         _machine.Install("dockerd", engine);
 
@@ -37,7 +37,7 @@ public sealed class DockerEngineTests : IDisposable
     [Theory]
     [InlineData("unshare")]
     [InlineData("iptables")]
-    public async Task Missing_privileges_are_reported_separately(string program)
+    public async Task Missing_privileges_produce_a_distinct_exit_code(string program)
     {
         _machine.Install(program, "echo 'Operation not permitted' >&2; exit 1");
 

@@ -44,7 +44,7 @@ public sealed class ImageTests
     }
 
     [Fact]
-    public void Builds_for_a_cluster_leave_no_compiler_server_running()
+    public void End_to_end_builds_disable_the_shared_compiler_server()
     {
         var builds = SimulatedMachine.ScriptsOf("tests/EndToEnd")
             .Where(script => SimulatedMachine.Read(script).Contains("dotnet publish", StringComparison.Ordinal));

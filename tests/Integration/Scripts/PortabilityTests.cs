@@ -42,7 +42,7 @@ public sealed partial class PortabilityTests
     /// </summary>
     [Theory]
     [MemberData(nameof(Scripts))]
-    public void Expands_arrays_only_if_they_cannot_be_empty(string script)
+    public void Guards_the_expansion_of_arrays_that_may_be_empty(string script)
     {
         var text = SimulatedMachine.Read(script);
         var unguarded =
@@ -56,7 +56,7 @@ public sealed partial class PortabilityTests
 
     /// <summary>If CDPATH is set, `cd` may resolve a relative path to the wrong directory, and it prints the directory name.</summary>
     [Fact]
-    public void Finds_its_own_directory_without_cdpath()
+    public void Scripts_find_their_own_directory_regardless_of_CDPATH()
     {
         Assert.Contains(".ci/run", AllScripts());
         Assert.DoesNotContain(AllScripts(), static script => RelativeChange().IsMatch(SimulatedMachine.Read(script)));

@@ -70,7 +70,7 @@ public sealed class ToolTests : IDisposable
     [Theory]
     [InlineData("need_kubernetes_tools")]
     [InlineData("RAFT_CLUSTER=plain tests/EndToEnd/cluster/cluster check")]
-    public async Task Explains_how_to_install_the_tools_without_micromamba(string command)
+    public async Task Prints_installation_links_if_micromamba_is_missing(string command)
     {
         _machine.Remove("micromamba", "kubectl", "helm");
 

@@ -99,7 +99,7 @@ public sealed class UpTests : IDisposable
     }
 
     [Fact]
-    public async Task Prints_the_name_of_a_given_cluster_before_changing_it_and_uses_its_registry()
+    public async Task Prints_the_name_of_a_user_provided_cluster_first_and_pushes_to_its_registry()
     {
         var (exitCode, output) = await _machine.UpAsync(
             "RAFT_CLUSTER=given", "KUBECONFIG=/production", "RAFT_REGISTRY=registry.example.com/team");
@@ -116,7 +116,7 @@ public sealed class UpTests : IDisposable
     }
 
     [Fact]
-    public async Task A_given_cluster_requires_a_registry()
+    public async Task A_user_provided_cluster_requires_a_registry()
     {
         var (exitCode, output) = await _machine.UpAsync("RAFT_CLUSTER=given", "KUBECONFIG=/production");
 
@@ -159,7 +159,7 @@ public sealed class UpTests : IDisposable
     [Theory]
     [InlineData("WIPE=0")]
     [InlineData("WIPE=false")]
-    public async Task Down_keeps_the_data_with_other_values_of_wipe(string setting)
+    public async Task Down_keeps_the_data_unless_WIPE_is_1(string setting)
     {
         await _machine.UpAsync();
 
@@ -183,7 +183,7 @@ public sealed class UpTests : IDisposable
 
     /// <summary>Reapplying the example manifest would remove any members that the user has added.</summary>
     [Fact]
-    public async Task A_failed_request_does_not_replace_the_sample_with_the_example()
+    public async Task A_failed_lookup_does_not_overwrite_the_existing_sample_cluster()
     {
         await _machine.UpAsync();
         _machine.ForgetCalls();
@@ -205,7 +205,7 @@ public sealed class UpTests : IDisposable
     }
 
     [Fact]
-    public async Task Pauses_after_a_failed_write()
+    public async Task Waits_before_retrying_a_failed_write()
     {
         _machine.Intercept("curl", """if mkdir "$STATE/failed"; then exit 35; fi""");
         _machine.Remove("sleep");
@@ -230,7 +230,7 @@ public sealed class UpTests : IDisposable
     }
 
     [Fact]
-    public async Task Docker_without_kind_does_not_select_another_cluster()
+    public async Task Reports_that_kind_is_missing_instead_of_using_another_cluster_type()
     {
         _machine.Remove("kind");
         _machine.Set("is-root");
@@ -261,7 +261,7 @@ public sealed class UpTests : IDisposable
     [Theory]
     [InlineData(true, "kind")]
     [InlineData(false, "plain")]
-    public async Task A_stopped_docker_engine_does_not_select_another_cluster(bool hasEngine, string expected)
+    public async Task Cluster_selection_distinguishes_a_stopped_docker_engine_from_a_missing_one(bool hasEngine, string expected)
     {
         _machine.Set("is-root");
         _machine.Set("docker-is-stopped");
@@ -288,7 +288,7 @@ public sealed class UpTests : IDisposable
 
     /// <summary>Version managers put a wrapper on PATH even if the tool itself is not installed.</summary>
     [Fact]
-    public async Task A_kubectl_that_does_not_work_is_reported()
+    public async Task Reports_a_broken_kubectl()
     {
         _machine.KubectlVersion = null;
 

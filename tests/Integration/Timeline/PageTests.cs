@@ -126,7 +126,7 @@ public sealed class PageTests(Browser browser)
     }
 
     [Fact]
-    public async Task Hidden_messages_and_members_are_neither_drawn_nor_found()
+    public async Task Hidden_messages_and_members_are_not_drawn_or_searchable()
     {
         await using var open = await browser.OpenAsync(SyntheticRun.Story());
         await open.Page.Keyboard.PressAsync("n");

@@ -68,7 +68,7 @@ internal sealed record RawResponse(int Status, string Head, string Body)
     }
 
     /// <summary>
-    /// Replaces values that depend on the server. The order of fields is compared, but not whitespace, which Go adds at random.
+    /// Masks server-specific values. The comparison checks field order but ignores whitespace, which Go adds at random.
     /// </summary>
     private static void Hide(JsonNode? node)
     {

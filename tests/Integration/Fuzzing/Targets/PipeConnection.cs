@@ -6,7 +6,7 @@ using Microsoft.AspNetCore.Connections;
 
 namespace Raft.Fuzzing.Tests.Targets;
 
-/// <summary>An in-memory connection. The caller has sent all data and closed its side.</summary>
+/// <summary>An in-memory connection whose remote end has already sent all its data and closed its side.</summary>
 internal sealed class PipeConnection : IDuplexPipe, IDisposable
 {
     private readonly Pipe _input = new(new(pauseWriterThreshold: 0));

@@ -135,7 +135,7 @@ public sealed class OperatorChartTests(ApiServer server)
     [InlineData("serviceAccount.name=own,metrics.service=false,priorityClassName=high,imagePullSecrets[0].name=registry")]
     [InlineData(
         "podLabels.a=b,podAnnotations.a=b,nodeSelector.a=b,tolerations[0].operator=Exists,resources.limits.cpu=1,metrics.annotations.a=b")]
-    public async Task Can_be_installed_with_any_valid_values(string settings)
+    public async Task Installs_and_uninstalls_with_valid_values(string settings)
     {
         var space = await server.NewNamespaceAsync();
         await InstallAsync(space, "--set", settings);

@@ -13,7 +13,7 @@ public sealed class DashboardTests
     private static IEnumerable<JsonElement> Panels => Dashboard.GetProperty("panels").EnumerateArray();
 
     [Fact]
-    public async Task The_chart_contains_the_unchanged_dashboard()
+    public async Task The_rendered_dashboard_matches_its_source_file()
     {
         var text = await Helm.RunAsync(
             "template", "db", Repository.Find("charts/raft-cluster"), "--set", "monitoring.dashboard=true", "--show-only",

@@ -23,7 +23,7 @@ public sealed class FaultTests(ApiServer server)
     private static readonly bool RunsAlone = RequestedCount is not null;
     private static readonly int Count = int.Parse(RequestedCount ?? "10", CultureInfo.InvariantCulture);
 
-    /// <summary>Only five clusters can be upgraded at a time, which takes minutes if every event is delayed by 30 seconds.</summary>
+    /// <summary>Number of clusters to upgrade. It is small because each batch of five takes minutes when events are delayed.</summary>
     private static readonly int UpgradedCount = Math.Min(Count, RunsAlone ? 5 : 10);
 
     private static readonly TimeSpan Delay = TimeSpan.FromSeconds(RunsAlone ? 30 : 0.5);

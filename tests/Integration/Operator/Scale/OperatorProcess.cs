@@ -104,7 +104,7 @@ internal sealed class OperatorProcess : IAsyncDisposable
         return process;
     }
 
-    /// <summary>Returns the number of requests to the API server since the start.</summary>
+    /// <summary>Returns the number of API server requests since the operator started.</summary>
     public Task<double> CountRequestsAsync() => SumMetricAsync("raft_operator_api_requests_total");
 
     /// <summary>Returns the sum of all series of a metric that have the given labels.</summary>

@@ -161,7 +161,7 @@ internal sealed class SimulatedNodes : IAsyncDisposable
             new V1Pod { Metadata = template.Metadata, Spec = template.Spec }, @namespace, cancellationToken: _stop.Token));
     }
 
-    /// <summary>Awaits a request that creates or deletes an object. Succeeds if an earlier request has already done so.</summary>
+    /// <summary>Awaits a create or delete request, ignoring the error if the object was already created or deleted.</summary>
     private static async Task EnsureAsync(Task request)
     {
         try

@@ -50,7 +50,7 @@ public sealed class LimitsTests
     }
 
     [Fact]
-    public async Task Limits_the_keys_and_operations_of_a_write()
+    public async Task Rejects_writes_that_exceed_the_cost_limit()
     {
         await using var cluster = await LocalCluster.StartAsync(1, "--max-request-keys=100", "--max-txn-ops=200");
         var kv = new KV.KVClient(cluster.GetChannel(cluster.Members[0]));

@@ -76,7 +76,7 @@ public sealed class RequestBodyTests
 
     /// <summary>A parser that restarted whenever a part arrived would read most parts thousands of times.</summary>
     [Fact]
-    public async Task Reads_each_part_of_a_JSON_body_only_once()
+    public async Task Parses_a_fragmented_JSON_body_in_linear_time()
     {
         var text = $$$"""{"compare":[{{{string.Join(',', Enumerable.Repeat("""{"key":"YQ=="}""", 1000))}}}]}""";
         var reader = new PartReader(text, bytesEach: 15);

@@ -33,7 +33,7 @@ public sealed class CorruptionTests
     }
 
     [Fact]
-    public async Task A_member_of_the_majority_starts_and_reports_the_corrupt_member()
+    public async Task An_intact_member_starts_and_warns_about_corrupt_peers()
     {
         await using var cluster = await FilledAsync("--corrupt-check-time=0");
         var corrupt = await FollowerAsync(cluster);
@@ -52,7 +52,7 @@ public sealed class CorruptionTests
     }
 
     [Fact]
-    public async Task Starts_even_if_its_peers_do_not_respond()
+    public async Task The_initial_corruption_check_does_not_block_a_full_cluster_restart()
     {
         await using var cluster = await FilledAsync();
         await Task.WhenAll(cluster.Members.Select(member => member.Process!.TerminateAsync()));

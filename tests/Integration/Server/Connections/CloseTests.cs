@@ -20,7 +20,7 @@ public sealed class CloseTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_client_that_closes_its_connection_sees_the_server_close_it_too(bool isTls)
+    public async Task The_server_closes_the_connection_gracefully_after_a_client_half_close(bool isTls)
     {
         await using var cluster = await _tls.StartAsync(1, isTls);
         using (var idle = await ConnectAsync(cluster.Members[0].ClientUrl, _tls.AuthorityIf(isTls)))
@@ -49,7 +49,7 @@ public sealed class CloseTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_client_that_is_still_sending_sees_a_stopping_server_close_the_connection(bool isTls)
+    public async Task Shutdown_closes_a_connection_gracefully_while_the_client_is_still_sending(bool isTls)
     {
         await using var cluster = await _tls.StartAsync(1, isTls);
         using var watching = await WatchAsync(cluster, isTls);
@@ -67,7 +67,7 @@ public sealed class CloseTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_client_that_is_still_sending_reads_why_the_server_closes_the_connection(bool isTls)
+    public async Task A_client_that_keeps_sending_after_a_protocol_error_receives_GOAWAY(bool isTls)
     {
         await using var cluster = await _tls.StartAsync(1, isTls);
         using var client = await ConnectAsync(cluster.Members[0].ClientUrl, _tls.AuthorityIf(isTls));
@@ -80,7 +80,7 @@ public sealed class CloseTests : IDisposable
     }
 
     [Fact]
-    public async Task A_client_that_is_still_sending_reads_the_rejection_of_its_http_1_request()
+    public async Task An_http_1_client_that_keeps_sending_receives_the_error_response()
     {
         await using var cluster = await _tls.StartAsync(1, isTls: false);
         using var client = new TcpClient("127.0.0.1", new Uri(cluster.Members[0].ClientUrl).Port);
@@ -95,7 +95,7 @@ public sealed class CloseTests : IDisposable
     [Theory]
     [InlineData("GET /health HTTP/1.1\r\nHost: a\r\n\r\n", "\"health\":\"true\"")]
     [InlineData("POST /v3/kv/range HTTP/1.1\r\nHost: a\r\nContent-Length: 14\r\n\r\n{\"key\":\"YQ==\"}", "\"revision\":\"1\"")]
-    public async Task A_client_that_closes_its_side_after_an_http_1_request_reads_the_response(string request, string expected)
+    public async Task An_http_1_client_receives_the_response_after_a_half_close(string request, string expected)
     {
         await using var cluster = await _tls.StartAsync(1, isTls: false);
 
@@ -117,7 +117,7 @@ public sealed class CloseTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_peer_that_is_still_sending_sees_a_stopping_member_close_the_connection(bool isTls)
+    public async Task Shutdown_closes_a_connection_gracefully_while_the_peer_is_still_sending(bool isTls)
     {
         await using var cluster = await _tls.StartAsync(1, isTls);
         using var stream = await RawHttp2Client.ConnectAsync(cluster.Members[0].PeerUrl, _tls.AuthorityIf(isTls), "RAFT/1\r\n"u8.ToArray());

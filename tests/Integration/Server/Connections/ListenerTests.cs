@@ -51,7 +51,7 @@ public sealed class ListenerTests : IAsyncLifetime
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Listens_on_all_addresses_of_machines_with_and_without_IPv6(bool isDisabled)
+    public async Task Listens_on_the_wildcard_address_with_or_without_IPv6(bool isDisabled)
     {
         var folder = Directory.CreateTempSubdirectory("raft-server-tests-");
         try
@@ -79,7 +79,7 @@ public sealed class ListenerTests : IAsyncLifetime
     }
 
     [Fact]
-    public void Every_endpoint_belongs_to_the_listeners_that_may_serve_it()
+    public void Every_endpoint_is_assigned_to_the_expected_listeners()
     {
         Assert.All(
             AllEndpoints, endpoint => Assert.Equal(Expected(endpoint), endpoint.Metadata.GetMetadata<ListenerMetadata>()?.Listeners));

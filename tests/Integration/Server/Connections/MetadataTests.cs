@@ -37,7 +37,7 @@ public sealed class MetadataTests
     }
 
     [Fact]
-    public async Task Rejects_only_the_request_if_its_metadata_is_too_large()
+    public async Task Rejects_oversized_metadata_without_closing_the_connection()
     {
         await using var cluster = await LocalCluster.StartAsync(1);
         using var client = await ConnectAsync(cluster.Members[0].ClientUrl);

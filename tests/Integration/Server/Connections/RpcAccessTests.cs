@@ -150,7 +150,7 @@ public sealed class RpcAccessTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Every_rpc_accepts_only_the_callers_in_the_table()
+    public async Task Every_rpc_accepts_only_authorized_callers()
     {
         var methods = _server!.Application.Services.GetRequiredService<EndpointDataSource>().Endpoints
             .Select(endpoint => endpoint.Metadata.GetMetadata<GrpcMethodMetadata>()?.Method).OfType<IMethod>()

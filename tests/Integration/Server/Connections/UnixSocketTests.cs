@@ -14,7 +14,7 @@ namespace Raft.Server.Tests.Connections;
 public sealed class UnixSocketTests
 {
     [Fact]
-    public async Task Serves_clients_on_a_Unix_socket_even_after_the_process_was_killed()
+    public async Task Replaces_a_stale_Unix_socket_after_a_crash()
     {
         var folder = Directory.CreateTempSubdirectory("raft-server-tests-");
         try

@@ -54,7 +54,7 @@ public sealed class GatewayTests
     [InlineData("/v3/kv/range", """{"key":"+/8=","sort_order":"ASCEND","sort_target":0}""")]
     [InlineData("/v3/kv/range", """{"key":"+/8=","sortOrder":1,"keysOnly":false}""")]
     [InlineData("/v3/kv/range", """{"key":"+/8=","future_field":{"key":["-"]}}""")]
-    public async Task Accepts_every_form_of_a_request_that_etcd_accepts(string path, string body)
+    public async Task Accepts_the_same_request_variants_as_etcd(string path, string body)
     {
         await using var server = await InProcessServer.StartAsync();
         await PostAsync(server.ClientUrl, "kv/put", """{"key":"+/8=","value":"MQ=="}""");
@@ -68,7 +68,7 @@ public sealed class GatewayTests
 
     /// <summary>The metrics listener requires no certificate, so that probes can use it.</summary>
     [Fact]
-    public async Task The_metrics_listener_serves_no_data()
+    public async Task The_metrics_listener_does_not_serve_the_JSON_gateway()
     {
         await using var cluster = await LocalCluster.StartAsync(1);
         var url = cluster.Members[0].MetricsUrl;

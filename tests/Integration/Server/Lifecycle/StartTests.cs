@@ -59,7 +59,7 @@ public sealed class StartTests : IDisposable
     }
 
     [Fact]
-    public async Task Rejects_a_peer_URL_without_TLS_if_names_are_restricted()
+    public async Task Rejects_a_peer_URL_without_TLS_if_allowed_common_names_are_set()
     {
         var (exitCode, output) = await ServerCommand.RunAsync(
             "--listen-peer-urls=https://127.0.0.1:1,http://127.0.0.1:2", "--peer-client-cert-auth", "--peer-cert-allowed-cn=a");
@@ -208,7 +208,7 @@ public sealed class StartTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_member_without_its_data_stops_when_its_peers_respond_later(bool othersAreSuspended)
+    public async Task A_member_that_lost_its_data_exits_once_its_peers_become_reachable(bool othersAreSuspended)
     {
         await using var cluster = await LocalCluster.StartAsync(3);
         var lost = cluster.Members[2];

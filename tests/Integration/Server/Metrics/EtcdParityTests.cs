@@ -10,8 +10,8 @@ using Raft.Protocol.Etcd;
 namespace Raft.Server.Tests.Metrics;
 
 /// <summary>
-/// Verifies that the metrics that etcd's published dashboards and alerts query have the same names, types and labels as in etcd 3.5, and
-/// the same load produces the same numbers of calls, messages and operations.
+/// Verifies that the metrics used by etcd's published dashboards and alerts have the same names, types and labels as in etcd 3.5, and
+/// that the same load produces the same numbers of calls, messages and operations.
 /// </summary>
 public sealed partial class EtcdParityTests
 {

@@ -282,7 +282,7 @@ public sealed class AuthTests
 
     /// <summary>This matches etcd. Clients such as Patroni renew a lease for hours on one stream without logging in again.</summary>
     [Fact]
-    public async Task Renews_leases_without_a_valid_token()
+    public async Task Lease_renewal_does_not_require_a_valid_token()
     {
         await using var cluster = await LocalCluster.StartAsync(1, "--bcrypt-cost=4");
         var member = cluster.Members[0];
@@ -420,7 +420,7 @@ public sealed class AuthTests
         Assert.Contains("cannot use the keys of --auth-token with RS256", output, StringComparison.Ordinal);
     }
 
-    /// <summary>If the request were proposed, a permission granted before it is applied would let it bypass the cost limit.</summary>
+    /// <summary>A proposed request could bypass the cost limit if the user gained permission before the entry was applied.</summary>
     [Fact]
     public async Task A_range_deletion_without_permission_is_not_proposed()
     {

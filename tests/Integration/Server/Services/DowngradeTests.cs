@@ -7,7 +7,7 @@ using static Raft.Protocol.Etcd.DowngradeRequest.Types;
 namespace Raft.Server.Tests.Services;
 
 /// <summary>
-/// Verifies that Maintenance.Downgrade returns the same responses as in etcd 3.5; see <c>tests/Integration/Differential</c>.
+/// Verifies that Maintenance.Downgrade returns the same responses as etcd 3.5; see <c>tests/Integration/Differential</c>.
 /// </summary>
 public sealed class DowngradeTests
 {

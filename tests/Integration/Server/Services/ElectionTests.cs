@@ -90,7 +90,7 @@ public sealed class ElectionTests
     }
 
     [Fact]
-    public async Task Rejects_a_candidate_whose_lease_was_revoked_and_withdraws_one_that_cancels()
+    public async Task Canceling_a_campaign_or_revoking_its_lease_withdraws_the_candidate()
     {
         await using var cluster = await LocalCluster.StartAsync(1);
         var elections = Elections(cluster, 0);
@@ -129,7 +129,7 @@ public sealed class ElectionTests
     }
 
     [Fact]
-    public async Task Etcdctl_and_clients_of_the_service_share_an_election()
+    public async Task The_Election_service_interoperates_with_etcdctl_elect()
     {
         await using var cluster = await LocalCluster.StartAsync(3);
         var elections = Elections(cluster, 0);

@@ -143,7 +143,7 @@ public sealed class LockTests
     }
 
     [Fact]
-    public async Task Etcdctl_and_clients_of_the_service_share_a_lock()
+    public async Task The_Lock_service_interoperates_with_etcdctl_lock()
     {
         await using var cluster = await LocalCluster.StartAsync(3);
         var client = new Client(cluster, 0);

@@ -71,7 +71,7 @@ public sealed class SessionTests
     ];
 
     [Fact]
-    public async Task A_retry_returns_the_first_response_from_every_member()
+    public async Task A_retry_on_another_member_returns_the_original_response()
     {
         await using var cluster = await LocalCluster.StartAsync(3);
         var leader = await cluster.WaitForLeaderAsync();

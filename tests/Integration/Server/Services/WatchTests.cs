@@ -71,7 +71,7 @@ public sealed class WatchTests
     }
 
     [Fact]
-    public async Task Sends_progress_notifications_and_complete_fragments()
+    public async Task Fragments_large_responses_and_responds_to_progress_requests()
     {
         await using var cluster = await LocalCluster.StartAsync(1, "--max-request-bytes=100000");
         var kv = new KV.KVClient(cluster.GetChannel(cluster.Members[0]));

@@ -117,7 +117,7 @@ public sealed class RestoreTests : IDisposable
     }
 
     [Fact]
-    public async Task IDs_depend_on_the_settings_and_the_snapshot()
+    public async Task The_cluster_ID_depends_on_the_settings_and_the_snapshot()
     {
         await SaveAsync();
         const string Members = "--initial-cluster=a=http://127.0.0.1:1,b=http://127.0.0.1:2";
@@ -177,7 +177,7 @@ public sealed class RestoreTests : IDisposable
     }
 
     [Fact]
-    public async Task Skipping_the_hash_check_does_not_accept_an_incomplete_archive()
+    public async Task Rejects_a_truncated_archive_even_if_the_hash_check_is_skipped()
     {
         await SaveAsync();
         var bytes = await File.ReadAllBytesAsync(Snapshot, Stop);
