@@ -82,7 +82,7 @@ public sealed class CorruptionTests
         Assert.Equal((StatusCode.DataLoss, "etcdserver: corrupt cluster"), (rejection.StatusCode, rejection.Status.Detail));
         // Find the member that detected the corruption while it was the leader.
         var finder = cluster.Members
-            .First(member => member.Process!.Output.Contains($"The data of member {id:x} is corrupt", StringComparison.Ordinal));
+            .First(member => member.Process!.Output.Contains($"Detected data corruption on member {id:x};", StringComparison.Ordinal));
         using var http = new HttpClient();
         var metrics = await http.GetStringAsync(finder.MetricsUrl + "/metrics", TestContext.Current.CancellationToken);
         Assert.Matches(@"\nraft_server_corrupt_alarms 1\n", metrics);
