@@ -44,8 +44,8 @@ internal static class OptionsCheck
     }
 
     /// <summary>
-    /// Checks the TLS settings of the client URLs or the peer URLs. As in etcd, some client flags have the "client-" prefix
-    /// (<paramref name="allowedPrefix"/>), while the remaining client flags have none.
+    /// Checks the TLS settings of the client URLs or the peer URLs. As in etcd, the crl-file and cert-allowed-* flags start with
+    /// <paramref name="allowedPrefix"/> ("client-" or "peer-"), and the other flags with <paramref name="prefix"/> ("" or "peer-").
     /// </summary>
     private static void CheckTls(
         List<string> problems, string prefix, string allowedPrefix, string listenFlag, TlsFiles tls, IReadOnlyList<Uri> urls)

@@ -2,7 +2,7 @@
 
 const MEMBERS_MAX = 9;
 
-// The actions that a user can take on a member, a message or a link. Each consists of a label and a script action.
+// User actions for members, messages and network links. Each action is [label, script command, optional shortcut key].
 const others = (state, id) => state.members.map(member => member.id).filter(other => other !== id).join(' ');
 
 export function memberActions(state, id) {
