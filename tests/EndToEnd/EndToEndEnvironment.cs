@@ -15,7 +15,7 @@ namespace Raft.EndToEnd.Tests;
 /// </summary>
 public sealed class EndToEndEnvironment : IAsyncLifetime
 {
-    /// <summary>The namespace of all RaftClusters.</summary>
+    /// <summary>The namespace in which the tests create RaftClusters.</summary>
     internal const string Namespace = "raft-e2e";
 
     private readonly string _repository = Variable("RAFT_E2E_REPOSITORY");

@@ -30,7 +30,10 @@ public sealed class ManyClusters(EndToEndEnvironment environment)
             {
                 var conditions = await Task.WhenAll(clusters.Select(async cluster =>
                     RaftClusterUnderTest.Condition(await cluster.ResourceAsync(), "UpToDate")));
-                maximum = Math.Max(maximum, conditions.Count(condition => (string?)condition!["reason"] == "Rolling"));
+                // Use a single list request. Separate reads could count both a finished update and the one that started after it.
+                var reasons = await clusters[0].KubectlAsync(
+                    "get", "raftclusters", "-o", """jsonpath={.items[*].status.conditions[?(@.type=="UpToDate")].reason}""");
+                maximum = Math.Max(maximum, reasons.Split(' ').Count(reason => reason == "Rolling"));
                 var pods = await Task.WhenAll(clusters.Select(cluster => cluster.Membership.PodsAsync()));
                 var remaining = pods.SelectMany(pods => pods).Count(pod => pod.Metadata.Annotations?.ContainsKey("example.com/template") != true);
                 return remaining == 0 && conditions.All(condition => (string?)condition!["status"] == "True") ? null : $"{remaining} pods remain";

@@ -5,7 +5,7 @@
 # shellcheck shell=bash
 # shellcheck disable=SC2154
 
-control_plane_processes=(volumes name-records name-server scheduler controller-manager api-server "${store_processes[@]}")
+control_plane_processes=(pod-cleanup volumes name-records name-server scheduler controller-manager api-server "${store_processes[@]}")
 
 # Forward packets between the nodes, but not from the nodes to other networks. The ACCEPT rule is needed because Docker drops forwarded
 # packets by default, even between two ports of a bridge.
@@ -41,6 +41,7 @@ control_plane_up() {
     --no-resolv --no-hosts --addn-hosts="$(touch "$state/names"; echo "$state/names")" --local=/cluster.local/ --local=/svc/ --local-ttl=1 --pid-file=
   start name-records "$plain/name-records.sh" "$state/names" "$state/pids/name-server"
   start volumes "$plain/volumes.sh" "$state/volumes"
+  start pod-cleanup "$plain/pod-cleanup.sh"
 }
 
 control_plane_down() { stop "${control_plane_processes[@]}"; }

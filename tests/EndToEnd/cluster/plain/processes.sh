@@ -47,7 +47,7 @@ await() {
   shift 2
   until "$@" > /dev/null 2>&1; do
     if [ $SECONDS -ge $deadline ]; then
-      echo "$what: not after $seconds s; the logs are in $state/log" >&2
+      echo "$what: timed out after $seconds s; the logs are in $state/log" >&2
       return 1
     fi
     sleep 0.3
