@@ -10,13 +10,17 @@ namespace Raft.Operator.Host.Controllers;
 /// <summary>Publishes executed steps and condition changes as Kubernetes events on the RaftCluster.</summary>
 internal sealed class ClusterEvents(EventPublisher publish)
 {
-    /// <param name="cluster">The cluster.</param>
-    /// <param name="step">The executed step.</param>
-    /// <param name="error">The error message, or null if the step succeeded.</param>
-    /// <param name="cancellationToken">Cancels the request to the API server.</param>
-    public Task PublishStepAsync(RaftCluster cluster, Step step, string? error, CancellationToken cancellationToken) => error is null
-        ? publish(cluster, step.GetType().Name, step.Reason, EventType.Normal, cancellationToken)
-        : publish(cluster, $"{step.GetType().Name}Failed", $"{step.Reason}; failed: {error}", EventType.Warning, cancellationToken);
+    public Task PublishStepAsync(RaftCluster cluster, Step step, CancellationToken cancellationToken) =>
+        publish(cluster, step.GetType().Name, step.Reason, EventType.Normal, cancellationToken);
+
+    /// <summary>
+    /// Publishes a failed step. Only repeated failures are warnings, because a healthy leader can briefly reject a membership change, for
+    /// example until the learner's latest acknowledgement arrives.
+    /// </summary>
+    public Task PublishFailureAsync(RaftCluster cluster, Step step, string error, bool isRepeated, CancellationToken cancellationToken) =>
+        publish(
+            cluster, $"{step.GetType().Name}Failed", $"{step.Reason}; failed: {error}", isRepeated ? EventType.Warning : EventType.Normal,
+            cancellationToken);
 
     public async Task PublishConditionsAsync(RaftCluster cluster, RaftClusterStatus newStatus, CancellationToken cancellationToken)
     {

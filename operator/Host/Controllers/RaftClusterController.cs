@@ -186,13 +186,15 @@ internal sealed class RaftClusterController(
     private async Task<string?> ExecuteAsync(RaftCluster entity, Plan plan, CancellationToken cancellationToken)
     {
         var error = await executor.ExecuteAsync(entity, plan.Step, cancellationToken);
-        await events.PublishStepAsync(entity, plan.Step, error, cancellationToken);
         if (error is not null)
         {
+            await events.PublishFailureAsync(entity, plan.Step, error, backoff.IsFailingRepeatedly(entity), cancellationToken);
             await status.WriteAsync(entity, plan.Status, isTransient: false, cancellationToken);
             return $"{plan.Step.GetType().Name} failed: {error}";
         }
 
+        backoff.Reset(entity);
+        await events.PublishStepAsync(entity, plan.Step, cancellationToken);
         logger.LogInformation(
             "Executed {Step} for {Namespace}/{Cluster}: {Reason}",
             plan.Step.GetType().Name, entity.Metadata.NamespaceProperty, entity.Metadata.Name, plan.Step.Reason);

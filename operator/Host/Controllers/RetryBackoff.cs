@@ -25,5 +25,8 @@ internal sealed class RetryBackoff
         return (exponential < Maximum ? exponential : Maximum) * (0.5 + Random.Shared.NextDouble() / 2);
     }
 
+    /// <summary>Whether the cluster's last three reconciliations have failed.</summary>
+    public bool IsFailingRepeatedly(RaftCluster cluster) => _failures.GetValueOrDefault(cluster.Metadata.Uid) >= 3;
+
     public void Reset(RaftCluster cluster) => _failures.TryRemove(cluster.Metadata.Uid, out _);
 }

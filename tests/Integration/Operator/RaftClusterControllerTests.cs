@@ -23,6 +23,7 @@ public sealed class RaftClusterControllerTests : IClusterObserver, IStepExecutor
 {
     private readonly List<string> _calls = [];
     private readonly List<string> _steps = [];
+    private readonly List<string> _eventTypes = [];
     private readonly RaftClusterController _controller;
     private ClusterObservation? _cached = new();
 
@@ -36,7 +37,11 @@ public sealed class RaftClusterControllerTests : IClusterObserver, IStepExecutor
         var client = DispatchProxy.Create<IKubernetesClient, PatchRecorder>();
         ((PatchRecorder)client).Patched = patch => _calls.Add(patch);
         ((PatchRecorder)client).Read = () => _stored;
-        var events = new ClusterEvents((_, _, _, _, _) => Task.CompletedTask);
+        var events = new ClusterEvents((_, _, _, type, _) =>
+        {
+            _eventTypes.Add(type.ToString());
+            return Task.CompletedTask;
+        });
         var leadership = new Leadership();
         leadership.Acquire();
         _controller = new RaftClusterController(
@@ -134,6 +139,17 @@ public sealed class RaftClusterControllerTests : IClusterObserver, IStepExecutor
 
         Assert.Single(_steps);
         Assert.Equal(TimeSpan.Zero, result.RequeueAfter);
+    }
+
+    [Fact]
+    public async Task Publishes_a_warning_only_if_a_step_keeps_failing()
+    {
+        _stepError = "the learner has not caught up";
+
+        for (var attempt = 0; attempt < 4; attempt++)
+            await ReconcileAsync();
+
+        Assert.Equal(["Normal", "Normal", "Normal", "Warning"], _eventTypes);
     }
 
     private Task<ReconciliationResult<RaftCluster>> ReconcileAsync() =>
