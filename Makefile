@@ -1,4 +1,4 @@
-# Entry points for development and CI. Each target runs a script, which describes its options.
+# Entry points for development and CI. Each target runs a script that documents its own options.
 
 CONFIGURATION ?= Release
 TAG ?= dev

@@ -1,7 +1,7 @@
 # All values except nameOverride and monitoring are fields of the RaftCluster spec; see `kubectl explain raftcluster.spec`.
 # Unset fields use the operator's defaults.
 
-# Name of the RaftCluster, with at most 40 characters. Default: the release name.
+# Name of the RaftCluster (at most 40 characters). Default: the release name.
 nameOverride: ""
 
 # Number of members. Prefer odd numbers: 3 members tolerate one failure, and 5 tolerate two.
@@ -10,7 +10,7 @@ replicas: 3
 # Image repository, including the registry.
 image: raft-datastore
 
-# Image tag. Default: the chart's appVersion. A change starts a rolling update.
+# Image tag. Default: the chart's appVersion. Changing it starts a rolling update.
 version: ""
 
 imagePullPolicy: IfNotPresent
@@ -84,9 +84,9 @@ priorityClassName: ""
 # Whether to pause the operator for this cluster.
 paused: false
 
-# Metrics, alerts and dashboard. true creates a resource, false does not, and auto creates it if the API server serves its type.
-# `helm template` does not contact an API server: set the values explicitly, or pass
-# --api-versions=monitoring.coreos.com/v1/PodMonitor and --api-versions=monitoring.coreos.com/v1/PrometheusRule.
+# Metrics, alerts and dashboard. Set a value to true, false or auto; auto creates the resource only if the API server serves its type. `helm
+# template` does not contact an API server: set the values explicitly, or pass --api-versions=monitoring.coreos.com/v1/PodMonitor and
+# --api-versions=monitoring.coreos.com/v1/PrometheusRule.
 monitoring:
   # Whether Prometheus scrapes the members.
   podMonitor: auto

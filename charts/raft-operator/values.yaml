@@ -41,7 +41,7 @@ securityContext:
   runAsGroup: 65532
 
 log:
-  # debug, information, warning or error
+  # Minimum log level: debug, information, warning or error.
   level: information
   # Whether each log line is a JSON object.
   json: true
@@ -52,8 +52,8 @@ metrics:
   # Annotations for this Service.
   annotations: {}
 
-# Resources for the Prometheus operator. true creates a resource, false does not, and auto creates it if the API server serves its type.
-# `helm template` does not contact an API server: set the values explicitly, or pass
+# Resources for the Prometheus operator. Set a value to true, false or auto; auto creates the resource only if the API server serves its
+# type. `helm template` does not contact an API server: set the values explicitly, or pass
 # --api-versions=monitoring.coreos.com/v1/ServiceMonitor and --api-versions=monitoring.coreos.com/v1/PrometheusRule.
 monitoring:
   # Whether Prometheus scrapes the operator. This requires metrics.service.

@@ -20,12 +20,12 @@ public sealed class EndToEndEnvironment : IAsyncLifetime
 
     private readonly string _repository = Variable("RAFT_E2E_REPOSITORY");
 
-    /// <summary>The image tag with which clusters are created. Upgrades use <see cref="SecondTag"/>.</summary>
+    /// <summary>The image tag for new clusters. Upgrades use <see cref="SecondTag"/>.</summary>
     internal string FirstTag { get; } = Variable("RAFT_E2E_TAG");
 
     internal string SecondTag { get; } = Variable("RAFT_E2E_SECOND_TAG");
 
-    /// <summary>The registry of the images, or localhost if the images were loaded onto the nodes.</summary>
+    /// <summary>The image registry, or localhost if the images were loaded onto the nodes.</summary>
     internal string Registry { get; } = Variable("RAFT_E2E_REGISTRY");
 
     internal string Artifacts => Path.Combine(_repository, "artifacts/e2e");

@@ -79,7 +79,7 @@ internal sealed class RaftClusterUnderTest(EndToEndEnvironment environment, stri
 
     /// <summary>
     /// Runs a client while <paramref name="action"/> and <paramref name="waitUntilStable"/> run. Then compares the data of every member
-    /// with the acknowledged writes, and adds the result to the table.
+    /// with the acknowledged writes, and adds the result to the results table.
     /// </summary>
     public async Task<ScenarioOutcome> UnderLoadAsync(string scenario, Func<WritingClient, Task> action, Func<Task> waitUntilStable)
     {

@@ -33,7 +33,7 @@ need_kubernetes_tools
 if ! "$cluster" running && [ -z "${KEEP:-}" ]; then stop=1; fi
 trap at_end EXIT
 
-# Both tags name the same image: a new tag is enough for a rolling update.
+# Both tags refer to the same image, because changing the tag is enough to trigger a rolling update.
 images=$("$here/images/build.sh" dev-% dev-%-next)
 datastore=$(grep -m 1 /raft-datastore: <<< "$images")
 operator=$(grep -m 1 /raft-operator: <<< "$images")

@@ -41,7 +41,7 @@ apply_sample() {
   fi > /dev/null
 }
 
-# await_available VERSION: waits until all members run this version. Prints the status when it changes, and every ten seconds.
+# await_available VERSION: waits until all members run the given version. Prints the status when it changes, and every ten seconds.
 await_available() {
   local deadline=$((SECONDS + 300)) shown=0 generation observed version phase details last=
   while [ $SECONDS -lt $deadline ]; do

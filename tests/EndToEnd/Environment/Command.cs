@@ -11,7 +11,7 @@ internal sealed class CommandFailedException(string command, int code, string ou
     public int Code { get; } = code;
 }
 
-/// <summary>Runs kubectl, helm and scripts, as a user would, in the environment of `make e2e`.</summary>
+/// <summary>Runs kubectl, helm and scripts with the environment variables that <c>make e2e</c> sets.</summary>
 internal static class Command
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(6);

@@ -3,8 +3,8 @@
 namespace Raft.EndToEnd.Tests.Environment;
 
 /// <summary>
-/// A forwarded connection that supports concurrent reads and writes. The stream of the client library is synchronous, and the
-/// default asynchronous methods of <see cref="Stream"/> would run only one operation at a time.
+/// A forwarded connection that supports concurrent reads and writes. The client library's stream is synchronous, and the default
+/// asynchronous methods of <see cref="Stream"/> would run only one operation at a time.
 /// </summary>
 internal sealed class ForwardedStream(Stream blocking, IDisposable connection) : Stream
 {

@@ -3,8 +3,8 @@
 namespace Raft.EndToEnd.Tests.Environment;
 
 /// <summary>
-/// Stops nodes and kills processes with the <c>cluster/cluster</c> script. A test that needs this is skipped if the cluster was not created
-/// by the script.
+/// Stops nodes and kills processes with the <c>cluster/cluster</c> script. Tests that use these operations are skipped unless the script
+/// created the cluster.
 /// </summary>
 internal sealed class Machine(string repository)
 {

@@ -7,7 +7,7 @@ using Raft.Protocol.Etcd;
 
 namespace Raft.EndToEnd.Tests.Environment;
 
-/// <summary>The members of a cluster: its pods, and a connection to each of them.</summary>
+/// <summary>Tracks a cluster's pods and keeps a connection to each member.</summary>
 internal sealed class MemberPods(KubernetesAccess kubernetes, string ns, string cluster)
 {
     private readonly ConcurrentDictionary<string, MemberConnection> _connections = new();

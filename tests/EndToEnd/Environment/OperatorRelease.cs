@@ -2,7 +2,7 @@
 
 namespace Raft.EndToEnd.Tests.Environment;
 
-/// <summary>The Helm release of the operator.</summary>
+/// <summary>The operator's Helm release.</summary>
 internal sealed class OperatorRelease(KubernetesAccess kubernetes, string registry, string tag)
 {
     public const string Namespace = "raft-system";
@@ -28,7 +28,9 @@ internal sealed class OperatorRelease(KubernetesAccess kubernetes, string regist
     public Task KillAsync() => kubernetes.KubectlAsync(
         "delete", "pod", "--namespace", Namespace, "--selector", Selector, "--grace-period=0", "--force", "--wait=false");
 
-    /// <summary>Kills the operator at regular intervals until the task is complete. Returns the number of times it was killed.</summary>
+    /// <summary>
+    /// Kills the operator at regular intervals until the task is complete. Returns the number of times the operator was killed.
+    /// </summary>
     public async Task<int> KillWhileAsync(Task work, int times, TimeSpan interval)
     {
         var kills = 0;

@@ -2,7 +2,7 @@
 
 namespace Raft.EndToEnd.Tests.Scenarios;
 
-/// <summary>Kills processes, and deletes pods and volumes, including those of the leader and of the first member.</summary>
+/// <summary>Tests recovery from killed processes and from deleted pods and volumes, including on the leader and the first member.</summary>
 public sealed class LosingMembers(RunningCluster running) : IClassFixture<RunningCluster>
 {
     private readonly RaftClusterUnderTest _cluster = running.Cluster;

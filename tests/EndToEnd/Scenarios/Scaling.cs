@@ -2,7 +2,7 @@
 
 namespace Raft.EndToEnd.Tests.Scenarios;
 
-/// <summary>Scales a cluster up and down, including the sizes without fault tolerance.</summary>
+/// <summary>Scales a cluster up and down, including to sizes that cannot tolerate a failure.</summary>
 public sealed class Scaling(RunningCluster running) : IClassFixture<RunningCluster>
 {
     [Fact]

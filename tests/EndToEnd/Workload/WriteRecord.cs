@@ -38,7 +38,7 @@ internal sealed class WriteRecord
 
     public TimeSpan Duration => Stopwatch.GetElapsedTime(_started, _ended);
 
-    /// <summary>The longest time without an acknowledged write.</summary>
+    /// <summary>The longest interval between acknowledged writes.</summary>
     public TimeSpan LongestGap
     {
         get

@@ -28,7 +28,7 @@ internal sealed class WritingClient : IAsyncDisposable
 
     /// <summary>Starts the client.</summary>
     /// <param name="name">A key prefix that is unique to this client.</param>
-    /// <param name="members">Returns the members that are ready now.</param>
+    /// <param name="members">Returns the members that are currently ready.</param>
     /// <param name="acknowledged">Receives all acknowledged keys and values.</param>
     public WritingClient(string name, Func<IReadOnlyList<MemberConnection>> members, ConcurrentDictionary<string, string> acknowledged)
     {
@@ -100,8 +100,7 @@ internal sealed class WritingClient : IAsyncDisposable
     }
 
     /// <summary>
-    /// Sends a request to one member after another until one responds. Later requests use the same member. Returns null after a
-    /// timeout.
+    /// Tries each member in turn until one responds, and uses that member for later requests. Returns null after a timeout.
     /// </summary>
     private async Task<T?> SendAsync<T>(Cursor cursor, Func<MemberConnection, CallOptions, AsyncUnaryCall<T>> send)
         where T : class
@@ -138,7 +137,7 @@ internal sealed class WritingClient : IAsyncDisposable
 
     private static RangeRequest Get(string key) => new() { Key = ByteString.CopyFromUtf8(key) };
 
-    /// <summary>The member that a writer uses.</summary>
+    /// <summary>Tracks which member a writer sends its requests to.</summary>
     private sealed class Cursor
     {
         public int Next { get; set; }

@@ -75,7 +75,7 @@ build() {
 tags=("$@")
 if docker_answers; then
   builder=docker
-  # Use the default builder. Other builders keep images in their own storage.
+  # Use the default builder. Other builders do not add their images to Docker's image store.
   unset BUILDX_BUILDER
   SDK=${SDK:-$(default_of SDK)} BASE=${BASE:-$(default_of BASE)}
   for image in "$SDK" "$BASE"; do pull_base_image "$image"; done

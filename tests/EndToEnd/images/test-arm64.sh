@@ -43,6 +43,6 @@ qemu-aarch64-static "$published/datastore/Server/Raft.Server" --data-dir="$work/
   --listen-metrics-urls="$metrics" &
 server=$!
 request "$metrics/readyz" 2> /dev/null
-# The key and the value are in Base64.
+# The key and the value are Base64-encoded.
 request --data '{"key": "a2V5", "value": "dmFsdWU="}' "$client/v3/kv/put"
 request --data '{"key": "a2V5"}' "$client/v3/kv/range" | grep '"value": *"dmFsdWU="'

@@ -6,7 +6,7 @@ using Raft.Processes;
 
 namespace Raft.Differential.Tests;
 
-/// <summary>Runs the sequences of many seeds. New servers are started at regular intervals.</summary>
+/// <summary>Runs one request sequence per seed, and periodically replaces the servers with fresh ones.</summary>
 internal sealed class DifferentialRun
 {
     private const int SequencesPerServer = 250;
@@ -34,7 +34,7 @@ internal sealed class DifferentialRun
     /// <summary>The number of occurrences of each known difference.</summary>
     public SortedDictionary<string, int> KnownDifferences { get; } = [];
 
-    /// <summary>Runs the sequences of consecutive seeds.</summary>
+    /// <summary>Runs one sequence for each seed in a range.</summary>
     /// <param name="firstSeed">The first seed.</param>
     /// <param name="count">The number of seeds.</param>
     /// <param name="limit">The time after which no further sequence is started.</param>

@@ -4,10 +4,10 @@ using Raft.Differential.Tests.Requests;
 
 namespace Raft.Differential.Tests;
 
-/// <summary>Shortens a sequence that ends with a difference by omitting parts of decreasing size, similar to Zeller's ddmin.</summary>
+/// <summary>Shrinks a failing sequence by removing progressively smaller chunks, similar to Zeller's ddmin.</summary>
 internal static class Shrinking
 {
-    /// <summary>Returns the difference of the shortest sequence, or null if no step can be omitted.</summary>
+    /// <summary>Returns the difference that the shortest failing sequence produces, or null if no step can be omitted.</summary>
     /// <param name="steps">A sequence that ends with a difference on new servers.</param>
     /// <param name="tryAsync">Runs a sequence on new servers and returns the difference or null.</param>
     /// <param name="attemptsMax">The maximum number of calls to <paramref name="tryAsync"/>.</param>

@@ -5,7 +5,7 @@ using System.Security.Cryptography;
 namespace Raft.Fuzzing.Tests;
 
 /// <summary>
-/// The inputs in the source tree: <c>Corpus/TARGET/seed-*</c> contains valid and invalid data as the product writes it, and
+/// The checked-in fuzzing inputs: <c>Corpus/TARGET/seed-*</c> contains valid and invalid data in the server's formats, and
 /// <c>Corpus/TARGET/failed-*</c> contains all inputs that have caused a failure.
 /// </summary>
 internal static class Corpus

@@ -5,12 +5,12 @@ using System.Buffers.Binary;
 namespace Raft.Fuzzing.Tests;
 
 /// <summary>
-/// Mutates inputs deterministically. It understands two formats: little-endian numbers, and the protobuf wire format, whose fields it
-/// repeats, removes, swaps and nests. It corrects the field lengths, so that the parser accepts the mutated messages.
+/// Mutates inputs deterministically. Mutations target little-endian numbers and protobuf fields, which are repeated, removed, swapped or
+/// nested. Field lengths are recomputed so that the mutated messages still parse.
 /// </summary>
 internal sealed class Mutator(int seed)
 {
-    /// <summary>Maximum size of an input in bytes. Longer ones are truncated.</summary>
+    /// <summary>Maximum size of an input in bytes. Longer inputs are truncated.</summary>
     public const int InputBytesMax = 64 * 1024;
 
     private static readonly ulong[] Numbers =

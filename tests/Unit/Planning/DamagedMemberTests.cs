@@ -37,7 +37,7 @@ public sealed class DamagedMemberTests
     {
         Cluster().WithFailedStarts(2, DataDamaged, restarts: 1).PlanStep<Step.Wait>();
 
-        // A high restart count is not enough if the pod was ready recently, because those restarts had other causes.
+        // A high restart count does not indicate damaged data if the pod was ready recently, because those restarts had other causes.
         var builder = Cluster().WithFailedStarts(2, DataDamaged, restarts: 100);
         builder.WithPod(2, pod => pod with { ReadyChangedAt = builder.Now - TimeSpan.FromSeconds(5) }).PlanStep<Step.Wait>();
     }

@@ -67,9 +67,7 @@ internal sealed class ObservationBuilder
 
     public bool CanStartRollout { get; set; } = true;
 
-    /// <summary>
-    /// The Services, the ServiceAccount and the PodDisruptionBudget. Defaults to the desired Services and ServiceAccount.
-    /// </summary>
+    /// <summary>The Services, ServiceAccount and PodDisruptionBudget. Defaults to the desired Services and ServiceAccount.</summary>
     public List<IKubernetesObject<V1ObjectMeta>>? Objects { get; set; }
 
     public string CurrentHash => TemplateHash.Of(Desired.Template)!;

@@ -69,8 +69,8 @@ public sealed class RollingUpdateTests
     }
 
     /// <summary>
-    /// store-2 and store-3 have been removed, so they do not start. Their pods are deleted only after the quorum has returned, which
-    /// requires the corrected template for store-1.
+    /// store-2 and store-3 have been removed, so they do not start. Their pods are deleted only after quorum is restored, which requires
+    /// the corrected template for store-1.
     /// </summary>
     [Fact]
     public void Pods_of_removed_members_do_not_delay_the_rollout_of_a_fixed_template()

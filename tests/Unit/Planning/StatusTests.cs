@@ -99,9 +99,7 @@ public sealed class StatusTests
     public void Does_not_disarm_the_NOSPACE_alarm_while_a_member_is_unreachable() =>
         Assert.IsNotType<Step.DisarmNoSpaceAlarm>(Cluster().WithNoSpaceAlarm(80).WithUnreachableMember(2).Plan().Step);
 
-    /// <summary>
-    /// Time that the cluster has already been unavailable because of its creation or an alarm must not count towards the grace period.
-    /// </summary>
+    /// <summary>Earlier downtime, during cluster creation or an alarm, must not count towards the grace period.</summary>
     [Theory]
     [InlineData("Creating")]
     [InlineData("ReadOnly")]

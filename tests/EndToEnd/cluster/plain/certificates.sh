@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 
-# Certificate authority of the plain cluster, its certificates, and the kubeconfigs that contain them.
+# Creates the CA, certificates and kubeconfigs for the plain cluster.
 # shellcheck shell=bash
 # shellcheck disable=SC2154
 

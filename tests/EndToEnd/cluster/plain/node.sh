@@ -129,7 +129,7 @@ node_settings() {
       "ranges": [[{ "subnet": "$pod_network.$number.0/24" }]], "routes": [{ "dst": "0.0.0.0/0" }] } },
   { "type": "portmap", "capabilities": { "portMappings": true } } ] }
 JSON
-  # Without CAP_SYS_RESOURCE, containerd cannot lower an out-of-memory score, and must not try.
+  # Without CAP_SYS_RESOURCE, lowering an OOM score fails, so containerd is configured to skip it.
   cat > "$folder/containerd.toml" <<TOML
 version = 2
 root = "$folder/containerd/root"

@@ -13,7 +13,7 @@ stopped_pods() {
 
 while sleep 1; do
   stopped_pods | while read -r namespace name uid; do
-    # The precondition protects a new pod with the same name.
+    # The UID precondition prevents deleting a new pod with the same name.
     printf '{"gracePeriodSeconds": 0, "preconditions": {"uid": "%s"}}' "$uid" |
       kubectl delete --raw "/api/v1/namespaces/$namespace/pods/$name" --filename - > /dev/null && echo "deleted $namespace/$name"
   done

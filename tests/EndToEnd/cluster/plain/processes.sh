@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 
-# Long-running processes of the plain cluster. Each is recorded with its process ID and start time, because PIDs are reused.
+# Manages the plain cluster's long-running processes. Each is recorded with its process ID and start time, because PIDs are reused.
 # shellcheck shell=bash
 # shellcheck disable=SC2154
 

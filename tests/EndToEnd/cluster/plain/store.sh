@@ -25,7 +25,7 @@ store_endpoints() {
   if [ "$(store)" = etcd ]; then store_url store-a 0; else all_members store_url 0; fi
 }
 
-# The data of a test cluster need not survive a power failure, so etcd does not sync its writes.
+# Disable fsync, because test data does not need to survive a power failure.
 start_etcd() {
   local client peer
   client=$(store_url store-a 0) peer=$(store_url store-a 1)

@@ -1,4 +1,5 @@
-# A kind node image that runs each Kubernetes component as a systemd service. engine.sh explains why and assembles the build context.
+# A kind node image that runs each Kubernetes component as a systemd service. engine.sh explains why this image is needed and assembles the
+# build context.
 ARG ROOT
 FROM ${ROOT}
 ARG VERSION

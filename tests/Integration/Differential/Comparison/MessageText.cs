@@ -8,8 +8,8 @@ using Google.Protobuf;
 namespace Raft.Differential.Tests.Comparison;
 
 /// <summary>
-/// Formats messages for reports, on a single line: without default values, with escaped and shortened byte strings, and with the names of
-/// placeholders.
+/// Formats a message as a single line for reports. Omits default values, escapes and truncates byte strings, and prints placeholders by
+/// name.
 /// </summary>
 internal static class MessageText
 {

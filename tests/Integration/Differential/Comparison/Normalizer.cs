@@ -13,7 +13,7 @@ namespace Raft.Differential.Tests.Comparison;
 /// </summary>
 internal sealed class Normalizer
 {
-    /// <summary>The leases of all sequences, because watchers may receive events from earlier sequences.</summary>
+    /// <summary>The leases from all sequences. Old leases are kept because watchers may receive events from earlier sequences.</summary>
     private readonly List<long> _leases = [];
     private int _earlierLeases;
     private ulong _member;

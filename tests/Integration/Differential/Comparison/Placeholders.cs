@@ -5,8 +5,8 @@ using System.Globalization;
 namespace Raft.Differential.Tests.Comparison;
 
 /// <summary>
-/// Sentinel numbers for values that are unknown until a request is sent. They make a sequence plain data that can be generated, shrunk and
-/// replayed. The sentinels are far outside the range of ordinary values.
+/// Sentinel numbers for values that are unknown until a request is sent. They allow a sequence to be represented as plain data, which can
+/// be generated, shrunk and replayed. The sentinels are far outside the range of ordinary values.
 /// </summary>
 internal static class Placeholders
 {

@@ -34,7 +34,7 @@ internal sealed class AuthRequests(RandomChoices random, KvRequests keys)
         .. Login(),
     ];
 
-    /// <summary>Requests the tokens of all users. Before authentication is enabled, these requests are rejected.</summary>
+    /// <summary>Requests a token for each user. Before authentication is enabled, these requests are rejected.</summary>
     public static IEnumerable<CallStep> Login() =>
         new[] { Root, Users[0], Users[1] }.Select(user => new CallStep(CreateLogin(user)));
 

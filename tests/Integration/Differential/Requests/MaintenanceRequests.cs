@@ -22,7 +22,7 @@ internal sealed class MaintenanceRequests(RandomChoices random)
         (1, () => new DefragmentRequest()),
         (1, () => new MoveLeaderRequest { TargetID = random.Pick(Placeholders.NoMember, 0UL, Placeholders.OwnMember) }),
         (1, () => new DowngradeRequest { Action = random.Pick(DowngradeAction.Validate, DowngradeAction.Cancel, (DowngradeAction)7), Version = Version() }),
-        // Only invalid versions: a valid downgrade takes seven seconds in etcd, and DifferentialTests covers that case.
+        // Use only invalid versions: a valid downgrade takes seven seconds in etcd, and DifferentialTests covers that case.
         (1, () => new DowngradeRequest { Action = DowngradeAction.Enable, Version = BadVersion() }),
         (2, () => new MemberListRequest { Linearizable = random.Percent(50) }),
         (1, () => new MemberAddRequest { PeerURLs = { BadUrls() }, IsLearner = random.Percent(50) }),

@@ -2,10 +2,8 @@
 
 namespace Raft.Differential.Tests.Scenarios;
 
-/// <summary>
-/// A scripted comparison of both servers, for behaviour that random sequences of requests to a single member cannot reach.
-/// </summary>
-/// <param name="Name">The subject, for the report.</param>
+/// <summary>A scripted comparison of both servers, for behaviour that random requests to a single member cannot exercise.</summary>
+/// <param name="Name">The scenario's name in the report.</param>
 /// <param name="RunAsync">Starts the servers and compares them.</param>
 internal sealed record ComparisonScenario(string Name, Func<ScenarioReport, Task> RunAsync)
 {
@@ -30,7 +28,7 @@ internal sealed class ScenarioReport
     public List<string> Problems { get; } = [];
 
     /// <summary>Compares two results.</summary>
-    /// <param name="request">The request, for the report.</param>
+    /// <param name="request">A description of the request to show in the report.</param>
     /// <param name="etcd">The result from etcd.</param>
     /// <param name="raft">The result from this server.</param>
     /// <param name="difference">The name of the expected difference; see <see cref="Comparison.KnownDifference.InScenarios"/>.</param>

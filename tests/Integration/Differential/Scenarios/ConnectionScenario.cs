@@ -108,7 +108,7 @@ internal static class ConnectionScenario
             client.Client.Shutdown(SocketShutdown.Send);
             while (await connection.ReadAsync(buffer, limit.Token) > 0)
             {
-                // Discards the rest of the responses.
+                // Discard the remaining responses.
             }
 
             return "closed";

@@ -8,9 +8,7 @@ using Raft.Protocol.Etcd;
 
 namespace Raft.Differential.Tests.Scenarios;
 
-/// <summary>
-/// Renews a lease on one stream while the token that opened the stream becomes invalid, and on streams without a valid token.
-/// </summary>
+/// <summary>Compares lease renewal on a stream whose token becomes invalid, and on streams opened without a valid token.</summary>
 internal static class KeepAliveScenario
 {
     private const long LeaseId = 1001;

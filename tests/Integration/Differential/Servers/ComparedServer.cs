@@ -107,7 +107,7 @@ internal sealed class ComparedServer : IAsyncDisposable
             isObserved ? new RpcResult(null) : new RpcResult(null, StatusCode.DeadlineExceeded, "no effect observed");
     }
 
-    /// <summary>Waits until the watchers of all streams have received all events up to a revision.</summary>
+    /// <summary>Waits until every watcher has received all events up to the given revision.</summary>
     /// <returns>A description of the first stream that did not catch up, or null.</returns>
     public async Task<string?> WaitForWatchersAsync(long now, bool isEnd)
     {

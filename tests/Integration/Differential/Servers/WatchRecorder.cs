@@ -7,8 +7,8 @@ using Raft.Protocol.Etcd;
 namespace Raft.Differential.Tests.Servers;
 
 /// <summary>
-/// A watch stream. It records the events by watcher and not by response, because servers may batch events differently. Callers must not use
-/// it concurrently.
+/// Records a watch stream's events per watcher rather than per response, because servers may batch events differently. This class is not
+/// thread-safe.
 /// </summary>
 internal sealed class WatchRecorder : IAsyncDisposable
 {
@@ -58,7 +58,7 @@ internal sealed class WatchRecorder : IAsyncDisposable
     }
 
     /// <summary>
-    /// Requests progress notifications until one contains at least this revision. The server sends it when all watchers of the
+    /// Requests progress notifications until one reaches the given revision. The server sends a notification only when all watchers on the
     /// stream are synced. A stream without watchers receives none.
     /// </summary>
     public async Task<bool> WaitForProgressAsync(long revision)

@@ -7,7 +7,7 @@ using System.Text.Json.Nodes;
 
 namespace Raft.Differential.Tests.Wire;
 
-/// <summary>A response on the wire, without the values that always differ between two servers.</summary>
+/// <summary>A raw HTTP response, without the values that always differ between two servers.</summary>
 /// <param name="Status">The HTTP status.</param>
 /// <param name="Head">The headers and trailers that clients use.</param>
 /// <param name="Body">The body text. For gRPC, it only indicates whether a message is present.</param>

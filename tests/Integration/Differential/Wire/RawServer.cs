@@ -46,7 +46,7 @@ internal sealed class RawServer(LocalCluster cluster) : IAsyncDisposable
         return await RawResponse.ReadAsync(response);
     }
 
-    /// <summary>Calls a method with this <c>:authority</c> header and returns the outcome.</summary>
+    /// <summary>Calls a method with the given <c>:authority</c> header and returns the outcome.</summary>
     public async Task<string> CallWithAuthorityAsync(string authority)
     {
         using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(20));

@@ -44,11 +44,11 @@ internal sealed class OperatorSimulation
     public List<ClusterEvent> Events { get; } = [];
     public int Plans { get; private set; }
 
-    /// <summary>Percentage of the requests to members that fail although the member is running.</summary>
+    /// <summary>Percentage of requests to running members that fail.</summary>
     public int LostResponses { get; set; }
 
     /// <summary>
-    /// Whether the operator observes pods and volumes from caches, which lag behind independently. It always observes members directly.
+    /// Whether the operator observes pods and volumes through caches, each with its own lag. It always observes members directly.
     /// </summary>
     public bool HasOutdatedCaches { get; set; }
 
