@@ -30,7 +30,7 @@ jobs:
         if: failure()
         with: {name: test-logs, path: artifacts/tests}
   kubeops:
-    # Tests the operator on the published KubeOps packages. The test job runs the same tests on operator/KubeOps.
+    # Tests the operator against the published KubeOps packages. The test job runs the same tests against operator/KubeOps.
     runs-on: ubuntu-24.04
     timeout-minutes: 60
     env: {UseKubeOpsPackage: "true"} # MSBuild reads environment variables as properties

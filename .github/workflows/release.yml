@@ -1,4 +1,4 @@
-# Publishes the images and charts of a version when its tag is pushed.
+# Publishes the images and charts when a version tag is pushed.
 name: Release
 on:
   push: {tags: ["v*"]}

@@ -84,9 +84,9 @@ priorityClassName: ""
 # Whether to pause the operator for this cluster.
 paused: false
 
-# Metrics, alerts and dashboard. Set a value to true, false or auto; auto creates the resource only if the API server serves its type. `helm
-# template` does not contact an API server: set the values explicitly, or pass --api-versions=monitoring.coreos.com/v1/PodMonitor and
-# --api-versions=monitoring.coreos.com/v1/PrometheusRule.
+# Metrics, alerts and dashboard. Set a value to true, false or auto; auto creates the resource only if the API server serves its type.
+# Because `helm template` does not contact an API server, set the values explicitly, or pass
+# --api-versions=monitoring.coreos.com/v1/PodMonitor and --api-versions=monitoring.coreos.com/v1/PrometheusRule.
 monitoring:
   # Whether Prometheus scrapes the members.
   podMonitor: auto

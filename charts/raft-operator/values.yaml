@@ -53,7 +53,7 @@ metrics:
   annotations: {}
 
 # Resources for the Prometheus operator. Set a value to true, false or auto; auto creates the resource only if the API server serves its
-# type. `helm template` does not contact an API server: set the values explicitly, or pass
+# type. Because `helm template` does not contact an API server, set the values explicitly, or pass
 # --api-versions=monitoring.coreos.com/v1/ServiceMonitor and --api-versions=monitoring.coreos.com/v1/PrometheusRule.
 monitoring:
   # Whether Prometheus scrapes the operator. This requires metrics.service.

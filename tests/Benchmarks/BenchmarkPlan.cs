@@ -5,7 +5,7 @@ using Raft.Benchmarks.Servers;
 
 namespace Raft.Benchmarks;
 
-/// <summary>The servers and loads to run, and their duration.</summary>
+/// <summary>Specifies which servers to benchmark, with which workloads and for how long.</summary>
 internal sealed record BenchmarkPlan
 {
     /// <summary>The servers in the order of the report's columns.</summary>

@@ -9,7 +9,7 @@ using Raft.Processes;
 namespace Raft.Benchmarks.Faults;
 
 /// <summary>
-/// Measures the longest time without an acknowledged write after the leader was killed. Puts are sent to the other members at a constant
+/// Measures the longest time without an acknowledged write after the leader is killed. Puts are sent to the other members at a constant
 /// rate, without waiting for earlier ones.
 /// </summary>
 internal sealed class LeaderKill(MeasuredCluster cluster)
@@ -47,7 +47,8 @@ internal sealed class LeaderKill(MeasuredCluster cluster)
     }
 
     /// <summary>
-    /// Whether to keep measuring: until writes succeed steadily, and for at least a few seconds, because the next leader may fail too.
+    /// Whether to keep measuring. The measurement continues until writes succeed steadily, and lasts at least a few seconds because the
+    /// next leader may fail too.
     /// </summary>
     private bool HasNotRecovered(long killed)
     {

@@ -14,7 +14,7 @@ namespace Raft.Benchmarks.Http2;
 /// </summary>
 internal sealed unsafe class Connection : IDisposable
 {
-    // Large windows, so that flow control does not delay responses with many keys.
+    // The windows are large so that flow control does not delay responses with many keys.
     private const int StreamWindowBytes = 4 * 1024 * 1024;
     private const int ConnectionWindowBytes = 64 * 1024 * 1024;
 
@@ -261,7 +261,7 @@ internal sealed unsafe class Connection : IDisposable
             connection.CallOf(stream)?.End(error);
             return 0;
         }
-#pragma warning disable CA1031 // As above.
+#pragma warning disable CA1031 // Exceptions must not pass through C code.
         catch (Exception thrown)
 #pragma warning restore CA1031
         {

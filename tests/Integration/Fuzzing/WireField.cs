@@ -44,7 +44,7 @@ internal sealed record WireField(uint Tag, ulong Number, byte[]? Payload)
         return fields;
     }
 
-    /// <summary>Encodes a message with these fields.</summary>
+    /// <summary>Encodes a message with the given fields.</summary>
     public static byte[] Encode(IEnumerable<WireField> fields)
     {
         using var bytes = new MemoryStream();

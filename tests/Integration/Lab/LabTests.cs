@@ -45,7 +45,7 @@ public sealed class LabTests(Browser browser)
         await open.ShowEndAsync();
         await Assertions.Expect(violation).ToContainTextAsync("No violation");
 
-        // The rule prevents the commit. It does not prevent the entry from being replaced.
+        // The rule only prevents the entry from being committed; the entry can still be overwritten.
         await Assertions.Expect(open.Page.GetByLabel("member 5, leader")).ToBeVisibleAsync();
         await Assertions.Expect(open.Page.Locator("#events")).ToContainTextAsync("Member 3 removes \"b\"");
         Assert.Empty(open.Problems);

@@ -11,7 +11,7 @@ using Raft.Operator.Planning.Observation;
 
 namespace Raft.Operator.Host.Tests;
 
-/// <summary>Tests the adoption of CAs that users have created.</summary>
+/// <summary>Tests the adoption of user-created CAs.</summary>
 public sealed class AuthorityAdoptionTests
 {
     private static readonly DateTimeOffset Now = DateTimeOffset.UtcNow;

@@ -18,7 +18,7 @@ using Raft.Operator.Planning.Observation;
 
 namespace Raft.Operator.Host.Tests;
 
-/// <summary>Tests single reconciliations with fakes that record the call order.</summary>
+/// <summary>Tests individual reconciliations with fakes that record the call order.</summary>
 public sealed class RaftClusterControllerTests : IClusterObserver, IStepExecutor, IStatusWriter
 {
     private readonly List<string> _calls = [];

@@ -76,7 +76,7 @@ public sealed class CheckTests
         _leases.OnEvents([Delete(LeaseHistoryChecker.KeyOf(8, 0), 11)], now: 2 * Second);
         Assert.Single(_violations);
 
-        // The response to the renewal arrives after the event.
+        // The renewal response arrives after the delete event.
         _leases.OnEvents([Delete(LeaseHistoryChecker.KeyOf(9, 0), 12)], now: 2 * Second);
         _leases.OnRenewed(9, requestedAt: Second, ttlSeconds: 3);
         Assert.Equal(2, _violations.Count);

@@ -9,7 +9,7 @@ using Raft.Robustness.Tests.Testbed;
 namespace Raft.Robustness.Tests;
 
 /// <summary>
-/// The command line: <c>--minutes N</c> selects the duration, and <c>--seed S</c> repeats the faults of an earlier run.
+/// The command-line options: <c>--minutes N</c> selects the duration, and <c>--seed S</c> replays the faults of an earlier run.
 /// </summary>
 internal sealed record RobustnessCommand(double Minutes, int Seed)
 {

@@ -110,7 +110,8 @@ internal sealed class RobustnessRun(TestbedCluster cluster, int seed, Action<str
     }
 
     /// <summary>
-    /// Injects or heals a fault. This may fail because of another fault; the cluster is restored at the end of the round anyway.
+    /// Injects or heals a fault. Failures are tolerated, because another fault may interfere and the cluster is restored at the end of the
+    /// round.
     /// </summary>
     private async Task TryAsync(Fault fault, Func<FaultContext, Task> action, FaultContext context)
     {

@@ -11,6 +11,6 @@ source ../../prerequisites.sh
 need_packages iproute2 iptables gcc libc6-dev
 [ $# -gt 0 ] || set -- --minutes 5
 dotnet build Raft.Robustness.Tests.csproj -c Release --nologo -v quiet
-# Cleans up even if the process was killed.
+# Clean up even if the process was killed.
 trap 'Testbed/cleanup.sh' EXIT
 bin/Release/net10.0/Raft.Robustness.Tests "$@"

@@ -209,7 +209,7 @@ public sealed class PageTests(Browser browser)
         await open.Page.Locator("#canvas").ClickAsync(new LocatorClickOptions { Position = new Position { X = place[0], Y = place[1] } });
     }
 
-    // Whether a visible bar has this colour. `where` is a position relative to the start of a state.
+    // Whether a visible bar has the given colour. `where` is a position relative to the start of a state.
     private static Task<bool> PaintedAsync(OpenPage open, string colour, string where) => open.EvaluateAsync<bool>($$"""
         (() => {
           const { run, drawing } = timeline, context = drawing.canvas.getContext('2d');

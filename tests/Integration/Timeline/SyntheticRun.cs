@@ -41,7 +41,7 @@ internal sealed class SyntheticRun
 
     public void Wait(long milliseconds) => Now += milliseconds;
 
-    /// <summary>A member requests pre-votes, then votes in the next term, and becomes leader.</summary>
+    /// <summary>Records an election: the candidate wins a pre-vote, campaigns in the next term, and becomes leader.</summary>
     public void Elect(int candidate, int lossTo = -1)
     {
         State(candidate, Role.PreCandidate);
@@ -55,7 +55,7 @@ internal sealed class SyntheticRun
         Append(0, lossTo);
     }
 
-    /// <summary>The leader appends, replicates and commits entries.</summary>
+    /// <summary>Records the leader appending, replicating and committing entries.</summary>
     public void Append(int writes, int lossTo = -1)
     {
         if (writes > 0)

@@ -6,7 +6,7 @@ namespace Raft.Timeline.Tests;
 
 internal static class TimelineBrowser
 {
-    /// <summary>Opens the page of a run. The <c>timeline</c> variable holds its model.</summary>
+    /// <summary>Opens a run's timeline page. The <c>timeline</c> variable holds its model.</summary>
     public static async Task<OpenPage> OpenAsync(this Browser browser, SyntheticRun run, string fragment = "", ColorScheme scheme = ColorScheme.Light)
     {
         var file = Path.Combine(browser.Folder.FullName, $"{Guid.NewGuid():n}.html");

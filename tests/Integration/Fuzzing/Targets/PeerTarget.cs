@@ -15,7 +15,7 @@ namespace Raft.Fuzzing.Tests.Targets;
 
 /// <summary>
 /// Fuzzes an incoming peer connection to member 1 of 3. The input is the first frame or, if the highest bit of the first byte is set, all
-/// data on the connection. The other bits of the first byte select the role of the member: follower, candidate or leader.
+/// data on the connection. The other bits of the first byte select the member's role: follower, candidate or leader.
 /// </summary>
 /// <remarks>
 /// Messages from another cluster must never be delivered. Members of the same cluster are trusted: Raft tolerates crashes, but not
@@ -67,7 +67,7 @@ internal sealed class PeerTarget : IFuzzTarget
         {
             for (byte role = 0; role < 3; role++)
             {
-                // The follower is in term 3, the candidate and the leader in term 4.
+                // The follower is in term 3; the candidate and the leader are in term 4.
                 var adjusted = message with { Term = new(message.Term.Value + (role > 0 ? 1UL : 0)) };
                 yield return ($"{name}-{role}", [role, .. Hello(adjusted).ToByteArray()]);
             }

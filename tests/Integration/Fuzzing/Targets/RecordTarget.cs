@@ -10,7 +10,7 @@ namespace Raft.Fuzzing.Tests.Targets;
 
 /// <summary>
 /// Fuzzes small on-disk records. The first byte selects the kind: a configuration change in the log, the identity file, or the identity
-/// file with a corrected checksum.
+/// file with a recomputed checksum.
 /// </summary>
 internal sealed class RecordTarget : IFuzzTarget
 {

@@ -24,7 +24,7 @@ internal sealed class RequestTarget : IFuzzTarget
     private const string User = "user";
     private const string Role = "role";
 
-    /// <summary>Auth revision of the store.</summary>
+    /// <summary>The store's auth revision.</summary>
     private const ulong AuthRevision = 7;
 
     public string Name => "request";

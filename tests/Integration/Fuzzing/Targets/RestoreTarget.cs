@@ -8,8 +8,8 @@ using Raft.Storage.Ordered;
 namespace Raft.Fuzzing.Tests.Targets;
 
 /// <summary>
-/// Fuzzes backup files, which are unpacked into a real staging directory. The first byte selects the mode: unchanged, without checking the
-/// SHA-256, or with a corrected SHA-256.
+/// Fuzzes backup files, which are unpacked into a real staging directory. The first byte selects the mode: verify the SHA-256 hash, skip
+/// the verification, or recompute the hash first.
 /// </summary>
 internal sealed class RestoreTarget : IFuzzTarget
 {

@@ -8,8 +8,8 @@ using System.Text.Json;
 namespace Raft.Operator.Host.Tests.Kubernetes;
 
 /// <summary>
-/// Injects faults between the operator and the API server: delayed watch events, 410 Gone, and outages. It also records successful writes,
-/// to find steps that were executed twice.
+/// Injects faults between the operator and the API server: delayed watch events, 410 Gone, and outages. Also records successful writes to
+/// detect steps that were executed twice.
 /// </summary>
 internal sealed class ApiFaults : DelegatingHandler
 {
@@ -82,8 +82,8 @@ internal sealed class ApiFaults : DelegatingHandler
             || path.Contains("/leases", StringComparison.Ordinal) || path.Contains("/raftclusters", StringComparison.Ordinal)
             || path.Contains("/poddisruptionbudgets", StringComparison.Ordinal))
             return null;
-        // A PVC patch may be repeated, because it is the first half of a step that is retried if it is interrupted. The simulated members
-        // detect duplicates of the second half.
+        // A PVC patch can legitimately repeat, because it is the first of two actions in a step and an interrupted step is retried. The
+        // simulated members detect duplicates of the second action.
         if (request.Method == HttpMethod.Patch && path.Contains("/persistentvolumeclaims", StringComparison.Ordinal))
             return null;
         await request.Content.LoadIntoBufferAsync();

@@ -110,7 +110,9 @@ public sealed class ApiServer : IAsyncLifetime
         return created.Metadata.Name;
     }
 
-    /// <summary>Kills and restarts the API server. All tests share it, so only a test that runs alone may call this.</summary>
+    /// <summary>
+    /// Kills and restarts the API server. All tests share the server, so call this method only from a test that runs alone.
+    /// </summary>
     public async Task RestartAsync()
     {
         await _processes.RestartLastAsync();

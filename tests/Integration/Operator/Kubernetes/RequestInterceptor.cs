@@ -4,7 +4,7 @@ using System.Net;
 
 namespace Raft.Operator.Host.Tests.Kubernetes;
 
-/// <summary>Observes the requests of a Kubernetes client, and optionally responds instead of the API server.</summary>
+/// <summary>Intercepts a Kubernetes client's requests and optionally returns a fake response.</summary>
 /// <param name="respond">Receives the method and path, such as <c>GET /version</c>. Returns null to forward the request.</param>
 internal sealed class RequestInterceptor(Func<string, (HttpStatusCode Status, string Body)?> respond) : DelegatingHandler
 {

@@ -36,7 +36,7 @@ internal sealed class ServerProcesses : IAsyncDisposable
         // The shell redirects the output and then replaces itself with the binary.
         var name = Path.GetFileName(program);
         var start = new ProcessStartInfo("/bin/sh") { WorkingDirectory = _folder.FullName };
-        // Trade memory for CPU time, which these servers share with the operator under test.
+        // Collect garbage less often, because these servers compete for CPU time with the operator under test.
         start.Environment["GOGC"] = "400";
         foreach (var argument in (string[])["-c", $"exec \"$0\" \"$@\" > '{name}.log' 2>&1", program, .. arguments])
             start.ArgumentList.Add(argument);

@@ -23,13 +23,15 @@ public sealed class FaultTests(ApiServer server)
     private static readonly bool RunsAlone = RequestedCount is not null;
     private static readonly int Count = int.Parse(RequestedCount ?? "10", CultureInfo.InvariantCulture);
 
-    /// <summary>Number of clusters to upgrade. It is small because each batch of five takes minutes when events are delayed.</summary>
+    /// <summary>
+    /// Number of clusters to upgrade. The number is small because each batch of five takes minutes when events are delayed.
+    /// </summary>
     private static readonly int UpgradedCount = Math.Min(Count, RunsAlone ? 5 : 10);
 
     private static readonly TimeSpan Delay = TimeSpan.FromSeconds(RunsAlone ? 30 : 0.5);
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(RunsAlone ? 60 : 8);
 
-    /// <summary>Time between two faults. It must exceed <see cref="Delay"/>; otherwise, no watch would ever deliver an event.</summary>
+    /// <summary>The interval between faults. It must exceed <see cref="Delay"/>; otherwise, no watch would ever deliver an event.</summary>
     private static readonly TimeSpan FaultInterval = TimeSpan.FromSeconds(RunsAlone ? 100 : 5);
 
     private static CancellationToken Stop => TestContext.Current.CancellationToken;

@@ -20,7 +20,7 @@ using Raft.Protocol.V1;
 namespace Raft.Operator.Host.Tests.Scale;
 
 /// <summary>
-/// Serves the client port and the peer port of all simulated members on one address. The host name of a request selects the member, and the
+/// Serves the client port and the peer port of all simulated members on one address. The request's host name selects the member, and the
 /// member's certificate comes from the Secret that the operator has issued.
 /// </summary>
 internal sealed class SimulatedMembers(IKubernetes kubernetes) : IAsyncDisposable

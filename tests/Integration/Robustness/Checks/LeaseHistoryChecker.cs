@@ -6,7 +6,7 @@ using Raft.Protocol.Etcd;
 namespace Raft.Robustness.Tests.Checks;
 
 /// <summary>
-/// Checks lease guarantees. Unless its holder revokes it, a lease must exist for its full TTL, counted from when the grant or renewal was
+/// Checks lease guarantees. Unless it is revoked, a lease must last for its full TTL, measured from when the grant or renewal was
 /// requested. A revoked lease must have no keys. Times are in microseconds on the history clock.
 /// </summary>
 internal sealed class LeaseHistoryChecker(Action<string> reportViolation)
@@ -104,7 +104,9 @@ internal sealed class LeaseHistoryChecker(Action<string> reportViolation)
         }
     }
 
-    /// <summary>Describes a leased key whose last event shows that it outlived the round. Returns null if no key did.</summary>
+    /// <summary>
+    /// Describes a leased key that, according to the events, still exists at the end of the round. Returns null if there is none.
+    /// </summary>
     public static string? FindRemainingKey(IEnumerable<Event> events) =>
         events.Where(change => IsUnderLease(change.Kv.Key.ToStringUtf8())).GroupBy(change => change.Kv.Key).Select(key => key.Last())
             .FirstOrDefault(last => last.Type == Event.Types.EventType.Put) is { } remaining

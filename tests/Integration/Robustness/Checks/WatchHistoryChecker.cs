@@ -26,7 +26,7 @@ internal sealed class WatchHistoryChecker
         }
     }
 
-    /// <summary>The changes of each revision. Revisions that were compacted for all watchers are missing.</summary>
+    /// <summary>The events, grouped by revision. Revisions that were compacted before any watcher received them are absent.</summary>
     public SortedDictionary<long, IReadOnlyList<Event>> Events { get; } = [];
 
     /// <summary>Returns the first violation, or null.</summary>
@@ -113,7 +113,7 @@ internal sealed class WatchHistoryChecker
         foreach (var (revision, events) in Events)
         {
             if (revision != lastRevision + 1)
-                latest.Clear(); // The revisions in between were compacted for all watchers.
+                latest.Clear(); // The revisions in between were compacted before any watcher received them.
             lastRevision = revision;
             foreach (var change in events)
             {

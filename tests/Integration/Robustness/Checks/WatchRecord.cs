@@ -5,11 +5,11 @@ using Raft.Protocol.Etcd;
 namespace Raft.Robustness.Tests.Checks;
 
 /// <summary>
-/// The events that a watcher of all keys has received from all members and streams. It must receive each revision exactly once, in order
-/// and in full, unless the revision was compacted.
+/// Records the events that one watcher of the whole keyspace receives, across reconnections. The watcher must receive each revision exactly
+/// once, in order and in full, unless the revision was compacted.
 /// </summary>
 /// <param name="name">The name of the watcher.</param>
-/// <param name="first">The first revision that it must receive.</param>
+/// <param name="first">The first revision that the watcher must receive.</param>
 internal sealed class WatchRecord(string name, long first)
 {
     private readonly Dictionary<long, IReadOnlyList<Event>> _events = [];
@@ -26,7 +26,7 @@ internal sealed class WatchRecord(string name, long first)
     /// <summary>Whether the watcher has skipped a revision because of a compaction.</summary>
     public bool IsCompacted(long revision) => _compacted.Exists(gap => revision >= gap.From && revision < gap.To);
 
-    /// <summary>Adds the events of a message.</summary>
+    /// <summary>Records the events from one watch response.</summary>
     /// <returns>The violation, or null.</returns>
     public string? Take(IReadOnlyList<Event> events)
     {

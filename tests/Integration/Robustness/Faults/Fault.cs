@@ -5,7 +5,7 @@ using Raft.Robustness.Tests.Testbed;
 namespace Raft.Robustness.Tests.Faults;
 
 /// <summary>A kind of fault.</summary>
-/// <param name="Name">The name, for the report.</param>
+/// <param name="Name">The name shown in the report.</param>
 /// <param name="Inject">Injects the fault.</param>
 /// <param name="Heal">Heals the fault.</param>
 internal sealed record Fault(string Name, Func<FaultContext, Task> Inject, Func<FaultContext, Task> Heal)

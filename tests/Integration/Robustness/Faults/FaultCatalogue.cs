@@ -6,7 +6,7 @@ using Raft.Robustness.Tests.Testbed;
 
 namespace Raft.Robustness.Tests.Faults;
 
-/// <summary>All kinds of faults.</summary>
+/// <summary>Defines the faults that a run can inject.</summary>
 internal static class FaultCatalogue
 {
     private const int ChangeSeconds = 30;

@@ -5,8 +5,8 @@ using System.Diagnostics;
 namespace Raft.Robustness.Tests.Testbed;
 
 /// <summary>
-/// A timeout that ignores periods in which this process was suspended or got no CPU time, because the members are then suspended
-/// too.
+/// A timeout that ignores periods in which this process was suspended or got no CPU time, because the members are stalled during those
+/// periods too.
 /// </summary>
 internal sealed class ActiveTimeout(TimeSpan duration)
 {

@@ -67,7 +67,7 @@ internal sealed class BridgeNetwork
     /// <summary>Drops all packets from clients to a member.</summary>
     public Task DropClientsAsync(int member) => DropAsync($"{_subnet}.254", member, "");
 
-    /// <summary>Slows down all packets to and from a member.</summary>
+    /// <summary>Throttles all traffic to and from a member.</summary>
     public async Task ThrottleAsync(int member, int kilobitsPerSecond)
     {
         var limit = _hasNetem

@@ -65,7 +65,7 @@ internal sealed class TestbedCluster : IAsyncDisposable
 
     public static DateTime Deadline(int seconds) => DateTime.UtcNow.AddSeconds(seconds);
 
-    /// <summary>The leader in the highest term that a running member reports, or null.</summary>
+    /// <summary>Returns the leader with the highest term, as reported by the running members, or null.</summary>
     public async Task<TestbedMember?> FindLeaderAsync()
     {
         var responses = await Task.WhenAll(Members.Select(async member => (Member: member, Status: await StatusAsync(member))));
@@ -102,8 +102,8 @@ internal sealed class TestbedCluster : IAsyncDisposable
     }
 
     /// <summary>
-    /// Sets whether a fault may cause this member to exit. <see cref="RestartExitedMembersAsync"/> then restarts it without reporting a
-    /// problem.
+    /// Sets whether a fault may cause this member to exit. <see cref="RestartExitedMembersAsync"/> then restarts the member without
+    /// reporting a problem.
     /// </summary>
     public void ExpectExit(TestbedMember member, bool isExpected)
     {
@@ -133,7 +133,7 @@ internal sealed class TestbedCluster : IAsyncDisposable
     }
 
     /// <summary>
-    /// Adds an empty member as a learner and promotes it. <see cref="RecoverAsync"/> completes the membership change if it fails here.
+    /// Adds an empty member as a learner and promotes it. If this method fails, <see cref="RecoverAsync"/> completes the membership change.
     /// </summary>
     public async Task AddAsync(TestbedMember added, ActiveTimeout timeout)
     {

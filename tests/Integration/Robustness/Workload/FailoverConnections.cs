@@ -36,9 +36,7 @@ internal sealed class FailoverConnections(IReadOnlyList<TestbedMember> members, 
             channel.Dispose();
     }
 
-    /// <summary>
-    /// Whether the error is definite: the request has not taken effect and never will, because it was not sent or was rejected.
-    /// </summary>
+    /// <summary>Whether the error is definite: the request was never sent or was rejected, so it cannot take effect.</summary>
     public static bool IsWithoutEffect(RpcException failure) =>
         failure.StatusCode is StatusCode.InvalidArgument or StatusCode.FailedPrecondition or StatusCode.OutOfRange
             or StatusCode.ResourceExhausted or StatusCode.NotFound

@@ -13,7 +13,7 @@ namespace Raft.Robustness.Tests.Workload;
 /// </summary>
 internal static class Messages
 {
-    /// <summary>Whether a request can change anything.</summary>
+    /// <summary>Whether a request can modify the store.</summary>
     public static bool MayWrite(Request request) => request.Then.Concat(request.Else).Any(step => step is not KeyStep.Get);
 
     public static async Task<Response> SendAsync(KV.KVClient kv, Request request, CallOptions options)

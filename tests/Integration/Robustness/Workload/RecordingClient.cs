@@ -25,9 +25,9 @@ internal sealed class RecordingClient : IDisposable
     private long _lastResponse;
 
     /// <summary>Creates a client without starting it.</summary>
-    /// <param name="number">The number of the client in the history. It also selects the first member.</param>
-    /// <param name="seed">The seed for its requests.</param>
-    /// <param name="history">The history in which it records its requests.</param>
+    /// <param name="number">The client's ID in the history, which also determines the first member to contact.</param>
+    /// <param name="seed">The seed for the random requests.</param>
+    /// <param name="history">The history that records the requests.</param>
     /// <param name="clock">The history clock, in microseconds.</param>
     /// <param name="reportViolation">Called if a repeated request returns a different response.</param>
     public RecordingClient(

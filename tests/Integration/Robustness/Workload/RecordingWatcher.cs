@@ -10,8 +10,8 @@ using Raft.Robustness.Tests.Testbed;
 namespace Raft.Robustness.Tests.Workload;
 
 /// <summary>
-/// Watches all keys. Every few seconds, and whenever its member fails or has no leader, it resumes on the next member after the last
-/// received revision.
+/// Watches all keys. Switches to the next member every few seconds, and whenever the current member fails or has no leader. The new watch
+/// resumes after the last received revision.
 /// </summary>
 internal sealed class RecordingWatcher : IDisposable
 {

@@ -5,8 +5,8 @@ using Raft.Linearizability;
 namespace Raft.Robustness.Tests.Workload;
 
 /// <summary>
-/// Generates random requests for one client. All clients use the same few keys, so that their requests conflict. New keys are used at
-/// regular intervals, so that the histories remain short enough to be checked. Each value is written once.
+/// Generates random requests for one client. All clients use the same few keys, so that their requests conflict. The keys change
+/// periodically to keep the histories short enough to check. Every written value is unique.
 /// </summary>
 internal sealed class RequestMix(int client, Random random)
 {

@@ -12,7 +12,7 @@ internal interface IRequestSender
 
 /// <summary>The outcome of a request.</summary>
 /// <param name="Response">The response, if there is one.</param>
-/// <param name="IsWithoutEffect">Whether a request without a response has not taken effect and never will.</param>
+/// <param name="IsWithoutEffect">Whether the request failed with a definite error and therefore cannot take effect.</param>
 internal readonly record struct Outcome(Response? Response, bool IsWithoutEffect = false);
 
 /// <summary>Sends each request once, like an etcd client. If a request fails, its outcome may remain unknown.</summary>

@@ -8,9 +8,9 @@ using Raft.Protocol.V1;
 namespace Raft.Robustness.Tests.Workload;
 
 /// <summary>
-/// Sends writes with exactly-once semantics: it retries a write with the same sequence number in a client session, on one member after
-/// another, until it receives a response. Its short timeout makes attempts overlap. From time to time, it resends a completed request,
-/// which must return the same response.
+/// Sends writes with exactly-once semantics. A write is retried on each member in turn, with the same session and sequence number, until
+/// one responds. The timeout is short so that attempts overlap. Completed requests are occasionally resent and must return the same
+/// response.
 /// </summary>
 internal sealed class SessionRequestSender(FailoverConnections connections, Random random, Action<string> reportViolation) : IRequestSender
 {
@@ -56,7 +56,7 @@ internal sealed class SessionRequestSender(FailoverConnections connections, Rand
         return new Outcome(null, isWithoutEffect);
     }
 
-    /// <summary>Closes the session. If this fails, the session expires.</summary>
+    /// <summary>Closes the session. If the request fails, the session is left to expire.</summary>
     public async Task CloseAsync()
     {
         try

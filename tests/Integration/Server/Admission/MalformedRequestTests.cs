@@ -8,9 +8,7 @@ using Raft.Protocol.Etcd;
 
 namespace Raft.Server.Tests.Admission;
 
-/// <summary>
-/// Verifies that the server rejects malformed requests, which no client library sends, with the same status codes as etcd.
-/// </summary>
+/// <summary>Verifies that the server rejects malformed requests with the same status codes as etcd.</summary>
 public sealed class MalformedRequestTests
 {
     private static readonly byte[] Undecodable = Frame(0, 3, 0x0a, 0xff, 0xff);

@@ -30,7 +30,7 @@ public sealed class OverloadTests
         Assert.Contains(Status.DefaultSuccess, responses);
     }
 
-    /// <summary>The test removes the quorum, so that no request completes and pending requests pile up.</summary>
+    /// <summary>The test causes a quorum loss, so that no request completes and pending requests pile up.</summary>
     [Fact]
     public async Task Rejects_requests_before_memory_is_exhausted()
     {
@@ -120,7 +120,7 @@ public sealed class OverloadTests
         return responses;
     }
 
-    /// <summary>Checks that the cluster accepts writes again and has kept all acknowledged ones.</summary>
+    /// <summary>Checks that the cluster accepts writes again and has kept all acknowledged writes.</summary>
     private static async Task CheckAsync(LocalCluster cluster, Status[] responses)
     {
         Assert.DoesNotContain(

@@ -121,7 +121,7 @@ public sealed class RequestBodyTests
         halfSent.ForEach(static put => put.Dispose());
     }
 
-    /// <summary>A body that arrives in parts. It counts how often the parts are read.</summary>
+    /// <summary>Delivers a request body in parts and counts how often the parts are read.</summary>
     private sealed class PartReader(string text, int bytesEach) : PipeReader
     {
         private readonly byte[] _bytes = System.Text.Encoding.ASCII.GetBytes(text);
@@ -145,7 +145,7 @@ public sealed class RequestBodyTests
                 new ReadResult(new(_first!, 0, _last!, _last!.Memory.Length), isCanceled: false, isCompleted: _arrived == _bytes.Length));
         }
 
-        /// <summary>Keeps all parts, because the reader consumes the body only at its end.</summary>
+        /// <summary>Keeps all parts, because the reader consumes the body only once it is complete.</summary>
         public override void AdvanceTo(SequencePosition consumed, SequencePosition examined)
         {
         }

@@ -170,7 +170,7 @@ public sealed class AutoCompactionTests
     private static AutoCompactionSettings Settings(string mode, string retention) =>
         (AutoCompactionSettings.Off with { Mode = Enum.Parse<AutoCompactionMode>(mode, ignoreCase: true) }).WithRetention(retention);
 
-    /// <summary>Evaluates the policy at its interval, and writes one revision each time.</summary>
+    /// <summary>Evaluates the policy once per interval, and advances the store by one revision each time.</summary>
     private async Task RunAsync(AutoCompaction compaction, TimeSpan interval, TimeSpan duration)
     {
         for (var passed = TimeSpan.Zero; passed < duration; passed += interval)

@@ -12,7 +12,7 @@ namespace Raft.Server.Tests.BackgroundTasks;
 /// <summary>Verifies that the corruption check detects a member whose store was changed on disk.</summary>
 public sealed class CorruptionTests
 {
-    /// <summary>Flushes the store early, so that a restart does not replay the entries that the test wrote.</summary>
+    /// <summary>Makes the server flush its store early, so that a restart does not replay the entries that the test wrote.</summary>
     private const string FlushEarly = "--snapshot-count=20";
 
     [Fact]
@@ -28,7 +28,7 @@ public sealed class CorruptionTests
         Assert.Equal(ServerCommand.DataDamaged, await corrupt.Process.WaitForExitAsync());
         Assert.Contains("differs from that of other members", corrupt.Process.Output, StringComparison.Ordinal);
         Assert.Contains("etcdctl member remove", corrupt.Process.Output, StringComparison.Ordinal);
-        // The other members keep accepting writes.
+        // The healthy members keep accepting writes.
         await KvOf(cluster, await cluster.WaitForLeaderAsync()).PutAsync(Put("after"));
     }
 

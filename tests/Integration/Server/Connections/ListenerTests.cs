@@ -17,7 +17,8 @@ namespace Raft.Server.Tests.Connections;
 public sealed class ListenerTests : IAsyncLifetime
 {
     /// <summary>
-    /// The endpoints that expose no stored data. The metrics listener serves only these, because it requires no client certificate.
+    /// The endpoints that expose no stored data. The metrics listener serves only these endpoints, because it requires no client
+    /// certificate.
     /// </summary>
     private static readonly string[] PagesWithoutData = ["metrics", "health", "livez", "readyz", "version"];
 

@@ -9,7 +9,8 @@ using static Raft.Server.Tests.Fixtures.RawHttp2Client;
 namespace Raft.Server.Tests.Connections;
 
 /// <summary>
-/// Verifies that the server accepts large metadata, as etcd does. Beyond the limits, it rejects the request and keeps the connection open.
+/// Verifies that the server accepts large metadata, as etcd does. If the metadata exceeds the limits, the server rejects the request but
+/// keeps the connection open.
 /// </summary>
 public sealed class MetadataTests
 {

@@ -39,7 +39,7 @@ public sealed class RpcAccessTests : IAsyncLifetime
         /// <summary>A client without a certificate or token, on a listener that requires neither.</summary>
         Anonymous = 1,
 
-        /// <summary>A client whose certificate is valid but names no user.</summary>
+        /// <summary>A client whose certificate is valid but does not match any user.</summary>
         Certificate = 2,
 
         /// <summary>A user whose role permits access to the keys that begin with "a".</summary>

@@ -135,7 +135,7 @@ internal sealed class RawHttp2Client : IDisposable
         throw new EndOfStreamException("the server closed the connection");
     }
 
-    /// <summary>Closes this side of the connection gracefully. With TLS, it sends close_notify first.</summary>
+    /// <summary>Closes this side of the connection gracefully. With TLS, sends close_notify first.</summary>
     public async Task CloseSideAsync()
     {
         if (_stream is SslStream tls)

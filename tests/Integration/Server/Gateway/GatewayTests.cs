@@ -26,7 +26,7 @@ public sealed class GatewayTests
             await PostAsync(url, "kv/txn",
                 """{"compare":[{"key":"Zm9v","target":"CREATE","create_revision":"2"}],"success":[{"request_put":{"key":"Zm9v","value":"MQ=="}}]}"""));
 
-        // A 64-bit integer is not rounded to a floating-point number.
+        // A 64-bit integer must not lose precision through a floating-point conversion.
         AssertResponse("""{"header":{"revision":"3"},"ID":"7587848390080962827","TTL":"100"}""",
             await PostAsync(url, "lease/grant", """{"TTL":100,"ID":7587848390080962827}"""));
         AssertResponse("""{"header":{"revision":"3"},"leases":[{"ID":"7587848390080962827"}]}""", await PostAsync(url, "lease/leases", ""));
@@ -86,7 +86,7 @@ public sealed class GatewayTests
         Assert.Null((await PostAsync(cluster.Endpoints, "kv/range", """{"key":"YQ=="}""")).Response["kvs"]);
     }
 
-    /// <summary>Liveness probes use both parameters: a restart does not help a member without a quorum or with a full store.</summary>
+    /// <summary>Liveness probes use both parameters: restarting a member fixes neither a quorum loss nor a full store.</summary>
     [Fact]
     public async Task Health_reports_alarms_and_a_missing_leader_unless_they_are_excluded()
     {

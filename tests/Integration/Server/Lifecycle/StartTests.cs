@@ -8,7 +8,7 @@ using Raft.Transport;
 
 namespace Raft.Server.Tests.Lifecycle;
 
-/// <summary>Verifies that a server that cannot start reports the reason and does not change the data.</summary>
+/// <summary>Verifies that a server that fails to start reports the reason and leaves its data unchanged.</summary>
 public sealed class StartTests : IDisposable
 {
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("raft-server-tests-");
@@ -202,8 +202,8 @@ public sealed class StartTests : IDisposable
     }
 
     /// <summary>
-    /// While its peers are down or suspended, the member cannot know that it was started before. A suspended process accepts connections,
-    /// but does not respond.
+    /// While its peers are down or suspended, the member cannot detect that it has already been bootstrapped. A suspended process accepts
+    /// connections, but does not respond.
     /// </summary>
     [Theory]
     [InlineData(false)]
@@ -319,7 +319,7 @@ public sealed class StartTests : IDisposable
         await WaitUntilPublishedAsync(cluster, late);
     }
 
-    /// <summary>Waits until all running members know the client URLs of the member.</summary>
+    /// <summary>Waits until all running members know the given member's client URLs.</summary>
     private static async Task WaitUntilPublishedAsync(LocalCluster cluster, LocalMember member)
     {
         foreach (var observer in cluster.Members)

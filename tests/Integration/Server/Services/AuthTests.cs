@@ -280,7 +280,9 @@ public sealed class AuthTests
         }
     }
 
-    /// <summary>This matches etcd. Clients such as Patroni renew a lease for hours on one stream without logging in again.</summary>
+    /// <summary>
+    /// etcd does not require a valid token either. Clients such as Patroni renew a lease for hours on one stream without logging in again.
+    /// </summary>
     [Fact]
     public async Task Lease_renewal_does_not_require_a_valid_token()
     {

@@ -70,7 +70,7 @@ public sealed class ElectionTests
         using var observing = Elections(cluster, 2).Observe(new LeaderRequest { Name = Bytes("race") }, cancellationToken: limit.Token);
         var observed = observing.ResponseStream;
 
-        // The observer receives this value whether it subscribes before or after the campaign.
+        // The observer receives the first leader's value whether it subscribes before or after the campaign.
         var first = (await elections.CampaignAsync(new CampaignRequest { Name = Bytes("race"), Lease = 1, Value = Bytes("v1") })).Leader;
         Assert.Equal(("race/1", "v1"), await NextAsync(observed, limit.Token));
         Assert.True(observed.Current.Header.Revision >= first.Rev);

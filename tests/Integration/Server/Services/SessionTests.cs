@@ -260,7 +260,7 @@ public sealed class SessionTests
 
     private static async Task<long> RetriedAsync(Func<Task<PutResponse>> put)
     {
-        // Until there is a new leader, members can respond with ambiguous errors. In a session, it is safe to retry.
+        // Until there is a new leader, members can respond with ambiguous errors. The session makes retries safe.
         for (var attempt = 1; ; attempt++)
         {
             try
@@ -269,7 +269,7 @@ public sealed class SessionTests
             }
             catch (RpcException error) when (error.StatusCode == StatusCode.Unavailable && attempt < 20)
             {
-                // Retry.
+                // The next iteration retries the request.
             }
         }
     }

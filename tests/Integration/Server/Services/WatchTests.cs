@@ -120,7 +120,7 @@ public sealed class WatchTests
         var ended = await Assert.ThrowsAsync<RpcException>(watch.NextAsync);
         Assert.Equal((StatusCode.Unavailable, "etcdserver: no leader"), (ended.StatusCode, ended.Status.Detail));
 
-        // Without a leader, every service rejects calls, but only those that carry the hasleader metadata.
+        // Without a leader, every service rejects the calls that carry the hasleader metadata. Other calls are not rejected.
         var channel = cluster.GetChannel(cluster.Members[0]);
         var needed = new Metadata { { "hasleader", "true" } };
         await AssertRejectedAsync(

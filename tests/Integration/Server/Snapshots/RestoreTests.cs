@@ -70,7 +70,7 @@ public sealed class RestoreTests : IDisposable
         Assert.Equal((600, "leased"), (lease.GrantedTTL, Assert.Single(lease.Keys).ToStringUtf8()));
         Assert.InRange(lease.TTL, 500, 600);
 
-        // Sessions recognize retries.
+        // Restored sessions still deduplicate retries.
         var again = await kv.PutAsync(new() { Key = Bytes("once") }, [.. root, .. InSession(saved.Session)]);
         Assert.Equal(saved.OnceRevision, again.Header.Revision);
 

@@ -182,7 +182,7 @@ public sealed class PeerPortTests : IDisposable
         return await new Bootstrap.BootstrapClient(channel).IdentityAsync(new(), cancellationToken: Stop);
     }
 
-    /// <summary>Opens a stream as a member does. Returns null if the server closes the connection without a response.</summary>
+    /// <summary>Opens a peer stream the way a member would. Returns null if the server closes the connection without a response.</summary>
     private async Task<PeerReply?> OpenStreamAsync(PeerFrame hello, LocalMember member, string name, TestAuthority authority)
     {
         var url = new Uri(member.PeerUrl);
