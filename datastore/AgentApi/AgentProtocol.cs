@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using System.Text.Json;
+using System.Text.Json.Serialization;
+
+namespace Raft.AgentApi;
+
+/// <summary>Defines how the operator and the agent exchange tasks, status and results.</summary>
+public static class AgentProtocol
+{
+    /// <summary>The environment variable that contains the encoded <see cref="AgentTask"/>.</summary>
+    public const string TaskVariable = "RAFT_AGENT_TASK";
+
+    public const int StatusPort = 8080;
+
+    public const string StatusPath = "/status";
+
+    /// <summary>Kubernetes truncates termination messages that exceed this size.</summary>
+    public const int ResultBytesMax = 4096;
+
+    private static readonly JsonSerializerOptions Options = new()
+    {
+        PropertyNamingPolicy = JsonNamingPolicy.CamelCase,
+        DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull,
+        RespectNullableAnnotations = true,
+        AllowOutOfOrderMetadataProperties = true,
+        Converters = { new JsonStringEnumConverter() },
+    };
+
+    public static string Encode(AgentTask task) => JsonSerializer.Serialize(task, Options);
+
+    public static string Encode(AgentStatus status) => JsonSerializer.Serialize(status, Options);
+
+    /// <summary>Encodes a result, and shortens the failure message if the result would exceed <see cref="ResultBytesMax"/>.</summary>
+    public static string Encode(AgentResult result)
+    {
+        // The serializer escapes all characters outside ASCII, so the length equals the size in bytes.
+        var json = JsonSerializer.Serialize(result, Options);
+        return json.Length > ResultBytesMax && result.Failure is { Message.Length: > 0 } failure
+            ? Encode(result with { Failure = failure with { Message = failure.Message[..(failure.Message.Length / 2)] } })
+            : json;
+    }
+
+    /// <exception cref="FormatException">The text is not a task of this protocol version.</exception>
+    public static AgentTask DecodeTask(string json) => Decode<AgentTask>(json);
+
+    /// <summary>Returns null if the text is not a result, for example because the agent was killed before it could write one.</summary>
+    public static AgentResult? TryDecodeResult(string? json) => TryDecode<AgentResult>(json);
+
+    /// <summary>Returns null if the text is not a status of this protocol version.</summary>
+    public static AgentStatus? TryDecodeStatus(string? json) => TryDecode<AgentStatus>(json);
+
+    private static T? TryDecode<T>(string? json)
+        where T : AgentMessage
+    {
+        try
+        {
+            return string.IsNullOrEmpty(json) ? null : Decode<T>(json);
+        }
+        catch (FormatException)
+        {
+            return null;
+        }
+    }
+
+    private static T Decode<T>(string json)
+        where T : AgentMessage
+    {
+        try
+        {
+            var message = JsonSerializer.Deserialize<T>(json, Options) ?? throw new FormatException("Expected a JSON object, got null.");
+            return message.Version == AgentMessage.CurrentVersion
+                ? message
+                : throw new FormatException(
+                    $"Protocol version {message.Version} is not supported. Use the same release of the operator and the agent.");
+        }
+        catch (Exception error) when (error is JsonException or NotSupportedException)
+        {
+            throw new FormatException(error.Message, error);
+        }
+    }
+}

@@ -1,0 +1,67 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using System.Text.Json.Serialization;
+
+namespace Raft.AgentApi;
+
+/// <summary>The work of one agent process.</summary>
+[JsonPolymorphic(TypeDiscriminatorPropertyName = "kind")]
+[JsonDerivedType(typeof(ProbeTask), "probe")]
+[JsonDerivedType(typeof(BackupTask), "backup")]
+[JsonDerivedType(typeof(CopyTask), "copy")]
+[JsonDerivedType(typeof(VerifyTask), "verify")]
+[JsonDerivedType(typeof(RetentionTask), "retention")]
+[JsonDerivedType(typeof(DeleteTask), "delete")]
+[JsonDerivedType(typeof(RestoreTask), "restore")]
+[JsonDerivedType(typeof(ArchiveTask), "archive")]
+public abstract record AgentTask : AgentMessage
+{
+    /// <summary>The file that receives the <see cref="AgentResult"/>.</summary>
+    public string ResultPath { get; init; } = "/dev/termination-log";
+
+    /// <summary>The URL on which the agent serves its status, such as <c>http://*:8080</c>. If null, the agent opens no port.</summary>
+    public string? StatusUrl { get; init; }
+}
+
+/// <summary>
+/// Writes, reads and deletes a test object, and checks that the encryption keys of all backups of <paramref name="Namespace"/> are
+/// available. Reports its result within one minute.
+/// </summary>
+public sealed record ProbeTask(StoreSettings Store, string Namespace) : AgentTask;
+
+/// <summary>Takes a full backup. If the backup already exists, returns it without contacting the cluster.</summary>
+/// <param name="Members">Client ports of the members. The agent reads from the first one that responds.</param>
+/// <param name="Schedule">The schedule whose retention policy applies to the backup. If null, retention never deletes it.</param>
+public sealed record BackupTask(StoreSettings Store, BackupLocation Backup, MemberAccess Members, string? Schedule = null) : AgentTask;
+
+/// <summary>Copies a full backup to the same location in another store, encrypted with the key of that store.</summary>
+public sealed record CopyTask(StoreSettings Store, BackupLocation Backup, StoreSettings Destination) : AgentTask;
+
+/// <summary>
+/// Restores a backup and the log archived after it into a scratch directory, and compares the hashes with those that the members
+/// reported. It needs no access to the cluster. <see cref="AgentFailure.IsDamage"/> distinguishes damage from an inconclusive attempt.
+/// </summary>
+public sealed record VerifyTask(StoreSettings Store, BackupLocation Backup, string ScratchDirectory) : AgentTask;
+
+/// <summary>Deletes the expired backups of a schedule, unneeded log segments, and the remains of interrupted uploads.</summary>
+public sealed record RetentionTask(StoreSettings Store, ClusterLocation Cluster, string Schedule, RetentionSettings Policy) : AgentTask
+{
+    /// <summary>IDs of completed backups for which the caller has resources; see <see cref="RetentionResult.AbsentBackupIds"/>.</summary>
+    public IReadOnlyList<string> KnownBackupIds { get; init; } = [];
+}
+
+/// <summary>Deletes all objects of a backup, even an incomplete one. Succeeds if none exist.</summary>
+public sealed record DeleteTask(StoreSettings Store, BackupLocation Backup) : AgentTask;
+
+/// <summary>Initializes the first member of a new cluster. Succeeds without a change if the member already has this identity.</summary>
+/// <param name="Member">The peer port of the uninitialized member.</param>
+/// <param name="ClusterId">ID of the new cluster.</param>
+/// <param name="MemberId">ID of its first member.</param>
+/// <param name="BumpRevision">Added to the revision. Unless it is 0, all earlier revisions count as compacted.</param>
+public sealed record RestoreTask(
+    StoreSettings Store, RestoreOrigin Origin, MemberAccess Member, ulong ClusterId, ulong MemberId, long BumpRevision = 0) : AgentTask;
+
+/// <summary>Archives the log until the process is stopped. Retries after all failures and reports them in its status.</summary>
+/// <param name="Members">Client ports of the members, or of a Service that selects them.</param>
+/// <param name="DelayMax">Maximum time for which the agent collects entries before it uploads them.</param>
+public sealed record ArchiveTask(StoreSettings Store, ClusterLocation Cluster, MemberAccess Members, TimeSpan DelayMax) : AgentTask;
