@@ -2,9 +2,14 @@
 
 namespace Raft.Protocol.V1;
 
+public partial class ArchiveSnapshotRequest { static ArchiveSnapshotRequest() => UnknownFields.Discard(ref _parser); }
 public partial class CloseSessionRequest { static CloseSessionRequest() => UnknownFields.Discard(ref _parser); }
+public partial class FollowRequest { static FollowRequest() => UnknownFields.Discard(ref _parser); }
+public partial class ForceNewClusterRequest { static ForceNewClusterRequest() => UnknownFields.Discard(ref _parser); }
 public partial class IdentityRequest { static IdentityRequest() => UnknownFields.Discard(ref _parser); }
+public partial class InitializeFromRequest { static InitializeFromRequest() => UnknownFields.Discard(ref _parser); }
 public partial class InitializeRequest { static InitializeRequest() => UnknownFields.Discard(ref _parser); }
 public partial class KeepAliveSessionRequest { static KeepAliveSessionRequest() => UnknownFields.Discard(ref _parser); }
 public partial class OpenSessionRequest { static OpenSessionRequest() => UnknownFields.Discard(ref _parser); }
+public partial class PositionRequest { static PositionRequest() => UnknownFields.Discard(ref _parser); }
 public partial class WatchStatusRequest { static WatchStatusRequest() => UnknownFields.Discard(ref _parser); }

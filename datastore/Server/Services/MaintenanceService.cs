@@ -2,6 +2,7 @@
 
 using Google.Protobuf;
 using Grpc.Core;
+using Raft.Backup;
 using Raft.Consensus;
 using Raft.KeyValue;
 using Raft.Node;
@@ -12,7 +13,6 @@ using Raft.Server.Authentication;
 using Raft.Server.Lifecycle;
 using Raft.Server.Options;
 using Raft.Server.Rpc;
-using Raft.Server.Snapshots;
 
 namespace Raft.Server.Services;
 

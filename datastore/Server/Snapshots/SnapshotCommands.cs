@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using System.CommandLine;
+using Raft.Backup;
 using Raft.Server.Options;
 
 namespace Raft.Server.Snapshots;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using System.Globalization;
+using Raft.Backup;
 using Raft.Node;
 using Raft.Server.Lifecycle;
 using Raft.Server.Options;

@@ -4,6 +4,7 @@ using System.Globalization;
 using System.Text;
 using System.Text.Json;
 using Google.Protobuf;
+using Raft.Backup;
 using Raft.KeyValue;
 using Raft.KeyValue.Auth;
 using Raft.Protocol.Etcd;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using System.Security.Cryptography;
+using Raft.Backup;
 using Raft.Node.Ports;
-using Raft.Server.Snapshots;
 using Raft.Storage.Ordered;
 
 namespace Raft.Fuzzing.Tests.Targets;

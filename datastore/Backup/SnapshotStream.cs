@@ -4,10 +4,10 @@ using System.Formats.Tar;
 using System.Security.Cryptography;
 using Raft.Node.Ports;
 
-namespace Raft.Server.Snapshots;
+namespace Raft.Backup;
 
 /// <summary>Writes a snapshot as a stream: a tar archive (ustar) of its files, followed by the SHA-256 checksum of the archive.</summary>
-internal static class SnapshotStream
+public static class SnapshotStream
 {
     public const int ChunkBytes = 32 * 1024;
     private const int TarBlockBytes = 512;

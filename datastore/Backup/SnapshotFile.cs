@@ -5,16 +5,13 @@ using System.Formats.Tar;
 using System.Security.Cryptography;
 using Raft.Node.Ports;
 
-namespace Raft.Server.Snapshots;
-
-/// <summary>Thrown when a file is not a valid snapshot. The message contains the reason.</summary>
-internal sealed class SnapshotException(string message, Exception? cause = null) : Exception(message, cause);
+namespace Raft.Backup;
 
 /// <summary>
 /// A file that contains the output of Maintenance/Snapshot (see <see cref="SnapshotStream"/>). Its SHA-256 checksum has been verified,
 /// unless the user skipped the check.
 /// </summary>
-internal sealed class SnapshotFile : IDisposable
+public sealed class SnapshotFile : IDisposable
 {
     private const int TarBlockBytes = 512;
     private const int BufferBytes = 1 << 16;
