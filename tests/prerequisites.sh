@@ -49,7 +49,7 @@ install_packages() (
   apt-get update -q && DEBIAN_FRONTEND=noninteractive apt-get install -yq --no-install-recommends "$@"
 )
 
-# Uses the machine's package sources with separate lists, so that the installed system stays as it is. Needs no root.
+# Uses the machine's package sources with separate package lists, so that the system is not modified. Does not require root.
 unpack_packages() {
   local suite=$1 folder=$2 work own apt file code=0
   shift 2
@@ -92,7 +92,7 @@ need_tools() {
 
 use_cached_tool() { cache_tool "$1" && export PATH="$raft_cache/conda-forge/$1:$PATH"; }
 
-# Helm stays at version 3, because the tests run on Kubernetes 1.20.
+# Helm is pinned to version 3, because the tests run on Kubernetes 1.20.
 package_of() {
   case $1 in
     kubectl) echo kubernetes-client=1.32.3 ;;

@@ -9,7 +9,7 @@ export PROGRESS_START=${PROGRESS_START:-$(date +%s)}
 progress() { printf '[%4ds] %s\n' $(($(date +%s) - PROGRESS_START)) "$*" >&2; }
 
 # with_progress WHAT COMMAND...: runs a command quietly. While it runs, prints the last line of its output from time to time; prints more of
-# the output if it fails. The command runs without `set -e` if it is a function.
+# the output if it fails. If the command is a shell function, `set -e` does not apply inside it.
 with_progress() {
   local what=$1 log reporter code=0
   shift

@@ -23,7 +23,7 @@ internal static class KeySpace
     public static byte[] NewValue(int seed)
     {
         var value = new byte[ValueBytes];
-#pragma warning disable CA5394 // The values need no cryptographic security.
+#pragma warning disable CA5394 // The values do not need to be cryptographically secure.
         new Random(seed).NextBytes(value);
 #pragma warning restore CA5394
         return value;

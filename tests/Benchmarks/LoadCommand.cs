@@ -7,7 +7,7 @@ using Raft.Benchmarks.Servers;
 
 namespace Raft.Benchmarks;
 
-/// <summary>The options of the load generator. <c>run.sh</c> sets the paths.</summary>
+/// <summary>The load generator's command-line options. <c>run.sh</c> sets the paths.</summary>
 internal static class LoadCommand
 {
     public static Task<int> RunAsync(string[] args)

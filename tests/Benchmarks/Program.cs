@@ -5,7 +5,7 @@ using BenchmarkDotNet.Running;
 using Raft.Benchmarks;
 using Raft.Benchmarks.Servers;
 
-// See run.sh for the arguments. The load generator also starts this executable as a ceiling server.
+// See run.sh for the arguments. The load generator also starts this executable as the no-op (ceiling) server.
 return args switch
 {
     ["micro", .. var rest] => Micro(rest),

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 
-# Builds the lab: one HTML file with the consensus core as WebAssembly, its source code and the page. Prints the path of the file.
+# Builds the lab: a single HTML file that embeds the consensus core, as WebAssembly and as source code. Prints the file's path.
 #   build.sh          compiles the consensus core and builds the page
 #   build.sh --page   builds only the page, after a change in Page/
 #   build.sh --open   also opens the page if a desktop session is available

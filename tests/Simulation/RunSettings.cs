@@ -7,8 +7,7 @@ namespace Raft.Simulation.Tests;
 
 /// <summary>
 /// The settings of a run. Each seed selects a different combination and intensity of faults (swarm testing, Groce et al., 2012), because a
-/// fault that always occurs hides the defects that appear only without it. Chances are in units of 1/10,000, and times are in simulated
-/// milliseconds.
+/// fault that always occurs can mask other defects. Chances are in units of 1/10,000, and times are in simulated milliseconds.
 /// </summary>
 internal sealed record RunSettings
 {
@@ -22,9 +21,7 @@ internal sealed record RunSettings
 
     public required int DelayMilliseconds { get; init; }
 
-    /// <summary>
-    /// Whether the messages on a link can overtake each other. Otherwise, each link preserves their order, as a stream does.
-    /// </summary>
+    /// <summary>Whether messages on a link can be reordered. If false, each link is FIFO.</summary>
     public required bool Reorders { get; init; }
 
     public required int SyncMilliseconds { get; init; }

@@ -17,7 +17,7 @@ internal sealed record RunSummary
 
     public long Lost { get; init; }
 
-    /// <summary>The number of messages that were overtaken by a later message on the same link.</summary>
+    /// <summary>The number of messages that were delivered out of order.</summary>
     public long Reordered { get; init; }
 
     /// <summary>The number of duplicated messages.</summary>

@@ -9,8 +9,8 @@ using Raft.World.Checks;
 namespace Raft.Simulation.Tests;
 
 /// <summary>
-/// The command line of the simulator: <c>--seed S</c> replays a run, <c>--seeds N [--from F]</c> runs many, <c>--mutations</c> breaks each
-/// rule in turn, and <c>--mutation NAME</c> breaks one. Replayed and failed runs are written as timelines.
+/// The simulator's command-line options: <c>--seed S</c> replays a run, <c>--seeds N [--from F]</c> runs many, <c>--mutations</c> breaks
+/// each rule in turn, and <c>--mutation NAME</c> breaks one. Replayed and failed runs are written as timelines.
 /// </summary>
 internal sealed record SimulatorCommand
 {

@@ -9,8 +9,8 @@ using Raft.World.Checks;
 namespace Raft.Simulation.Tests;
 
 /// <summary>
-/// The events of a run. Their hash is always computed, so that two runs can be compared. Their text is created only for the
-/// printed trace and the timeline.
+/// Records the events of a run. Events are always hashed, so that two runs can be compared, but are formatted only for the printed trace
+/// and the timeline.
 /// </summary>
 /// <remarks>
 /// The hash covers the kind, the time and the numeric arguments of each event, but not its wording. It stays the same if a message is

@@ -7,8 +7,8 @@ using Raft.World.Checks;
 namespace Raft.World;
 
 /// <summary>
-/// A member with the production consensus core, a disk that loses unsynced writes in a power failure, and a state machine that
-/// remembers the latest command.
+/// A member with the production consensus core, a disk that loses unsynced writes in a power failure, and a state machine that stores the
+/// latest command.
 /// </summary>
 internal sealed class ClusterMember(Cluster cluster, MemberId id, SeededRandom random, Configuration founders)
 {

@@ -45,7 +45,9 @@ internal static class CounterexampleSearch
         return (script.Scenario, FindHit(script.Cluster, isHit));
     }
 
-    /// <summary>Removes actions until every remaining one is necessary. Removing groups of actions first saves runs.</summary>
+    /// <summary>
+    /// Removes actions until every remaining one is necessary. Groups of actions are removed first to reduce the number of runs.
+    /// </summary>
     private static Scenario Shrink(Scenario scenario, Predicate<Violation> isHit)
     {
         scenario = EndAt(scenario, scenario.Until);

@@ -53,7 +53,7 @@ internal sealed class Network(SeededRandom random)
     }
 
     /// <summary>Removes a message that has arrived.</summary>
-    /// <returns>Whether it reaches its receiver.</returns>
+    /// <returns>False if the message was dropped instead of delivered.</returns>
     public bool Deliver(Flight flight)
     {
         Version++;

@@ -6,8 +6,8 @@ using Raft.World.Rules;
 namespace Raft.World;
 
 /// <summary>
-/// Generates a random script while running it. Independent actions rarely hit the short periods in which a rule matters, so most scripts
-/// consist of fault patterns that wait for such a period. Each script uses only the patterns of one topic (swarm testing).
+/// Generates a random script while running it. Independent actions rarely hit the narrow windows in which a broken rule has an effect, so
+/// most scripts consist of fault patterns that wait for such a window. Each script uses only the patterns of one topic (swarm testing).
 /// </summary>
 internal sealed class RandomScript
 {

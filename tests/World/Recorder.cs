@@ -34,7 +34,7 @@ internal sealed class Recorder
     }
 
     /// <summary>
-    /// A short hash of the history of all members up to now. If it differs for the same scenario, the consensus core has changed.
+    /// A short hash of the run's member states so far. If it differs for the same scenario, the consensus core has changed.
     /// </summary>
     public string Hash => (_hash & 0xffffff).ToString("x6", CultureInfo.InvariantCulture);
 

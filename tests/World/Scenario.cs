@@ -5,7 +5,7 @@ using System.Globalization;
 namespace Raft.World;
 
 /// <summary>
-/// The input of a run, which determines every event. The text form is the URL fragment of a lab link, for example
+/// The input that fully determines a run. The text form is the URL fragment of a lab link, for example
 /// <c>v=1&amp;members=3&amp;seed=1&amp;rule=half-quorum&amp;do=10+timeout+1,1000+put+a&amp;at=2500</c>.
 /// </summary>
 /// <param name="Members">The number of initial voters.</param>

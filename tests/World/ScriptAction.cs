@@ -45,7 +45,7 @@ internal sealed partial record ScriptAction(long At, string Verb, IReadOnlyList<
 
     public ulong NumberOr(int position, ulong otherwise) => position < Arguments.Count ? Number(position) : otherwise;
 
-    /// <summary>The members on each side of <c>/</c> or <c>&gt;</c>.</summary>
+    /// <summary>Returns the members on each side of the <c>/</c> or <c>&gt;</c> separator.</summary>
     public (HashSet<MemberId> From, HashSet<MemberId> To, bool IsOneWay) Sides()
     {
         var separator = Arguments.ToList().FindIndex(static word => word is "/" or ">");

@@ -9,8 +9,8 @@ namespace Raft.Benchmarks.Loads;
 
 /// <summary>
 /// The HTTP/2 connections that all clients of a load share, and the thread that serves them. The thread reads all available responses from
-/// a connection, then sends those clients' next requests in one batch. This minimizes the CPU time of the load generator, which runs on the
-/// same machine as the servers.
+/// a connection, then sends those clients' next requests in one batch. This minimizes the CPU usage of the load generator, which runs on
+/// the same machine as the servers.
 /// </summary>
 internal sealed class Connections : IDisposable
 {

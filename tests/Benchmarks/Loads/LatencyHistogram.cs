@@ -11,7 +11,7 @@ internal sealed class LatencyHistogram
     private const int StepBits = 6;
     private const int Steps = 1 << StepBits;
 
-    // Up to 2^40 ns, which is about 18 minutes.
+    // The buckets cover latencies of up to 2^40 ns, which is about 18 minutes.
     private readonly int[] _counts = new int[(40 - StepBits + 1) * Steps];
 
     public long Count { get; private set; }

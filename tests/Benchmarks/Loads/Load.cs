@@ -11,7 +11,7 @@ namespace Raft.Benchmarks.Loads;
 /// </param>
 internal sealed record Load(string Name, string Title, int Clients, Func<int, RequestTemplate[]> NewRequests)
 {
-    /// <summary>How many keys a request accesses beyond the selected key.</summary>
+    /// <summary>The number of keys after the selected key that a request also accesses.</summary>
     public int KeysBehind { get; init; }
 
     /// <summary>Whether a client repeats its requests in order. All requests of a cycle use the same key.</summary>

@@ -6,7 +6,7 @@ using Raft.Protocol.Etcd;
 
 namespace Raft.Benchmarks.Loads;
 
-/// <summary>All loads, in the order of the report.</summary>
+/// <summary>All loads, in the order in which they appear in the report.</summary>
 internal static class LoadList
 {
     private const long BeyondAllKeys = 500_000_000;
@@ -65,8 +65,8 @@ internal static class LoadList
         responseBytesMin: 8);
 
     /// <summary>
-    /// Creates the requests for one lease lifecycle. Revoking the lease deletes its keys, so they are outside the ranges that other loads
-    /// read.
+    /// Creates the requests for one lease lifecycle. Revoking the lease deletes its keys, so those keys are outside the ranges that other
+    /// loads read.
     /// </summary>
     private static RequestTemplate[] LeaseCycle(int client)
     {

@@ -31,7 +31,7 @@ internal sealed class LoadRun
 
         _active = clients.Count;
         clients.ForEach(static client => client.Choose());
-        // Waits for all calls, so that they do not affect the next load.
+        // Wait for all calls, so that they do not affect the next load.
         var calling = _connections.RunAsync(clients, () => _active == 0, stop);
         var sample = await _observation.RunAsync(warmUp, measured, stop);
         await calling;
@@ -50,7 +50,7 @@ internal sealed class LoadRun
         {
             _run = run;
             _requests = run._load.NewRequests(number);
-#pragma warning disable CA5394 // The selection of keys needs no cryptographic security.
+#pragma warning disable CA5394 // Key selection does not need to be cryptographically secure.
             _random = new Random(number);
 #pragma warning restore CA5394
             _current = _requests.Length - 1;
@@ -75,7 +75,7 @@ internal sealed class LoadRun
             }
             else
             {
-#pragma warning disable CA5394 // As above.
+#pragma warning disable CA5394 // Key selection does not need to be cryptographically secure.
                 var one = _random.Next(_requests.Length);
                 var key = _random.Next(_run._keys - _run._load.KeysBehind);
 #pragma warning restore CA5394

@@ -7,8 +7,8 @@ namespace Raft.Benchmarks.Loads;
 
 /// <summary>The resources used during a measurement.</summary>
 /// <param name="Time">The duration.</param>
-/// <param name="Before">The usage of the members at the start.</param>
-/// <param name="After">The usage of the members at the end.</param>
+/// <param name="Before">The members' resource usage at the start.</param>
+/// <param name="After">The members' resource usage at the end.</param>
 /// <param name="GeneratorCpu">The CPU time of the load generator.</param>
 /// <param name="WrittenBytes">The number of bytes written to the disk, or null if it is unknown.</param>
 internal sealed record ResourceSample(

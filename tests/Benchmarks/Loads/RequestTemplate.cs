@@ -8,8 +8,8 @@ using Raft.Benchmarks.Http2;
 namespace Raft.Benchmarks.Loads;
 
 /// <summary>
-/// A serialized request that is sent with different keys. The digits of its keys are replaced in place. Each template belongs to a single
-/// client, which has at most one call in flight.
+/// A serialized request that is reused for different keys by overwriting the key digits in place. Each template belongs to a single client,
+/// which has at most one call in flight.
 /// </summary>
 internal sealed class RequestTemplate
 {

@@ -5,7 +5,7 @@ namespace Raft.Benchmarks.Loads;
 /// <summary>The members to which clients send requests.</summary>
 internal enum Target
 {
-    /// <summary>All members in turn, like clients with a list of all endpoints. A single client uses the leader.</summary>
+    /// <summary>All members, in round-robin order. A single client uses the leader.</summary>
     All,
 
     /// <summary>Only the leader.</summary>

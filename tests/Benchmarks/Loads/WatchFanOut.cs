@@ -8,8 +8,8 @@ using Raft.Protocol.Etcd;
 namespace Raft.Benchmarks.Loads;
 
 /// <summary>
-/// Measures the delivery of events. All watchers observe the same key, each on its own stream. A writer changes the key as soon
-/// as all watchers have received the previous change. Latencies start when the put is sent.
+/// Measures watch event delivery. All watchers observe the same key, each on its own stream. A writer changes the key as soon as all
+/// watchers have received the previous change. Latency is measured from the time the put is sent.
 /// </summary>
 internal sealed class WatchFanOut(Load load, Connections connections, MeasurementWindow observation, ServerKind kind)
 {
@@ -28,7 +28,7 @@ internal sealed class WatchFanOut(Load load, Connections connections, Measuremen
             connections.Add(number, watchers[number]);
         }
 
-        // Ceiling servers do not replicate, so each one needs its own writer.
+        // No-op (ceiling) servers do not replicate, so each one needs its own writer.
         for (var member = 0; member < (kind.IsDurable ? 1 : connections.Members); member++)
         {
             _writers.Add(new(this));

@@ -9,9 +9,9 @@ using Microsoft.Extensions.Logging;
 namespace Raft.Benchmarks.Servers;
 
 /// <summary>
-/// The ceiling: a server that uses the same libraries and settings as the datastore, but responds immediately and stores nothing. It shows
-/// the maximum performance of gRPC services on this machine. Only a server that bypasses these services, for example to write to many
-/// streams together, can be faster.
+/// A no-op server that uses the same libraries and settings as the datastore, but responds immediately and stores nothing. It establishes
+/// the performance ceiling for gRPC services on this machine. Only a server that bypasses these services, for example to batch writes to
+/// many streams, can be faster.
 /// </summary>
 internal static class CeilingProcess
 {

@@ -7,7 +7,9 @@ using Raft.Protocol.Etcd;
 
 namespace Raft.Benchmarks.Servers;
 
-/// <summary>A three-member cluster of one of the compared servers. Requests sent by this class are not part of the measured load.</summary>
+/// <summary>
+/// A three-member cluster that runs one of the servers under test. Requests sent by this class are not part of the measured load.
+/// </summary>
 internal sealed class MeasuredCluster(ServerKind kind, DirectoryInfo data) : IAsyncDisposable
 {
     private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(1);

@@ -16,10 +16,10 @@ internal sealed record ServerKind(ServerProgram Program, bool IsDurable)
 
     public const string Ceiling = "ceiling";
 
-    // A long run would exceed etcd's default quota.
+    // Raises the quota, because a long run would exceed etcd's default.
     private const string Quota = "--quota-backend-bytes=8589934592";
 
-    // Selects the datastore's garbage collector. The ceiling would otherwise inherit the load generator's runtime configuration.
+    // Selects the datastore's garbage collector. The no-op server would otherwise inherit the load generator's runtime configuration.
     private static readonly Dictionary<string, string> Variables = new() { ["DOTNET_gcServer"] = "0", ["DOTNET_gcConcurrent"] = "1" };
 
     public string Name => Program.Name;

@@ -7,7 +7,7 @@ using Raft.Processes;
 namespace Raft.Benchmarks.Servers;
 
 /// <summary>The resources that a process has used, as reported by /proc.</summary>
-/// <param name="Cpu">User and system time since the start.</param>
+/// <param name="Cpu">User and system CPU time since the process started.</param>
 /// <param name="ResidentBytes">The resident memory.</param>
 /// <param name="AnonymousBytes">
 /// The resident memory excluding mapped files. etcd maps its database, and the kernel can reclaim these pages. The datastore uses the

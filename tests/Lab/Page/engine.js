@@ -31,7 +31,7 @@ export const rules = loaded.then(() => call('GetRules')).then(text => text.split
   return { id, name, code, example, topic };
 }));
 
-/** Runs the operations of one run in order, because each of them consists of several calls. */
+/** Serializes the operations on a run, because each operation makes several calls to the worker. */
 function enqueue(name, operation) {
   queues.set(name, (queues.get(name) ?? loaded).then(operation, operation));
   return queues.get(name);
@@ -52,7 +52,7 @@ export const start = (name, link, from, until, isNeeded) =>
 export const extend = (name, until, isNeeded) => enqueue(name, () => record(name, 0, until, isNeeded));
 export const search = (rule, seed, attempts) => call('Search', rule, seed, attempts);
 
-/** Runs a link up to the given time without recording it. Rejects if the link or one of its actions is invalid. */
+/** Runs a link's scenario up to the given time without recording frames. Rejects if the link or an action is invalid. */
 export const validate = (link, until) => start('validation', link, until + 1, until, () => true);
 
 /** Returns the text of an embedded file. */

@@ -49,7 +49,7 @@ class Lab {
     await this.load({ ...parsed, at: 0 }, parsed.at || null);
   }
 
-  /** Loads a scenario and shows it at the time that it specifies. */
+  /** Loads a scenario and seeks to the time given in the scenario. */
   async load(parsed, until = null) {
     closeMenu();
     this.player.isPlaying = false;
@@ -84,7 +84,7 @@ class Lab {
       this.view.notify('The consensus core has changed since this link was made, so this run may differ from the original.');
   }
 
-  /** Shows the final state of a failed test. The user can move through its steps, but cannot act on them. */
+  /** Shows the final state of a failed test. The user can move through its steps, but cannot change them. */
   async openRecording(link) {
     const recording = await readRecording(link).catch(() => null);
     if (!recording)
@@ -120,7 +120,7 @@ class Lab {
     this.view.draw();
   }
 
-  /** Inserts actions at the current time. WORD stands for a new value. Later actions are dropped; undo restores them. */
+  /** Inserts actions at the current time. The WORD placeholder becomes a new value. Later actions are dropped; undo restores them. */
   async act(...actions) {
     if (this.isRecording)
       return this.view.notify('A recorded test cannot be changed.');

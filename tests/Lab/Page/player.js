@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 const AHEAD_MS = 3000; // how far the simulation runs ahead of playback
-const STEP_MS = 1100; // real time between two events if the user prefers reduced motion
+const STEP_MS = 1100; // real time between events if the user prefers reduced motion
 
 /** Advances the displayed time: slowly while events occur, and quickly while there are only heartbeats. */
 export class Player {

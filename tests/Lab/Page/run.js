@@ -5,7 +5,7 @@ import { format } from 'lab/scenario.js';
 import { describe } from 'lab/story.js';
 
 /**
- * The recorded states of a run. The engine calculates them ahead of the displayed time, so that moving through time needs no calls.
+ * The recorded states of a run. The engine computes them ahead of playback, so that seeking does not have to call the engine.
  * A state has these fields: at, hash, members, messages, cut, action, notes and violations.
  */
 export class Run {
@@ -17,7 +17,7 @@ export class Run {
     this.generation = 0;
   }
 
-  /** Replays a scenario. States before `from` are kept, because the same actions lead to them. */
+  /** Replays a scenario. States before `from` are kept, because the actions before that time are unchanged. */
   async start(scenario, from, until) {
     const generation = ++this.generation;
     const frames = await engine.start(this.name, format(scenario), from, until, () => generation === this.generation);

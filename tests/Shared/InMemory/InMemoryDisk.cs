@@ -6,7 +6,7 @@ namespace Raft.InMemory;
 
 /// <summary>
 /// A simulated disk that loses unsynced changes in a crash. Each 512-byte sector of an unsynced write is either written or lost at random,
-/// and so is each unsynced file name change. Files can be created and renamed concurrently, but each file has only one writer.
+/// and so is each unsynced change to a directory entry. Files can be created and renamed concurrently, but each file has only one writer.
 /// </summary>
 public sealed class InMemoryDisk : IDisk
 {

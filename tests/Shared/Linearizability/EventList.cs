@@ -16,7 +16,7 @@ internal sealed class EventList
 
     public EventList(IReadOnlyList<Operation> operations)
     {
-        // Event i is the call of operation i, and event count + i its return. The last event marks both ends of the list.
+        // Event i is the call of operation i, and event count + i is its return. The last event is the sentinel at both ends of the list.
         _count = operations.Count;
         _next = new int[(2 * _count) + 1];
         _previous = new int[(2 * _count) + 1];
@@ -54,7 +54,7 @@ internal sealed class EventList
 
     private int End => 2 * _count;
 
-    /// <summary>The operations that were invoked before <see cref="FirstReturn"/> or at the same time.</summary>
+    /// <summary>The operations that were invoked no later than <see cref="FirstReturn"/>.</summary>
     public IEnumerable<int> CallsBeforeFirstReturn()
     {
         for (var entry = _next[End]; entry < _count; entry = _next[entry])

@@ -31,7 +31,7 @@ internal sealed class KeyHistory(long firstRevision)
             _witnessed[value] = Witnessed(value) + 1;
     }
 
-    /// <summary>Returns the number of distinct revisions at which reads saw this value although no completed write explains it.</summary>
+    /// <summary>Returns the number of distinct revisions at which reads observed the value without a matching completed write.</summary>
     public int Witnessed(string value) => _witnessed.GetValueOrDefault(value);
 
     /// <summary>Returns the last change at or before the given revision.</summary>

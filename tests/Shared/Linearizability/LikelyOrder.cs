@@ -3,7 +3,7 @@
 namespace Raft.Linearizability;
 
 /// <summary>
-/// The order in which the search tries operations, based on their revisions. A wrong order only makes the search slower.
+/// A heuristic, based on revisions, for the order in which the search tries operations. It affects speed but not correctness.
 /// </summary>
 internal static class LikelyOrder
 {

@@ -154,7 +154,7 @@ internal sealed class OrderSearch
 
     /// <summary>
     /// Records the latest response that the search cannot explain. That response marks the end of the shortest prefix of the history that
-    /// no order explains.
+    /// has no valid linearization.
     /// </summary>
     private void RecordDeadEnd()
     {

@@ -14,8 +14,8 @@ namespace Raft.Linearizability;
 public sealed record Request(ImmutableArray<KeyCondition> If, ImmutableArray<KeyStep> Then, ImmutableArray<KeyStep> Else)
 {
     /// <summary>
-    /// Whether this read may return stale data, like a serializable read in etcd. Only <see cref="RevisionChecker"/> checks it,
-    /// against the revision in its response.
+    /// Whether this read may return stale data, like a serializable read in etcd. Only <see cref="RevisionChecker"/> checks such reads,
+    /// using the revision in the response.
     /// </summary>
     public bool IsSerializable { get; init; }
 
@@ -81,19 +81,19 @@ public abstract record KeyStep(string Key)
 /// <summary>A comparison of one key, like etcd's <c>Compare</c> with <c>EQUAL</c>.</summary>
 public abstract record KeyCondition(string Key)
 {
-    /// <summary>True if the key has this value.</summary>
+    /// <summary>True if the key has the expected value.</summary>
     public sealed record Value(string Key, string Expected) : KeyCondition(Key)
     {
         public override string ToString() => $"{Key}={Expected}";
     }
 
-    /// <summary>True if the key has this mod revision. 0 means that the key does not exist.</summary>
+    /// <summary>True if the key has the expected mod revision. 0 means that the key does not exist.</summary>
     public sealed record ModRevision(string Key, long Expected) : KeyCondition(Key)
     {
         public override string ToString() => $"mod({Key})={Expected}";
     }
 
-    /// <summary>True if the key has this version. 0 means that the key does not exist.</summary>
+    /// <summary>True if the key has the expected version. 0 means that the key does not exist.</summary>
     public sealed record Version(string Key, long Expected) : KeyCondition(Key)
     {
         public override string ToString() => $"version({Key})={Expected}";

@@ -21,9 +21,8 @@ internal static class RevisionOrder
     }
 
     /// <summary>
-    /// Checks that revisions never go backwards. An operation that is invoked after a response must have at least the revision of that
-    /// response, or a higher revision if it is a write. Serializable reads are exempt, but their revisions still constrain later
-    /// operations.
+    /// Checks that revisions never go backwards. An operation that starts after another has returned must report the same or a higher
+    /// revision; a write must report a higher one. Serializable reads are exempt, but their revisions still constrain later operations.
     /// </summary>
     public static Verdict.Broken? NoneGoesBack(IReadOnlyList<Operation> completed)
     {
@@ -53,8 +52,8 @@ internal static class RevisionOrder
     }
 
     /// <summary>
-    /// Checks that a write accounts for every revision. At each returned revision, the revisions that no completed write created must not
-    /// outnumber the writes with unknown outcomes that had been sent by then.
+    /// Checks that every revision was created by a write. Whenever a revision is returned, each gap up to that revision must be
+    /// attributable to a separate, already sent write with an unknown outcome.
     /// </summary>
     public static Verdict.Broken? EachHasAWrite(IReadOnlyList<Operation> history, IReadOnlyList<Operation> completed, long firstRevision)
     {

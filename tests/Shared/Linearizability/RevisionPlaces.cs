@@ -45,8 +45,8 @@ internal sealed class RevisionPlaces
         place.Writes == _written[place.Key] && (!place.IsWrite || _pendingReads[place.Key][place.Writes] == 0));
 
     /// <summary>
-    /// Whether a write with an unknown outcome cannot be placed next, because a remaining operation must still read the last
-    /// completed write of its key.
+    /// Whether a write with an unknown outcome must be deferred, because it would overwrite a value that a remaining operation still has to
+    /// read.
     /// </summary>
     public bool IsBarred(ImmutableArray<KeyStep> steps)
     {

@@ -66,7 +66,8 @@ internal sealed class RevisionReplay
     }
 
     /// <summary>
-    /// Records the writes with unknown outcomes that an operation has read. A read fixes the revision of such a write for all other reads.
+    /// Records the writes with unknown outcomes that an operation has read. The first read pins the revision of such a write for all other
+    /// reads.
     /// </summary>
     private Verdict.Broken? AccountForReads(Operation operation)
     {
@@ -174,8 +175,8 @@ internal sealed class RevisionReplay
     }
 
     /// <summary>
-    /// Whether a state explains an observation. Writes that reads have revealed are already accounted for, so only an observation
-    /// without a revision can result from a hidden write.
+    /// Whether an observation is consistent with the expected state. A mismatch can be attributed to a write with an unknown outcome only
+    /// if the observation has no revision, because the writes seen at a known revision have already been replayed.
     /// </summary>
     private bool IsExplained(KeyChange expected, bool isCertain, Observation seen, string key, Operation operation)
     {

@@ -63,8 +63,8 @@ internal sealed class StoreModel
     public string Describe(KeyState[] state) => string.Join(", ", _keys.Select((key, place) => $"{key} {Describe(state[place])}"));
 
     /// <summary>
-    /// Returns the state after an operation, assuming the given result of its comparisons. Returns null if the response
-    /// contradicts the state, or if an operation with an unknown outcome has no effect, because then it can be omitted.
+    /// Returns the state after an operation, assuming the given result of its comparisons. Returns null if the response contradicts the
+    /// state, or if an operation with an unknown outcome has no effect, in which case the search can omit the operation.
     /// </summary>
     public KeyState[]? Apply(KeyState[] before, Operation operation, bool succeeded)
     {
@@ -95,7 +95,7 @@ internal sealed class StoreModel
     }
 
     /// <summary>
-    /// Whether the comparisons can have the given result. If a key's mod revision is unknown, a successful comparison fixes its value.
+    /// Whether the comparisons can have the given result. If a key's mod revision is unknown, a successful comparison determines it.
     /// </summary>
     private bool CanCompareAs(KeyState[] state, Request request, bool succeeded)
     {

@@ -45,9 +45,7 @@ public sealed class ChildProcess : IAsyncDisposable
         }
     }
 
-    /// <summary>
-    /// The last lines of the output. After a Go panic, the first lines of the panic instead, because they contain the cause.
-    /// </summary>
+    /// <summary>The last lines of the output or, after a Go panic, the first lines of the panic message, which contain the cause.</summary>
     public string RecentOutput
     {
         get

@@ -6,7 +6,7 @@ using Raft.Protocol.Etcd;
 
 namespace Raft.Processes;
 
-/// <summary>A cluster of real processes on this machine. Disposing it kills them and deletes their data.</summary>
+/// <summary>A cluster of real processes on this machine. Disposing the cluster kills the processes and deletes their data.</summary>
 /// <example>
 /// <code>
 /// await using var cluster = await LocalCluster.StartAsync(size: 3);
@@ -152,7 +152,7 @@ public sealed class LocalCluster : IAsyncDisposable
 
     /// <summary>Polls until a condition is true. A failed request counts as false.</summary>
     /// <exception cref="InvalidOperationException">The member has exited. The message contains its output.</exception>
-    /// <exception cref="TimeoutException">The condition remained false. The message contains the output of the member.</exception>
+    /// <exception cref="TimeoutException">The condition remained false. The message contains the member's output.</exception>
     public static async Task WaitUntilAsync(string condition, LocalMember member, Func<Task<bool>> isTrue)
     {
         using var timer = new PeriodicTimer(PollInterval);

@@ -44,7 +44,7 @@ internal sealed class LeaseChecker(Func<long> now)
     /// <summary>Called before a client revokes a lease. After this call, the lease may be deleted at any time.</summary>
     public void OnRevoking(long lease) => _maybeRevoked.Add(lease);
 
-    /// <summary>Whether a lease must exist now.</summary>
+    /// <summary>Whether a lease is still guaranteed to exist.</summary>
     public bool MustExist(long lease) => !_maybeRevoked.Contains(lease) && now() < _guaranteedUntil.GetValueOrDefault(lease);
 
     /// <summary>Called when the first member applies the expiry or revocation of a lease.</summary>

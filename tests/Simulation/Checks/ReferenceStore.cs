@@ -52,8 +52,8 @@ internal sealed class ReferenceStore(Action<long> leaseEnded)
     }
 
     /// <summary>
-    /// Renumbers a revision so that only changes to the checked keys count. This preserves their order and lets the linearizability
-    /// checkers account for every revision.
+    /// Renumbers a revision so that only changes to the checked keys count. Renumbering preserves the order of those changes and lets the
+    /// linearizability checkers account for every revision.
     /// </summary>
     public long WithoutOtherKeys(long revision)
     {

@@ -11,12 +11,12 @@ namespace Raft.Simulation.Tests.Checks;
 /// <summary>
 /// Checks the events that a watcher receives against the history, even if the watcher resumes on another member or stream.
 /// </summary>
-/// <param name="name">The name of the watcher, for messages.</param>
+/// <param name="name">The watcher's name, used in failure messages.</param>
 /// <param name="history">The events that the watcher must receive.</param>
 /// <param name="request">The watched keys and options.</param>
 internal sealed class WatchChecker(string name, ReferenceStore history, WatchCreateRequest request)
 {
-    /// <summary>The current index in the history. The watcher needs no earlier events.</summary>
+    /// <summary>The position in the history at which to look for the watcher's next event.</summary>
     private int _position;
 
     /// <summary>The revision from which the watcher resumes, or 0 if it starts at the revision of the next response.</summary>

@@ -7,13 +7,11 @@ using Raft.World;
 
 namespace Raft.Simulation.Tests.Clients;
 
-/// <summary>
-/// Sends the requests of one client, one at a time, to the member to which it is connected. This member may be a follower.
-/// </summary>
+/// <summary>A client's connection to a member, which may be a follower. Requests are sent one at a time.</summary>
 /// <param name="cluster">The simulator that runs the client.</param>
 /// <param name="random">The source of randomness.</param>
 /// <param name="isSticky">
-/// Whether the client stays connected to a leader as long as this member responds and considers itself the leader.
+/// Whether the client stays connected to a leader as long as that member responds and considers itself the leader.
 /// </param>
 internal sealed class ClientConnection(ClusterUnderTest cluster, SeededRandom random, bool isSticky)
 {

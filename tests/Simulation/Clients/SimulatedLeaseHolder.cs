@@ -90,7 +90,7 @@ internal sealed class SimulatedLeaseHolder(ClusterUnderTest cluster, int number,
                 Revoke();
                 break;
             case 1 when !cluster.IsHealing:
-                Soon(Grant); // Abandons the lease.
+                Soon(Grant); // Abandon the current lease.
                 break;
             case 2 or 3:
                 LookUp();

@@ -11,8 +11,8 @@ using Raft.World.Checks;
 namespace Raft.Simulation.Tests.Clients;
 
 /// <summary>
-/// A client that watches a set of keys and consumes events at varying speeds. It resumes on another member occasionally, and whenever its
-/// current member fails. It must have received all events by the end of recovery.
+/// A client that watches a set of keys and consumes events at varying speeds. It switches to another member at random intervals and
+/// whenever its current member fails. It must have received all events by the end of recovery.
 /// </summary>
 internal sealed class SimulatedWatcher
 {

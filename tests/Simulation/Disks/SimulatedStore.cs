@@ -94,7 +94,10 @@ internal sealed class SimulatedStore : IStateStore
         OnStep();
     }
 
-    /// <summary>Replaces the store's contents without making them durable. Only a mutation uses this incorrect behaviour.</summary>
+    /// <summary>
+    /// Replaces the store's contents without making them durable. This behaviour is deliberately incorrect and is used only for mutation
+    /// testing.
+    /// </summary>
     public void Replace(OrderedBatch batch)
     {
         _present.Write(batch);

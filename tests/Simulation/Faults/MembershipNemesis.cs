@@ -101,7 +101,7 @@ internal sealed class MembershipNemesis
     private void Request(SimulatedMember leader, ConfigurationChangeKind kind, MemberId member)
     {
         _cluster.Trace.Note(leader.Id, $"request to member {leader.Id}: {kind} {member}");
-        _isWaiting = _random.Below(4) != 0; // A second administrator may send a request at the same time.
+        _isWaiting = _random.Below(4) != 0; // Sometimes skip the wait, so that membership requests overlap.
         _cluster.Scheduler.Schedule(2_000, () => _isWaiting = false);
         var node = leader.Node!;
         switch (kind)

@@ -44,7 +44,7 @@ internal sealed class Nemesis(ClusterUnderTest cluster, MembershipNemesis member
 
     /// <summary>
     /// Suspends a leader and isolates it until some time after it has resumed. In the meantime, its peers elect a new leader. The old
-    /// leader cannot detect this: according to its clock, it has just received messages from all peers.
+    /// leader is unaware of the election: according to its clock, it has just received messages from all peers.
     /// </summary>
     private void SuspendLeader(SimulatedMember leader)
     {

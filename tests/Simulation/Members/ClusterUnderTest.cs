@@ -10,7 +10,7 @@ using Raft.World.Checks;
 
 namespace Raft.Simulation.Tests.Members;
 
-/// <summary>The system under test: the members, their network, and the checkers that observe them. Clients and faults act on it.</summary>
+/// <summary>The system under test: the members, their network, and the checkers that observe them.</summary>
 internal sealed class ClusterUnderTest
 {
     public const ulong ClusterId = 7;

@@ -9,8 +9,8 @@ using Raft.World.Checks;
 namespace Raft.Simulation.Tests.Members;
 
 /// <summary>
-/// The log of a running member: the production code with a simulated disk. A sync takes time, writes that arrive during a sync share the
-/// next one, and the power can fail during any operation.
+/// The log of a running member: the production code with a simulated disk. A sync takes time, writes that arrive during a sync are batched
+/// into the next sync, and the power can fail during any operation.
 /// </summary>
 internal sealed class SimulatedLog : IWriteAheadLog
 {
@@ -116,7 +116,7 @@ internal sealed class SimulatedLog : IWriteAheadLog
             PrepareNextSegment();
     }
 
-    /// <summary>Prepares the next segment. I/O errors are ignored, because this is only an optimization.</summary>
+    /// <summary>Prepares the next segment. I/O errors are ignored, because preallocation is only an optimization.</summary>
     private void PrepareNextSegment()
     {
         try

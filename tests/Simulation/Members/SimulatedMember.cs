@@ -23,7 +23,7 @@ internal sealed class SimulatedMember : INetworkHost
     /// <summary>The tick interval of the fastest clock.</summary>
     public const int FastestTickMilliseconds = 90;
 
-    /// <summary>Maximum duration of an expensive command in the background.</summary>
+    /// <summary>Maximum duration of an expensive command that runs in the background.</summary>
     private const int ExpensiveCommandMsMax = 300;
 
     private const int EpochSeconds = 1_700_000_000;
@@ -134,7 +134,7 @@ internal sealed class SimulatedMember : INetworkHost
         After(Random.Between(1, TickMilliseconds), Tick);
     }
 
-    /// <summary>Stops the member immediately, because of a power failure or because its process is killed.</summary>
+    /// <summary>Stops the member immediately, simulating a power failure or a killed process.</summary>
     public void Crash(string reason)
     {
         _cluster.Trace.MemberStopped(Id, $"member {Id} {reason}; {Log?.PendingWrites ?? 0} writes are pending");
@@ -162,7 +162,7 @@ internal sealed class SimulatedMember : INetworkHost
         _pausedUntil = Math.Max(_pausedUntil, _cluster.Scheduler.Now + milliseconds);
     }
 
-    /// <summary>Makes the member lose power after a number of steps. A step writes to a disk or sends a message.</summary>
+    /// <summary>Makes the member lose power after a number of steps. Each disk write or sent message counts as a step.</summary>
     public void CrashAfter(int steps) => _stepsUntilCrash = steps;
 
     /// <summary>Clears all faults on this member except log corruption.</summary>
@@ -244,7 +244,7 @@ internal sealed class SimulatedMember : INetworkHost
             _catchUp.Schedule();
     }
 
-    /// <summary>Runs the event loop until it has nothing to do, then checks the state of the member.</summary>
+    /// <summary>Runs the event loop until it is idle, then checks the member's state.</summary>
     private void RunIterations()
     {
         while (Node!.RunIteration())

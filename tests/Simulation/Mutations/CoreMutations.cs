@@ -7,7 +7,7 @@ using Raft.World.Rules;
 
 namespace Raft.Simulation.Tests.Mutations;
 
-/// <summary>Breaks the rules of the consensus core.</summary>
+/// <summary>Mutations that break the rules of the consensus core.</summary>
 internal static class CoreMutations
 {
     public static IReadOnlyList<Mutation> All { get; } = [.. BrokenRules.All.Select(static rule => new Mutation(rule.Name, new WithRule(rule)))];

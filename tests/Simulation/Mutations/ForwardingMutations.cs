@@ -7,7 +7,7 @@ using Raft.Simulation.Tests.Members;
 
 namespace Raft.Simulation.Tests.Mutations;
 
-/// <summary>Breaks the rules for requests that a follower forwards to the leader.</summary>
+/// <summary>Mutations that break the rules for requests that a follower forwards to the leader.</summary>
 internal static class ForwardingMutations
 {
     public static IReadOnlyList<Mutation> All { get; } =

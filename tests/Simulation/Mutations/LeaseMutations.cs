@@ -9,7 +9,7 @@ using Raft.Simulation.Tests.Members;
 
 namespace Raft.Simulation.Tests.Mutations;
 
-/// <summary>Breaks the lease expiry rules.</summary>
+/// <summary>Mutations that break the lease expiry rules.</summary>
 internal static class LeaseMutations
 {
     public static IReadOnlyList<Mutation> All { get; } =

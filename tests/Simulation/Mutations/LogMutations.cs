@@ -7,7 +7,7 @@ using Raft.Storage.Disk;
 
 namespace Raft.Simulation.Tests.Mutations;
 
-/// <summary>Breaks the rules of the write-ahead log and of its recovery.</summary>
+/// <summary>Mutations that break the rules for writing and recovering the write-ahead log.</summary>
 internal static class LogMutations
 {
     public static IReadOnlyList<Mutation> All { get; } =

@@ -4,7 +4,7 @@ using Raft.Simulation.Tests.Members;
 
 namespace Raft.Simulation.Tests.Mutations;
 
-/// <summary>A deliberately broken rule. It proves that the simulator detects this kind of defect.</summary>
+/// <summary>A deliberately broken rule, used to verify that the simulator detects this kind of defect.</summary>
 internal sealed record Mutation(string Name, Components Components)
 {
     /// <summary>All mutations. Each is detected within a few hundred seeds.</summary>

@@ -7,7 +7,7 @@ using Raft.Simulation.Tests.Members;
 
 namespace Raft.Simulation.Tests.Mutations;
 
-/// <summary>Breaks the rules of the state store.</summary>
+/// <summary>Mutations that break the rules of the state store.</summary>
 internal static class StateMutations
 {
     public static IReadOnlyList<Mutation> All { get; } =
@@ -149,7 +149,7 @@ internal static class StateMutations
         public override void Write(OrderedBatch batch) => Real.Write(Of(batch.Writes.Where(write => write.Key.Span[0] != keyspace)));
     }
 
-    /// <summary>Stores only the key of each change, without the version that it has replaced.</summary>
+    /// <summary>Stores only the key of each change, and omits the previous key-value pair.</summary>
     private sealed class OmitsPreviousPairs(SimulatedStore store) : StoreWrapper(store)
     {
         private const byte Replaces = 4;

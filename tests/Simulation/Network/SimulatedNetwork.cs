@@ -27,7 +27,7 @@ internal sealed class SimulatedNetwork(
 
     public long Lost { get; private set; }
 
-    /// <summary>The number of messages that were overtaken by a later message on the same link.</summary>
+    /// <summary>The number of messages that were delivered out of order.</summary>
     public long Reordered { get; private set; }
 
     /// <summary>The number of duplicated messages.</summary>
@@ -123,7 +123,7 @@ internal sealed class SimulatedNetwork(
 
     /// <summary>
     /// Called when a member stops. Its callers lose their connections. If only the process died, the host refuses new connections, and the
-    /// peers are notified of that.
+    /// peers are notified of the refused connections.
     /// </summary>
     public void OnStopped(MemberId member, int incarnation)
     {
@@ -144,8 +144,8 @@ internal sealed class SimulatedNetwork(
     }
 
     /// <summary>
-    /// Chooses a random network partition: none, one isolated member (in one or both directions), or two halves. In half of all cases, the
-    /// isolated member is a leader. Clients can still reach it.
+    /// Chooses a random network partition: none, one isolated member (in one or both directions), or two halves. Half of the time, the
+    /// isolated member is a leader. Clients can still reach an isolated member.
     /// </summary>
     public void ChangePartition(IReadOnlyList<MemberId> members, IReadOnlyList<MemberId> leaders)
     {

@@ -5,9 +5,7 @@ using System.Text;
 
 namespace Raft.Simulation.Tests.Timeline;
 
-/// <summary>
-/// The events of a timeline as the text of a JSON array. Each event consists of a letter and numbers, which need no escaping.
-/// </summary>
+/// <summary>Accumulates timeline events as JSON array text. Events contain only a letter and numbers, so no escaping is needed.</summary>
 internal sealed class EventBuffer
 {
     private readonly StringBuilder _text = new();

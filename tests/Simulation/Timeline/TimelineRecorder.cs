@@ -5,10 +5,7 @@ using Raft.Consensus;
 
 namespace Raft.Simulation.Tests.Timeline;
 
-/// <summary>
-/// Records the events of a simulated run and creates a self-contained HTML page with a timeline, which shows how an election or
-/// a failure happens.
-/// </summary>
+/// <summary>Records the events of a simulated run and creates a self-contained HTML page that shows them on a timeline.</summary>
 /// <remarks>
 /// <para>
 /// All times are simulated milliseconds since the start of the run, and must not decrease. The class is not thread-safe. Each

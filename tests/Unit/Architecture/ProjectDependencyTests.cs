@@ -45,8 +45,8 @@ public sealed class ProjectDependencyTests
     }
 
     /// <summary>
-    /// With <c>-p:UseKubeOpsPackage=true</c>, no operator assembly contains or references the bundled runtime. Only the runtime's own tests
-    /// still do.
+    /// With <c>-p:UseKubeOpsPackage=true</c>, no operator assembly contains or references the bundled runtime. The runtime's own tests are
+    /// the only exception.
     /// </summary>
     [Fact]
     public void UseKubeOpsPackage_switches_from_the_bundled_runtime_to_the_published_package()

@@ -2,7 +2,7 @@
 
 namespace Raft.Consensus.Tests;
 
-/// <summary>Leader election (Raft paper, §5.1, §5.2 and §5.4.1; thesis, §4.2.3, §6.2 and §9.6).</summary>
+/// <summary>Tests leader election (Raft paper, §5.1, §5.2 and §5.4.1; thesis, §4.2.3, §6.2 and §9.6).</summary>
 public class ElectionTests
 {
     [Fact]

@@ -2,7 +2,7 @@
 
 namespace Raft.Consensus.Tests;
 
-/// <summary>Leadership transfer (Raft thesis, §3.10).</summary>
+/// <summary>Tests leadership transfer (Raft thesis, §3.10).</summary>
 public class LeadershipTransferTests
 {
     [Fact]

@@ -2,7 +2,7 @@
 
 namespace Raft.Consensus.Tests;
 
-/// <summary>Single-server membership changes (Raft thesis, chapter 4).</summary>
+/// <summary>Tests single-server membership changes (Raft thesis, chapter 4).</summary>
 public class MembershipTests
 {
     [Fact]

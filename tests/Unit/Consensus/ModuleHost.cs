@@ -55,7 +55,7 @@ internal sealed class ModuleHost
 
     public ConsensusStatus Status => Module.Status;
 
-    /// <summary>Processes all output of the module.</summary>
+    /// <summary>Processes the module's pending output.</summary>
     /// <returns>The messages to send.</returns>
     public List<Message> Work()
     {

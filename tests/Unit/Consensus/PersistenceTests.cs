@@ -157,7 +157,7 @@ public class PersistenceTests
         follower.Module.Receive(Append(from: 2, term: 3, previous: (1, 1), commit: 2, (1, 2), (3, 3)));
         follower.Work();
 
-        // The first write contains 2@1 as well, but the second one removes it from the disk.
+        // The first write contains 2@1 as well, but the second write will overwrite that entry.
         follower.Sync(1);
         Assert.Equal(["1@1"], ApplyAll(follower));
         follower.Sync(2);

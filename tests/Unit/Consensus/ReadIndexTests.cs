@@ -2,7 +2,7 @@
 
 namespace Raft.Consensus.Tests;
 
-/// <summary>Linearizable reads without writes to the log (Raft thesis, §6.4).</summary>
+/// <summary>Tests linearizable reads that bypass the log (Raft thesis, §6.4).</summary>
 public class ReadIndexTests
 {
     [Fact]

@@ -2,7 +2,7 @@
 
 namespace Raft.Consensus.Tests;
 
-/// <summary>Log replication and the commit rule (Raft paper, §5.3 and §5.4).</summary>
+/// <summary>Tests log replication and the commit rule (Raft paper, §5.3 and §5.4).</summary>
 public class ReplicationTests
 {
     private static readonly ulong[] LeadersLog = [1, 1, 1, 4, 4, 5, 5, 6, 6, 6];

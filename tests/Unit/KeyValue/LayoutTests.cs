@@ -117,7 +117,7 @@ public sealed class LayoutTests
             }
             catch (InvalidDataException)
             {
-                // This is the documented exception. Any other exception fails the test.
+                // InvalidDataException is expected. Any other exception fails the test.
             }
         });
 }

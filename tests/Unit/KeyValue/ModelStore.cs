@@ -13,7 +13,7 @@ using State = System.Collections.Immutable.ImmutableSortedDictionary<string, Raf
 namespace Raft.KeyValue.Tests;
 
 /// <summary>
-/// A simple model of the store. It keeps the complete state of each revision. Keys are strings with one character for each byte.
+/// A simple model of the store. It keeps a full copy of the state at each revision. Keys are strings with one character for each byte.
 /// </summary>
 internal sealed class ModelStore
 {
@@ -60,7 +60,7 @@ internal sealed class ModelStore
         : range.Revision > 0 && range.Revision < _compacted ? StoreError.Compacted
         : null;
 
-    /// <summary>Executes the operation on a copy of the state, which becomes a new revision if it has changed.</summary>
+    /// <summary>Executes the operation on a copy of the state. If the copy was modified, it becomes the next revision.</summary>
     private CommandResult Write(RequestOp operation)
     {
         var branches = new Dictionary<TxnRequest, bool>(ReferenceEqualityComparer.Instance);

@@ -36,7 +36,7 @@ internal static class RandomRequests
 
     private static readonly Gen<ByteString> Value = Gen.OneOf("", "x", "y", "zz").Select(Bytes);
 
-    /// <summary>The number of revisions before the current one; -1 is a future revision, and null omits the revision.</summary>
+    /// <summary>An offset back from the current revision; -1 is a future revision, and null omits the revision.</summary>
     private static readonly Gen<int?> Ago =
         Gen.Frequency((5, Gen.Const((int?)null)), (5, Gen.Int[0, 8].Select(ago => (int?)ago)), (1, Gen.Const((int?)-1)));
 

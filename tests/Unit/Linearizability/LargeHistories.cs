@@ -10,7 +10,7 @@ internal sealed record LargeHistories(int Operations, int Clients, int Keys, dou
         var random = new Random(seed);
         var store = new SequentialStore();
         var history = new List<Operation>();
-        // At each event, an operation takes effect or a client becomes idle.
+        // Each event either executes an operation or lets a client start its next one.
         var events = new PriorityQueue<Action<long>, (long, int)>();
         var sequence = 0;
         void At(long time, Action<long> what) => events.Enqueue(what, (time, sequence++));

@@ -62,7 +62,7 @@ public sealed class CommandReaderTests
             AssertSame(bytes);
         });
 
-    /// <summary>Copies would account for most of the memory that applying a put allocates.</summary>
+    /// <summary>Copying the key and value would dominate the allocations made when a put is applied.</summary>
     [Fact]
     public void Does_not_copy_the_key_and_the_value_of_a_put()
     {

@@ -6,7 +6,7 @@ using Raft.Node.Tests.Fakes;
 namespace Raft.Node.Tests;
 
 /// <summary>
-/// Verifies that the leader sends commit-index updates immediately or, under frequent writes, with the next append request.
+/// Verifies that the leader sends commit-index updates immediately, or piggybacks them on the next append request when writes are frequent.
 /// </summary>
 public sealed class CommitBatchingTests
 {

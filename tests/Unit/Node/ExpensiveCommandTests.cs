@@ -97,8 +97,8 @@ public sealed class ExpensiveCommandTests
         cluster[3].Start(log);
         cluster.TickUntil(() => leader.State.Flushes > flushes);
 
-        // The flush for the snapshot completes while the command runs. The store then contains the effect of the command, but the
-        // applied record does not.
+        // The flush for the snapshot completes while the command runs. The store then contains the command's changes, but its applied index
+        // does not cover them yet.
         leader.State.CompleteFlush();
         leader.State.PausesFlushes = false;
         leader.BackgroundQueue.Dequeue()();

@@ -11,7 +11,7 @@ public sealed class RecoveryTests
     private const int IndexMax = 4;
     private const int TermMax = 3;
 
-    /// <summary>Checks all logs with up to four indexes and three terms, each with all possible applied entries.</summary>
+    /// <summary>Checks every log with up to four entries and three terms against every possible last applied entry.</summary>
     [Fact]
     public void Exactly_one_case_matches_every_combination_of_log_and_state()
     {

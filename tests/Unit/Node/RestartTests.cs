@@ -52,7 +52,7 @@ public sealed class RestartTests
         cluster.Settle();
         Assert.Equal(1, cluster[1].Status.Counters.Compactions);
 
-        // Only the log contains the entries after the start of that flush, because the next flush has not completed.
+        // The entries written after that flush started exist only in the log, because the next flush has not completed.
         cluster[1].Restart();
         Assert.InRange(cluster[1].Node.Store.Revision, 10, 30);
         cluster.Elect();

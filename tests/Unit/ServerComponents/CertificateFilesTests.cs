@@ -166,7 +166,7 @@ public sealed class CertificateFilesTests : IDisposable
         }
         catch (Exception error) when (error is AuthenticationException or IOException)
         {
-            // Aborts the server's handshake in case the client rejected the certificate.
+            // Abort the server's handshake in case the client rejected the certificate.
             connection.Close();
             await handshake.ContinueWith(static _ => { }, TaskScheduler.Default);
             return false;

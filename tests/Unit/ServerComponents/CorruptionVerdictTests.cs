@@ -4,7 +4,7 @@ using Raft.Server.BackgroundTasks;
 
 namespace Raft.ServerComponents.Tests;
 
-/// <summary>Tests how hashes identify corrupt members. The local member has ID 1 and hash 10.</summary>
+/// <summary>Tests how corrupt members are identified from their hashes. The local member has ID 1 and hash 10.</summary>
 public sealed class CorruptionVerdictTests
 {
     private const uint Own = 10;

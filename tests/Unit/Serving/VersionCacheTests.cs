@@ -43,7 +43,7 @@ public sealed class VersionCacheTests
     }
 
     /// <summary>
-    /// A slow reader must not add a version that was replaced while it was reading, even if the cache has evicted the new version.
+    /// A slow reader must not cache a version that was overwritten during the read, even if the cache has evicted the new version.
     /// </summary>
     [Fact]
     public void Does_not_cache_a_version_read_from_a_stale_view()
@@ -70,7 +70,7 @@ public sealed class VersionCacheTests
         Assert.False(Get("a", at: 4).IsKnown);
     }
 
-    /// <summary>While a snapshot is being installed, views can already contain its data, which the cache has not seen.</summary>
+    /// <summary>During snapshot installation, a view can contain the snapshot's data before the cache has been reset.</summary>
     [Fact]
     public void Views_newer_than_the_last_known_commit_bypass_the_cache()
     {

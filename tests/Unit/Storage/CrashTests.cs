@@ -162,7 +162,7 @@ public sealed class CrashTests : IDisposable
         }
     }
 
-    /// <summary>Returns the changes of a batch. If the value is null, the keys with this prefix are deleted.</summary>
+    /// <summary>Returns the changes in a batch. A null value deletes all keys that start with the given key.</summary>
     private static IEnumerable<(string Key, string? Value)> Changes(long number)
     {
         var random = new Random((int)number);

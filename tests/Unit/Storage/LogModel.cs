@@ -63,7 +63,7 @@ internal sealed record LogModel(HardState HardState, EntryId Snapshot, IReadOnly
             var data = new byte[random.Next(10) == 0 ? random.Next(3000) : random.Next(60)];
             if (random.Next(3) != 0)
             {
-                random.NextBytes(data); // otherwise all zeros, like unwritten space
+                random.NextBytes(data); // the other entries stay zero-filled, to resemble unwritten space
             }
 
             entries.Add(new(new(term, last), (EntryKind)random.Next(2), data));

@@ -157,7 +157,7 @@ public sealed class RocksStoreTests : OrderedStoreContract, IDisposable
         Assert.True(SpinWait.SpinUntil(() => store.SizeBytes.Total < 100_000, TimeSpan.FromSeconds(10)));
     }
 
-    /// <summary>If the deleted entries remained, each later scan of the range would skip all of them.</summary>
+    /// <summary>If the deleted entries remained, each later scan of the range would have to skip all of them.</summary>
     [Fact]
     public void Purges_large_numbers_of_deleted_entries_automatically()
     {

@@ -179,7 +179,7 @@ public sealed class SegmentedLogTests
         disk.Delete(Segment(2));
         Assert.Contains(Segment(2), Assert.Throws<CorruptLogException>(() => Reopen(disk)).Message, StringComparison.Ordinal);
         disk.Delete(Segment(1));
-        Assert.Throws<CorruptLogException>(() => Reopen(disk)); // entries are missing without a compaction record
+        Assert.Throws<CorruptLogException>(() => Reopen(disk)); // no compaction record explains the missing entries
     }
 
     [Fact]
@@ -280,7 +280,7 @@ public sealed class SegmentedLogTests
         return copy;
     }
 
-    /// <summary>Creates random writes for one batch, and the possible contents of the log if only a prefix of them is durable.</summary>
+    /// <summary>Creates a batch of random writes. Also returns the expected log contents for each prefix of the batch.</summary>
     private static List<LogWrite> NextBatch(Random random, ref ulong sequence, ref LogModel model, out List<LogModel> possible)
     {
         var batch = new List<LogWrite>();

@@ -43,7 +43,7 @@ public sealed class WriteAheadLogTests
         resume.Set();
         log.Dispose();
         Assert.Equal(Enumerable.Range(1, Writes).Select(i => (ulong)i), done);
-        Assert.InRange(_disk.Syncs - before, 2, 5); // the first write, all others, and up to two new segments
+        Assert.InRange(_disk.Syncs - before, 2, 5); // one for the first write, one for the rest, up to two for new segments
         Assert.Equal(Writes, SegmentedLog.Open(_disk, Options, Identity).Recovered.Entries.Count);
     }
 
@@ -136,7 +136,7 @@ public sealed class WriteAheadLogTests
         {
             if (!log.TryWriteInline())
             {
-                WriteAndWait(log, ++last, done); // the last write was slow
+                WriteAndWait(log, ++last, done); // inline writes are disabled after a slow write
                 continue;
             }
 
@@ -148,7 +148,7 @@ public sealed class WriteAheadLogTests
             log.WritePending();
             WriteAndWait(log, ++last, done);
             isInline = done[^4..^1].TrueForAll(static write => write.Thread == Environment.CurrentManagedThreadId);
-            Assert.InRange(last, 1UL, 10_000UL); // the writer thread can only be faster by chance
+            Assert.InRange(last, 1UL, 10_000UL); // bounds the retries; the writer thread rarely wins the race
         }
 
         log.Dispose();

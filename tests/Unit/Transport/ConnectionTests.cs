@@ -189,7 +189,7 @@ public sealed class ConnectionTests
         accepted.ForEach(static connection => connection.Dispose());
     }
 
-    /// <summary>A member stops after these rejections, so only the expected member of the same cluster may send them.</summary>
+    /// <summary>These reports make a member stop, so they are accepted only from the expected peer in the same cluster.</summary>
     [Theory]
     [InlineData(0, 0, Reason.Removed)]
     [InlineData(7, 0, Reason.Removed)]

@@ -6,7 +6,7 @@ using static Raft.Transport.Tests.TestMessages;
 namespace Raft.Transport.Tests;
 
 /// <summary>
-/// Verifies that peers reject a member that returns with a different data directory, because that member has lost its data.
+/// Verifies that peers reject a member that restarts with a different data directory, because that member has lost its data.
 /// </summary>
 public sealed class PeerDirectoriesTests
 {

@@ -51,7 +51,7 @@ public sealed class ResponseLimitTests
     public async Task Oversized_responses_do_not_cause_small_responses_to_be_rejected()
     {
         const int Rounds = 20;
-        const int Requests = 1000; // the responses to two thirds of them are too large
+        const int Requests = 1000; // two thirds of the responses are too large
         await using var two = await TestPeer.StartAsync(
             Options(Two) with { ReceivedFrameBytesMax = 200_000, FrameBytesMax = 10_000, UnsentResponseBytesMax = 300_000 });
         var (small, large) = (Response(0), Response(299_000));

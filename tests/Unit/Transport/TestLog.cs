@@ -21,7 +21,7 @@ internal sealed class TestLog : ILoggerProvider, ILogger
         LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter) =>
         _lines.Enqueue(formatter(state, exception));
 
-    /// <summary>Waits until a message contains the text.</summary>
+    /// <summary>Waits until a logged message contains the given text.</summary>
     public Task UntilContainsAsync(string text) =>
         Until.TrueAsync($"the log contains '{text}'", () => _lines.Any(line => line.Contains(text, StringComparison.Ordinal)));
 

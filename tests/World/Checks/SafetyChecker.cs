@@ -145,7 +145,7 @@ internal sealed class SafetyChecker(Func<LogEntry, string?> getWrittenValue)
         $"member {leader}, the leader of term {term}, commits up to entry {committed.Index} of term {committed.Term}",
         leader);
 
-    /// <summary>Records granted pre-votes and checks that a candidate had a quorum of them before it requested votes.</summary>
+    /// <summary>Records granted pre-votes and checks that a candidate had a quorum of pre-votes before requesting votes.</summary>
     /// <remarks>
     /// A candidate sends its vote requests after it has persisted its vote. In the meantime, it may have followed another leader of this
     /// term and applied a larger configuration. Its vote requests then have no effect, and are not checked.

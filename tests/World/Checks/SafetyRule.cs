@@ -4,7 +4,7 @@ namespace Raft.World.Checks;
 
 /// <summary>An invariant that the simulator checks in every run.</summary>
 /// <param name="Name">The name of the rule, taken from the Raft paper where possible.</param>
-/// <param name="Explanation">The condition that always holds.</param>
+/// <param name="Explanation">A description of the invariant.</param>
 internal sealed record SafetyRule(string Name, string Explanation)
 {
     public static readonly SafetyRule ElectionSafety = new(

@@ -139,7 +139,7 @@ function remembered(name) {
 }
 
 function remember(name, value) {
-  try { localStorage.setItem(`raft-timeline-${name}`, value); } catch { /* The guide will be open at the next visit. */ }
+  try { localStorage.setItem(`raft-timeline-${name}`, value); } catch { /* Without storage, the guide opens on every visit. */ }
 }
 
 window.timeline = new Timeline(new Run(JSON.parse(element('run').textContent)));

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// An overview of the whole run with roles, elections, faults, violations and search results. A frame shows the visible part.
+// An overview of the whole run with roles, elections, faults, violations and search results. A rectangle marks the viewport.
 
 class Minimap {
   constructor(canvas, drawing) {

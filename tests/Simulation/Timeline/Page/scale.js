@@ -4,7 +4,7 @@
 // periods are collapsed to QuietPixels.
 
 const QuietPixels = 56;
-// Browsers support elements of up to about 33 million pixels. With this limit, scroll positions remain exact.
+// Browsers support elements of up to about 33 million pixels. This lower limit keeps scroll positions exact.
 const LengthMax = 12_000_000;
 
 class Scale {

@@ -5,8 +5,8 @@ using System.Text.RegularExpressions;
 namespace Raft.Architecture.Tests.Documents;
 
 /// <summary>
-/// Phrases that the documentation of etcd, Kubernetes, PostgreSQL and .NET does not use, each with advice. They are symptoms of a sentence
-/// that does not name its subject or avoids the established term: rewrite the sentence instead of avoiding the phrase.
+/// Phrases that the documentation of etcd, Kubernetes, PostgreSQL and .NET does not use, each with advice. A match usually indicates a
+/// missing subject or a nonstandard term, so rewrite the whole sentence rather than just the phrase.
 /// </summary>
 internal static class Phrases
 {

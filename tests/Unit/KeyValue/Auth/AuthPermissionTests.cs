@@ -59,8 +59,8 @@ public sealed class AuthPermissionTests
     }
 
     /// <summary>
-    /// Pairs of requests. The user "both" has permission for the first one, but not for the second one, which reads keys that the user can
-    /// only write.
+    /// Pairs of requests. The user "both" may send the first request, but not the second, which reads keys for which the user has only
+    /// write permission.
     /// </summary>
     public static TheoryData<string, IMessage, IMessage> Readings => new()
     {

@@ -141,7 +141,7 @@ public sealed class EtcdDifferentialTests(EtcdProcess etcd) : IClassFixture<Etcd
     }
 
     /// <summary>
-    /// Whether etcd treats the transaction differently because it only checks the first level of nested transactions. Under the NOSPACE
+    /// Whether etcd treats the transaction differently because it checks only the first level of nested transactions. Under the NOSPACE
     /// alarm, etcd accepts puts at deeper levels; under the CORRUPT alarm, it rejects nested transactions that only read.
     /// </summary>
     private static bool IsExemptFromAlarm(TxnRequest txn)

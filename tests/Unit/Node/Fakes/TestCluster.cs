@@ -102,7 +102,7 @@ internal sealed class TestCluster
         }
     }
 
-    /// <summary>Returns the result of a request, which must complete without a tick.</summary>
+    /// <summary>Returns the result of a request that must complete before the next tick.</summary>
     public T Complete<T>(Task<T> request)
     {
         Settle();
@@ -110,7 +110,7 @@ internal sealed class TestCluster
         return request.GetAwaiter().GetResult();
     }
 
-    /// <summary>Returns the rejection of a request, which must fail without a tick.</summary>
+    /// <summary>Returns the exception of a request that must be rejected before the next tick.</summary>
     public RequestRejectedException GetRejection(Task request)
     {
         Settle();

@@ -21,7 +21,7 @@ public sealed class CatchUpRaceTests : IDisposable
         _fixture.PutMany("a", 1);
         var client = _fixture.Open("a", start: 1);
 
-        // The view contains only the first put. The second one is dispatched to synced watchers before the watcher has caught up.
+        // The view contains only the first put. The second put is dispatched to synced watchers before the watcher has caught up.
         _fixture.Disk.BeforeCursor = () => _fixture.PutMany("a", 1);
         Assert.True(_fixture.Hub.CatchUp());
         Assert.Null(_fixture.Disk.BeforeCursor);

@@ -84,7 +84,7 @@ public sealed class CatchUpTests
         Assert.Equal(Revisions(2, Changes), fast.Revisions);
         Assert.Equal(1, fixture.Hub.UnsyncedWatcherCount);
 
-        // The hub does not read events that the queue of the slow consumer cannot accept.
+        // The hub does not read events that do not fit into the slow consumer's queue.
         var visited = fixture.Disk.ChangesVisited;
         Assert.False(fixture.Hub.CatchUp());
         Assert.InRange(fixture.Hub.QueuedBytes, 500, 1000);

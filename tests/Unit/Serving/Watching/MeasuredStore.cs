@@ -17,7 +17,7 @@ internal sealed class MeasuredStore : IOrderedStore
     /// <summary>The number of changes that were looked up individually.</summary>
     public int ChangesLookedUp { get; private set; }
 
-    /// <summary>Executed once, before the next cursor of a view is opened.</summary>
+    /// <summary>Runs once, the next time a view opens a cursor.</summary>
     public Action? BeforeCursor { get; set; }
 
     public IOrderedReader OpenView() => new View(this, _below.OpenView());

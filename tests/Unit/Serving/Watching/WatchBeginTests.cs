@@ -29,8 +29,8 @@ public sealed class WatchBeginTests : IDisposable
     }
 
     /// <summary>
-    /// Regression test: the first watcher on a member read the current revision before it was registered. The events of a commit in between
-    /// were not published, because there were no watchers, and the watcher never received them.
+    /// Regression test: the first watcher on a member read the current revision before it was registered. A commit between those two steps
+    /// published no events, because no watcher existed yet, so the watcher missed them.
     /// </summary>
     [Theory]
     [InlineData(0)]

@@ -69,8 +69,8 @@ public sealed class WatchLimitsTests : IDisposable
             }
         }
 
-        // A channel can queue all events until the total limit is reached. After that, a channel that exceeds its reduced limit only
-        // finishes the current revision.
+        // Channels queue events freely until the total limit is reached. The per-channel limit is then lowered, and a channel above that
+        // limit queues only the rest of the current revision.
         Assert.InRange(
             hub.QueuedBytes, limits.QueuedBytesMax, limits.QueuedBytesMax + (2 * Puts * ValueBytes) + (Channels * 4 * ValueBytes));
 

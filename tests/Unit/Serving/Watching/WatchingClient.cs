@@ -7,7 +7,7 @@ using Raft.Serving.Watching;
 
 namespace Raft.Serving.Tests.Watching;
 
-/// <summary>A client with several watchers. It checks that it has received the expected events.</summary>
+/// <summary>A client with several watchers that verifies that each one receives the expected events.</summary>
 internal sealed class WatchingClient
 {
     private readonly WatchHub _hub;
