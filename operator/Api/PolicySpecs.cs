@@ -37,10 +37,17 @@ public sealed class RecoverySpec
     public int LostPodSeconds { get; set; } = 300;
 
     [Description(
-        "Whether to keep persistent volumes with damaged data for later analysis. The operator sets their reclaim policy to Retain; "
-        + "delete them when they are no longer needed.")]
+        "Whether to keep persistent volumes of damaged or fenced members for later analysis. The operator sets their reclaim policy "
+        + "to Retain; delete them when they are no longer needed.")]
     [DefaultValue(true)]
     public bool KeepLostVolumes { get; set; } = true;
+
+    [Description(
+        "Seconds without a quorum after which the operator proposes a recovery, if too many voters are permanently lost. The recovery "
+        + "starts only after a user has approved it.")]
+    [RangeMinimum(10)]
+    [DefaultValue(300)]
+    public int ProposeAfterSeconds { get; set; } = 300;
 }
 
 /// <summary>Settings for the client Service.</summary>

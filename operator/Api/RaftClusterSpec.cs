@@ -62,7 +62,10 @@ public sealed class RaftClusterSpec
         + "rollout restart` on the StatefulSet has the same effect.")]
     public DateTime? RestartAt { get; set; }
 
-    [Description("Replacement of failed members.")]
+    [Description("Data from which a new cluster starts. If unset, it starts empty. The field is ignored once the data has been loaded.")]
+    public BootstrapSpec? Bootstrap { get; set; }
+
+    [Description("Replacement of failed members, and recovery from quorum loss.")]
     public RecoverySpec Recovery { get; set; } = new();
 
     [Description("Service for clients.")]

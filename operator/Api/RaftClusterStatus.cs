@@ -6,7 +6,7 @@ namespace Raft.Operator.Api;
 
 /// <summary>The observed state of a cluster.</summary>
 /// <remarks>
-/// <see cref="ClusterId"/>, <see cref="FormerClusterIds"/>, <see cref="FirstMemberId"/> and <see cref="Bootstrapped"/> have a dedicated
+/// The IDs, <see cref="Bootstrapped"/>, <see cref="Mirroring"/>, <see cref="Recovery"/> and <see cref="FencedVolumes"/> have a dedicated
 /// field manager. The operator records them before it acts on them. It derives all other fields from the latest observation.
 /// </remarks>
 [Description("Observed state of the cluster. The operator writes it.")]
@@ -18,10 +18,10 @@ public sealed class RaftClusterStatus
     [Description("Generation of the resource that this status describes.")]
     public long? ObservedGeneration { get; set; }
 
-    [Description("ID of the Raft cluster, in hexadecimal. It never changes.")]
+    [Description("ID of the Raft cluster, in hexadecimal. Only a recovery from quorum loss changes it.")]
     public string? ClusterId { get; set; }
 
-    [Description("ID of the first member, in hexadecimal. It never changes.")]
+    [Description("ID of the first member, in hexadecimal. Only a recovery from quorum loss changes it.")]
     public string? FirstMemberId { get; set; }
 
     [Description("Whether the cluster has been bootstrapped. Once true, the operator never bootstraps it again.")]
@@ -29,6 +29,18 @@ public sealed class RaftClusterStatus
 
     [Description("Previous IDs of the Raft cluster, in hexadecimal. The operator replaces volumes that hold data from these clusters.")]
     public IList<string>? FormerClusterIds { get; set; }
+
+    [Description("Whether data is still being copied from spec.bootstrap.etcd. Once false, the operator never starts the mirror again.")]
+    public bool? Mirroring { get; set; }
+
+    [Description("Progress and result of the restore or the migration.")]
+    public BootstrapStatus? Bootstrap { get; set; }
+
+    [Description("State of the latest recovery from quorum loss. Unset if the operator has never proposed one.")]
+    public RecoveryStatus? Recovery { get; set; }
+
+    [Description("Persistent volumes of fenced members. They may contain writes that a recovery has lost.")]
+    public IList<FencedVolume>? FencedVolumes { get; set; }
 
     [Description("Name of the leader.")]
     public string? Leader { get; set; }
@@ -78,6 +90,9 @@ public sealed class MemberStatus
 
     [Description("Leader, Follower or Learner; None if the pod is not a member yet; Unknown if no quorum responds.")]
     public string? Role { get; set; }
+
+    [Description("True if the member was a learner when a quorum last responded.")]
+    public bool? Learner { get; set; }
 
     [Description("Healthy, Lagging, Unhealthy, Waiting (uninitialized) or Unknown (no response).")]
     public string? Health { get; set; }
@@ -146,6 +161,15 @@ public static class ConditionTypes
 
     /// <summary>The cluster has been without a quorum for longer than the grace period allowed for restarts.</summary>
     public const string QuorumLost = "QuorumLost";
+
+    /// <summary>A recovery from quorum loss awaits approval. Absent until the cluster has lost its quorum.</summary>
+    public const string RecoveryProposed = "RecoveryProposed";
+
+    /// <summary>A restore or a migration is loading data. Absent if the cluster started empty.</summary>
+    public const string Restoring = "Restoring";
+
+    /// <summary>The last attempt to load the data has failed. Absent if the cluster started empty.</summary>
+    public const string BootstrapFailed = "BootstrapFailed";
 
     /// <summary>The store has reached its quota, so the cluster rejects writes that add data.</summary>
     public const string NoSpace = "NoSpace";

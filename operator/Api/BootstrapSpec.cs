@@ -1,0 +1,141 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using KubeOps.Abstractions.Entities.Attributes;
+
+namespace Raft.Operator.Api;
+
+/// <summary>The data from which a new cluster starts.</summary>
+[ValidationRule(
+    "(has(self.backup) ? 1 : 0) + (has(self.etcd) ? 1 : 0) + (has(self.etcdSnapshot) ? 1 : 0) == 1",
+    message: "set exactly one of backup, etcd and etcdSnapshot")]
+public sealed class BootstrapSpec
+{
+    /// <summary>Larger than the number of writes that a restore or a recovery is expected to lose.</summary>
+    public const long DefaultBumpRevision = 1_000_000_000;
+
+    public const long BumpRevisionMax = 1_000_000_000_000;
+
+    [Description("Restores a backup of a RaftCluster.")]
+    public BackupBootstrapSpec? Backup { get; set; }
+
+    [Description("Copies the data of a running etcd cluster.")]
+    public EtcdBootstrapSpec? Etcd { get; set; }
+
+    [Description("Restores a file from `etcdctl snapshot save`.")]
+    public EtcdSnapshotBootstrapSpec? EtcdSnapshot { get; set; }
+}
+
+/// <summary>Selects the backup to restore.</summary>
+[ValidationRule("has(self.name) != has(self.storeRef)", message: "set exactly one of name and storeRef")]
+[ValidationRule(
+    "has(self.storeRef) || !(has(self.clusterName) || has(self.clusterNamespace) || has(self.clusterId))",
+    message: "clusterName, clusterNamespace and clusterId require storeRef")]
+public sealed class BackupBootstrapSpec
+{
+    private const string NamePattern = "^[a-z0-9][a-z0-9.-]{0,62}$";
+
+    [Description("Name of a completed RaftBackup in the same namespace.")]
+    [Length(minLength: 1, maxLength: 253)]
+    public string? Name { get; set; }
+
+    [Description("RaftBackupStore in which to find the newest intact backup before the target. No RaftBackup resource is needed.")]
+    public LocalReference? StoreRef { get; set; }
+
+    [Description("Name of the cluster that was backed up. Required only if the store contains backups of several clusters.")]
+    [Pattern(NamePattern)]
+    public string? ClusterName { get; set; }
+
+    [Description("Namespace of the cluster that was backed up. Required only if its name is ambiguous.")]
+    [Pattern(NamePattern)]
+    public string? ClusterNamespace { get; set; }
+
+    [Description("Hexadecimal ID of the cluster that was backed up. Required only if its name and namespace are ambiguous.")]
+    [Pattern("^[1-9a-f][0-9a-f]{0,15}$")]
+    public string? ClusterId { get; set; }
+
+    [Description(
+        "Point to which the archived log is replayed. If unset, a named backup is restored as it is, and a restore from a store "
+        + "continues to the latest archived state.")]
+    public RestoreTargetSpec? Target { get; set; }
+
+    [Description(
+        "Amount to add to the revision, so that clients notice that the state has gone back in time. Unless it is 0, all earlier "
+        + "revisions become compacted.")]
+    [RangeMinimum(0)]
+    [RangeMaximum(BootstrapSpec.BumpRevisionMax)]
+    [DefaultValue(BootstrapSpec.DefaultBumpRevision)]
+    public long BumpRevision { get; set; } = BootstrapSpec.DefaultBumpRevision;
+}
+
+/// <summary>The target of a point-in-time recovery.</summary>
+[ValidationRule(
+    "(self.latest ? 1 : 0) + (has(self.time) ? 1 : 0) + (has(self.revision) ? 1 : 0) + (has(self.logIndex) ? 1 : 0) == 1",
+    message: "set exactly one of latest, time, revision and logIndex")]
+public sealed class RestoreTargetSpec
+{
+    [Description("Restores the last archived entry.")]
+    [DefaultValue(false)]
+    public bool Latest { get; set; }
+
+    [Description("Restores the state at this time, according to the clocks of the members.")]
+    public DateTime? Time { get; set; }
+
+    [Description("Restores the state after the entry that created this revision.")]
+    [RangeMinimum(1)]
+    public long? Revision { get; set; }
+
+    [Description("Restores the state after the log entry with this index.")]
+    [RangeMinimum(1)]
+    public long? LogIndex { get; set; }
+
+    [Description("Whether to omit the entry that matches the target exactly.")]
+    [DefaultValue(false)]
+    public bool Exclusive { get; set; }
+}
+
+/// <summary>The etcd cluster to migrate from.</summary>
+public sealed class EtcdBootstrapSpec
+{
+    public const string Copy = "Copy";
+    public const string Follow = "Follow";
+
+    [Description("Client URLs of the etcd members.")]
+    [Required]
+    [Items(minItems: 1, maxItems: 16)]
+    public IList<string> Endpoints { get; set; } = [];
+
+    [Description("Secret (tls.crt, tls.key, ca.crt) for connections to etcd.")]
+    public LocalReference? TlsSecretRef { get; set; }
+
+    [Description("Secret (username, password) of an etcd user.")]
+    public LocalReference? UserSecretRef { get; set; }
+
+    [Description("Copies only keys with this prefix. By default, all keys are copied.")]
+    public string? Prefix { get; set; }
+
+    [Description("Copy ends after the initial copy. Follow applies changes until the annotation raft.io/cutover=true is set.")]
+    [EnumValues(Copy, Follow)]
+    [DefaultValue(Follow)]
+    public string Mode { get; set; } = Follow;
+}
+
+/// <summary>The etcd snapshot file to restore.</summary>
+public sealed class EtcdSnapshotBootstrapSpec
+{
+    [Description("RaftBackupStore that contains the file.")]
+    [Required]
+    public LocalReference StoreRef { get; set; } = new();
+
+    [Description("Object name of the unencrypted file, relative to the prefix of the store.")]
+    [Required]
+    [Length(minLength: 1, maxLength: 1024)]
+    public string Key { get; set; } = string.Empty;
+
+    [Description(
+        "Amount to add to the revision. Set it if etcd accepted writes after the snapshot. Unless it is 0, all earlier revisions become "
+        + "compacted.")]
+    [RangeMinimum(0)]
+    [RangeMaximum(BootstrapSpec.BumpRevisionMax)]
+    [DefaultValue(0)]
+    public long BumpRevision { get; set; }
+}
