@@ -14,7 +14,7 @@ public sealed class FullQuota(EndToEndEnvironment environment)
     private const int QuotaBytes = 32 << 20;
 
     [Fact]
-    public async Task Reports_a_full_store_and_accepts_writes_again_after_space_has_become_available()
+    public async Task Reports_a_full_store_and_accepts_writes_again_after_space_is_freed()
     {
         var cluster = new RaftClusterUnderTest(environment, "quota");
         try

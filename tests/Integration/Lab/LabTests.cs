@@ -68,7 +68,7 @@ public sealed class LabTests(Browser browser)
     }
 
     [Fact]
-    public async Task A_link_reproduces_the_state_of_a_native_run()
+    public async Task A_link_produces_the_same_state_in_the_browser_as_in_a_native_run()
     {
         var scenario = Scenario.Parse("members=5&seed=3&do=10+timeout+1,1000+put+a,2000+cut+1+/+2+3+4+5,5000+heal&at=40000");
         var native = new Recorder(scenario);

@@ -56,7 +56,7 @@ public sealed class RaftClusterControllerTests : IClusterObserver, IStepExecutor
     /// reconciliation. If the status were updated first, the API server would reject every patch, and no step would be executed.
     /// </summary>
     [Fact]
-    public async Task Updates_the_finalizer_before_the_status_and_the_status_before_the_step()
+    public async Task Updates_the_finalizer_then_the_status_and_then_executes_the_step()
     {
         var result = await ReconcileAsync();
 

@@ -67,7 +67,7 @@ public sealed partial class PortabilityTests
     /// whole pipeline fails, depending on the timing.
     /// </summary>
     [Fact]
-    public void Pipelines_read_their_input_to_the_end() =>
+    public void Pipelines_consume_all_of_their_input() =>
         Assert.DoesNotContain(AllScripts(), static script => EarlyExit().IsMatch(SimulatedMachine.Read(script)));
 
     /// <summary>

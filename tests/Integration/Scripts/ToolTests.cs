@@ -22,7 +22,7 @@ public sealed class ToolTests : IDisposable
     public void Dispose() => _machine.Dispose();
 
     [Fact]
-    public async Task Installs_only_the_unusable_tool_and_only_once()
+    public async Task Installs_a_tool_only_if_it_is_unusable_and_not_cached()
     {
         _machine.HelmVersion = "v2.17.0";
         await RunAsync("need_kubernetes_tools");

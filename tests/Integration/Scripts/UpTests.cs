@@ -126,7 +126,7 @@ public sealed class UpTests : IDisposable
     }
 
     [Fact]
-    public async Task Down_keeps_the_nodes_and_up_starts_them_again()
+    public async Task Make_down_keeps_the_nodes_and_make_up_restarts_them()
     {
         await _machine.UpAsync();
 
@@ -146,7 +146,7 @@ public sealed class UpTests : IDisposable
     }
 
     [Fact]
-    public async Task Down_with_wipe_deletes_the_nodes()
+    public async Task Make_down_with_WIPE_deletes_the_nodes()
     {
         await _machine.UpAsync();
 
@@ -159,7 +159,7 @@ public sealed class UpTests : IDisposable
     [Theory]
     [InlineData("WIPE=0")]
     [InlineData("WIPE=false")]
-    public async Task Down_keeps_the_data_unless_WIPE_is_1(string setting)
+    public async Task Make_down_keeps_the_data_unless_WIPE_is_1(string setting)
     {
         await _machine.UpAsync();
 

@@ -68,7 +68,7 @@ public sealed class PageTests(Browser browser)
     }
 
     [Fact]
-    public async Task A_click_on_an_arrow_shows_the_message_and_its_consequences()
+    public async Task Clicking_an_arrow_shows_the_message_and_its_consequences()
     {
         await using var open = await browser.OpenAsync(SyntheticRun.Story());
         await open.Page.Keyboard.PressAsync("n");
@@ -86,7 +86,7 @@ public sealed class PageTests(Browser browser)
     }
 
     [Fact]
-    public async Task A_click_on_a_bar_or_a_marker_shows_its_details()
+    public async Task Clicking_a_bar_or_a_marker_shows_its_details()
     {
         await using var open = await browser.OpenAsync(SyntheticRun.Story());
         var details = open.Page.Locator("#details");

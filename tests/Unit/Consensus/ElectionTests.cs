@@ -258,7 +258,7 @@ public class ElectionTests
     }
 
     [Fact]
-    public void A_learner_votes_because_it_may_not_know_of_its_promotion_yet_thesis_4_2_2()
+    public void A_learner_votes_because_it_may_be_unaware_of_its_promotion_thesis_4_2_2()
     {
         var cluster = new ModuleCluster(2, learners: 1);
 

@@ -134,7 +134,7 @@ public class MembershipTests
     }
 
     [Fact]
-    public void A_member_that_does_not_know_of_its_removal_cannot_depose_the_leader_thesis_4_2_3()
+    public void A_member_that_is_unaware_of_its_removal_cannot_depose_the_leader_thesis_4_2_3()
     {
         var cluster = new ModuleCluster(3);
         cluster.Elect(1);

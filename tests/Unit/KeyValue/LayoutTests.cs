@@ -108,7 +108,7 @@ public sealed class LayoutTests
             });
 
     [Fact]
-    public void Decoding_random_bytes_throws_nothing_but_InvalidDataException() =>
+    public void Decoding_random_bytes_throws_only_InvalidDataException() =>
         Gen.Byte.Array[0, 40].Sample(bytes =>
         {
             try

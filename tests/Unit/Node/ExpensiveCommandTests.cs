@@ -27,7 +27,7 @@ public sealed class ExpensiveCommandTests
     }
 
     [Fact]
-    public void Entries_behind_an_expensive_command_commit_immediately_but_are_applied_after_it()
+    public void An_expensive_command_delays_applying_later_entries_but_not_committing_them()
     {
         var leader = WriteKeys();
         PauseCommands();

@@ -77,7 +77,7 @@ public sealed class LeadershipTransferTests
     }
 
     [Fact]
-    public void A_failed_transfer_times_out_and_the_leader_keeps_leading()
+    public void A_failed_transfer_times_out_and_the_leader_retains_leadership()
     {
         var cluster = new TestCluster().Elect();
         cluster[3].Crash();

@@ -26,7 +26,7 @@ public sealed class MembershipTests
     }
 
     [Fact]
-    public void The_initial_members_know_each_other_before_the_first_entry()
+    public void The_initial_membership_is_available_before_the_first_entry()
     {
         var cluster = new TestCluster();
         Assert.All(cluster.Running, member =>

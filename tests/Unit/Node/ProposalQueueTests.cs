@@ -35,7 +35,7 @@ public sealed class ProposalQueueTests
     }
 
     [Fact]
-    public void A_snapshot_rejects_the_proposals_up_to_its_last_index()
+    public void Installing_a_snapshot_fails_the_proposals_up_to_its_last_index()
     {
         var superseded = CreateProposal();
         var later = CreateProposal();

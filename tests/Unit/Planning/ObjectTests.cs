@@ -113,7 +113,7 @@ public sealed class ObjectTests
     /// were removed from the Service.
     /// </summary>
     [Fact]
-    public void Probes_use_the_follows_leader_and_livez_endpoints()
+    public void Probes_use_the_expected_readiness_and_liveness_endpoints()
     {
         var container = PodTemplateBuilder.Build(TestResources.Cluster()).Spec.Containers.Single();
 

@@ -106,7 +106,7 @@ public sealed class DataDirectoryTests : IDisposable
     [InlineData("initializing", "log", "store")]
     [InlineData("identity.tmp", "initializing", "log", "store", "staging")]
     [InlineData("lost+found")]
-    public void An_interrupted_initialization_can_be_repeated(params string[] names)
+    public void An_interrupted_initialization_can_be_retried(params string[] names)
     {
         foreach (var name in names)
         {

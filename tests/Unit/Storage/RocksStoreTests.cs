@@ -191,7 +191,7 @@ public sealed class RocksStoreTests : OrderedStoreContract, IDisposable
     }
 
     [Fact]
-    public async Task A_store_without_its_CURRENT_file_is_created_again_only_if_it_has_no_data()
+    public async Task A_store_without_its_CURRENT_file_is_recreated_only_if_it_has_no_data()
     {
         var current = Path.Combine(_folder.Sub("s"), "CURRENT");
         Open("s").Dispose();

@@ -148,7 +148,7 @@ public sealed class MessageLinkTests
     }
 
     [Fact]
-    public async Task Rejects_a_removed_member_and_reports_the_removal_to_it()
+    public async Task Rejects_a_removed_member_and_notifies_it_of_its_removal()
     {
         await using var one = await TestPeer.StartAsync(Options(One));
         await using var two = await TestPeer.StartAsync(Options(Two));

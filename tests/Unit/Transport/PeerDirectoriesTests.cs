@@ -13,7 +13,7 @@ public sealed class PeerDirectoriesTests
     private static readonly MemberId Three = new(0x3333);
 
     [Fact]
-    public async Task Rejects_a_member_that_returns_with_a_different_data_directory()
+    public async Task Rejects_a_member_that_restarts_with_a_different_data_directory()
     {
         await using var two = await TestPeer.StartAsync(Options(Two) with { DirectoryId = 2 });
         await using (var one = await TestPeer.StartAsync(Options(One) with { DirectoryId = 1 }))
@@ -58,7 +58,7 @@ public sealed class PeerDirectoriesTests
     }
 
     [Fact]
-    public async Task Accepts_a_member_that_returns_with_the_same_data_directory()
+    public async Task Accepts_a_member_that_restarts_with_the_same_data_directory()
     {
         Dictionary<ulong, ulong> saved = [];
         for (var run = 0; run < 2; run++)

@@ -40,7 +40,7 @@ public sealed class RandomScriptTests
 
     /// <summary>Uses the same seeds as the lab. The search is limited by attempt count, so machine speed has no effect.</summary>
     [Fact]
-    public void The_search_finds_counterexamples_for_most_rules_in_few_attempts()
+    public void The_search_finds_counterexamples_for_most_rules_within_the_attempt_limit()
     {
         var found = BrokenRules.All.Where(static rule => Search(rule) is not null).Select(static rule => rule.Id).ToList();
 

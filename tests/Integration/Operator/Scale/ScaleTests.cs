@@ -29,7 +29,7 @@ public sealed class ScaleTests(ApiServer server)
     private static CancellationToken Stop => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task Manages_many_clusters_with_few_requests_and_little_memory()
+    public async Task Manages_many_clusters_within_the_request_and_memory_limits()
     {
         var @namespace = await server.NewNamespaceAsync();
         await using var nodes = await SimulatedNodes.StartAsync(server, @namespace);

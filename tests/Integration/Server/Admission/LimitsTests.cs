@@ -15,7 +15,7 @@ public sealed class LimitsTests
     private static CancellationToken Stop => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task Rejects_calls_beyond_the_limit_but_not_health_checks()
+    public async Task Rejects_calls_beyond_the_limit_but_still_serves_health_checks()
     {
         await using var cluster = await LocalCluster.StartAsync(1, "--max-open-calls=20");
         var member = cluster.Members[0];

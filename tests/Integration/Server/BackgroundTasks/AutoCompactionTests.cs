@@ -121,7 +121,7 @@ public sealed class AutoCompactionTests
     }
 
     [Fact]
-    public void Rejects_a_duration_as_a_number_of_revisions() =>
+    public void Rejects_a_duration_in_revision_mode() =>
         Assert.Contains(
             "invalid number of revisions", Assert.Throws<SettingException>(() => Settings("revision", "5m")).Message,
             StringComparison.Ordinal);

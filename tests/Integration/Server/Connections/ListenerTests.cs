@@ -91,7 +91,7 @@ public sealed class ListenerTests : IAsyncLifetime
     [InlineData(nameof(Listeners.Client), "2.0")]
     [InlineData(nameof(Listeners.Metrics), "1.1")]
     [InlineData(nameof(Listeners.Peer), "2.0")]
-    public async Task Each_listener_serves_only_its_own_endpoints_however_the_path_is_written(string name, string version)
+    public async Task Each_listener_serves_only_its_own_endpoints_regardless_of_path_encoding(string name, string version)
     {
         var listener = Enum.Parse<Listeners>(name);
         foreach (var endpoint in AllEndpoints)

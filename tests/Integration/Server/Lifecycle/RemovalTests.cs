@@ -103,7 +103,7 @@ public sealed class RemovalTests
     }
 
     [Fact]
-    public async Task Stays_alive_without_serving_clients_if_the_operator_manages_it()
+    public async Task A_removed_member_managed_by_the_operator_keeps_running_but_rejects_clients()
     {
         await using var cluster = await LocalCluster.StartAsync(3);
         var removed = cluster.Members[2];

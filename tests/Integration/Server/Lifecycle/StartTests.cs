@@ -168,7 +168,7 @@ public sealed class StartTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task An_initial_member_cannot_start_again_without_its_data(bool othersRestart)
+    public async Task An_initial_member_cannot_restart_without_its_data(bool othersRestart)
     {
         await using var cluster = await LocalCluster.StartAsync(3);
         var lost = cluster.Members[2];
@@ -258,7 +258,7 @@ public sealed class StartTests : IDisposable
     }
 
     [Fact]
-    public async Task An_initial_member_cannot_start_again_without_its_data_even_before_the_first_election()
+    public async Task An_initial_member_cannot_restart_without_its_data_even_before_the_first_election()
     {
         await using var cluster = new LocalCluster(ServerProgram.Raft, 5);
         var (lost, other) = (cluster.Members[0], cluster.Members[1]);
@@ -279,7 +279,7 @@ public sealed class StartTests : IDisposable
     }
 
     [Fact]
-    public async Task A_removed_initial_member_can_return_only_as_a_new_member()
+    public async Task A_removed_initial_member_can_rejoin_only_as_a_new_member()
     {
         await using var cluster = await LocalCluster.StartAsync(3);
         var removed = cluster.Members[2];

@@ -12,7 +12,7 @@ public sealed class MemberStatusTests
     private static CancellationToken Stop => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task Reports_the_initialization_the_leader_and_alarms_as_they_occur()
+    public async Task Streams_status_updates_for_initialization_leadership_and_alarms()
     {
         await using var server = await InProcessServer.StartAsync("--initial-cluster-state=await");
         using var client = GrpcChannel.ForAddress(server.ClientUrl);

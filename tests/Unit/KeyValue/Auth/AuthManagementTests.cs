@@ -107,7 +107,7 @@ public sealed class AuthManagementTests
 
     [Theory]
     [MemberData(nameof(Changes))]
-    public void Changes_increment_the_auth_revision_and_rejected_ones_have_no_effect(string change, IMessage request, string? expected)
+    public void Only_successful_changes_increment_the_auth_revision(string change, IMessage request, string? expected)
     {
         AddRoleAndUser();
         var before = _fixture.Auth;

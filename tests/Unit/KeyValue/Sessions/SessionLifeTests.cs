@@ -203,7 +203,7 @@ public sealed class SessionLifeTests
     [InlineData("responses", 3, long.MaxValue, long.MaxValue)]
     [InlineData("bytes of the session", int.MaxValue, 20, long.MaxValue)]
     [InlineData("bytes of all", int.MaxValue, long.MaxValue, 20)]
-    public void A_full_session_rejects_new_requests_but_not_retries_until_responses_are_acknowledged(
+    public void A_full_session_accepts_only_retries_until_responses_are_acknowledged(
         string limit, int responses, long sessionBytes, long totalBytes)
     {
         _fixture = new(new SessionLimits { ResponsesMax = responses, SessionBytesMax = sessionBytes, TotalBytesMax = totalBytes });

@@ -90,7 +90,7 @@ public sealed class WatchLimitsTests : IDisposable
     }
 
     [Fact]
-    public void A_message_counts_as_unsent_until_the_next_one_is_taken()
+    public void A_message_counts_as_unsent_until_the_next_one_is_dequeued()
     {
         PutLargeValue();
         var hub = new WatchHub(_store, new WatchLimits());
