@@ -11,6 +11,8 @@ public sealed record AgentStatus : AgentMessage
     public ArchiveProgress? Archive { get; init; }
 
     public RestoreProgress? Restore { get; init; }
+
+    public MirrorProgress? Mirror { get; init; }
 }
 
 public enum ArchiverState

@@ -14,6 +14,7 @@ namespace Raft.AgentApi;
 [JsonDerivedType(typeof(DeleteTask), "delete")]
 [JsonDerivedType(typeof(RestoreTask), "restore")]
 [JsonDerivedType(typeof(ArchiveTask), "archive")]
+[JsonDerivedType(typeof(MirrorTask), "mirror")]
 public abstract record AgentTask : AgentMessage
 {
     /// <summary>The file that receives the <see cref="AgentResult"/>.</summary>

@@ -1,0 +1,30 @@
+// SPDX-License-Identifier: Apache-2.0
+
+namespace Raft.AgentApi;
+
+public enum MirrorState
+{
+    Copying,
+    Following,
+    Completed,
+}
+
+/// <remarks>An agent that starts after the cutover reports only the state.</remarks>
+public sealed record MirrorProgress(MirrorState State)
+{
+    public const int UsersMax = 20;
+
+    public long SourceRevision { get; init; }
+
+    /// <summary>The source revision up to which all changes have been applied, or 0 during the copy.</summary>
+    public long AppliedRevision { get; init; }
+
+    /// <summary>The number of source revisions that were too large for one transaction.</summary>
+    public long SplitRevisions { get; init; }
+
+    /// <summary>The first <see cref="UsersMax"/> users that the cutover has copied. Their passwords must be set again.</summary>
+    public IReadOnlyList<string> UsersWithoutPassword { get; init; } = [];
+
+    /// <summary>Set if the cutover was not permitted to copy the users and roles.</summary>
+    public string? Warning { get; init; }
+}
