@@ -51,7 +51,8 @@ public sealed record BackupResult
 
 /// <param name="Seconds">Duration of the restore, which is an estimate of the recovery time.</param>
 /// <param name="LogIndex">Index of the last verified entry.</param>
-public sealed record VerifyResult(DateTimeOffset At, double Seconds, long LogIndex);
+/// <param name="ReplayCompared">Whether the result of the log replay was compared with the state of a running member.</param>
+public sealed record VerifyResult(DateTimeOffset At, double Seconds, long LogIndex, bool ReplayCompared = false);
 
 /// <summary>The outcome of a <see cref="RetentionTask"/>. Each list is limited to <see cref="IdsMax"/> IDs.</summary>
 /// <param name="AbsentBackupIds">The known backups of the task that no longer exist, even if an earlier run deleted them.</param>

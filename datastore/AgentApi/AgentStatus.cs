@@ -20,10 +20,10 @@ public enum ArchiverState
     Starting,
     Archiving,
 
-    /// <summary>The store has no full backup from which a chain could start. The archiver continues as soon as it finds one.</summary>
+    /// <summary>The log is being archived, but a restore needs a full backup to replay it on.</summary>
     AwaitingBackup,
 
-    /// <summary>The members have compacted entries that were not archived. The archiver continues after the next full backup.</summary>
+    /// <summary>Entries are missing from the archive. Later entries are being archived, but they need a new full backup.</summary>
     Gap,
 }
 

@@ -40,9 +40,11 @@ public sealed record CopyTask(StoreSettings Store, BackupLocation Backup, StoreS
 
 /// <summary>
 /// Restores a backup and the log archived after it into a scratch directory, and compares the hashes with those that the members
-/// reported. It needs no access to the cluster. <see cref="AgentFailure.IsDamage"/> distinguishes damage from an inconclusive attempt.
+/// reported. <see cref="AgentFailure.IsDamage"/> distinguishes damage from an inconclusive attempt.
 /// </summary>
-public sealed record VerifyTask(StoreSettings Store, BackupLocation Backup, string ScratchDirectory) : AgentTask;
+/// <param name="Members">Client ports of a cluster that is being archived. The replayed log must result in their current state.</param>
+public sealed record VerifyTask(StoreSettings Store, BackupLocation Backup, string ScratchDirectory, MemberAccess? Members = null)
+    : AgentTask;
 
 /// <summary>Deletes the expired backups of a schedule, unneeded log segments, and the remains of interrupted uploads.</summary>
 public sealed record RetentionTask(StoreSettings Store, ClusterLocation Cluster, string Schedule, RetentionSettings Policy) : AgentTask
@@ -65,4 +67,6 @@ public sealed record RestoreTask(
 /// <summary>Archives the log until the process is stopped. Retries after all failures and reports them in its status.</summary>
 /// <param name="Members">Client ports of the members, or of a Service that selects them.</param>
 /// <param name="DelayMax">Maximum time for which the agent collects entries before it uploads them.</param>
-public sealed record ArchiveTask(StoreSettings Store, ClusterLocation Cluster, MemberAccess Members, TimeSpan DelayMax) : AgentTask;
+/// <param name="Schedule">The schedule whose retention policy applies to the log. If null, the policy of any schedule applies.</param>
+public sealed record ArchiveTask(
+    StoreSettings Store, ClusterLocation Cluster, MemberAccess Members, TimeSpan DelayMax, string? Schedule = null) : AgentTask;
