@@ -65,6 +65,9 @@ public sealed class RaftClusterStatus
     [Description("Version of the members. During a rolling update, the previous version.")]
     public string? CurrentVersion { get; set; }
 
+    [Description("Backups of the cluster. With a RaftBackupSchedule, the cluster also has the conditions BackedUp and Archiving.")]
+    public ClusterBackupStatus? Backup { get; set; }
+
     [Description("Time at which the cluster lost quorum. Unset while it has a quorum.")]
     public DateTime? QuorumMissingSince { get; set; }
 

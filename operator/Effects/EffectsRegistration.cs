@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using Microsoft.Extensions.DependencyInjection;
+using Raft.Operator.Effects.Agents;
 using Raft.Operator.Effects.Certificates;
 using Raft.Operator.Effects.Execution;
 using Raft.Operator.Effects.Members;
@@ -21,6 +22,9 @@ internal static class EffectsRegistration
         .AddSingleton<LiveObjects>()
         .AddSingleton<CachedObjects>()
         .AddSingleton<IObjectReader>(provider => provider.GetRequiredService<CachedObjects>())
+        .AddSingleton<AgentObserver>()
+        .AddSingleton<AgentStatusReader>()
+        .AddSingleton<AgentWriter>()
         .AddSingleton<PodReader>()
         .AddSingleton<MemberObserver>()
         .AddSingleton<IClusterObserver, ClusterObserver>()

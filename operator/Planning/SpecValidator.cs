@@ -32,14 +32,7 @@ internal static partial class SpecValidator
             problems.Add("spec.version is empty");
         if (!StorageSize().IsMatch(spec.Storage.Size))
             problems.Add($"spec.storage.size is invalid: expected a size such as 8Gi, got '{spec.Storage.Size}'");
-        foreach (var (kind, quantities) in new[] { ("requests", spec.Resources?.Requests), ("limits", spec.Resources?.Limits) })
-        {
-            foreach (var (name, quantity) in quantities ?? new Dictionary<string, string>())
-            {
-                if (!Quantity().IsMatch(quantity))
-                    problems.Add($"spec.resources.{kind}.{name} is not a quantity: '{quantity}'");
-            }
-        }
+        problems.AddRange(ResourceValidator.Validate("spec.resources", spec.Resources));
 
         foreach (var name in spec.ClientService?.ExternalNames ?? [])
         {
@@ -100,9 +93,6 @@ internal static partial class SpecValidator
 
     [GeneratedRegex(Quantities.StoragePattern)]
     private static partial Regex StorageSize();
-
-    [GeneratedRegex("^([0-9]+([.][0-9]*)?|[.][0-9]+)([KMGTPE]i|[mkMGTPE]|[eE][0-9]+)?$")]
-    private static partial Regex Quantity();
 
     [GeneratedRegex("^[a-z][a-z0-9-]*$")]
     private static partial Regex FlagName();

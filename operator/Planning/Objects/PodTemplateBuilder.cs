@@ -67,7 +67,7 @@ internal static class PodTemplateBuilder
         };
     }
 
-    private static V1PodSecurityContext SecurityContext(SecurityContextSpec ids) => new()
+    public static V1PodSecurityContext SecurityContext(SecurityContextSpec ids) => new()
     {
         RunAsNonRoot = true,
         RunAsUser = ids.RunAsUser,
@@ -75,6 +75,14 @@ internal static class PodTemplateBuilder
         FsGroup = ids.FsGroup,
         FsGroupChangePolicy = "OnRootMismatch",
         SeccompProfile = new V1SeccompProfile { Type = "RuntimeDefault" },
+    };
+
+    public static V1SecurityContext ContainerSecurityContext() => new()
+    {
+        AllowPrivilegeEscalation = false,
+        ReadOnlyRootFilesystem = true,
+        RunAsNonRoot = true,
+        Capabilities = new V1Capabilities { Drop = ["ALL"] },
     };
 
     private static V1Container Container(RaftCluster cluster) => new()
@@ -99,13 +107,7 @@ internal static class PodTemplateBuilder
         // affect the whole cluster and would remove all members from the Service at the same time.
         ReadinessProbe = Probe("/readyz/follows_leader", periodSeconds: 2, failures: 3),
         // No preStop hook is necessary, because the server transfers leadership on SIGTERM.
-        SecurityContext = new V1SecurityContext
-        {
-            AllowPrivilegeEscalation = false,
-            ReadOnlyRootFilesystem = true,
-            RunAsNonRoot = true,
-            Capabilities = new V1Capabilities { Drop = ["ALL"] },
-        },
+        SecurityContext = ContainerSecurityContext(),
         VolumeMounts =
         [
             new V1VolumeMount { Name = ClusterNames.ClaimTemplate, MountPath = ServerFlags.VolumePath },
@@ -134,7 +136,7 @@ internal static class PodTemplateBuilder
         TimeoutSeconds = 5,
     };
 
-    private static V1ResourceRequirements? Resources(ResourceRequirementsSpec? resources) => resources is null ? null : new()
+    public static V1ResourceRequirements? Resources(ResourceRequirementsSpec? resources) => resources is null ? null : new()
     {
         Requests = ToQuantities(resources.Requests),
         Limits = ToQuantities(resources.Limits),

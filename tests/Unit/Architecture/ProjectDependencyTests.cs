@@ -24,7 +24,7 @@ public sealed class ProjectDependencyTests
         ["Raft.Operator.KubeOps"] = [],
         ["Raft.Operator.Extensions"] = ["Raft.Operator.KubeOps", "Raft.Metrics"],
         ["Raft.Operator.Api"] = ["Raft.Operator.KubeOps"],
-        ["Raft.Operator.Planning"] = ["Raft.Operator.Api", "Raft.Consensus"],
+        ["Raft.Operator.Planning"] = ["Raft.Operator.Api", "Raft.AgentApi", "Raft.Consensus"],
         ["Raft.Operator.Effects"] = ["Raft.Operator.Planning", "Raft.Operator.Extensions", "Raft.Protocol"],
         ["Raft.Operator.Host"] = ["Raft.Operator.Effects", "Raft.Operator.Planning", "Raft.Operator.Api", "Raft.Operator.Extensions"],
     };

@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using k8s.Models;
+using KubeOps.Abstractions.Entities;
+using KubeOps.Abstractions.Entities.Attributes;
+
+namespace Raft.Operator.Api;
+
+[KubernetesEntity(Group = RaftCluster.Group, ApiVersion = RaftCluster.Version, Kind = KindName, PluralName = Plural)]
+[KubernetesEntityShortNames("rbst")]
+[Description("A RaftBackupStore is a bucket or volume that holds the backups of RaftClusters in the same namespace.")]
+[GenericAdditionalPrinterColumn(".status.conditions[?(@.type==\"Reachable\")].status", "Reachable", "string")]
+[GenericAdditionalPrinterColumn(".status.conditions[?(@.type==\"Reachable\")].reason", "Reason", "string")]
+[GenericAdditionalPrinterColumn(".status.probedAt", "Probed", "date")]
+[GenericAdditionalPrinterColumn(".metadata.creationTimestamp", "Age", "date")]
+[GenericAdditionalPrinterColumn(
+    ".status.conditions[?(@.type==\"Reachable\")].message", "Message", "string", Priority = PrinterColumnPriority.WideView)]
+public sealed class RaftBackupStore : CustomKubernetesEntity<RaftBackupStoreSpec, RaftBackupStoreStatus>
+{
+    public const string KindName = "RaftBackupStore";
+    public const string Plural = "raftbackupstores";
+
+    public RaftBackupStore()
+    {
+        ApiVersion = $"{RaftCluster.Group}/{RaftCluster.Version}";
+        Kind = KindName;
+    }
+}
+
+[Description("Observed state of the store, with the condition Reachable. The operator writes it.")]
+public sealed record RaftBackupStoreStatus : JobOwnerStatus
+{
+    [Description("Time of the last successful probe.")]
+    public DateTime? ProbedAt { get; set; }
+
+    [Description("Generation and value of the annotation raft.io/probe at the last successful probe.")]
+    public string? ProbeTrigger { get; set; }
+}

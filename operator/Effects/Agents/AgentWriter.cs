@@ -1,0 +1,60 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using System.Net;
+using k8s;
+using k8s.Autorest;
+using k8s.Models;
+using KubeOps.KubernetesClient;
+
+namespace Raft.Operator.Effects.Agents;
+
+/// <summary>Writes the Jobs and Deployments of the agent. All methods are idempotent, so callers can plan from stale caches.</summary>
+internal sealed class AgentWriter(IKubernetesClient kubernetes)
+{
+    private const string FieldManager = "raft-operator";
+
+    /// <summary>Creates an object, unless one with this name exists.</summary>
+    public async Task CreateAsync<T>(T target, CancellationToken cancellationToken)
+        where T : IKubernetesObject<V1ObjectMeta>
+    {
+        try
+        {
+            await kubernetes.CreateAsync(target, cancellationToken).ConfigureAwait(false);
+        }
+        catch (HttpOperationException error) when (error.Response.StatusCode == HttpStatusCode.Conflict)
+        {
+        }
+    }
+
+    /// <summary>Creates or updates a Deployment.</summary>
+    /// <exception cref="StepRejectedException">A Deployment with this name has another owner.</exception>
+    public async Task ApplyAsync(V1Deployment deployment, CancellationToken cancellationToken)
+    {
+        var (name, @namespace) = (deployment.Name(), deployment.Namespace());
+        var existing = await kubernetes.GetAsync<V1Deployment>(name, @namespace, cancellationToken).ConfigureAwait(false);
+        if (existing is not null && existing.GetController()?.Uid != deployment.GetController().Uid)
+            throw new StepRejectedException($"Deployment {name} already exists and has another owner");
+        var fields = KubernetesJson.Serialize(deployment with { Metadata = deployment.Metadata with { Uid = existing?.Uid() } });
+        await kubernetes.PatchAsync<V1Deployment>(
+            new V1Patch(fields, V1Patch.PatchType.ApplyPatch), name, @namespace, FieldManager, force: existing is not null,
+            cancellationToken: cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <summary>Deletes an object and its dependents, unless it is gone or has another UID.</summary>
+    public async Task DeleteAsync<T>(string @namespace, string name, string uid, CancellationToken cancellationToken)
+        where T : IKubernetesObject<V1ObjectMeta>
+    {
+        var type = typeof(T).GetKubernetesTypeMetadata();
+        // Without a propagation policy, the pods of a Job would continue to run.
+        var options = new V1DeleteOptions { Preconditions = new V1Preconditions { Uid = uid }, PropagationPolicy = "Background" };
+        try
+        {
+            await kubernetes.ApiClient.CustomObjects.DeleteNamespacedCustomObjectAsync(
+                type.Group, type.ApiVersion, @namespace, type.PluralName, name, options, cancellationToken: cancellationToken)
+                .ConfigureAwait(false);
+        }
+        catch (HttpOperationException error) when (error.Response.StatusCode is HttpStatusCode.NotFound or HttpStatusCode.Conflict)
+        {
+        }
+    }
+}

@@ -1,0 +1,144 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using k8s;
+using k8s.Models;
+using KubeOps.Abstractions.Entities;
+using Raft.AgentApi;
+using Raft.Operator.Api;
+using Raft.Operator.Planning.Objects;
+
+namespace Raft.Operator.Planning.Agents;
+
+/// <summary>Builds the Jobs and Deployments of the agent. Their pods comply with the <c>restricted</c> Pod Security Standard.</summary>
+internal static class AgentBuilder
+{
+    /// <summary>The <see cref="AgentTask.StatusUrl"/> of a task whose progress the operator reads.</summary>
+    public static readonly string StatusUrl = $"http://*:{AgentProtocol.StatusPort}";
+
+    /// <summary>Time after which Kubernetes evicts an agent from a lost node. The default is five minutes.</summary>
+    private const int LostNodeSeconds = 30;
+
+    private static readonly string[] LostNodeTaints = ["node.kubernetes.io/unreachable", "node.kubernetes.io/not-ready"];
+
+    private static readonly ResourceRequirementsSpec DefaultResources = new()
+    {
+        Requests = new Dictionary<string, string> { ["cpu"] = "50m", ["memory"] = "128Mi" },
+    };
+
+    /// <summary>Builds a Job that makes one attempt. The operator decides whether to retry.</summary>
+    public static V1Job Job(AgentWorkload workload, AgentImage image)
+    {
+        var template = Template(workload, image, restartPolicy: "Never");
+        return new V1Job
+        {
+            ApiVersion = "batch/v1",
+            Kind = V1Job.KubeKind,
+            Metadata = Metadata(workload, template),
+            Spec = new V1JobSpec { BackoffLimit = 0, ActiveDeadlineSeconds = (long?)workload.Deadline?.TotalSeconds, Template = template },
+        };
+    }
+
+    /// <summary>Builds a Deployment with one replica, which serves its status.</summary>
+    public static V1Deployment Deployment(AgentWorkload workload, AgentImage image)
+    {
+        var template = Template(workload with { Work = workload.Work with { StatusUrl = StatusUrl } }, image, restartPolicy: "Always");
+        return new V1Deployment
+        {
+            ApiVersion = "apps/v1",
+            Kind = V1Deployment.KubeKind,
+            Metadata = Metadata(workload, template),
+            Spec = new V1DeploymentSpec
+            {
+                Replicas = 1,
+                RevisionHistoryLimit = 0,
+                Strategy = new V1DeploymentStrategy { Type = "Recreate" },
+                Selector = new V1LabelSelector { MatchLabels = LabelsOf(workload) },
+                Template = template,
+            },
+        };
+    }
+
+    private static V1ObjectMeta Metadata(AgentWorkload workload, V1PodTemplateSpec template) => new()
+    {
+        Name = workload.Name,
+        NamespaceProperty = workload.Owner.Namespace(),
+        Labels = LabelsOf(workload),
+        Annotations = new Dictionary<string, string>
+        {
+            [AgentNames.OwnerAnnotation] = AgentNames.OwnerKey(workload.Owner),
+            [Labels.TemplateHash] = TemplateHash.Of(template)!,
+        },
+        OwnerReferences = [workload.Owner.MakeOwnerReference() with { Controller = true }],
+    };
+
+    private static Dictionary<string, string> LabelsOf(AgentWorkload workload) => new()
+    {
+        ["app.kubernetes.io/name"] = "raft-agent",
+        ["app.kubernetes.io/managed-by"] = "raft-operator",
+        [AgentNames.WorkloadLabel] = workload.Name,
+    };
+
+    private static V1PodTemplateSpec Template(AgentWorkload workload, AgentImage image, string restartPolicy)
+    {
+        var settings = workload.Store?.Spec.Pod;
+        var labels = LabelsOf(workload);
+        foreach (var (key, value) in settings?.Labels?.Where(label => label.Key != Labels.Cluster) ?? [])
+            labels.TryAdd(key, value);
+        var annotations = settings?.Annotations?.ToDictionary() ?? [];
+        annotations[AgentNames.OwnerAnnotation] = AgentNames.OwnerKey(workload.Owner);
+
+        var template = new V1PodTemplateSpec
+        {
+            Metadata = new V1ObjectMeta { Labels = labels, Annotations = annotations },
+            Spec = PodSpec(workload, image) with { RestartPolicy = restartPolicy },
+        };
+        annotations[Labels.TemplateHash] = AgentNames.Hash(KubernetesJson.Serialize(template));
+        return template;
+    }
+
+    private static V1PodSpec PodSpec(AgentWorkload workload, AgentImage image)
+    {
+        var (settings, cluster) = (workload.Store?.Spec.Pod, workload.Cluster?.Spec);
+        // All pods of a store need the same IDs, because they share the files on its volume.
+        var ids = workload.Store is null ? cluster?.SecurityContext : settings?.SecurityContext;
+        return new V1PodSpec
+        {
+            ServiceAccountName = workload.Store?.Spec.ServiceAccountName ?? workload.Destination?.Spec.ServiceAccountName,
+            // The agent never calls the Kubernetes API. Cloud identities use tokens that admission webhooks mount.
+            AutomountServiceAccountToken = false,
+            EnableServiceLinks = false,
+            ImagePullSecrets = settings?.ImagePullSecrets ?? cluster?.ImagePullSecrets,
+            NodeSelector = settings?.NodeSelector,
+            Tolerations =
+            [
+                .. settings?.Tolerations ?? cluster?.Placement?.Tolerations ?? [],
+                .. LostNodeTaints.Select(key =>
+                    new V1Toleration { Key = key, OperatorProperty = "Exists", Effect = "NoExecute", TolerationSeconds = LostNodeSeconds }),
+            ],
+            SecurityContext = PodTemplateBuilder.SecurityContext(ids ?? SecurityContextSpec.Default),
+            Containers = [Container(workload, image)],
+            Volumes = [.. AgentMounts.Volumes(workload).Select(mount => mount.Volume)],
+        };
+    }
+
+    private static V1Container Container(AgentWorkload workload, AgentImage image)
+    {
+        // The kubelet expands $(NAME) and $$ in the values of variables. A JSON escape hides the character from it.
+        var task = AgentProtocol.Encode(workload.Work).Replace("$", @"\u0024", StringComparison.Ordinal);
+        var resources = workload.Capacity?.Resources ?? workload.Store?.Spec.Pod?.Resources ?? DefaultResources;
+        return new V1Container
+        {
+            Name = AgentNames.Container,
+            Image = image.Reference,
+            ImagePullPolicy = image.PullPolicy,
+            Env = [new V1EnvVar { Name = AgentProtocol.TaskVariable, Value = task }],
+            Ports = workload.Work.StatusUrl is null
+                ? null
+                : [new V1ContainerPort { Name = "status", ContainerPort = AgentProtocol.StatusPort, Protocol = "TCP" }],
+            Resources = PodTemplateBuilder.Resources(resources),
+            SecurityContext = PodTemplateBuilder.ContainerSecurityContext(),
+            VolumeMounts =
+                [.. AgentMounts.Volumes(workload).Select(mount => new V1VolumeMount { Name = mount.Volume.Name, MountPath = mount.Path })],
+        };
+    }
+}

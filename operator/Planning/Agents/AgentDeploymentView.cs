@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using k8s.Models;
+
+namespace Raft.Operator.Planning.Agents;
+
+/// <summary>The state of an agent Deployment and its pod.</summary>
+internal sealed record AgentDeploymentView(string Name, string Uid)
+{
+    /// <inheritdoc cref="AgentJobView.OwnerUid"/>
+    public string? OwnerUid { get; init; }
+
+    public string? TemplateHash { get; init; }
+
+    /// <summary>Set while a pod with the current template is running.</summary>
+    public string? PodIp { get; init; }
+
+    /// <summary>The reason why no pod is running, if Kubernetes reports one.</summary>
+    public AgentProblem? StartProblem { get; init; }
+
+    public static AgentDeploymentView From(V1Deployment deployment, IEnumerable<AgentPod> pods)
+    {
+        var hash = deployment.GetAnnotation(Labels.TemplateHash);
+        var pod = pods
+            .Where(pod => pod.GetAnnotation(Labels.TemplateHash) == hash && pod.DeletionTimestamp() is null)
+            .MaxBy(pod => pod.CreationTimestamp());
+        var rejected = deployment.Status?.Conditions?.FirstOrDefault(condition => condition is { Type: "ReplicaFailure", Status: "True" });
+        return new AgentDeploymentView(deployment.Name(), deployment.Uid())
+        {
+            OwnerUid = deployment.GetController()?.Uid,
+            TemplateHash = hash,
+            PodIp = pod?.FindContainer()?.State?.Running is null ? null : pod.Status?.PodIP,
+            StartProblem = rejected is null ? pod?.FindStartProblem() : new AgentProblem("PodNotCreated", rejected.Message),
+        };
+    }
+
+    public bool Matches(V1Deployment desired) => TemplateHash == desired.GetAnnotation(Labels.TemplateHash);
+}

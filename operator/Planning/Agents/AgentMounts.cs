@@ -1,0 +1,90 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using k8s.Models;
+using Raft.AgentApi;
+using Raft.Operator.Api;
+using Raft.Operator.Planning.Certificates;
+
+namespace Raft.Operator.Planning.Agents;
+
+/// <summary>The volumes of an agent pod, and the parts of a task that refer to their paths.</summary>
+internal static class AgentMounts
+{
+    /// <summary>The only writable directory outside a store.</summary>
+    public const string Scratch = "/tmp";
+
+    /// <summary>File mode 0440.</summary>
+    private const int GroupReadable = 0b100_100_000;
+
+    public static string Secret(string name) => $"/etc/raft/secrets/{name}";
+
+    public static StoreSettings Store(RaftBackupStore store)
+    {
+        var spec = store.Spec;
+        return new StoreSettings
+        {
+            S3 = spec.S3 is { } s3
+                ? new S3Settings(s3.Bucket) { Region = s3.Region, Endpoint = s3.Endpoint, ForcePathStyle = s3.ForcePathStyle }
+                : null,
+            Gcs = spec.Gcs is { } gcs ? new GcsSettings(gcs.Bucket) { Endpoint = gcs.Endpoint } : null,
+            Azure = spec.Azure is { } azure ? new AzureSettings(azure.AccountUrl, azure.Container) : null,
+            Volume = spec.Volume is { } volume ? new VolumeSettings(Claim(volume.ClaimName)) : null,
+            Prefix = spec.S3?.Prefix ?? spec.Gcs?.Prefix ?? spec.Azure?.Prefix ?? spec.Volume?.SubPath,
+            CredentialsDirectory = Credentials(spec) is { } credentials ? Secret(credentials) : null,
+            CaFile = spec.S3?.CaSecretRef is { } authority ? $"{Secret(authority.Name)}/{StoreSecretKeys.CaCertificate}" : null,
+            Encryption = spec.Encryption is { } keys
+                ? new EncryptionSettings(Key(keys.KeySecretRef), [.. (keys.PreviousKeySecretRefs ?? []).Select(Key)])
+                : null,
+        };
+    }
+
+    /// <summary>Describes the client ports of the given pods. The workload must mount <see cref="ClientSecrets"/>.</summary>
+    public static MemberAccess Members(RaftCluster cluster, IEnumerable<string> pods) => new(
+        [.. pods.Select(pod => Endpoint(cluster, pod, ClusterNames.Of(cluster).Host(pod)))],
+        ClientSecrets(cluster).Select(Secret).SingleOrDefault());
+
+    /// <summary>Describes the client Service, which scaling does not change. The workload must mount <see cref="ClientSecrets"/>.</summary>
+    public static MemberAccess Service(RaftCluster cluster)
+    {
+        var names = ClusterNames.Of(cluster);
+        return new MemberAccess(
+            [Endpoint(cluster, names.ClientService, $"{names.ClientService}.{names.Namespace}.svc")],
+            ClientSecrets(cluster).Select(Secret).SingleOrDefault());
+    }
+
+    public static IReadOnlyList<string> ClientSecrets(RaftCluster cluster) =>
+        cluster.Spec.Tls.Enabled ? [CertificateNames.Of(cluster).Client] : [];
+
+    /// <summary>Returns each volume once. A pod that lists the same claim twice does not start.</summary>
+    public static IEnumerable<(V1Volume Volume, string Path)> Volumes(AgentWorkload workload)
+    {
+        var size = workload.Capacity?.VolumeSize is { } text ? new ResourceQuantity(text) : null;
+        yield return (new V1Volume { Name = "scratch", EmptyDir = new V1EmptyDirVolumeSource { SizeLimit = size } }, Scratch);
+
+        var stores = new[] { workload.Store?.Spec, workload.Destination?.Spec }.OfType<RaftBackupStoreSpec>().ToList();
+        foreach (var (index, name) in workload.Secrets.Union(stores.SelectMany(Secrets)).Index())
+        {
+            // With an optional mount, the agent starts and names the missing file. Otherwise, the pod would stay in ContainerCreating.
+            var isOptional = !workload.Secrets.Contains(name);
+            var secret = new V1SecretVolumeSource { SecretName = name, DefaultMode = GroupReadable, Optional = isOptional };
+            yield return (new V1Volume { Name = $"secret-{index}", Secret = secret }, Secret(name));
+        }
+
+        foreach (var (index, name) in stores.Select(store => store.Volume?.ClaimName).OfType<string>().Distinct().Index())
+            yield return (new V1Volume { Name = $"store-{index}", PersistentVolumeClaim = new() { ClaimName = name } }, Claim(name));
+    }
+
+    private static AgentEndpoint Endpoint(RaftCluster cluster, string name, string host) =>
+        new(name, $"{(cluster.Spec.Tls.Enabled ? "https" : "http")}://{host}:{ClusterNames.ClientPort}");
+
+    private static IEnumerable<string> Secrets(RaftBackupStoreSpec spec) =>
+        new[] { Credentials(spec), spec.S3?.CaSecretRef?.Name, spec.Encryption?.KeySecretRef.Name }.OfType<string>()
+            .Concat((spec.Encryption?.PreviousKeySecretRefs ?? []).Select(key => key.Name));
+
+    private static string? Credentials(RaftBackupStoreSpec spec) =>
+        (spec.S3?.CredentialsSecretRef ?? spec.Gcs?.CredentialsSecretRef ?? spec.Azure?.CredentialsSecretRef)?.Name;
+
+    private static string Key(SecretKeyReference key) => $"{Secret(key.Name)}/{key.Key}";
+
+    private static string Claim(string name) => $"/stores/{name}";
+}

@@ -1,0 +1,36 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using k8s;
+using k8s.Models;
+using Raft.AgentApi;
+using Raft.Operator.Api;
+
+namespace Raft.Operator.Planning.Agents;
+
+/// <param name="Reference">The image with its tag.</param>
+internal sealed record AgentImage(string Reference, string PullPolicy = "IfNotPresent");
+
+/// <summary>Describes a Job or Deployment that runs the agent.</summary>
+/// <param name="Owner">The resource that is reconciled when the workload changes, and with which Kubernetes deletes the workload.</param>
+/// <param name="Name">A DNS label; see <see cref="AgentNames.Join"/>.</param>
+/// <param name="Work">The task. Its paths must come from <see cref="AgentMounts"/>.</param>
+internal sealed record AgentWorkload(IKubernetesObject<V1ObjectMeta> Owner, string Name, AgentTask Work)
+{
+    /// <summary>Provides the pull secrets and tolerations that the store does not set, and the user IDs if there is no store.</summary>
+    public RaftCluster? Cluster { get; init; }
+
+    /// <summary>The store whose Secrets and volume are mounted, and whose pod settings apply.</summary>
+    public RaftBackupStore? Store { get; init; }
+
+    /// <summary>A second store whose Secrets and volume are mounted.</summary>
+    public RaftBackupStore? Destination { get; init; }
+
+    /// <summary>Further Secrets, each of which is mounted at <see cref="AgentMounts.Secret"/>.</summary>
+    public IReadOnlyList<string> Secrets { get; init; } = [];
+
+    /// <summary>Overrides the resources and limits the size of <see cref="AgentMounts.Scratch"/>.</summary>
+    public VerificationPodSpec? Capacity { get; init; }
+
+    /// <summary>Time after which Kubernetes stops a Job, even while the operator is down.</summary>
+    public TimeSpan? Deadline { get; init; }
+}
