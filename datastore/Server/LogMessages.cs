@@ -12,7 +12,7 @@ internal static partial class LogMessages
     [LoggerMessage(2, LogLevel.Information, "The data directory is empty; waiting for raft.v1.Bootstrap/Initialize")]
     public static partial void AwaitingIdentity(this ILogger logger);
 
-    [LoggerMessage(3, LogLevel.Information, "This is member {Member:x} of cluster {Cluster:x}")]
+    [LoggerMessage(3, LogLevel.Information, "Running as member {Member:x} of cluster {Cluster:x}")]
     public static partial void IdentityKnown(this ILogger logger, ulong member, ulong cluster);
 
     [LoggerMessage(4, LogLevel.Information, "Member {Leader} is the leader in term {Term}")]
@@ -27,27 +27,27 @@ internal static partial class LogMessages
     [LoggerMessage(7, LogLevel.Critical, "Stopping the member after an unrecoverable error")]
     public static partial void Failed(this ILogger logger, Exception error);
 
-    [LoggerMessage(8, LogLevel.Critical, "Cannot start: {Problem}")]
-    public static partial void CannotStart(this ILogger logger, string problem);
+    [LoggerMessage(8, LogLevel.Critical, "Cannot start: {Error}")]
+    public static partial void CannotStart(this ILogger logger, string error);
 
     [LoggerMessage(9, LogLevel.Information, "Reloaded TLS certificate {File}")]
     public static partial void CertificateReloaded(this ILogger logger, string file);
 
-    [LoggerMessage(10, LogLevel.Error, "Failed to reload TLS certificate {File}; keeping the previous certificate: {Problem}")]
-    public static partial void CertificateNotReloaded(this ILogger logger, string file, string problem);
+    [LoggerMessage(10, LogLevel.Error, "Failed to reload TLS certificate {File}; keeping the previous certificate: {Error}")]
+    public static partial void CertificateNotReloaded(this ILogger logger, string file, string error);
 
     [LoggerMessage(
         11, LogLevel.Warning, "The store size ({Size} bytes) exceeds the quota ({Quota} bytes); raising the NOSPACE alarm")]
     public static partial void QuotaExceeded(this ILogger logger, long size, long quota);
 
-    [LoggerMessage(12, LogLevel.Warning, "{Task} failed; retrying in {Delay}: {Problem}")]
-    public static partial void BackgroundTaskFailed(this ILogger logger, string task, TimeSpan delay, string problem);
+    [LoggerMessage(12, LogLevel.Warning, "{Task} failed; retrying in {Delay}: {Error}")]
+    public static partial void BackgroundTaskFailed(this ILogger logger, string task, TimeSpan delay, string error);
 
     [LoggerMessage(13, LogLevel.Warning,
-        "Member {Member} has been removed from cluster {Cluster:x}, according to {Source}; {Reaction}. Clear the data directory "
+        "This member ({Member}) has been removed from cluster {Cluster:x} (source: {Source}). {Action}. Clear the data directory "
         + "{Directory} before reusing it for a new member.")]
     public static partial void RemovedFromCluster(
-        this ILogger logger, string member, ulong cluster, string source, string reaction, string directory);
+        this ILogger logger, string member, ulong cluster, string source, string action, string directory);
 
     [LoggerMessage(14, LogLevel.Error, "{Method} failed unexpectedly")]
     public static partial void CallFailed(this ILogger logger, string method, Exception error);
@@ -63,11 +63,11 @@ internal static partial class LogMessages
     [LoggerMessage(17, LogLevel.Critical, "This member's data matches the majority, but some peers may be corrupt: {Differences}")]
     public static partial void PeersDiffer(this ILogger logger, string differences);
 
-    [LoggerMessage(18, LogLevel.Warning, "The corruption check skipped member {Member}: {Problem}")]
-    public static partial void MemberSkipped(this ILogger logger, string member, string problem);
+    [LoggerMessage(18, LogLevel.Warning, "The corruption check skipped member {Member}: {Error}")]
+    public static partial void MemberSkipped(this ILogger logger, string member, string error);
 
-    [LoggerMessage(19, LogLevel.Warning, "Failed to complete the corruption check: {Problem}")]
-    public static partial void CorruptionCheckFailed(this ILogger logger, string problem);
+    [LoggerMessage(19, LogLevel.Warning, "Failed to complete the corruption check: {Error}")]
+    public static partial void CorruptionCheckFailed(this ILogger logger, string error);
 
     [LoggerMessage(20, LogLevel.Debug, "Corruption check passed: {Members} members have identical data at revision {Revision}")]
     public static partial void MembersAgree(this ILogger logger, int members, long revision);
@@ -87,11 +87,11 @@ internal static partial class LogMessages
         23, LogLevel.Information, "Compacting the store up to revision {Revision}, as configured by --auto-compaction-retention")]
     public static partial void AutoCompacting(this ILogger logger, long revision);
 
-    [LoggerMessage(24, LogLevel.Warning, "Failed to compact the store up to revision {Revision}; retrying in {Delay}: {Problem}")]
-    public static partial void AutoCompactionFailed(this ILogger logger, long revision, TimeSpan delay, string problem);
+    [LoggerMessage(24, LogLevel.Warning, "Failed to compact the store up to revision {Revision}; retrying in {Delay}: {Error}")]
+    public static partial void AutoCompactionFailed(this ILogger logger, long revision, TimeSpan delay, string error);
 
     [LoggerMessage(
-        25, LogLevel.Warning, "Rejected the certificate {Subject}: it is signed by a CA in {File}, but it has none of the allowed names")]
+        25, LogLevel.Warning, "Rejected the certificate {Subject} (signed by a CA in {File}): its name is not on the allowlist")]
     public static partial void CertificateNotAllowed(this ILogger logger, string subject, string file);
 
     [LoggerMessage(26, LogLevel.Warning, "Leadership transfer did not complete within {Timeout}; shutting down anyway")]

@@ -8,10 +8,10 @@ namespace Raft.Operator.Api;
 /// <summary>Pod scheduling constraints.</summary>
 public sealed class PlacementSpec
 {
-    [Description("Affinity of the pods.")]
+    [Description("Node affinity, pod affinity and pod anti-affinity rules for the member pods.")]
     public V1Affinity? Affinity { get; set; }
 
-    [Description("Tolerations of the pods.")]
+    [Description("Tolerations for the member pods.")]
     public IList<V1Toleration>? Tolerations { get; set; }
 
     [Description("Labels that a node must have to run the pods.")]

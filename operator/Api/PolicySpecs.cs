@@ -62,7 +62,7 @@ public sealed class ClientServiceSpec
     [EnumValues("SingleStack", "PreferDualStack", "RequireDualStack")]
     public string? IpFamilyPolicy { get; set; }
 
-    [Description("Annotations of the Service, for example for the load balancer of a cloud provider.")]
+    [Description("Annotations to add to the Service, for example to configure a cloud load balancer.")]
     public IDictionary<string, string>? Annotations { get; set; }
 
     [Description(

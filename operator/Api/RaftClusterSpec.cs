@@ -23,12 +23,12 @@ public sealed class RaftClusterSpec
     [DefaultValue("raft-datastore")]
     public string Image { get; set; } = "raft-datastore";
 
-    [Description("Tag of the image. A change starts a rolling update, which restarts the leader last.")]
+    [Description("Image tag. Changing it starts a rolling update, which restarts the leader last.")]
     [Required]
     [Pattern("^[A-Za-z0-9_][A-Za-z0-9_.-]{0,127}$")]
     public string Version { get; set; } = string.Empty;
 
-    [Description("When nodes pull the image: Always, IfNotPresent or Never.")]
+    [Description("Image pull policy: Always, IfNotPresent or Never.")]
     [EnumValues("Always", "IfNotPresent", "Never")]
     [DefaultValue("IfNotPresent")]
     public string ImagePullPolicy { get; set; } = "IfNotPresent";
@@ -36,10 +36,10 @@ public sealed class RaftClusterSpec
     [Description("Secrets with credentials for the image registry, in the namespace of the cluster.")]
     public IList<V1LocalObjectReference>? ImagePullSecrets { get; set; }
 
-    [Description("Volumes of the members.")]
+    [Description("Persistent storage for each member.")]
     public StorageSpec Storage { get; set; } = new();
 
-    [Description("CPU and memory of each member.")]
+    [Description("CPU and memory requests and limits for each member.")]
     public ResourceRequirementsSpec? Resources { get; set; }
 
     [Description("Scheduling constraints. By default, pods are spread across nodes and zones.")]
@@ -54,7 +54,7 @@ public sealed class RaftClusterSpec
     [Description("Limit on voluntary evictions, for example during node drains.")]
     public DisruptionBudgetSpec DisruptionBudget { get; set; } = new();
 
-    [Description("Rolling updates.")]
+    [Description("Settings for rolling updates.")]
     public UpdateSpec Updates { get; set; } = new();
 
     [Description(
@@ -68,7 +68,7 @@ public sealed class RaftClusterSpec
     [Description("Replacement of failed members, and recovery from quorum loss.")]
     public RecoverySpec Recovery { get; set; } = new();
 
-    [Description("Service for clients.")]
+    [Description("Settings for the client Service.")]
     public ClientServiceSpec? ClientService { get; set; }
 
     [Description("Additional pod labels. Labels set by the operator take precedence.")]
@@ -82,7 +82,7 @@ public sealed class RaftClusterSpec
         + "OpenShift, which assigns its own IDs, use an empty object.")]
     public SecurityContextSpec? SecurityContext { get; set; }
 
-    [Description("Priority class of the pods.")]
+    [Description("Name of the PriorityClass for the member pods.")]
     public string? PriorityClassName { get; set; }
 
     [Description("Pauses the operator for this cluster. It still updates the status.")]

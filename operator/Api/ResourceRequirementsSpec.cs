@@ -7,9 +7,9 @@ namespace Raft.Operator.Api;
 /// <summary>CPU and memory requests and limits for each member.</summary>
 public sealed class ResourceRequirementsSpec
 {
-    [Description("Reserved resources, for example cpu: 500m, memory: 512Mi.")]
+    [Description("Resource requests, for example cpu: 500m, memory: 512Mi.")]
     public IDictionary<string, string>? Requests { get; set; }
 
-    [Description("Maximum resources.")]
+    [Description("Resource limits, for example memory: 1Gi.")]
     public IDictionary<string, string>? Limits { get; set; }
 }

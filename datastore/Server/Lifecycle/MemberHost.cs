@@ -169,7 +169,7 @@ internal sealed class MemberHost(
         var staysAlive = options.InitialClusterState == InitialClusterState.Await;
         _logger.RemovedFromCluster(
             new MemberId(member.Identity.MemberId).ToString(), member.Identity.ClusterId, source,
-            staysAlive ? "waiting for the pod and its volume to be deleted" : "stopping the process", options.DataDirectory);
+            staysAlive ? "Waiting for the pod and its volume to be deleted" : "Shutting down", options.DataDirectory);
         await _stopping.CancelAsync();
         if (hasServed)
         {

@@ -80,7 +80,7 @@ internal sealed class RunningMember : IAsyncDisposable
         var loop = new NodeLoop(options.HeartbeatInterval, log);
         var ports = new NodePorts(log, store, transport, transport, loop.Wake, loop.RunInBackground, failed)
         {
-            Removed = () => removed("its own log"),
+            Removed = () => removed("local Raft log"),
         };
         var node = new Node.Node(MemberConfiguration.CreateNodeOptions(options, identity), ports, recovered);
         var member = new RunningMember(identity, log, store, transport, loop, node, time, loggers);

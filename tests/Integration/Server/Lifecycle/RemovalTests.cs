@@ -56,7 +56,7 @@ public sealed class RemovalTests
         cluster.Start(removed);
 
         Assert.Equal(0, await removed.Process.WaitForExitAsync());
-        Assert.Contains("according to member", removed.Process.Output, StringComparison.Ordinal);
+        Assert.Contains("source: member", removed.Process.Output, StringComparison.Ordinal);
     }
 
     [Fact]

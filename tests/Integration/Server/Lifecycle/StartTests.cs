@@ -220,7 +220,7 @@ public sealed class StartTests : IDisposable
 
         cluster.Start(lost, "new");
         await LocalCluster.WaitUntilAsync(
-            "it has started", lost, () => Task.FromResult(lost.Process!.Output.Contains("This is member", StringComparison.Ordinal)));
+            "it has started", lost, () => Task.FromResult(lost.Process!.Output.Contains("Running as", StringComparison.Ordinal)));
         foreach (var member in others)
         {
             if (othersAreSuspended)

@@ -18,7 +18,7 @@ namespace Raft.Server.Tests.Tls;
 /// </summary>
 public sealed class PeerPortTests : IDisposable
 {
-    private const string Rejection = "it has none of the allowed names";
+    private const string Rejection = "its name is not on the allowlist";
 
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("raft-server-tests-");
     private readonly TestAuthority _authority = new("authority");
