@@ -54,7 +54,7 @@ internal static class BrowserProtection
             ? next(context)
             : RejectAsync(
                 context, HttpStatusCode.Forbidden,
-                $"web pages from the origin '{origin}' may not use this server: add the origin to --cors to permit it");
+                $"cross-origin requests from '{origin}' are not allowed: add the origin to --cors");
     }
 
     private static Task RejectAsync(HttpContext context, HttpStatusCode status, string reason)
