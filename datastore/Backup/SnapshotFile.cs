@@ -1,33 +1,31 @@
 // SPDX-License-Identifier: Apache-2.0
 
-using System.Buffers.Binary;
 using System.Formats.Tar;
 using System.Security.Cryptography;
+using Raft.Backup.Bolt;
 using Raft.Node.Ports;
+using Raft.Storage.Ordered;
 
 namespace Raft.Backup;
 
 /// <summary>
-/// A file that contains the output of Maintenance/Snapshot (see <see cref="SnapshotStream"/>). Its SHA-256 checksum has been verified,
-/// unless the user skipped the check.
+/// A snapshot in etcd's format (see <see cref="EtcdSnapshotExport"/>) or in the format of backups (see <see cref="SnapshotStream"/>). Both
+/// consist of 512-byte blocks and their SHA-256 checksum, which has been verified unless the user skipped the check.
 /// </summary>
 public sealed class SnapshotFile : IDisposable
 {
-    private const int TarBlockBytes = 512;
+    private const int BlockBytes = 512;
     private const int BufferBytes = 1 << 16;
     private const int TarMagicOffset = 257;
 
-    /// <summary>Offset of the magic number in a bbolt database file, the format that etcd uses for snapshots.</summary>
-    private const int BoltMagicOffset = 16;
-    private const uint BoltMagic = 0xED0CDAED;
-
     private readonly string _path;
     private readonly FileStream _file;
+    private readonly bool _isEtcd;
 
-    private SnapshotFile(string path, FileStream file, byte[] sha256) =>
-        (_path, _file, Sha256) = (path, file, Convert.ToHexStringLower(sha256));
+    private SnapshotFile(string path, FileStream file, bool isEtcd, byte[] sha256) =>
+        (_path, _file, _isEtcd, Sha256) = (path, file, isEtcd, Convert.ToHexStringLower(sha256));
 
-    /// <summary>SHA-256 checksum of the archive.</summary>
+    /// <summary>SHA-256 checksum of the content.</summary>
     public string Sha256 { get; }
 
     /// <summary>Size of the file in bytes.</summary>
@@ -41,7 +39,7 @@ public sealed class SnapshotFile : IDisposable
         FileStream file;
         try
         {
-            file = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.Read, BufferBytes, useAsync: true);
+            file = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.Read);
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
@@ -50,13 +48,36 @@ public sealed class SnapshotFile : IDisposable
 
         try
         {
-            await RejectOtherFormatsAsync(path, file);
-            return new SnapshotFile(path, file, await VerifyAsync(path, file, skipHashCheck));
+            return new SnapshotFile(path, file, await IsEtcdAsync(path, file), await VerifyAsync(path, file, skipHashCheck));
         }
         catch
         {
             await file.DisposeAsync();
             throw;
+        }
+    }
+
+    /// <summary>Loads the data into an empty store.</summary>
+    /// <exception cref="SnapshotException">The content is invalid.</exception>
+    public async Task LoadAsync(RocksStore store, CancellationToken cancellationToken)
+    {
+        if (!_isEtcd)
+        {
+            using var received = store.Begin();
+            await UnpackAsync(received);
+            store.Install(received);
+            return;
+        }
+
+        try
+        {
+            await Task.Factory.StartNew(
+                () => EtcdSnapshotImport.Run(_file, store, cancellationToken), cancellationToken, TaskCreationOptions.LongRunning,
+                TaskScheduler.Default);
+        }
+        catch (InvalidDataException error)
+        {
+            throw new SnapshotException($"Cannot import the snapshot '{_path}': {error.Message}", error);
         }
     }
 
@@ -96,26 +117,20 @@ public sealed class SnapshotFile : IDisposable
 
     public void Dispose() => _file.Dispose();
 
-    private static async Task RejectOtherFormatsAsync(string path, FileStream file)
+    /// <exception cref="SnapshotException">The file has neither of the two formats.</exception>
+    private static async Task<bool> IsEtcdAsync(string path, FileStream file)
     {
-        var start = new byte[TarBlockBytes];
-        var read = await file.ReadAtLeastAsync(start, start.Length, throwOnEndOfStream: false);
-        if (read == start.Length && BinaryPrimitives.ReadUInt32LittleEndian(start.AsSpan(BoltMagicOffset)) == BoltMagic)
-        {
-            throw new SnapshotException(
-                $"'{path}' is an etcd snapshot, which only etcd can restore. To import its data, restore it with etcd and copy the keys "
-                + "to this cluster with 'etcdctl make-mirror'.");
-        }
-
-        if (read < start.Length || !start.AsSpan(TarMagicOffset).StartsWith("ustar"u8))
-        {
-            throw new SnapshotException($"'{path}' is not a snapshot of this server, or its first bytes are damaged.");
-        }
+        var start = new byte[BlockBytes];
+        await file.ReadAtLeastAsync(start, start.Length, throwOnEndOfStream: false);
+        var isEtcd = EtcdSnapshotImport.IsEtcdSnapshot(start);
+        return isEtcd || start.AsSpan(TarMagicOffset).StartsWith("ustar"u8)
+            ? isEtcd
+            : throw new SnapshotException($"'{path}' is not a snapshot of this server or of etcd, or its first bytes are damaged.");
     }
 
     private static async Task<byte[]> VerifyAsync(string path, FileStream file, bool skipHashCheck)
     {
-        var hasHash = file.Length % TarBlockBytes == SHA256.HashSizeInBytes;
+        var hasHash = file.Length % BlockBytes == SHA256.HashSizeInBytes;
         if (!hasHash && !skipHashCheck)
         {
             throw new SnapshotException(

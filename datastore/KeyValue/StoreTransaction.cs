@@ -73,7 +73,7 @@ public sealed class StoreTransaction
         or Command.OperationOneofCase.OpenSession or Command.OperationOneofCase.CloseSession
         or Command.OperationOneofCase.KeepAliveSession
         or Command.OperationOneofCase.LeaseGrant or Command.OperationOneofCase.LeaseRevoke
-        or Command.OperationOneofCase.Downgrade
+        or Command.OperationOneofCase.Downgrade or Command.OperationOneofCase.RaiseRevision
         || AuthTable.IsSupported(command.OperationCase);
 
     /// <summary>
@@ -180,6 +180,7 @@ public sealed class StoreTransaction
         Command.OperationOneofCase.DeleteRange => DeleteRange(command.DeleteRange).ToCommandResult(),
         Command.OperationOneofCase.Txn => Txn(command.Txn).ToCommandResult(),
         Command.OperationOneofCase.Compact => Compact(command.Compact).ToCommandResult(),
+        Command.OperationOneofCase.RaiseRevision => RaiseRevision(command.RaiseRevision.Revision).ToCommandResult(),
         Command.OperationOneofCase.Alarm => Alarm(command.Alarm).ToCommandResult(),
         Command.OperationOneofCase.LeaseGrant => LeaseGrant(command.LeaseGrant).ToCommandResult(),
         Command.OperationOneofCase.LeaseRevoke => LeaseRevoke(command.LeaseRevoke).ToCommandResult(),
@@ -228,6 +229,15 @@ public sealed class StoreTransaction
         if (request.Revision > _state.Revision)
             return StoreError.FutureRevision;
         _state = _state with { CompactedRevision = request.Revision };
+        return new CompactionResponse { Header = Header() };
+    }
+
+    private StoreResult<CompactionResponse> RaiseRevision(long revision)
+    {
+        if (CheckWrite(revision > StoreState.RevisionJumpMax ? StoreError.RevisionTooLarge : null) is { } error)
+            return error;
+        if (revision > _state.Revision)
+            _state = _state with { Revision = revision, CompactedRevision = revision };
         return new CompactionResponse { Header = Header() };
     }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using Raft.KeyValue.Auth;
+using Raft.KeyValue.History;
 using Raft.KeyValue.Layout;
 using Raft.KeyValue.Leases;
 using Raft.KeyValue.Maintenance;
@@ -115,6 +116,14 @@ public sealed class StoreView : IDisposable
         ArgumentOutOfRangeException.ThrowIfGreaterThan(revision, Revision);
         return HistoryHash.Compute(Reader, compacted, revision, read);
     }
+
+    /// <summary>
+    /// Lists all versions that can be read or watched, in the order of their creation. Bypasses the cache, which a full scan would evict.
+    /// </summary>
+    /// <param name="bytesMax">The approximate memory budget (see <see cref="VersionExport"/>).</param>
+    /// <param name="onRead">Called for each scanned record. It can throw to cancel the enumeration.</param>
+    public IEnumerable<KeyVersion> Versions(long bytesMax, Action onRead) =>
+        new VersionExport(new CommittedReader(_committed.Ordered, cache: null, Revision), CompactedRevision, bytesMax, onRead).Read();
 
     /// <summary>Returns the active alarms of one type, or all alarms if the type is NONE. They are sorted by type and member.</summary>
     public IReadOnlyList<AlarmMember> Alarms(AlarmType type = AlarmType.None) => AlarmRecords.List(Reader, type);

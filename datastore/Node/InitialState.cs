@@ -2,6 +2,7 @@
 
 using Raft.Consensus;
 using Raft.KeyValue;
+using Raft.KeyValue.Ports;
 using Raft.Node.Applying;
 using Raft.Node.Membership;
 using Raft.Node.Ports;
@@ -18,6 +19,15 @@ public static class InitialState
 {
     /// <summary>The entry that represents the initial configuration. It is not stored in any log.</summary>
     public static EntryId Origin { get; } = new(new Term(1), new LogIndex(1));
+
+    /// <summary>Gives imported data a log position, so that it can be restored like the state of a member.</summary>
+    public static void MarkImported(IOrderedStore state)
+    {
+        var store = new KeyValueStore(state);
+        var transaction = store.Begin();
+        new AppliedRecord(Origin, Configuration.Empty).Write(transaction);
+        store.Commit(transaction);
+    }
 
     /// <summary>
     /// Writes the initial state into an empty store. Idempotent. Each initial member must receive the same list of members.

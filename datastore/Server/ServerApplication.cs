@@ -13,6 +13,7 @@ using Raft.Server.Metrics;
 using Raft.Server.Options;
 using Raft.Server.Rpc;
 using Raft.Server.Services;
+using Raft.Server.Snapshots;
 using Raft.Server.Tls;
 using Raft.Server.Watching;
 using Raft.Transport;
@@ -61,6 +62,7 @@ internal static class ServerApplication
         services.AddSingleton<MetadataAdmission>();
         services.AddSingleton<ResponseBudget>();
         services.AddSingleton<ReadScheduler>();
+        services.AddSingleton<SnapshotExports>();
         services.AddSingleton<Readiness>();
         services.AddSingleton<ServerMetrics>();
         services.AddSingleton<GrpcMetrics>();
@@ -84,6 +86,7 @@ internal static class ServerApplication
             .AddServiceOptions<ElectionService>(ErrorInterceptor.Use)
             .AddServiceOptions<ClusterService>(ErrorInterceptor.Use)
             .AddServiceOptions<MaintenanceService>(ErrorInterceptor.Use)
+            .AddServiceOptions<MigrationService>(ErrorInterceptor.Use)
             .AddServiceOptions<BootstrapService>(ErrorInterceptor.Use)
             .AddServiceOptions<SessionsService>(ErrorInterceptor.Use)
             .AddServiceOptions<MemberStatusService>(ErrorInterceptor.Use)
@@ -120,6 +123,7 @@ internal static class ServerApplication
         clients.MapGrpcService<ElectionService>();
         clients.MapGrpcService<ClusterService>();
         clients.MapGrpcService<MaintenanceService>();
+        clients.MapGrpcService<MigrationService>();
         clients.MapGrpcService<SessionsService>();
         clients.MapGrpcService<MemberStatusService>();
         clients.MapGrpcService<AuthService>();

@@ -98,7 +98,8 @@ internal sealed class HistoryVersions
 
     private static void SetVersion(ref HistoryChange change, ReadOnlyMemory<byte> version) => change = change with { Version = version };
 
-    private static ReadOnlyMemory<byte> LookUp(IStateReader reader, HistoryChange change) =>
+    /// <summary>Finds the version that a put created, starting at the current version of its key.</summary>
+    public static ReadOnlyMemory<byte> LookUp(IStateReader reader, HistoryChange change) =>
         PairLookup.TryGetCurrentVersion(reader, change.Key, out var current)
         && PairLookup.TryGetAsOf(reader, current, change.Position, out var version)
         && IsCreatedBy(change, version.Span)

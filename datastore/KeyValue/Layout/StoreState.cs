@@ -26,6 +26,9 @@ internal enum ActiveAlarms : byte
 internal readonly record struct StoreState(
     long Revision, long CompactedRevision, ChangePosition NextCompaction, ActiveAlarms Alarms, SessionState Sessions, AuthVersion Auth)
 {
+    /// <summary>The highest revision that can be imported or set directly. The limit prevents later revisions from overflowing.</summary>
+    public const long RevisionJumpMax = 1L << 61;
+
     /// <summary>The format version of <see cref="KeyLayout"/> and all records. Increment it with each incompatible change.</summary>
     private const byte Format = 3;
 

@@ -67,6 +67,21 @@ internal sealed class RevisionWriter(Overlay overlay, ByteArena arena, List<Stor
             Delete(version);
     }
 
+    /// <summary>
+    /// Writes a change from another cluster with its original numbers. They cannot be derived, because earlier changes may be compacted.
+    /// </summary>
+    public void Import(StoredPair pair, int sub, bool isTombstone)
+    {
+        var storeKey = CurrentKey(pair.Key);
+        var oldLease = overlay.TryGet(storeKey.Span, out var replaced) ? new StoredPair(StoredVersion.PairOf(replaced.Span)).Lease : 0;
+        var content = isTombstone ? default : pair;
+        var version = CreateVersion(pair.Key, content.CreateRevision, content.Version, content.Value, content.Lease);
+        if (oldLease != content.Lease)
+            MoveToLease(pair.Key, oldLease, content.Lease);
+        _changes = sub;
+        Write(isTombstone ? Event.Types.EventType.Delete : Event.Types.EventType.Put, pair.Key, storeKey, version, replaced, default);
+    }
+
     /// <summary>Replaces a version with a tombstone. Returns the deleted key-value pair.</summary>
     private ReadOnlyMemory<byte> Delete(ReadOnlyMemory<byte> version)
     {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using System.CommandLine;
+using System.CommandLine.Help;
 using YamlDotNet.Core;
 using YamlDotNet.RepresentationModel;
 
@@ -28,11 +29,12 @@ internal static class OptionsReader
         {
             Description = "YAML file with settings. Its keys are the flag names without leading dashes. [environment: RAFT_CONFIG_FILE]",
         };
-        var command = new RootCommand(
+        var command = new Command(
+            "Raft.Server",
             "Runs a member of a Raft datastore with the etcd v3 API. Each flag can also be set as an environment variable: --data-dir as "
             + "RAFT_DATA_DIR. 'Raft.Server snapshot --help' describes the backup commands.")
         {
-            file,
+            file, new HelpOption(), new VersionOption(),
         };
         foreach (var flag in flags.Values)
         {

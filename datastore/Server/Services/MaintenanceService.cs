@@ -2,7 +2,6 @@
 
 using Google.Protobuf;
 using Grpc.Core;
-using Raft.Backup;
 using Raft.Consensus;
 using Raft.KeyValue;
 using Raft.Node;
@@ -13,11 +12,13 @@ using Raft.Server.Authentication;
 using Raft.Server.Lifecycle;
 using Raft.Server.Options;
 using Raft.Server.Rpc;
+using Raft.Server.Snapshots;
 
 namespace Raft.Server.Services;
 
 /// <summary>Implements etcdserverpb.Maintenance. All methods except Status require the root role, as in etcd.</summary>
-internal sealed class MaintenanceService(MemberHost host, ServerOptions options, CallerAuthenticator callers, ReadScheduler reads)
+internal sealed class MaintenanceService(
+    MemberHost host, ServerOptions options, CallerAuthenticator callers, ReadScheduler reads, SnapshotExports exports)
     : Maintenance.MaintenanceBase
 {
     /// <summary>
@@ -99,23 +100,19 @@ internal sealed class MaintenanceService(MemberHost host, ServerOptions options,
     public override async Task<HashKVResponse> HashKV(HashKVRequest request, ServerCallContext context) =>
         await HashAsync(await RequireRootAsync(context), request.Revision, context.CancellationToken);
 
-    /// <summary>Sends the store as a tar archive in chunks, followed by its SHA-256 checksum (which etcd also appends).</summary>
+    /// <summary>Sends this member's data in etcd's format. As in etcd, the call does not need a quorum.</summary>
     public override async Task Snapshot(
         SnapshotRequest request, IServerStreamWriter<SnapshotResponse> responseStream, ServerCallContext context)
     {
         var member = await RequireRootAsync(context);
-        using var snapshot = await member.Node.TakeSnapshotAsync();
-        await SnapshotStream.WriteAsync(
-            snapshot,
-            (bytes, remaining) => responseStream.WriteAsync(
-                new SnapshotResponse
-                {
-                    Header = member.CompleteHeader(null),
-                    Blob = UnsafeByteOperations.UnsafeWrap(bytes),
-                    RemainingBytes = (ulong)remaining,
-                    Version = ProductVersion.EtcdCluster,
-                },
-                context.CancellationToken));
+        await exports.SendAsync(
+            member.Node.Store,
+            chunk =>
+            {
+                (chunk.Header, chunk.Version) = (member.CompleteHeader(chunk.Header), ProductVersion.EtcdCluster);
+                return responseStream.WriteAsync(chunk, context.CancellationToken);
+            },
+            context.CancellationToken);
     }
 
     /// <summary>

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using System.CommandLine;
+using System.CommandLine.Help;
 using Raft.Backup;
 using Raft.Server.Options;
 
@@ -35,7 +36,9 @@ internal static class SnapshotCommands
                 Restore(environment, output),
                 Status(output),
             };
-            var parsed = new RootCommand("Raft.Server") { command }.Parse([Name, .. arguments]);
+
+            // RootCommand would mistake ".Server" in the name of the native executable for a file extension.
+            var parsed = new Command("Raft.Server") { new HelpOption(), command }.Parse([Name, .. arguments]);
             if (parsed.Errors.Count > 0)
             {
                 throw new SettingException(string.Join(' ', parsed.Errors.Select(problem => problem.Message)));
@@ -126,7 +129,7 @@ internal static class SnapshotCommands
         return command;
     }
 
-    private static Argument<string> File() => new("file") { Description = "A file created by 'etcdctl snapshot save'." };
+    private static Argument<string> File() => new("file") { Description = "A snapshot of this server or of etcd." };
 
     /// <summary>Builds server options from the command's settings and validates them in the same way as at server startup.</summary>
     private static ServerOptions Options(Func<Setting, string?> given)

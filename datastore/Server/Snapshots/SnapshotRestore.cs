@@ -75,12 +75,7 @@ internal static class SnapshotRestore
         using var directory = DataDirectory.Open(staging);
         directory.Initialize(identity, new LogOptions());
         using var store = directory.OpenStore(new StoreOptions());
-        using (var received = store.Begin())
-        {
-            await snapshot.UnpackAsync(received);
-            store.Install(received);
-        }
-
+        await snapshot.LoadAsync(store, CancellationToken.None);
         try
         {
             return await InitialState.RestoreAsync(store, InitialIdentity.GetMembers(identity), revisionBump);

@@ -20,8 +20,7 @@ namespace Raft.Server.Snapshots;
 internal sealed record SnapshotStatus(uint Hash, long Revision, long Keys, long Bytes)
 {
     /// <summary>
-    /// Reads a snapshot. Requires space for a copy in the temporary directory, because the archive must be extracted before the store can
-    /// open it.
+    /// Reads a snapshot. Requires space for a copy in the temporary directory, because the hash is computed from a store.
     /// </summary>
     /// <exception cref="SnapshotException">The snapshot is invalid.</exception>
     /// <exception cref="IOException">A disk operation failed.</exception>
@@ -33,12 +32,7 @@ internal sealed record SnapshotStatus(uint Hash, long Revision, long Keys, long 
         {
             using var store = RocksStore.Open(
                 folder.CreateSubdirectory("store").FullName, folder.CreateSubdirectory("staging").FullName, new StoreOptions());
-            using (var received = store.Begin())
-            {
-                await snapshot.UnpackAsync(received);
-                store.Install(received);
-            }
-
+            await snapshot.LoadAsync(store, CancellationToken.None);
             using var view = new KeyValueStore(store).OpenView();
             return Of(view, snapshot.LengthBytes);
         }

@@ -121,7 +121,7 @@ public sealed class EtcdctlTests
     }
 
     [Fact]
-    public async Task Etcdctl_accepts_the_checksum_of_a_snapshot()
+    public async Task Etcdctl_saves_inspects_and_restores_a_snapshot()
     {
         await using var cluster = await LocalCluster.StartAsync(1);
         await Etcdctl.RunAsync(cluster.Endpoints, "put", "key", "value");
@@ -129,7 +129,8 @@ public sealed class EtcdctlTests
 
         await Etcdctl.RunAsync(cluster.Endpoints, "snapshot", "save", file);
 
-        Assert.True(new FileInfo(file).Length > 512);
+        Assert.Matches("^[0-9a-f]+, 2, ", await Etcdctl.RunAsync(cluster.Endpoints, "snapshot", "status", file));
+        await Etcdctl.RunAsync(cluster.Endpoints, "snapshot", "restore", file, $"--data-dir={file}.etcd");
     }
 
     [Fact]

@@ -70,9 +70,9 @@ public sealed class RestoreTests : IDisposable
         Assert.Equal((600, "leased"), (lease.GrantedTTL, Assert.Single(lease.Keys).ToStringUtf8()));
         Assert.InRange(lease.TTL, 500, 600);
 
-        // Restored sessions still deduplicate retries.
-        var again = await kv.PutAsync(new() { Key = Bytes("once") }, [.. root, .. InSession(saved.Session)]);
-        Assert.Equal(saved.OnceRevision, again.Header.Revision);
+        // etcd's format contains no sessions, so a retry fails instead of taking effect a second time.
+        await Assert.ThrowsAsync<RpcException>(
+            () => kv.PutAsync(new() { Key = Bytes("once") }, [.. root, .. InSession(saved.Session)]).ResponseAsync);
 
         // Users keep their permissions.
         var alice = new Metadata
@@ -129,7 +129,7 @@ public sealed class RestoreTests : IDisposable
             await ClusterAsync("--name=b", "--initial-advertise-peer-urls=http://127.0.0.1:2", Members, "--initial-cluster-token=other"));
         Assert.NotEqual(first, await ClusterAsync(
             "--name=b", "--initial-advertise-peer-urls=http://127.0.0.1:2", Members, "--bump-revision=7", "--mark-compacted"));
-        await SaveAsync();
+        await SaveAsync(value: "other");
         Assert.NotEqual(first, await ClusterAsync("--name=b", "--initial-advertise-peer-urls=http://127.0.0.1:2", Members));
 
         async Task<string> ClusterAsync(params string[] settings)
@@ -145,11 +145,10 @@ public sealed class RestoreTests : IDisposable
     [InlineData("last byte missing", "the SHA-256 at its end is missing")]
     [InlineData("truncated at a block", "the SHA-256 at its end is missing")]
     [InlineData("last block missing", "is damaged: its content has the SHA-256")]
-    [InlineData("flipped bit in the archive", "is damaged: its content has the SHA-256")]
+    [InlineData("flipped bit in the content", "is damaged: its content has the SHA-256")]
     [InlineData("flipped bit in the SHA-256", "is damaged: its content has the SHA-256")]
     [InlineData("empty", "is not a snapshot of this server")]
     [InlineData("text file", "is not a snapshot of this server")]
-    [InlineData("snapshot of etcd", "is an etcd snapshot, which")]
     public async Task Rejects_invalid_snapshots_and_writes_nothing(string damage, string expected)
     {
         await SaveAsync();
@@ -159,11 +158,10 @@ public sealed class RestoreTests : IDisposable
             case "last byte missing": bytes = bytes[..^1]; break;
             case "truncated at a block": bytes = bytes[..^(512 + 32)]; break;
             case "last block missing": bytes = bytes[..^512]; break;
-            case "flipped bit in the archive": bytes[bytes.Length / 2] ^= 1; break;
+            case "flipped bit in the content": bytes[bytes.Length / 2] ^= 1; break;
             case "flipped bit in the SHA-256": bytes[^1] ^= 1; break;
             case "empty": bytes = []; break;
             case "text file": bytes = [.. Enumerable.Repeat((byte)'x', 10_000)]; break;
-            case "snapshot of etcd": bytes = [.. new byte[16], 0xED, 0xDA, 0x0C, 0xED, .. new byte[8192]]; break;
         }
 
         await File.WriteAllBytesAsync(Snapshot, bytes, Stop);
@@ -177,7 +175,7 @@ public sealed class RestoreTests : IDisposable
     }
 
     [Fact]
-    public async Task Rejects_a_truncated_archive_even_if_the_hash_check_is_skipped()
+    public async Task Rejects_a_truncated_file_even_if_the_hash_check_is_skipped()
     {
         await SaveAsync();
         var bytes = await File.ReadAllBytesAsync(Snapshot, Stop);
@@ -230,6 +228,10 @@ public sealed class RestoreTests : IDisposable
         Assert.Equal(ServerCommand.InvalidSettings, exitCode);
         Assert.Contains(expected, output, StringComparison.Ordinal);
     }
+
+    [Fact]
+    public async Task The_help_names_the_program() =>
+        Assert.Contains("Raft.Server snapshot [", (await ServerCommand.RunAsync("snapshot", "--help")).Output, StringComparison.Ordinal);
 
     [Fact]
     public async Task The_snapshot_status_matches_the_source_member()
@@ -288,15 +290,15 @@ public sealed class RestoreTests : IDisposable
         var session = (await new Sessions.SessionsClient(channel).OpenAsync(new() { TtlMs = 600_000 }, root)).Session;
         var once = await kv.PutAsync(new() { Key = Bytes("once") }, [.. root, .. InSession(session)]);
         await Etcdctl.RunAsync(cluster.Members[0].ClientUrl, "--user", "root:root", "snapshot", "save", Snapshot);
-        return new(once.Header.ClusterId, once.Header.MemberId, once.Header.Revision, lease, session, once.Header.Revision);
+        return new(once.Header.ClusterId, once.Header.MemberId, once.Header.Revision, lease, session);
     }
 
     /// <summary>Saves a snapshot of a single member with one key at revision 3.</summary>
-    private async Task SaveAsync()
+    private async Task SaveAsync(string value = "2")
     {
         await using var cluster = await LocalCluster.StartAsync(1);
         await Etcdctl.RunAsync(cluster.Endpoints, "put", "a", "1");
-        await Etcdctl.RunAsync(cluster.Endpoints, "put", "a", "2");
+        await Etcdctl.RunAsync(cluster.Endpoints, "put", "a", value);
         await Etcdctl.RunAsync(cluster.Endpoints, "snapshot", "save", Snapshot);
     }
 
@@ -340,5 +342,5 @@ public sealed class RestoreTests : IDisposable
 
     private static ByteString Bytes(string text) => ByteString.CopyFromUtf8(text);
 
-    private sealed record Saved(ulong ClusterId, ulong MemberId, long Revision, long Lease, ulong Session, long OnceRevision);
+    private sealed record Saved(ulong ClusterId, ulong MemberId, long Revision, long Lease, ulong Session);
 }

@@ -1,0 +1,121 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using Raft.KeyValue.Layout;
+using Raft.KeyValue.Reading;
+
+namespace Raft.KeyValue.History;
+
+/// <summary>Lists all readable versions in the order of their creation, with bounded memory.</summary>
+/// <remarks>
+/// The history provides this order only from the compacted revision onward. Older versions that are still readable must be sorted: each
+/// scan of the store selects the oldest remaining versions whose keys fit into the memory budget. The number of scans is therefore the
+/// total size of these keys divided by the budget; the size of the values does not affect it.
+/// </remarks>
+/// <param name="bytesMax">The approximate memory budget.</param>
+/// <param name="onRead">Called for each scanned record. It can throw to cancel the export.</param>
+internal sealed class VersionExport(IStateReader reader, long compacted, long bytesMax, Action onRead)
+{
+    /// <summary>The approximate memory overhead of a buffered key or change, in bytes.</summary>
+    private const int EntryBytes = 64;
+
+    private static readonly Comparer<ChangePosition> NewestFirst =
+        Comparer<ChangePosition>.Create(static (left, right) => (right.Main, right.Sub).CompareTo((left.Main, left.Sub)));
+
+    public IEnumerable<KeyVersion> Read() => compacted > 0 ? ReadCompacted().Concat(ReadHistory()) : ReadHistory();
+
+    private IEnumerable<KeyVersion> ReadCompacted()
+    {
+        var end = new ChangePosition(compacted, 0);
+        for (ChangePosition start = default; start != end;)
+        {
+            (var storeKeys, start) = SelectOldest(start, end);
+            while (storeKeys.TryPop(out var storeKey))
+            {
+                onRead();
+                reader.TryGet(storeKey, out var record);
+                yield return ToPut(storeKey[0] == KeyLayout.Current ? record : StoredChange.ReplacedBy(record));
+            }
+        }
+    }
+
+    /// <summary>Finds the readable versions in a range of positions, and shortens the range until their keys fit into memory.</summary>
+    /// <returns>The keys of the records that contain the versions, oldest first, and the exclusive end of the shortened range.</returns>
+    private (Stack<byte[]> StoreKeys, ChangePosition End) SelectOldest(ChangePosition start, ChangePosition end)
+    {
+        var selected = new PriorityQueue<byte[], ChangePosition>(NewestFirst);
+        var bytes = 0L;
+        Scan([KeyLayout.Current]);
+        Scan(KeyLayout.ChangeKey(new(compacted + 1, 0)));
+
+        var storeKeys = new Stack<byte[]>(selected.Count);
+        while (selected.Count > 0)
+            storeKeys.Push(selected.Dequeue());
+        return (storeKeys, end);
+
+        void Scan(byte[] first)
+        {
+            using var cursor = reader.OpenCursor();
+            for (var hasCurrent = cursor.SeekAtOrAfter(first); hasCurrent && cursor.Key[0] == first[0]; hasCurrent = cursor.MoveNext())
+            {
+                onRead();
+                var version = first[0] == KeyLayout.Current ? cursor.Value : new StoredChange(cursor.Value).Replaced;
+                if (StoredVersion.Exists(version))
+                    Add(cursor.Key, StoredVersion.PositionOf(version));
+            }
+        }
+
+        void Add(ReadOnlySpan<byte> storeKey, ChangePosition position)
+        {
+            if (start.IsAfter(position) || !end.IsAfter(position))
+                return;
+            selected.Enqueue(storeKey.ToArray(), position);
+            bytes += storeKey.Length + EntryBytes;
+            while (bytes > bytesMax && selected.Count > 1 && selected.TryDequeue(out var newest, out end))
+                bytes -= newest.Length + EntryBytes;
+        }
+    }
+
+    /// <remarks>
+    /// The version that a put created is stored in the next change to the same key. Reading ahead finds most versions of frequently
+    /// changed keys, for which a lookup is slow.
+    /// </remarks>
+    private IEnumerable<KeyVersion> ReadHistory()
+    {
+        var changes = new Queue<HistoryChange>();
+        var replaced = new Dictionary<ChangePosition, ReadOnlyMemory<byte>>();
+        var bytes = 0L;
+        using var scan = new ChangeScan(reader);
+        for (scan.Seek(compacted); scan.HasCurrent || changes.Count > 0;)
+        {
+            onRead();
+            for (; scan.HasCurrent && bytes <= bytesMax; scan.MoveNext())
+            {
+                var record = scan.Record.ToArray();
+                changes.Enqueue(new(scan.Position, record));
+                bytes += record.Length + (2 * EntryBytes);
+                var version = StoredChange.ReplacedBy(record);
+                if (StoredVersion.Exists(version.Span) && !changes.Peek().Position.IsAfter(StoredVersion.PositionOf(version.Span)))
+                    replaced.Add(StoredVersion.PositionOf(version.Span), version);
+            }
+
+            var change = changes.Dequeue();
+            bytes -= change.Record.Length + (2 * EntryBytes);
+            yield return change.IsDelete
+                ? ToTombstone(change)
+                : ToPut(replaced.Remove(change.Position, out var created) ? created : HistoryVersions.LookUp(reader, change));
+        }
+    }
+
+    private static KeyVersion ToPut(ReadOnlyMemory<byte> version)
+    {
+        var (revision, sub) = StoredVersion.PositionOf(version.Span);
+        return new(revision, sub, IsTombstone: false, StoredVersion.PairOf(version));
+    }
+
+    private static KeyVersion ToTombstone(HistoryChange change)
+    {
+        var pair = new byte[StoredPair.EncodedLength(change.Key, 0, 0, 0, default, 0)];
+        StoredPair.Encode(pair, change.Key, 0, 0, 0, default, 0);
+        return new(change.Position.Main, change.Position.Sub, IsTombstone: true, pair);
+    }
+}
