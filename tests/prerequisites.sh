@@ -137,6 +137,9 @@ install_tool() {
   return $code
 }
 
+# Install npm only if it is missing, because third-party Node.js packages bundle npm and conflict with Debian's npm package.
+need_npm() { command -v npm > /dev/null || need_packages npm; }
+
 need_linker() { command -v gcc > /dev/null || need_packages gcc libc6-dev; }
 
 docker_answers() { docker info > /dev/null 2>&1; }

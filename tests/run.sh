@@ -80,13 +80,11 @@ need_api_servers() {
 # Debian 12 ships kubectl 1.20, which cannot discover custom resources on a current API server.
 need_current_kubectl() { [[ $(kubectl version --client) != *v1.20.* ]] || use_cached_tool kubectl; }
 
-# Install npm only if it is missing, because third-party Node.js packages bundle npm and conflict with Debian's npm package.
-need_npm() { command -v npm > /dev/null || need_packages npm; }
-
 install_prerequisites() {
   local folder
   for folder in "${folders[@]}"; do
     case ${folder##*/} in
+      Agent) tests/Shared/ObjectStores/install.sh; tests/etcd.sh > /dev/null ;;
       Differential) tests/etcd.sh > /dev/null ;;
       Documentation) need_packages golang-go golang-etcd-server-dev python3-etcd3; need_npm ;;
       KeyValue) tests/etcd.sh > /dev/null ;;

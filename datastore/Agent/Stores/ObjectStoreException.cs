@@ -34,4 +34,7 @@ internal enum StoreFailure
 
     /// <summary>The key that an object requires is not in the key ring, or the file of the current key does not exist.</summary>
     KeyMissing,
+
+    /// <summary>A later version of the agent has encrypted the object in a format that this version cannot read.</summary>
+    VersionTooNew,
 }

@@ -18,19 +18,7 @@ public sealed record ServerProgram(string Name, string Path, string ReadyPath)
 
     /// <summary>The etcd 3.5 binary that <c>tests/etcd.sh</c> installs.</summary>
     /// <exception cref="InvalidOperationException">etcd is not installed.</exception>
-    public static ServerProgram Etcd
-    {
-        get
-        {
-            var cache = Environment.GetEnvironmentVariable("XDG_CACHE_HOME") is { Length: > 0 } folder
-                ? folder
-                : System.IO.Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), ".cache");
-            var path = System.IO.Path.Combine(cache, "raft", "etcd-3.5", "etcd");
-            return File.Exists(path)
-                ? new("etcd", path, "/health?serializable=true")
-                : throw new InvalidOperationException($"{path} does not exist; run tests/etcd.sh");
-        }
-    }
+    public static ServerProgram Etcd => new("etcd", ToolCache.GetPath("etcd-3.5/etcd", "tests/etcd.sh"), "/health?serializable=true");
 
     /// <summary>Flags to pass in addition to the cluster flags.</summary>
     public IReadOnlyList<string> Options { get; init; } = [];

@@ -1,0 +1,24 @@
+// SPDX-License-Identifier: Apache-2.0
+
+namespace Raft.Agent.Stores.Providers;
+
+/// <summary>A mounted Secret. Providers read it for each request, so that rotated credentials take effect without a restart.</summary>
+internal sealed class CredentialFiles(string directory)
+{
+    public string Read(string key) =>
+        Find(key) ?? throw new ObjectStoreException(StoreFailure.AccessDenied, $"the Secret does not exist or has no key '{key}'");
+
+    public string? Find(string key)
+    {
+        try
+        {
+            // A Secret that was created from a file often ends with a line break.
+            var path = Path.Combine(directory, key);
+            return File.Exists(path) && File.ReadAllText(path).Trim() is { Length: > 0 } value ? value : null;
+        }
+        catch (UnauthorizedAccessException exception)
+        {
+            throw new ObjectStoreException(StoreFailure.AccessDenied, exception.Message, exception);
+        }
+    }
+}

@@ -1,0 +1,53 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+
+namespace Raft.Agent.Stores.Providers;
+
+/// <summary>The HTTP settings and status codes that all cloud stores share.</summary>
+internal static class StoreHttp
+{
+    public static HttpClient CreateClient(string? caFile)
+    {
+        // The limited lifetime lets a long-running archiver follow changes in DNS.
+        var handler = new SocketsHttpHandler { AllowAutoRedirect = false, PooledConnectionLifetime = TimeSpan.FromMinutes(5) };
+        if (caFile is not null)
+            handler.SslOptions.CertificateChainPolicy = LoadAuthorities(caFile);
+        return new HttpClient(handler) { Timeout = Timeout.InfiniteTimeSpan };
+    }
+
+    /// <summary>Returns the URL without a trailing slash. The error omits the value, because it might contain credentials.</summary>
+    public static string CheckUrl(string url, string setting) =>
+        Uri.TryCreate(url, UriKind.Absolute, out var uri) && uri is { Scheme: "http" or "https", UserInfo: "", Query: "", Fragment: "" }
+            ? uri.AbsoluteUri.TrimEnd('/')
+            : throw new ObjectStoreException(
+                StoreFailure.InvalidSettings, $"invalid {setting}: expected an https:// or http:// URL without credentials or a query");
+
+    /// <summary>Classifies a response without a known error code. A 404 alone is no proof that an object is missing.</summary>
+    public static StoreFailure Classify(int status) => status switch
+    {
+        401 or 403 => StoreFailure.AccessDenied,
+        413 or 507 => StoreFailure.Full,
+        408 or 409 or 429 or 499 => StoreFailure.Unavailable,
+        (>= 300 and < 500) or 501 => StoreFailure.InvalidSettings,
+        _ => StoreFailure.Unavailable,
+    };
+
+    private static X509ChainPolicy LoadAuthorities(string file)
+    {
+        var policy = new X509ChainPolicy { TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck };
+        try
+        {
+            policy.CustomTrustStore.ImportFromPemFile(file);
+        }
+        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException or CryptographicException)
+        {
+            throw new ObjectStoreException(StoreFailure.InvalidSettings, $"cannot read the CA file {file}: {exception.Message}", exception);
+        }
+
+        return policy.CustomTrustStore.Count > 0
+            ? policy
+            : throw new ObjectStoreException(StoreFailure.InvalidSettings, $"the CA file {file} contains no certificate in PEM format");
+    }
+}

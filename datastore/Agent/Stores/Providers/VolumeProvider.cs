@@ -1,0 +1,200 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using Raft.Agent.Stores.Transfers;
+using Raft.AgentApi;
+using Raft.Storage.Disk;
+
+namespace Raft.Agent.Stores.Providers;
+
+/// <summary>Stores each object as a file. An upload writes and syncs a temporary file in the same directory, and then renames it.</summary>
+/// <remarks>File system calls cannot be canceled, so only the deadline of the Job limits the wait for an unresponsive volume.</remarks>
+internal sealed class VolumeProvider(VolumeSettings settings) : IStoreProvider
+{
+    private const string UploadSuffix = ".partial";
+
+    // Linux error numbers, which .NET reports as the HResult of an IOException.
+    private const int NoSpace = 28;
+    private const int ReadOnlyFileSystem = 30;
+    private const int QuotaExceeded = 122;
+
+    private readonly string _root = Path.TrimEndingDirectorySeparator(Path.GetFullPath(settings.Path));
+
+    public string Uri => $"file://{_root}";
+
+    public async Task<bool> PutAsync(string key, UploadBody body, bool overwrite, CancellationToken cancellationToken)
+    {
+        var path = GetPath(key);
+        if (!overwrite && File.Exists(path))
+        {
+            // The writer of the existing file might have failed before it made the name durable.
+            SyncParents(path);
+            return false;
+        }
+
+        var upload = await StartUploadAsync(key, cancellationToken);
+        try
+        {
+            await upload.PutPartAsync(new PartPosition(1, 0, IsLast: true), body, cancellationToken);
+            await upload.CommitAsync(cancellationToken);
+            return true;
+        }
+        catch
+        {
+            await upload.AbortAsync(cancellationToken);
+            throw;
+        }
+    }
+
+    public Task<IMultipartUpload> StartUploadAsync(string key, CancellationToken cancellationToken)
+    {
+        var path = GetPath(key);
+        var directory = new RealDisk(Directory.CreateDirectory(Path.GetDirectoryName(path)!).FullName);
+        var temporaryName = $"{Guid.NewGuid():N}{UploadSuffix}";
+        directory.Create(temporaryName, lengthBytes: 0).Dispose();
+        return Task.FromResult<IMultipartUpload>(new Upload(this, directory, temporaryName, path));
+    }
+
+    public Task<ObjectDownload> GetAsync(string key, long offset, CancellationToken cancellationToken)
+    {
+        try
+        {
+            var file = File.OpenRead(GetPath(key));
+            file.Position = offset;
+            return Task.FromResult(new ObjectDownload(file, file.Length - offset, $"{File.GetLastWriteTimeUtc(file.SafeFileHandle):O}"));
+        }
+        catch (IOException exception) when (exception is FileNotFoundException or DirectoryNotFoundException)
+        {
+            throw new ObjectStoreException(StoreFailure.ObjectMissing, "the file does not exist");
+        }
+    }
+
+    public Task<ListingPage<StoredObject>> ListAsync(ListingQuery query, CancellationToken cancellationToken)
+    {
+        var objects =
+            from file in FindFiles(query.Prefix)
+            where file.Extension != UploadSuffix
+            select new StoredObject(Path.GetRelativePath(_root, file.FullName), file.Length, file.LastWriteTimeUtc);
+        return Task.FromResult(new ListingPage<StoredObject>([.. objects]));
+    }
+
+    public Task<ListingPage<UnfinishedUpload>> ListUploadsAsync(ListingQuery query, CancellationToken cancellationToken)
+    {
+        var uploads =
+            from file in FindFiles(query.Prefix)
+            where file.Extension == UploadSuffix
+            select new UnfinishedUpload(file.LastWriteTimeUtc, _ => RemoveAsync(file.FullName));
+        return Task.FromResult(new ListingPage<UnfinishedUpload>([.. uploads]));
+    }
+
+    public async Task<DeleteOutcome> DeleteAsync(string key, CancellationToken cancellationToken)
+    {
+        await RemoveAsync(GetPath(key));
+        return DeleteOutcome.Deleted;
+    }
+
+    public StoreFailure? Classify(Exception exception) => exception switch
+    {
+        IOException { HResult: NoSpace or QuotaExceeded } => StoreFailure.Full,
+        UnauthorizedAccessException or IOException { HResult: ReadOnlyFileSystem } => StoreFailure.AccessDenied,
+        _ => null,
+    };
+
+    public void Dispose()
+    {
+    }
+
+    /// <summary>Rejects symbolic links, which could point to the Secrets of the pod.</summary>
+    private string GetPath(string key)
+    {
+        if (!Directory.Exists(_root))
+            throw new ObjectStoreException(StoreFailure.BucketMissing, $"the directory {_root} does not exist");
+        var path = Path.Join(_root, key);
+        return GetParents(path).Prepend(path).FirstOrDefault(static entry => new FileInfo(entry).LinkTarget is not null) is { } link
+            ? throw new ObjectStoreException(StoreFailure.Damaged, $"{link} is a symbolic link; replace it with its target")
+            : path;
+    }
+
+    /// <summary>Returns the directories between a file and the root, starting with the innermost one.</summary>
+    private IEnumerable<string> GetParents(string path)
+    {
+        for (var parent = Path.GetDirectoryName(path); parent?.Length > _root.Length; parent = Path.GetDirectoryName(parent))
+            yield return parent;
+    }
+
+    private void SyncParents(string path)
+    {
+        foreach (var directory in GetParents(path).Append(_root))
+            new RealDisk(directory).SyncDirectory();
+    }
+
+    private List<FileInfo> FindFiles(string prefix)
+    {
+        var directory = new DirectoryInfo(GetPath(prefix[..(prefix.LastIndexOf('/') + 1)]));
+        var start = Path.Join(_root, prefix);
+        var options = new EnumerationOptions
+        {
+            RecurseSubdirectories = true,
+            AttributesToSkip = FileAttributes.ReparsePoint,
+            IgnoreInaccessible = false,
+        };
+        try
+        {
+            return [.. directory.EnumerateFiles("*", options).Where(file => file.FullName.StartsWith(start, StringComparison.Ordinal))];
+        }
+        catch (DirectoryNotFoundException) when (!directory.Exists)
+        {
+            return [];
+        }
+    }
+
+    private Task RemoveAsync(string path)
+    {
+        try
+        {
+            File.Delete(path);
+        }
+        catch (DirectoryNotFoundException)
+        {
+            return Task.CompletedTask;
+        }
+
+        new RealDisk(Path.GetDirectoryName(path)!).SyncDirectory();
+        try
+        {
+            // A concurrent upload that loses its new directory in this way is retried.
+            foreach (var directory in GetParents(path))
+                Directory.Delete(directory);
+        }
+        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
+        {
+            // The directory is not empty, or it belongs to the administrator of the volume.
+        }
+
+        return Task.CompletedTask;
+    }
+
+    private sealed class Upload(VolumeProvider store, RealDisk directory, string temporaryName, string path) : IMultipartUpload
+    {
+        private bool _isRenamed;
+
+        // A failed sync can discard written pages. Because each part is synced, a retry only has to write this part again.
+        public Task PutPartAsync(PartPosition part, UploadBody body, CancellationToken cancellationToken)
+        {
+            using var file = directory.Open(temporaryName);
+            file.Write(part.Offset, body.Content.Span);
+            file.Sync();
+            return Task.CompletedTask;
+        }
+
+        public Task CommitAsync(CancellationToken cancellationToken)
+        {
+            if (!_isRenamed)
+                directory.Rename(temporaryName, Path.GetFileName(path));
+            _isRenamed = true;
+            store.SyncParents(path);
+            return Task.CompletedTask;
+        }
+
+        public Task AbortAsync(CancellationToken cancellationToken) => store.RemoveAsync(directory.Describe(temporaryName));
+    }
+}

@@ -1,0 +1,122 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using System.Diagnostics;
+using System.Net.Sockets;
+using System.Security.Authentication;
+
+namespace Raft.Agent.Stores.Transfers;
+
+/// <summary>Applies the same timeouts, retries and error messages to all providers. The retries of their SDKs are disabled.</summary>
+internal sealed class StoreRequests(IStoreProvider provider, StoreLimits limits, ILogger logger)
+{
+    private const int DetailLengthMax = 300;
+
+    // A store assembles the parts before it responds to a commit, which takes much longer than other requests.
+    private const int CommitTimeoutFactor = 8;
+
+    private static readonly TimeSpan BackoffMin = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan BackoffMax = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan AbortTimeout = TimeSpan.FromSeconds(5);
+
+    public async Task<T> GetAsync<T>(string verb, string key, Func<CancellationToken, Task<T>> send, CancellationToken cancellationToken)
+    {
+        T result = default!;
+        await RetryAsync(verb, key, limits.SilenceTimeout, async timer => result = await send(timer.Token), cancellationToken);
+        return result;
+    }
+
+    public Task SendAsync(string verb, string key, Func<CancellationToken, Task> send, CancellationToken cancellationToken) =>
+        RetryAsync(verb, key, limits.SilenceTimeout, timer => send(timer.Token), cancellationToken);
+
+    public Task WriteAsync(
+        string key, ReadOnlyMemory<byte> content, Func<UploadBody, CancellationToken, Task> send, CancellationToken cancellationToken) =>
+        RetryAsync("write", key, limits.SilenceTimeout, timer => send(new(content, () => Restart(timer)), timer.Token), cancellationToken);
+
+    public Task CommitAsync(string key, IMultipartUpload upload, CancellationToken cancellationToken) =>
+        RetryAsync("commit", key, limits.SilenceTimeout * CommitTimeoutFactor, timer => upload.CommitAsync(timer.Token), cancellationToken);
+
+    /// <summary>Makes one short attempt and does not throw, so that it neither hides nor delays the failure of the upload.</summary>
+    public async Task TryAbortAsync(string key, IMultipartUpload upload)
+    {
+        using var timer = new CancellationTokenSource(AbortTimeout);
+        try
+        {
+            await upload.AbortAsync(timer.Token);
+        }
+        catch (Exception exception)
+        {
+            logger.LogWarning("Failed to abort the upload of {Key}; its parts remain until a cleanup: {Problem}", key, Describe(exception));
+        }
+    }
+
+    private async Task RetryAsync(
+        string verb, string key, TimeSpan timeout, Func<CancellationTokenSource, Task> send, CancellationToken cancellationToken)
+    {
+        var startedAt = Stopwatch.GetTimestamp();
+        for (var backoff = BackoffMin; ; backoff = backoff * 2 < BackoffMax ? backoff * 2 : BackoffMax)
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            using var timer = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+            timer.CancelAfter(timeout);
+            try
+            {
+                await send(timer);
+                return;
+            }
+            catch (Exception exception) when (Classify(exception) is { } reason)
+            {
+                cancellationToken.ThrowIfCancellationRequested();
+                var uri = $"{provider.Uri}/{key}";
+                var timedOut = reason == StoreFailure.Unavailable && timer.IsCancellationRequested;
+                var problem = timedOut ? $"the store did not respond for {timeout.TotalSeconds:0.#} s" : Describe(exception);
+                var delay = backoff * (0.5 + (Random.Shared.NextDouble() / 2));
+                var isPermanent = reason != StoreFailure.Unavailable || exception is ObjectStoreException;
+                if (isPermanent || Stopwatch.GetElapsedTime(startedAt) + delay > limits.RetryPeriod)
+                    throw new ObjectStoreException(reason, $"cannot {verb} {uri}: {problem}{GetRemedy(reason)}", exception);
+
+                logger.LogWarning("Failed to {Verb} {Uri}; retrying in {Delay:0.0} s: {Problem}", verb, uri, delay.TotalSeconds, problem);
+                await Task.Delay(delay, cancellationToken);
+            }
+        }
+    }
+
+    private void Restart(CancellationTokenSource timer)
+    {
+        try
+        {
+            timer.CancelAfter(limits.SilenceTimeout);
+        }
+        catch (ObjectDisposedException)
+        {
+            // The HTTP client can continue to read the body after an early response has ended the attempt.
+        }
+    }
+
+    private StoreFailure? Classify(Exception exception) => exception switch
+    {
+        ObjectStoreException known => known.Reason,
+        _ when exception.GetBaseException() is AuthenticationException => StoreFailure.InvalidSettings,
+        _ when provider.Classify(exception) is { } reason => reason,
+        HttpRequestException or IOException or SocketException or OperationCanceledException or TimeoutException =>
+            StoreFailure.Unavailable,
+        _ => null,
+    };
+
+    /// <summary>Returns one short line, because the text comes from the store and ends up in the status of a resource.</summary>
+    private static string Describe(Exception exception)
+    {
+        var cause = exception.GetBaseException();
+        var message = cause is AuthenticationException or SocketException or IOException ? cause.Message : exception.Message;
+        return string.Concat(message.TakeWhile(static character => !char.IsControl(character)).Take(DetailLengthMax)).TrimEnd('.');
+    }
+
+    private static string GetRemedy(StoreFailure reason) => reason switch
+    {
+        StoreFailure.AccessDenied => "; check the credentials and their permissions",
+        StoreFailure.BucketMissing => "; create it, or correct its name",
+        StoreFailure.ClockSkew => "; synchronize the clocks of the node and the store",
+        StoreFailure.Full => "; free space or raise the quota",
+        StoreFailure.InvalidSettings => "; check the settings of the store",
+        _ => "",
+    };
+}

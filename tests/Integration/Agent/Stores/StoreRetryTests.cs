@@ -1,0 +1,146 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using System.Security.Cryptography;
+using Raft.Agent.Stores;
+using Raft.ObjectStores;
+
+namespace Raft.Agent.Tests.Stores;
+
+public sealed class StoreRetryTests
+{
+    private static readonly StoreKind[] OnePerApi = [StoreKind.Swift, StoreKind.Azurite, StoreKind.FakeGcs];
+    private static readonly byte[] Small = RandomNumberGenerator.GetBytes(300_000);
+    private static readonly byte[] TwoParts = RandomNumberGenerator.GetBytes(TestBucket.PartBytes + 1000);
+    private static readonly StoreLimits ShortTimeout = TestBucket.Limits with { SilenceTimeout = TimeSpan.FromSeconds(1) };
+
+    public static TheoryData<StoreKind> Kinds => [.. OnePerApi];
+
+    public static MatrixTheoryData<StoreKind, StoreFault> UploadFaults =>
+        new(OnePerApi, [StoreFault.Unavailable, StoreFault.LostResponse, StoreFault.TruncatedUpload]);
+
+    public static MatrixTheoryData<StoreKind, StoreFault> DownloadFaults =>
+        new(OnePerApi, [StoreFault.Unavailable, StoreFault.TruncatedDownload, StoreFault.StalledDownload]);
+
+    [Theory]
+    [MemberData(nameof(UploadFaults))]
+    public async Task An_upload_survives_a_fault_at_each_of_its_requests(StoreKind kind, StoreFault fault)
+    {
+        await using var bucket = await TestBucket.CreateAsync(kind);
+        using var direct = bucket.Open();
+        var proxy = await bucket.StartProxyAsync();
+        using var store = bucket.Open();
+
+        // S3 has a request to start the upload and one to commit it. The first has no body that could be truncated.
+        var requests = kind == StoreKind.Swift && fault != StoreFault.TruncatedUpload ? 4 : 3;
+        for (var skip = 0; skip < requests; skip++)
+        {
+            proxy.Inject(fault, requests: 1, skip);
+
+            await store.UploadAsync($"{skip}", new MemoryStream(TwoParts).CopyToAsync, default);
+
+            Assert.Equal(1, proxy.FaultCount);
+            await StoreAssert.ContainsAsync(direct, $"{skip}", TwoParts);
+        }
+    }
+
+    [Theory]
+    [MemberData(nameof(Kinds))]
+    public async Task An_object_that_is_corrupted_in_transit_is_sent_again(StoreKind kind)
+    {
+        await using var bucket = await TestBucket.CreateAsync(kind);
+        var proxy = await bucket.StartProxyAsync();
+        using var store = bucket.Open();
+        proxy.Inject(StoreFault.CorruptedUpload, requests: 1);
+
+        await store.PutAsync("a", Small, default);
+
+        Assert.Equal(1, proxy.FaultCount);
+        await StoreAssert.ContainsAsync(store, "a", Small);
+    }
+
+    [Theory]
+    [MemberData(nameof(DownloadFaults))]
+    public async Task A_download_resumes_after_a_fault(StoreKind kind, StoreFault fault)
+    {
+        await using var bucket = await TestBucket.CreateAsync(kind);
+        var proxy = await bucket.StartProxyAsync();
+        using var store = bucket.Open(limits: ShortTimeout);
+        await store.PutAsync("a", Small, default);
+        var faults = fault == StoreFault.StalledDownload ? 1 : 2;
+        proxy.Inject(fault, faults);
+
+        await StoreAssert.ContainsAsync(store, "a", Small);
+
+        Assert.Equal(faults, proxy.FaultCount);
+    }
+
+    [Theory]
+    [MemberData(nameof(Kinds))]
+    public async Task A_resumed_download_never_mixes_two_versions(StoreKind kind)
+    {
+        await using var bucket = await TestBucket.CreateAsync(kind);
+        var proxy = await bucket.StartProxyAsync();
+        using var store = bucket.Open();
+        await store.PutAsync("a", Small, default);
+        proxy.Inject(StoreFault.TruncatedDownload, requests: 1);
+        await using var download = await store.OpenReadAsync("a", default);
+
+        await store.PutAsync("a", new byte[Small.Length], default);
+
+        var exception = await StoreAssert.FailsAsync(StoreFailure.Unavailable, () => download.CopyToAsync(Stream.Null));
+        Assert.Contains("replaced", exception.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_resumed_download_fails_if_the_store_ignores_the_range()
+    {
+        await using var bucket = await TestBucket.CreateAsync(StoreKind.FakeGcs);
+        var proxy = await bucket.StartProxyAsync();
+        using var store = bucket.Open();
+        await store.PutAsync("a", Small, default);
+        proxy.Inject(StoreFault.TruncatedDownload);
+        await using var download = await store.OpenReadAsync("a", default);
+
+        proxy.Inject(StoreFault.IgnoredRange);
+
+        await StoreAssert.FailsAsync(StoreFailure.Unavailable, () => download.CopyToAsync(Stream.Null));
+    }
+
+    [Theory]
+    [MemberData(nameof(Kinds))]
+    public async Task A_silent_store_is_reported_as_unavailable(StoreKind kind)
+    {
+        await using var bucket = await TestBucket.CreateAsync(kind);
+        var proxy = await bucket.StartProxyAsync();
+        using var store = bucket.Open(limits: new() { SilenceTimeout = TimeSpan.FromSeconds(0.2), RetryPeriod = TimeSpan.Zero });
+        proxy.Inject(StoreFault.Silence);
+
+        var exception = await StoreAssert.FailsAsync(StoreFailure.Unavailable, () => store.PutAsync("a", TwoParts, default));
+
+        Assert.Equal($"cannot write {store.GetUri("a")}: the store did not respond for 0.2 s", exception.Message);
+    }
+
+    [Theory]
+    [MemberData(nameof(Kinds))]
+    public async Task A_held_upload_blocks_the_writer_after_two_parts_and_can_be_canceled(StoreKind kind)
+    {
+        await using var bucket = await TestBucket.CreateAsync(kind);
+        var proxy = await bucket.StartProxyAsync();
+        using var store = bucket.Open();
+        using var cancellation = new CancellationTokenSource();
+        using var hold = proxy.HoldUploads(afterBytes: 1_000_000);
+        var written = 0;
+
+        var upload = store.UploadAsync("a", async stream =>
+        {
+            for (; written < 10 * TestBucket.PartBytes; written += Small.Length)
+                await stream.WriteAsync(Small);
+        }, cancellation.Token);
+        await await Task.WhenAny(hold.Reached, upload);
+        await cancellation.CancelAsync();
+
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => upload);
+        Assert.InRange(written, TestBucket.PartBytes, 2 * TestBucket.PartBytes);
+        await StoreAssert.ListsAsync(store, "");
+    }
+}

@@ -1,0 +1,35 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using System.Net;
+using System.Security.Cryptography;
+
+namespace Raft.ObjectStores;
+
+/// <summary>Microsoft's emulator of Azure Blob Storage.</summary>
+public sealed class AzuriteServer : IAsyncDisposable
+{
+    public const string Account = "raft";
+
+    private readonly StoreProcess _process;
+
+    private AzuriteServer(StoreProcess process) => _process = process;
+
+    /// <summary>The URL of the server. The URL of the account has the account name as its path.</summary>
+    public string Endpoint => _process.Endpoint;
+
+    public string AccountKey { get; } = Convert.ToBase64String(RandomNumberGenerator.GetBytes(64));
+
+    public static async Task<AzuriteServer> StartAsync(IPAddress? address = null)
+    {
+        var script = StoreProcess.GetInstalled("azurite/node_modules/azurite/dist/src/blob/main.js");
+        var process = new StoreProcess(address);
+        var server = new AzuriteServer(process);
+        await process.StartAsync(
+            "node",
+            [script, "--disableTelemetry", "--silent", "-l", process.Folder, "--blobHost", process.Host, "--blobPort", process.Port],
+            new() { ["AZURITE_ACCOUNTS"] = $"{Account}:{server.AccountKey}" });
+        return server;
+    }
+
+    public ValueTask DisposeAsync() => _process.DisposeAsync();
+}
