@@ -1,6 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using Raft.Backup.Bolt;
+using Raft.KeyValue;
+using Raft.Node;
+using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
+using Raft.Storage;
 using Raft.Storage.Ordered;
 
 namespace Raft.Backup;
@@ -11,29 +16,160 @@ namespace Raft.Backup;
 /// </summary>
 public sealed class RestoredState : IDisposable
 {
-    public StatePosition Position => throw new NotImplementedException();
+    /// <summary>Maximum revision bump. The limit prevents later revisions from overflowing.</summary>
+    public const long RevisionBumpMax = 1L << 60;
+
+    /// <summary>Limits RocksDB to about 80 MiB, so that a restore fits into a small pod.</summary>
+    private static readonly StoreOptions Options = new() { BlockCacheBytes = 32 << 20, WriteBufferBytes = 16 << 20 };
+
+    private readonly RocksStore _store;
+    private readonly OfflineStateMachine _machine;
+    private TargetedReplay? _replay;
+
+    private RestoredState(RocksStore store)
+    {
+        if (KeyValueStore.HasNewerFormat(store))
+            throw RestoreErrors.VersionTooNew("The snapshot");
+        (_store, _machine) = (store, new OfflineStateMachine(store));
+    }
+
+    public StatePosition Position => Read(static view => view.GetPosition());
 
     /// <summary>Restores the output of Archive/Snapshot into an empty directory. Reads the stream once, to its end.</summary>
     public static Task<RestoredState> FromArchiveAsync(string directory, Stream archive, CancellationToken cancellationToken) =>
-        throw new NotImplementedException();
+        OpenAsync(directory, async store =>
+        {
+            using var received = store.Begin();
+            await SnapshotReader.UnpackAsync(archive, received, skipHashCheck: false, cancellationToken).ConfigureAwait(false);
+            store.Install(received);
+        });
 
-    /// <summary>Creates a store in an empty directory and lets the callback fill it.</summary>
-    public static Task<RestoredState> CreateAsync(string directory, Func<RocksStore, Task> fillAsync) =>
-        throw new NotImplementedException();
+    /// <summary>Imports an etcd snapshot. The format requires random access, so the directory temporarily holds a copy of it.</summary>
+    public static Task<RestoredState> FromEtcdSnapshotAsync(string directory, Stream snapshot, CancellationToken cancellationToken) =>
+        OpenAsync(directory, async store =>
+        {
+            using var file = File.Create(Path.Combine(directory, DataDirectory.StagingName, "etcd.db"), 1, FileOptions.DeleteOnClose);
+            await SnapshotReader.CopyAsync(snapshot, file, cancellationToken).ConfigureAwait(false);
+            file.Position = 0;
+            try
+            {
+                EtcdSnapshotImport.Run(file, store, cancellationToken);
+            }
+            catch (InvalidDataException error)
+            {
+                throw new SnapshotException($"Cannot import the etcd snapshot: {error.Message}", error);
+            }
+        });
+
+    /// <summary>Copies the store of a running member into a directory on the same volume.</summary>
+    public static Task<RestoredState> FromStoreAsync(string directory, RocksStore source)
+    {
+        source.CopyTo(CreateDirectory(directory, DataDirectory.StoreName));
+        return OpenAsync(directory, static _ => Task.CompletedTask);
+    }
 
     /// <summary>Applies consecutive entries up to the target. Ignores entries that have already been applied.</summary>
     /// <returns>Whether the target has been reached, so that no further entries are needed.</returns>
-    public bool Replay(IEnumerable<RaftEntry> entries, ReplayTarget target) => throw new NotImplementedException();
+    public bool Replay(IEnumerable<RaftEntry> entries, ReplayTarget target) => ConvertErrors(() =>
+    {
+        var replay = GetReplay(target);
+        foreach (var entry in entries)
+            replay.Apply(entry);
+        return replay.IsReached;
+    });
 
     /// <summary>Checks, after the last entry, that the state is the one that the target describes.</summary>
-    public void EnsureReached(ReplayTarget target) => throw new NotImplementedException();
+    public void EnsureReached(ReplayTarget target) => GetReplay(target).EnsureReached();
 
-    public StateHashes ComputeHashes(CancellationToken cancellationToken) => throw new NotImplementedException();
+    public StateHashes ComputeHashes(CancellationToken cancellationToken) =>
+        Read(view => view.HashState(_ => cancellationToken.ThrowIfCancellationRequested()));
 
     /// <summary>Compares the current state with the hashes that members have reported.</summary>
-    public void Verify(IEnumerable<StateHashes> expected, CancellationToken cancellationToken) => throw new NotImplementedException();
+    public void Verify(IEnumerable<StateHashes> expected, CancellationToken cancellationToken)
+    {
+        // Members usually report the same range of revisions, so the store is read only once.
+        foreach (var range in expected.GroupBy(static hashes => (hashes.CompactRevision, hashes.Revision)))
+        {
+            var (first, last) = range.Key;
+            var actual = range.Any(static hashes => !hashes.StateHash.IsEmpty)
+                ? ComputeHashes(cancellationToken)
+                : Read(view => view.CompactedRevision <= first && first <= last && last <= view.Revision
+                    ? view.HashBetween(first, last, _ => cancellationToken.ThrowIfCancellationRequested())
+                    : throw new SnapshotException(
+                        $"The restored state has the revisions {view.CompactedRevision} to {view.Revision}, expected {first} to {last}."));
+            if (range.FirstOrDefault(hashes => !Matches(actual, hashes)) is { } other)
+                throw new SnapshotException($"The restored state has {Describe(actual)}, but a member reported {Describe(other)}.");
+        }
+    }
+
+    /// <summary>Turns the store into the durable initial state of a new cluster, and closes it.</summary>
+    public async Task FormClusterAsync(IReadOnlyList<Member> members, long revisionBump)
+    {
+        try
+        {
+            await InitialState.RestoreAsync(_store, members, revisionBump).ConfigureAwait(false);
+        }
+        catch (Exception error) when (RestoreErrors.FromStateMachine(error) is { } converted)
+        {
+            throw converted;
+        }
+
+        Dispose();
+    }
 
     public void Dispose()
     {
+        _machine.Dispose();
+        _store.Dispose();
     }
+
+    private static async Task<RestoredState> OpenAsync(string directory, Func<RocksStore, Task> fillAsync)
+    {
+        RocksStore? store = null;
+        try
+        {
+            store = RocksStore.Open(
+                CreateDirectory(directory, DataDirectory.StoreName), CreateDirectory(directory, DataDirectory.StagingName), Options);
+            await fillAsync(store).ConfigureAwait(false);
+            return ConvertErrors(() => new RestoredState(store));
+        }
+        catch (Exception error)
+        {
+            store?.Dispose();
+            if (RestoreErrors.FromStorage(error) is { } converted)
+                throw converted;
+            throw;
+        }
+    }
+
+    private static string CreateDirectory(string parent, string name) => Directory.CreateDirectory(Path.Combine(parent, name)).FullName;
+
+    private static bool Matches(StateHashes actual, StateHashes expected) =>
+        actual.Revision == expected.Revision && actual.HashKv == expected.HashKv && actual.Keys == expected.Keys
+        && (expected.StateHash.IsEmpty || actual.StateHash == expected.StateHash);
+
+    private static string Describe(StateHashes hashes) =>
+        $"{hashes.Keys} keys with the hash {hashes.HashKv} at revision {hashes.Revision}"
+        + (hashes.StateHash.IsEmpty ? "" : $" (state hash {Convert.ToHexStringLower([.. hashes.StateHash.Take(8)])})");
+
+    private static T ConvertErrors<T>(Func<T> operation)
+    {
+        try
+        {
+            return operation();
+        }
+        catch (Exception error) when (RestoreErrors.FromStateMachine(error) is { } converted)
+        {
+            throw converted;
+        }
+    }
+
+    private T Read<T>(Func<StoreView, T> read) => ConvertErrors(() =>
+    {
+        using var view = _machine.OpenView();
+        return read(view);
+    });
+
+    private TargetedReplay GetReplay(ReplayTarget target) =>
+        _replay is { } replay && replay.Target.Equals(target) ? replay : _replay = new TargetedReplay(_machine, target.Clone());
 }

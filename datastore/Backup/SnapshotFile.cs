@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-using System.Formats.Tar;
 using System.Security.Cryptography;
 using Raft.Backup.Bolt;
 using Raft.Node.Ports;
@@ -83,36 +82,10 @@ public sealed class SnapshotFile : IDisposable
 
     /// <summary>Extracts the snapshot files into a staging directory.</summary>
     /// <exception cref="SnapshotException">The archive is invalid.</exception>
-    public async Task UnpackAsync(IReceivedSnapshot received)
+    public Task UnpackAsync(IReceivedSnapshot received)
     {
         _file.Position = 0;
-        var buffer = new byte[BufferBytes];
-        try
-        {
-            await using var tar = new TarReader(_file, leaveOpen: true);
-            while (await tar.GetNextEntryAsync() is { } entry)
-            {
-                if (entry.EntryType is not (TarEntryType.RegularFile or TarEntryType.V7RegularFile))
-                {
-                    throw new InvalidDataException($"'{entry.Name}' is not a regular file.");
-                }
-
-                // Write at least once, so that empty files are created too.
-                var read = 0;
-                do
-                {
-                    read = entry.DataStream is { } data ? await data.ReadAsync(buffer) : 0;
-                    await received.WriteAsync(entry.Name, buffer.AsMemory(0, read), CancellationToken.None);
-                }
-                while (read > 0);
-            }
-
-            await received.CompleteAsync(CancellationToken.None);
-        }
-        catch (Exception error) when (error is InvalidDataException or EndOfStreamException or FormatException or OverflowException)
-        {
-            throw new SnapshotException($"Cannot unpack the snapshot '{_path}': {error.Message}", error);
-        }
+        return SnapshotReader.UnpackAsync(_file, received, skipHashCheck: true, CancellationToken.None);
     }
 
     public void Dispose() => _file.Dispose();

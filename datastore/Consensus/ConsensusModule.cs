@@ -213,6 +213,18 @@ public sealed class ConsensusModule
     /// <summary>Removes the entries up to an index from memory. Their effects must already be durable in the state machine.</summary>
     public void Compact(LogIndex upTo) => _raft.CompactLog(upTo);
 
+    /// <summary>
+    /// Returns the entries between two indexes, both inclusive, and the entry that precedes them. The size limit does not apply to the
+    /// first entry. Returns null if the first index has been compacted or would leave a gap after the log.
+    /// </summary>
+    public (EntryId Previous, IReadOnlyList<LogEntry> Entries)? ReadLog(LogIndex from, LogIndex to, long bytesMax)
+    {
+        var log = _raft.Log;
+        if (from <= log.Base.Index || log.FindTerm(from.Previous) is not { } term)
+            return null;
+        return (new EntryId(term, from.Previous), log.Slice(from, log.LimitBytes(from, LogIndex.Min(to, log.Last.Index), bytesMax)));
+    }
+
     /// <summary>Reports whether a requested snapshot was delivered.</summary>
     public void SnapshotSent(MemberId to, bool delivered) => Snapshots.HandleSent(_raft, to, delivered);
 

@@ -16,6 +16,12 @@ public sealed record ConsensusStatus
     /// <summary>The current leader as known to this member, or <see cref="MemberId.None"/>.</summary>
     public required MemberId Leader { get; init; }
 
+    /// <summary>
+    /// Ticks since this member started, was the leader or heard from one. <see cref="Leader"/> does not reveal this, because a learner
+    /// never campaigns and therefore remembers a silent leader.
+    /// </summary>
+    public long TicksWithoutLeader { get; init; }
+
     /// <summary>On a leader, the target of the leadership transfer in progress, or <see cref="MemberId.None"/>.</summary>
     public required MemberId TransferTarget { get; init; }
 
@@ -41,6 +47,7 @@ public sealed record ConsensusStatus
         Role = raft.Role,
         Term = raft.CurrentTerm,
         Leader = raft.LeaderId,
+        TicksWithoutLeader = raft.TicksWithoutLeader,
         TransferTarget = raft.LeaderState?.TransferTarget ?? MemberId.None,
         Last = raft.Log.Last,
         Base = raft.Log.Base,

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using Google.Protobuf;
 using Raft.KeyValue.Auth;
 using Raft.KeyValue.History;
 using Raft.KeyValue.Layout;
@@ -28,6 +29,9 @@ public sealed class StoreView : IDisposable
 
     /// <summary>The oldest revision that this view can read, or -1 before the first compaction.</summary>
     public long CompactedRevision => State.CompactedRevision;
+
+    /// <summary>The replicated clock: the latest timestamp of any applied command.</summary>
+    public long ClockUnixMs => State.Sessions.ClockUnixMs;
 
     /// <summary>The users and roles visible in this view.</summary>
     public AuthState Auth => _committed.Auth;
@@ -94,7 +98,7 @@ public sealed class StoreView : IDisposable
         return new HashKVResponse
         {
             Header = new ResponseHeader { Revision = Revision },
-            Hash = HistoryHash.Compute(Reader, CompactedRevision, hashed, read),
+            Hash = HistoryHash.Compute(Reader, CompactedRevision, hashed, read).Hash,
             CompactRevision = CompactedRevision,
             HashRevision = hashed,
         };
@@ -109,12 +113,22 @@ public sealed class StoreView : IDisposable
     /// <param name="read">
     /// Receives the size of each key-value pair, in bytes, so that the caller can throttle or cancel the computation.
     /// </param>
-    public uint HashBetween(long compacted, long revision, Action<int> read)
+    public StateHashes HashBetween(long compacted, long revision, Action<int> read)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(compacted, CompactedRevision);
         ArgumentOutOfRangeException.ThrowIfLessThan(revision, compacted);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(revision, Revision);
-        return HistoryHash.Compute(Reader, compacted, revision, read);
+        var (hash, keys) = HistoryHash.Compute(Reader, compacted, revision, read);
+        return new StateHashes { Revision = revision, CompactRevision = compacted, HashKv = hash, Keys = keys };
+    }
+
+    /// <summary>Hashes all readable revisions, and also the leases, sessions, users, roles and alarms.</summary>
+    /// <param name="read">As in <see cref="HashBetween"/>.</param>
+    public StateHashes HashState(Action<int> read)
+    {
+        var hashes = HashBetween(CompactedRevision, Revision, read);
+        hashes.StateHash = ByteString.CopyFrom(CompleteStateHash.Compute(Reader, State, hashes.HashKv, read));
+        return hashes;
     }
 
     /// <summary>

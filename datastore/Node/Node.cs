@@ -90,6 +90,16 @@ public sealed class Node
     /// </summary>
     public void Stop() => _loop.Inbox.Post(_loop.RejectAll);
 
+    /// <summary>Stops the node if a condition is true. The node processes no message between the check and the stop.</summary>
+    /// <exception cref="RequestRejectedException">The node has already stopped.</exception>
+    public Task<bool> StopIfAsync(Func<ConsensusStatus, bool> condition) => _loop.Inbox.CallAsync<bool>(call =>
+    {
+        var stops = condition(_loop.Consensus.Status);
+        call.Complete(stops);
+        if (stops)
+            _loop.RejectAll();
+    });
+
     // ---- Messages between members ----
 
     /// <summary>Processes a message from another member.</summary>
@@ -183,9 +193,14 @@ public sealed class Node
     /// </summary>
     public Task PrepareShutdownAsync() => _loop.Transfers.PrepareShutdownAsync();
 
-    /// <summary>Returns a copy of the current state for a backup. The caller must dispose it.</summary>
+    /// <summary>Returns a copy of the current state for a backup, and a view of the same state. The caller must dispose both.</summary>
     /// <exception cref="RequestRejectedException">The node has stopped.</exception>
-    public Task<IStateSnapshot> TakeSnapshotAsync() => _loop.Snapshots.CreateAsync();
+    public Task<(IStateSnapshot Files, StoreView View)> TakeSnapshotAsync() => _loop.Snapshots.CreateAsync(Store);
+
+    /// <inheritdoc cref="ConsensusModule.ReadLog"/>
+    /// <exception cref="RequestRejectedException">The node has stopped.</exception>
+    public Task<(EntryId Previous, IReadOnlyList<LogEntry> Entries)?> ReadLogAsync(LogIndex from, LogIndex to, long bytesMax) =>
+        _loop.Inbox.CallAsync<(EntryId, IReadOnlyList<LogEntry>)?>(call => call.Complete(_loop.Consensus.ReadLog(from, to, bytesMax)));
 
     /// <summary>Completes when this member has removed all compacted revisions from its store.</summary>
     public Task WaitForCompactionAsync() => _loop.HistoryCompaction.WaitAsync();

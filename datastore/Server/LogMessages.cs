@@ -111,4 +111,15 @@ internal static partial class LogMessages
 
     [LoggerMessage(70, LogLevel.Error, "{Task} failed and will not run again until the member restarts")]
     public static partial void BackgroundTaskEnded(this ILogger logger, Exception error, string task);
+
+    [LoggerMessage(80, LogLevel.Information, "Restored a backup at revision {Revision} and log index {Index}; revision bump: {Bump}")]
+    public static partial void BackupRestored(this ILogger logger, long revision, ulong index, long bump);
+
+    [LoggerMessage(81, LogLevel.Error, "Failed to restore a backup: {Problem}")]
+    public static partial void RestoreFailed(this ILogger logger, string problem);
+
+    [LoggerMessage(82, LogLevel.Warning,
+        "Leaving cluster {ClusterId:x} to form cluster {NewClusterId:x} from the log up to index {Index}, including {Entries} entries that "
+        + "had not been applied; later writes are lost")]
+    public static partial void ForcingNewCluster(this ILogger logger, ulong clusterId, ulong newClusterId, ulong index, int entries);
 }

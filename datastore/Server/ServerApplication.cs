@@ -3,6 +3,7 @@
 using Microsoft.AspNetCore.Http.Features;
 using Raft.Protocol.Etcd;
 using Raft.Server.Admission;
+using Raft.Server.Archiving;
 using Raft.Server.Authentication;
 using Raft.Server.Connections;
 using Raft.Server.Coordination;
@@ -11,6 +12,7 @@ using Raft.Server.Health;
 using Raft.Server.Lifecycle;
 using Raft.Server.Metrics;
 using Raft.Server.Options;
+using Raft.Server.Restoring;
 using Raft.Server.Rpc;
 using Raft.Server.Services;
 using Raft.Server.Snapshots;
@@ -23,6 +25,9 @@ namespace Raft.Server;
 /// <summary>Builds the web application of a member: services, middleware and endpoints.</summary>
 internal static class ServerApplication
 {
+    /// <summary>Additional size for restore messages, because the original cluster may have accepted larger requests.</summary>
+    private const int RestoreMarginBytes = 16 << 20;
+
     /// <exception cref="CertificateException">A certificate file cannot be used.</exception>
     /// <exception cref="CannotStartException">The key for signed tokens cannot be used.</exception>
     public static WebApplication Build(ServerOptions options, ILogger startLogger)
@@ -70,6 +75,9 @@ internal static class ServerApplication
         services.AddSingleton<ErrorInterceptor>();
         services.AddSingleton<KvService>();
         services.AddSingleton<MemberStatusService>();
+        services.AddSingleton<ArchiveService>();
+        services.AddSingleton<StreamedRestore>();
+        services.AddSingleton<ForcedCluster>();
         services.AddSingleton<Lease.LeaseBase, LeaseService>();
         services.AddSingleton<CoordinationCalls>();
         services.Configure<HostOptions>(host => host.ShutdownTimeout = options.ShutdownTimeout);
@@ -87,7 +95,12 @@ internal static class ServerApplication
             .AddServiceOptions<ClusterService>(ErrorInterceptor.Use)
             .AddServiceOptions<MaintenanceService>(ErrorInterceptor.Use)
             .AddServiceOptions<MigrationService>(ErrorInterceptor.Use)
-            .AddServiceOptions<BootstrapService>(ErrorInterceptor.Use)
+            .AddServiceOptions<BootstrapService>(service =>
+            {
+                ErrorInterceptor.Use(service);
+                service.MaxReceiveMessageSize = options.ReceivedBytesMax + RestoreMarginBytes;
+            })
+            .AddServiceOptions<ArchiveService>(ErrorInterceptor.Use)
             .AddServiceOptions<SessionsService>(ErrorInterceptor.Use)
             .AddServiceOptions<MemberStatusService>(ErrorInterceptor.Use)
             .AddServiceOptions<AuthService>(ErrorInterceptor.Use)
@@ -126,6 +139,7 @@ internal static class ServerApplication
         clients.MapGrpcService<MigrationService>();
         clients.MapGrpcService<SessionsService>();
         clients.MapGrpcService<MemberStatusService>();
+        clients.MapGrpcService<ArchiveService>();
         clients.MapGrpcService<AuthService>();
         clients.MapGrpcService<GrpcHealthService>();
         clients.MapGrpcReflectionService();

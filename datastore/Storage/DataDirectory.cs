@@ -19,6 +19,7 @@ namespace Raft.Storage;
 /// log/          the write-ahead log
 /// store/        the RocksDB database
 /// staging/      snapshots that are being sent or received; emptied at each start
+/// restoring/    exists while a replacement for the identity, the log and the store is prepared
 /// initializing  exists during the initialization
 /// </code>
 /// Initialization writes the identity file last. If a crash interrupts it, the directory has an <c>initializing</c> file but no identity,
@@ -38,17 +39,20 @@ namespace Raft.Storage;
 /// </example>
 public sealed class DataDirectory : IDisposable
 {
+    public const string StoreName = "store";
+    public const string StagingName = "staging";
+    internal const string InitializingName = "initializing";
+    internal const string LogName = "log";
     private const string LockName = "lock";
-    private const string InitializingName = "initializing";
-    private const string LogName = "log";
-    private const string StoreName = "store";
-    private const string StagingName = "staging";
 
     private const UnixFileMode Others = (UnixFileMode)0b000_111_111;
 
     /// <summary>Files that an uninitialized directory can contain. ext4 creates <c>lost+found</c> in the root of each volume.</summary>
     private static readonly HashSet<string> Ignored =
-        ["lost+found", LockName, IdentityFile.Name + AtomicFile.TemporarySuffix, InitializingName + AtomicFile.TemporarySuffix];
+    [
+        "lost+found", LockName, DirectoryReplacement.Name, IdentityFile.Name + AtomicFile.TemporarySuffix,
+        InitializingName + AtomicFile.TemporarySuffix,
+    ];
 
     private readonly SafeFileHandle _lock;
     private readonly RealDisk _root;
@@ -95,7 +99,9 @@ public sealed class DataDirectory : IDisposable
             var directory = new DataDirectory(path, lockFile);
             try
             {
+                DirectoryReplacement.InstallIfCommitted(path);
                 directory.ReadIdentity();
+                DirectoryReplacement.DeleteUnlessCommitted(path);
                 return directory;
             }
             catch
@@ -142,6 +148,35 @@ public sealed class DataDirectory : IDisposable
         _root.Delete(InitializingName);
         _root.SyncDirectory();
         Identity = identity;
+    }
+
+    /// <summary>
+    /// Starts to prepare new contents, with an empty log, while the current contents remain in use. Only one replacement can exist at a
+    /// time.
+    /// </summary>
+    public DirectoryReplacement BeginReplacement(MemberIdentity identity, LogOptions options)
+    {
+        var replacement = new DirectoryReplacement(Path, identity with { DirectoryId = CreateId() });
+        try
+        {
+            var log = System.IO.Path.Combine(replacement.Location, LogName);
+            CreateEmpty(log);
+            SegmentedLog.Create(new RealDisk(log), options, LogIdentityOf(identity));
+            return replacement;
+        }
+        catch
+        {
+            replacement.Dispose();
+            throw;
+        }
+    }
+
+    /// <summary>Atomically replaces the identity, the log and the store. Close the log and both stores first.</summary>
+    public void Replace(DirectoryReplacement replacement)
+    {
+        replacement.Commit();
+        DirectoryReplacement.InstallIfCommitted(Path);
+        ReadIdentity();
     }
 
     /// <summary>Returns the peers' data directory IDs, by member ID.</summary>

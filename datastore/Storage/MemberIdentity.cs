@@ -4,7 +4,7 @@ using Raft.Storage.Disk;
 
 namespace Raft.Storage;
 
-/// <summary>The identity of a member. It is written once and never changes.</summary>
+/// <summary>The identity of a member. It changes only if the member is forced to form a new cluster.</summary>
 public sealed record MemberIdentity
 {
     /// <summary>The cluster ID. Never 0.</summary>

@@ -30,6 +30,7 @@ internal static class Terms
         if (raft.Role != Role.Follower || raft.LeaderId != leader)
             raft.BecomeFollower(raft.CurrentTerm, leader);
         raft.ResetElectionElapsed();
+        raft.RecordLeaderContact();
     }
 
     private static bool AdoptTerm(RaftState raft, Message message)

@@ -81,6 +81,9 @@ internal sealed class RaftState
     /// <summary>Value of <see cref="ElectionElapsed"/> at which a follower or candidate campaigns.</summary>
     public int ElectionTimeout { get; private set; }
 
+    /// <inheritdoc cref="ConsensusStatus.TicksWithoutLeader"/>
+    public long TicksWithoutLeader { get; private set; }
+
     /// <summary>
     /// Whether the leader has requested a campaign that this member has not been able to start yet; see <c>Rules/LeadershipTransfer.cs</c>.
     /// </summary>
@@ -161,13 +164,21 @@ internal sealed class RaftState
         Invariant.Holds(Role == Role.Candidate && VotedFor == Id, $"{Id} must not lead term {CurrentTerm}: it is not a candidate");
         Role = Role.Leader;
         LeaderId = Id;
+        RecordLeaderContact();
         ElectionElapsed = 0;
         return LeaderState = new LeaderState(this);
     }
 
     // ---- Election timer ----
 
-    public void Tick() => ElectionElapsed++;
+    public void Tick()
+    {
+        ElectionElapsed++;
+        if (Role != Role.Leader)
+            TicksWithoutLeader++;
+    }
+
+    public void RecordLeaderContact() => TicksWithoutLeader = 0;
 
     public void ResetElectionElapsed() => ElectionElapsed = 0;
 

@@ -44,6 +44,8 @@ internal readonly record struct StoreState(
 
     public static StoreState Read(IOrderedReader reader) => reader.Get(KeyLayout.State.Span) is { } record ? Decode(record) : Initial;
 
+    public static bool HasNewerFormat(IOrderedReader reader) => reader.Get(KeyLayout.State.Span) is [> Format, ..];
+
     public byte[] Encode()
     {
         var record = new byte[EncodedLength];

@@ -18,16 +18,17 @@ namespace Raft.KeyValue.Maintenance;
 /// </remarks>
 internal static class HistoryHash
 {
-    public static uint Compute(IStateReader reader, long compacted, long revision, Action<int>? read = null)
+    /// <returns>The hash, and the number of keys that exist at the requested revision.</returns>
+    public static (uint Hash, long Keys) Compute(IStateReader reader, long compacted, long revision, Action<int>? read = null)
     {
-        var sum = 0UL;
+        var (sum, keys) = (0UL, 0L);
         using var cursor = reader.OpenCursor();
         for (var hasCurrent = cursor.SeekAtOrAfter([KeyLayout.Current]);
             hasCurrent && cursor.Key[0] == KeyLayout.Current;
             hasCurrent = cursor.MoveNext())
         {
             read?.Invoke(cursor.Value.Length);
-            sum += HashOf(cursor.Value, long.MaxValue, revision);
+            sum += HashOf(cursor.Value, long.MaxValue, revision, ref keys);
         }
 
         var first = KeyLayout.ChangeKey(new(Math.Max(0, compacted + 1), 0));
@@ -36,17 +37,17 @@ internal static class HistoryHash
             hasCurrent = cursor.MoveNext())
         {
             read?.Invoke(cursor.Value.Length);
-            sum += HashOf(new StoredChange(cursor.Value).Replaced, KeyLayout.PositionOf(cursor.Key).Main, revision);
+            sum += HashOf(new StoredChange(cursor.Value).Replaced, KeyLayout.PositionOf(cursor.Key).Main, revision, ref keys);
         }
 
-        return (uint)(sum ^ (sum >> 32));
+        return ((uint)(sum ^ (sum >> 32)), keys);
     }
 
     /// <summary>
     /// Hashes one version. Returns 0 for tombstones and for versions that no reader could see, because they were created after the
     /// requested revision or were created and replaced within the same revision.
     /// </summary>
-    private static ulong HashOf(ReadOnlySpan<byte> version, long replacedAt, long revision)
+    private static ulong HashOf(ReadOnlySpan<byte> version, long replacedAt, long revision, ref long keys)
     {
         if (!StoredVersion.Exists(version))
             return 0;
@@ -54,6 +55,8 @@ internal static class HistoryHash
         var created = new StoredPair(pair).ModRevision;
         if (created > revision || created == replacedAt)
             return 0;
+        if (replacedAt > revision)
+            keys++;
         Span<byte> end = stackalloc byte[sizeof(long)];
         BinaryPrimitives.WriteInt64LittleEndian(end, replacedAt <= revision ? replacedAt : long.MaxValue);
         return Mix(Crc32C.Append(Crc32C.Compute(pair), end));

@@ -28,8 +28,10 @@ internal sealed record AppliedRecord(EntryId Last, Configuration Configuration)
     public static AppliedRecord Read(ConcurrentStore store)
     {
         using var view = store.OpenView();
-        return view.GetNodeValue(Key) is { } bytes ? Decode(bytes) : None;
+        return Read(view);
     }
+
+    public static AppliedRecord Read(StoreView view) => view.GetNodeValue(Key) is { } bytes ? Decode(bytes) : None;
 
     public void Write(StoreTransaction transaction) => transaction.PutNodeValue(Key, Encode());
 

@@ -21,14 +21,14 @@ internal sealed class Applier
 {
     private readonly ConcurrentStore _store;
     private readonly MemberDirectory _directory;
-    private readonly WatchHub _watches;
+    private readonly WatchHub? _watches;
     private readonly ProposalQueue _proposals;
     private readonly int _keysMax;
 
     // Used only during Apply; the list is reused to avoid an allocation for each batch.
     private readonly List<(PendingProposal Proposal, CommandResult Result)> _results = [];
 
-    public Applier(ConcurrentStore store, MemberDirectory directory, WatchHub watches, ProposalQueue proposals, int keysPerIterationMax)
+    public Applier(ConcurrentStore store, MemberDirectory directory, WatchHub? watches, ProposalQueue proposals, int keysPerIterationMax)
     {
         (_store, _directory, _watches, _proposals, _keysMax) = (store, directory, watches, proposals, keysPerIterationMax);
         Record = AppliedRecord.Read(store);
@@ -44,7 +44,7 @@ internal sealed class Applier
         _store.Reload();
         _directory.Load(_store);
         Record = AppliedRecord.Read(_store);
-        _watches.HandleReload();
+        _watches?.HandleReload();
     }
 
     /// <summary>Applies entries in one batch, up to the first expensive command.</summary>
@@ -121,7 +121,7 @@ internal sealed class Applier
     {
         record.Write(transaction);
         _store.Commit(transaction);
-        _watches.Publish(transaction.Events, _store.Revision);
+        _watches?.Publish(transaction.Events, _store.Revision);
     }
 
     private void AddResult(PendingProposal? proposal, CommandResult result)

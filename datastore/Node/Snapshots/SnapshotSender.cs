@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using Raft.Consensus;
+using Raft.KeyValue;
 using Raft.Node.Applying;
 using Raft.Node.Inputs;
 using Raft.Node.Ports;
+using Raft.Serving;
 
 namespace Raft.Node.Snapshots;
 
@@ -17,14 +19,22 @@ internal sealed class SnapshotSender(ConsensusModule consensus, NodePorts ports,
     /// <summary>The number of snapshots sent to other members since startup.</summary>
     public long Sent { get; private set; }
 
-    /// <summary>Returns a copy of the current state. The caller must dispose it.</summary>
-    public Task<IStateSnapshot> CreateAsync() => inbox.CallAsync<IStateSnapshot>(call => Prepare(error =>
-    {
-        if (error is null)
-            call.Complete(ports.State.TakeSnapshot());
-        else
-            call.Fail(error);
-    }));
+    /// <summary>Returns a copy of the current state and a view of the same state. The caller must dispose both.</summary>
+    public Task<(IStateSnapshot Files, StoreView View)> CreateAsync(ConcurrentStore store) =>
+        inbox.CallAsync<(IStateSnapshot, StoreView)>(call => Prepare(error =>
+        {
+            try
+            {
+                if (error is null)
+                    call.Complete((ports.State.TakeSnapshot(), store.OpenView()));
+                else
+                    call.Fail(error);
+            }
+            catch (IOException failure)
+            {
+                call.Fail(failure); // a failed backup must not stop the member
+            }
+        }));
 
     /// <summary>Takes a snapshot and sends it to a follower, together with the consensus core's request message.</summary>
     public void Send(Message message) => Prepare(error =>

@@ -74,7 +74,7 @@ internal sealed class StateHashing(Node.Node node) : IDisposable
             }
 
             (bytes, since) = (0, Stopwatch.GetTimestamp());
-        });
+        }).HashKv;
     }
 
     /// <summary>

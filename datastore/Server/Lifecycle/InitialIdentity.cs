@@ -35,6 +35,16 @@ internal static class InitialIdentity
         };
     }
 
+    /// <summary>Creates the identity of a member that forms a cluster on its own, with IDs that the operator has chosen.</summary>
+    public static MemberIdentity ForOnlyVoter(ServerOptions options, ulong clusterId, ulong memberId) => new()
+    {
+        ClusterId = clusterId,
+        MemberId = memberId,
+        Name = options.Name,
+        FormedCluster = true,
+        InitialMembers = [new(memberId, options.Name, [.. options.AdvertisePeerUrls.Select(SettingList.Canonical)], IsLearner: false)],
+    };
+
     /// <summary>
     /// Obtains the identity of a member that was added to a running cluster. Fetches the member list from a peer and finds this member by
     /// its peer URLs.

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using Raft.Consensus;
+using Raft.Node;
 using Raft.Protocol.V1;
 using Raft.Server.Options;
 using Raft.Server.Rpc;
@@ -33,7 +34,7 @@ internal sealed class MemberHost(
 
     private readonly ILogger _logger = loggers.CreateLogger<MemberHost>();
     private readonly SemaphoreSlim _changing = new(1, 1);
-    private readonly CancellationTokenSource _stopping = CancellationTokenSource.CreateLinkedTokenSource(lifetime.ApplicationStopping);
+    private volatile CancellationTokenSource _stopping = CancellationTokenSource.CreateLinkedTokenSource(lifetime.ApplicationStopping);
 
     /// <summary>Completes when this member learns that it has been removed. The result describes how the member found out.</summary>
     private readonly TaskCompletionSource<string> _removal = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -41,7 +42,7 @@ internal sealed class MemberHost(
     private DataDirectory? _directory;
     private RunningMember? _member;
     private RunningMember? _running;
-    private Task _retirement = Task.CompletedTask;
+    private Task? _retirement;
 
     /// <summary>The error that stopped the member, or null. If set, the process exits with a non-zero code.</summary>
     public Exception? Failure { get; private set; }
@@ -58,13 +59,15 @@ internal sealed class MemberHost(
     public bool IsRemoved => _removal.Task.IsCompletedSuccessfully;
 
     /// <summary>
-    /// Canceled when the member stops serving clients, because the process is shutting down or the member has been removed.
+    /// Canceled when the member stops serving clients, because the process is shutting down or the member has left its cluster. A member
+    /// that forms a new cluster gets a new token, so read this property once per call.
     /// </summary>
     public CancellationToken Stopping => _stopping.Token;
 
     /// <summary>Returns the running member.</summary>
     /// <exception cref="Grpc.Core.RpcException">The member is uninitialized or has been removed.</exception>
-    public RunningMember Require() => Running ?? throw (IsRemoved ? RpcErrors.Removed() : RpcErrors.Uninitialized());
+    public RunningMember Require() => Running
+        ?? throw (IsRemoved ? RpcErrors.Removed() : Identity is null ? RpcErrors.Uninitialized() : RpcErrors.Create(NodeError.Stopped));
 
     /// <summary>Opens the data directory and starts the member, or waits for its identity.</summary>
     /// <exception cref="CannotStartException">The settings do not match the state of the cluster.</exception>
@@ -102,9 +105,9 @@ internal sealed class MemberHost(
 
     /// <summary>Assigns an identity to an uninitialized member and starts it. Idempotent.</summary>
     /// <returns>True if the member now has the requested identity; false if it already had a different identity.</returns>
-    public async Task<bool> InitializeAsync(InitializeRequest request)
+    public async Task<bool> InitializeAsync(InitializeRequest request, CancellationToken cancellationToken)
     {
-        await _changing.WaitAsync();
+        await _changing.WaitAsync(cancellationToken);
         try
         {
             if (_directory!.Identity is { } identity)
@@ -112,19 +115,11 @@ internal sealed class MemberHost(
                 return identity.ClusterId == request.ClusterId && identity.MemberId == request.MemberId;
             }
 
-            var self = new InitialMember(
-                request.MemberId, options.Name, [.. options.AdvertisePeerUrls.Select(SettingList.Canonical)], false);
+            var own = InitialIdentity.ForOnlyVoter(options, request.ClusterId, request.MemberId);
             _directory.Initialize(
-                new MemberIdentity
-                {
-                    ClusterId = request.ClusterId,
-                    MemberId = request.MemberId,
-                    Name = options.Name,
-                    FormedCluster = request.FormNewCluster,
-                    InitialMembers = request.FormNewCluster
-                        ? [self]
-                        : [.. request.Members.Select(InitialIdentity.ToInitialMember)],
-                },
+                request.FormNewCluster
+                    ? own
+                    : own with { FormedCluster = false, InitialMembers = [.. request.Members.Select(InitialIdentity.ToInitialMember)] },
                 new LogOptions());
             await RunAsync();
             return true;
@@ -135,10 +130,40 @@ internal sealed class MemberHost(
         }
     }
 
+    /// <summary>
+    /// Replaces the contents of the data directory, and starts the member in a new cluster. Does nothing if the member already has the
+    /// identity. If a callback throws, the data directory remains unchanged.
+    /// </summary>
+    /// <param name="check">Throws if the current contents must not be replaced.</param>
+    /// <param name="prepareAsync">Creates the new store in the given directory, and finally stops the running node, if any.</param>
+    public async Task FormClusterAsync(
+        MemberIdentity identity, Action check, Func<string, Task> prepareAsync, CancellationToken cancellationToken)
+    {
+        await _changing.WaitAsync(cancellationToken);
+        try
+        {
+            if (Identity is { } current && (current.ClusterId, current.MemberId) == (identity.ClusterId, identity.MemberId))
+            {
+                return;
+            }
+
+            check();
+            using var replacement = _directory!.BeginReplacement(identity, new LogOptions());
+            await prepareAsync(replacement.Location);
+            await RestartAsync(replacement);
+        }
+        finally
+        {
+            _changing.Release();
+        }
+    }
+
     public async ValueTask DisposeAsync()
     {
+        await _stopping.CancelAsync();
+        await _changing.WaitAsync();
         _removal.TrySetCanceled();
-        await _retirement.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await (_retirement ?? Task.CompletedTask).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (_member is { } member)
         {
             await member.DisposeAsync();
@@ -149,22 +174,55 @@ internal sealed class MemberHost(
         _stopping.Dispose();
     }
 
+    private async Task RestartAsync(DirectoryReplacement replacement)
+    {
+        try
+        {
+            if (_member is { } previous)
+            {
+                Volatile.Write(ref _running, null);
+                endpoint.Withdraw();
+                await _stopping.CancelAsync();
+                await previous.RetireAsync();
+                if (IsRemoved)
+                {
+                    throw new CannotStartException("This member cannot form a new cluster, because it has been removed from its cluster.");
+                }
+
+                _member = null;
+                await previous.DisposeAsync();
+
+                // The previous source is not disposed, because calls may still read its token.
+                _stopping = CancellationTokenSource.CreateLinkedTokenSource(lifetime.ApplicationStopping);
+            }
+
+            _directory!.Replace(replacement);
+            await RunAsync();
+        }
+        catch (Exception error)
+        {
+            Fail(error); // the next start either completes or discards the replacement
+            throw;
+        }
+    }
+
     private async Task RunAsync()
     {
         _member = await RunningMember.StartAsync(
             options, CreatePeerOptions(), _directory!, endpoint, Fail, source => _removal.TrySetResult(source), time, loggers);
         Volatile.Write(ref _running, _member);
-        _retirement = RetireWhenRemovedAsync(_member);
+        _retirement ??= RetireWhenRemovedAsync();
         if (IsRemoved)
         {
             await _retirement; // finish retiring before the listeners start
         }
     }
 
-    private async Task RetireWhenRemovedAsync(RunningMember member)
+    private async Task RetireWhenRemovedAsync()
     {
         var hasServed = !IsRemoved;
         var source = await _removal.Task;
+        var member = _member!;
         Volatile.Write(ref _running, null);
         var staysAlive = options.InitialClusterState == InitialClusterState.Await;
         _logger.RemovedFromCluster(

@@ -3,11 +3,13 @@
 using Grpc.Core;
 using Raft.Protocol.V1;
 using Raft.Server.Lifecycle;
+using Raft.Server.Restoring;
 
 namespace Raft.Server.Services;
 
-/// <summary>Implements raft.v1.Bootstrap, which assigns an identity to an uninitialized member.</summary>
-internal sealed class BootstrapService(MemberHost host, Options.ServerOptions options) : Bootstrap.BootstrapBase
+/// <summary>Implements raft.v1.Bootstrap, which assigns an identity to a member.</summary>
+internal sealed class BootstrapService(MemberHost host, Options.ServerOptions options, StreamedRestore restore, ForcedCluster forced)
+    : Bootstrap.BootstrapBase
 {
     public override Task<IdentityResponse> Identity(IdentityRequest request, ServerCallContext context) =>
         Task.FromResult(CreateIdentity(host, options));
@@ -27,24 +29,27 @@ internal sealed class BootstrapService(MemberHost host, Options.ServerOptions op
 
     public override async Task<InitializeResponse> Initialize(InitializeRequest request, ServerCallContext context)
     {
-        if (request.ClusterId == 0 || request.MemberId == 0)
-        {
-            throw new RpcException(new Status(StatusCode.InvalidArgument, "cluster_id and member_id must not be 0"));
-        }
-
+        BootstrapErrors.CheckIds(request.ClusterId, request.MemberId);
         if (!request.FormNewCluster && request.Members.All(member => member.ID != request.MemberId))
         {
-            throw new RpcException(new Status(StatusCode.InvalidArgument, "members must contain this member; add it to the cluster first"));
+            throw BootstrapErrors.Invalid("members must contain this member; add it to the cluster first");
         }
 
-        if (!await host.InitializeAsync(request))
-        {
-            var identity = host.Identity;
-            throw new RpcException(new Status(
-                StatusCode.FailedPrecondition,
-                $"this is already member {identity?.MemberId:x} of cluster {identity?.ClusterId:x}; nothing was changed"));
-        }
+        return await host.InitializeAsync(request, context.CancellationToken)
+            ? new InitializeResponse()
+            : throw BootstrapErrors.OtherIdentity(host.Identity);
+    }
 
-        return new InitializeResponse();
+    public override async Task<InitializeFromResponse> InitializeFrom(
+        IAsyncStreamReader<InitializeFromRequest> requestStream, ServerCallContext context)
+    {
+        await using var requests = new RestoreRequests(requestStream);
+        return await restore.RunAsync(requests, context.CancellationToken);
+    }
+
+    public override async Task<ForceNewClusterResponse> ForceNewCluster(ForceNewClusterRequest request, ServerCallContext context)
+    {
+        await forced.RunAsync(request, context.CancellationToken);
+        return new ForceNewClusterResponse();
     }
 }

@@ -34,6 +34,14 @@ internal sealed class ErrorInterceptor(MemberHost host, ErrorConverter errors) :
         return errors.ConvertAsync(continuation(request, context), context);
     }
 
+    public override Task<TResponse> ClientStreamingServerHandler<TRequest, TResponse>(
+        IAsyncStreamReader<TRequest> requestStream, ServerCallContext context,
+        ClientStreamingServerMethod<TRequest, TResponse> continuation)
+    {
+        Check(context);
+        return errors.ConvertAsync(continuation(new CheckedRequestStream<TRequest>(requestStream), context), context);
+    }
+
     public override Task ServerStreamingServerHandler<TRequest, TResponse>(
         TRequest request, IServerStreamWriter<TResponse> responseStream, ServerCallContext context,
         ServerStreamingServerMethod<TRequest, TResponse> continuation) =>

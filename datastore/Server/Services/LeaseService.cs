@@ -54,7 +54,8 @@ internal sealed class LeaseService(
         ServerCallContext context)
     {
         var member = host.Require();
-        using var ended = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, host.Stopping);
+        var stopping = host.Stopping;
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, stopping);
         using var leaderless = LeaderMonitor.Start(member, context, options, ended);
         try
         {
@@ -63,7 +64,7 @@ internal sealed class LeaseService(
         catch (Exception error) when (error is OperationCanceledException or IOException)
         {
             leaderless?.ThrowIfEnded();
-            if (host.Stopping.IsCancellationRequested)
+            if (stopping.IsCancellationRequested)
             {
                 throw RpcErrors.Create(NodeError.Stopped);
             }

@@ -29,7 +29,8 @@ internal sealed class MemberStatusService(MemberHost host, ServerOptions options
     public override async Task Watch(
         WatchStatusRequest request, IServerStreamWriter<WatchStatusResponse> responseStream, ServerCallContext context)
     {
-        using var ended = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, host.Stopping);
+        var stopping = host.Stopping;
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, stopping);
         using var timer = new PeriodicTimer(CheckInterval, time);
         WatchStatusResponse? sent = null;
         var sentAt = 0L;
@@ -50,7 +51,7 @@ internal sealed class MemberStatusService(MemberHost host, ServerOptions options
             }
             while (!request.Once && await timer.WaitForNextTickAsync(ended.Token));
         }
-        catch (OperationCanceledException) when (host.Stopping.IsCancellationRequested)
+        catch (OperationCanceledException) when (stopping.IsCancellationRequested)
         {
             throw RpcErrors.Create(NodeError.Stopped);
         }

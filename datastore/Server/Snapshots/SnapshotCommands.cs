@@ -16,9 +16,6 @@ internal static class SnapshotCommands
     /// <summary>Exit code for an invalid snapshot or directory.</summary>
     private const int CannotRestore = 65;
 
-    /// <summary>Maximum revision bump. The limit prevents later revisions from overflowing.</summary>
-    private const long RevisionBumpMax = 1L << 60;
-
     private static readonly string[] MemberSettings =
         ["name", "data-dir", "initial-cluster", "initial-cluster-token", "initial-advertise-peer-urls"];
 
@@ -90,9 +87,10 @@ internal static class SnapshotCommands
         command.SetAction(async (parsed, _) =>
         {
             var revisionBump = parsed.GetValue(bump);
-            if (revisionBump is < 0 or > RevisionBumpMax || revisionBump > 0 != parsed.GetValue(mark))
+            if (revisionBump is < 0 or > RestoredState.RevisionBumpMax || revisionBump > 0 != parsed.GetValue(mark))
             {
-                throw new SettingException($"--bump-revision (1 to {RevisionBumpMax}) and --mark-compacted must be specified together.");
+                throw new SettingException(
+                    $"--bump-revision (1 to {RestoredState.RevisionBumpMax}) and --mark-compacted must be specified together.");
             }
 
             var options = Options(setting => settings.TryGetValue(setting.Name, out var option)

@@ -19,7 +19,8 @@ internal sealed class WatchService(MemberHost host, ServerOptions options, Calle
         IAsyncStreamReader<WatchRequest> requestStream, IServerStreamWriter<WatchFrame> responseStream, ServerCallContext context)
     {
         var member = host.Require();
-        using var ended = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, host.Stopping);
+        var stopping = host.Stopping;
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, stopping);
         using var leaderless = LeaderMonitor.Start(member, context, options, ended);
         try
         {
@@ -30,7 +31,7 @@ internal sealed class WatchService(MemberHost host, ServerOptions options, Calle
         catch (Exception error) when (error is OperationCanceledException or IOException)
         {
             leaderless?.ThrowIfEnded();
-            if (host.Stopping.IsCancellationRequested)
+            if (stopping.IsCancellationRequested)
             {
                 throw RpcErrors.Create(NodeError.Stopped);
             }

@@ -161,22 +161,20 @@ public sealed class RocksStore : IStateStore, ISnapshotReceiver
     {
         var started = Stopwatch.GetTimestamp();
         var path = Path.Combine(_staging, $"out-{Interlocked.Increment(ref _snapshots)}");
-        var generation = Acquire();
-        try
-        {
-            generation.Database.SaveCheckpoint(path);
-        }
-        catch (RocksException error)
-        {
-            throw new StoreException($"Cannot create a snapshot of the store in '{_path}': {error.Message}", error);
-        }
-        finally
-        {
-            generation.Release();
-        }
-
+        SaveCheckpoint(path);
         StorageMetrics.SnapshotSeconds.Record(Stopwatch.GetElapsedTime(started).TotalSeconds);
         return new CheckpointSnapshot(path);
+    }
+
+    /// <summary>Creates an independent store with the same data in an empty directory on the same volume, using hard links.</summary>
+    /// <remarks>
+    /// The copy is the next generation. It can therefore be moved to this store's path while a reader still keeps this database open.
+    /// </remarks>
+    public void CopyTo(string path)
+    {
+        var name = GetGenerationName(_number + 1);
+        SaveCheckpoint(Path.Combine(path, name));
+        SetCurrent(new RealDisk(path), name);
     }
 
     public IReceivedSnapshot Begin() => new StagedSnapshot(Path.Combine(_staging, $"in-{Interlocked.Increment(ref _snapshots)}"));
@@ -238,6 +236,23 @@ public sealed class RocksStore : IStateStore, ISnapshotReceiver
             case OrderedWriteKind.DeleteRange when key.SequenceCompareTo(value) < 0:
                 _batch.DeleteRange(key, value);
                 break;
+        }
+    }
+
+    private void SaveCheckpoint(string path)
+    {
+        var generation = Acquire();
+        try
+        {
+            generation.Database.SaveCheckpoint(path);
+        }
+        catch (RocksException error)
+        {
+            throw new StoreException($"Cannot create a snapshot of the store in '{_path}': {error.Message}", error);
+        }
+        finally
+        {
+            generation.Release();
         }
     }
 

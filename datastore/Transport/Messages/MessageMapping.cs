@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using System.Collections.Immutable;
-using Google.Protobuf;
 using Raft.Consensus;
+using Raft.Node;
 using Raft.Protocol.V1;
 
 namespace Raft.Transport.Messages;
@@ -31,13 +31,7 @@ internal static class MessageMapping
         };
         foreach (var entry in message.Entries)
         {
-            wire.Entries.Add(new RaftEntry
-            {
-                Term = entry.Id.Term.Value,
-                Index = entry.Id.Index.Value,
-                Kind = (uint)entry.Kind,
-                Data = UnsafeByteOperations.UnsafeWrap(entry.Data),
-            });
+            wire.Entries.Add(entry.ToWire());
         }
 
         if (message.Snapshot is { } snapshot)

@@ -56,7 +56,7 @@ public sealed class HashTests
         var readBytes = 0;
         using var view = store.Store.OpenView();
 
-        Assert.Equal(view.HashKv(0).Response!.Hash, view.HashBetween(-1, 3, bytes => readBytes += bytes));
+        Assert.Equal(view.HashKv(0).Response!.Hash, view.HashBetween(-1, 3, bytes => readBytes += bytes).HashKv);
 
         Assert.True(readBytes > 4);
         Assert.Throws<ArgumentOutOfRangeException>(() => view.HashBetween(-1, 4, _ => { }));
@@ -66,7 +66,7 @@ public sealed class HashTests
     private static uint GetHash(TestStore store, long compacted, long revision)
     {
         using var view = store.Store.OpenView();
-        return view.HashBetween(compacted, revision, _ => { });
+        return view.HashBetween(compacted, revision, _ => { }).HashKv;
     }
 
     /// <summary>Applies a deterministic change derived from the given number.</summary>

@@ -66,7 +66,7 @@ public sealed class SnapshotTests
     public void A_backup_does_not_contain_later_writes()
     {
         _cluster.Complete(_cluster.Leader.Put("a", "1"));
-        var snapshot = (MemoryState.Snapshot)_cluster.Complete(_cluster.Leader.Node.TakeSnapshotAsync());
+        var snapshot = (MemoryState.Snapshot)_cluster.Complete(_cluster.Leader.Node.TakeSnapshotAsync()).Files;
         _cluster.Complete(_cluster.Leader.Put("a", "2"));
         using var view = new KeyValueStore(snapshot.Content).OpenView();
         Assert.Equal(2, view.Revision);

@@ -1,0 +1,85 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using Raft.Consensus;
+using Raft.KeyValue;
+using Raft.Node.Applying;
+using Raft.Node.Membership;
+using Raft.Node.Ports;
+using Raft.Node.Requests;
+using Raft.Protocol.V1;
+using Raft.Serving;
+
+namespace Raft.Node;
+
+/// <summary>
+/// Applies log entries to a store outside a cluster, with the same code as a running member. No time passes, so leases and sessions end
+/// only through commands in the log. Not thread-safe.
+/// </summary>
+public sealed class OfflineStateMachine : IDisposable
+{
+    private const int KeysPerStepMax = 1_000;
+
+    private readonly ConcurrentStore _store;
+    private readonly Applier _applier;
+
+    /// <exception cref="InvalidDataException">The data format is not supported.</exception>
+    public OfflineStateMachine(IStateStore state)
+    {
+        _store = new ConcurrentStore(state);
+        try
+        {
+            _applier = new Applier(_store, new MemberDirectory(), watches: null, new ProposalQueue(), KeysPerStepMax);
+        }
+        catch
+        {
+            _store.Dispose();
+            throw;
+        }
+    }
+
+    public EntryId Applied => _applier.Record.Last;
+
+    public long Revision => _store.Revision;
+
+    /// <summary>Whether this version knows the entry's kind and operation.</summary>
+    public static bool IsSupported(LogEntry entry) =>
+        Enum.IsDefined(entry.Kind) && ReadCommand(entry) is not { OperationCase: Command.OperationOneofCase.None };
+
+    /// <summary>Returns the time to which an entry advances the replicated clock, or 0 if it does not affect the clock.</summary>
+    public static long GetTimeUnixMs(LogEntry entry) =>
+        ReadCommand(entry) is { } command && StoreTransaction.IsSupported(command) ? command.TimeUnixMs : 0;
+
+    public StoreView OpenView() => _store.OpenView();
+
+    /// <summary>Returns the revision that the store would have after the next entry, without changing the store.</summary>
+    public long PreviewRevision(LogEntry entry)
+    {
+        var transaction = _store.Begin();
+        if (ReadCommand(entry) is { } command && StoreTransaction.IsSupported(command))
+            transaction.Apply(command);
+        return transaction.Revision;
+    }
+
+    /// <summary>Applies the next entry. Also deletes some compacted revisions, so that a long log does not fill the disk.</summary>
+    public void Apply(LogEntry entry)
+    {
+        _applier.Apply([entry], out var expensive);
+        if (expensive is not null)
+        {
+            var (result, leaseChanges) = _applier.Run(expensive);
+            _applier.Complete(expensive, result, leaseChanges);
+        }
+
+        if (_store.HasCompactionWork)
+        {
+            var transaction = _store.Begin();
+            transaction.CompactStep(KeysPerStepMax);
+            _store.Commit(transaction);
+        }
+    }
+
+    public void Dispose() => _store.Dispose();
+
+    private static Command? ReadCommand(LogEntry entry) =>
+        entry is { Kind: EntryKind.Command, Data.IsEmpty: false } ? CommandReader.Read(entry.Data) : null;
+}

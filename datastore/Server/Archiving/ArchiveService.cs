@@ -1,0 +1,135 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using System.Security.Cryptography;
+using Google.Protobuf;
+using Grpc.Core;
+using Raft.Backup;
+using Raft.Consensus;
+using Raft.KeyValue;
+using Raft.Node;
+using Raft.Node.Ports;
+using Raft.Protocol.V1;
+using Raft.Server.Authentication;
+using Raft.Server.Lifecycle;
+using Raft.Server.Options;
+using Raft.Server.Rpc;
+
+namespace Raft.Server.Archiving;
+
+/// <summary>Implements raft.v1.Archive. All methods require the root role, because they expose all data.</summary>
+internal sealed class ArchiveService(MemberHost host, ServerOptions options, CallerAuthenticator callers, TimeProvider time)
+    : Archive.ArchiveBase, IDisposable
+{
+    /// <summary>A snapshot may take one hour, plus the time that its transfer takes at this rate.</summary>
+    private const long SnapshotBytesPerSecondMin = 1 << 20;
+
+    // Each snapshot and each hash keeps files on disk that the store has replaced in the meantime. Each log feed buffers one message.
+    private readonly SemaphoreSlim _snapshots = new(2);
+    private readonly SemaphoreSlim _hashes = new(4);
+    private readonly SemaphoreSlim _feeds = new(8);
+
+    public override Task Snapshot(
+        ArchiveSnapshotRequest request, IServerStreamWriter<ArchiveSnapshotResponse> responseStream, ServerCallContext context) =>
+        RunAsync(_snapshots, context, async call =>
+        {
+            var (files, view) = await call.Member.Node.TakeSnapshotAsync();
+            using (view)
+            {
+                using (files)
+                {
+                    await SendSnapshotAsync(call, files, view.GetPosition(), responseStream);
+                }
+
+                await call.SendAsync(responseStream, new() { Hashes = await call.HashAsync(view.HashState) });
+            }
+        });
+
+    public override async Task<PositionResponse> Position(PositionRequest request, ServerCallContext context)
+    {
+        var response = new PositionResponse { MemberName = options.Name };
+        await RunAsync(request.Hash ? _hashes : null, context, async call =>
+        {
+            using var view = call.Member.Node.Store.OpenView();
+            var status = call.Member.Node.Status.Consensus;
+            response.ClusterId = call.Member.Identity.ClusterId;
+            response.MemberId = call.Member.Identity.MemberId;
+            response.Applied = view.GetPosition();
+            response.FirstIndex = status.Base.Index.Next.Value;
+            response.CommitIndex = Math.Max(status.Commit.Value, response.Applied.LogIndex); // the status can be older than the view
+            response.Hashes = request.Hash ? await HashAsync(call, view, request.Revision) : null;
+        });
+        return response;
+    }
+
+    public override Task Follow(FollowRequest request, IServerStreamWriter<FollowResponse> responseStream, ServerCallContext context) =>
+        RunAsync(_feeds, context, call => new LogFeed(call, responseStream, () => callers.RequireRootAsync(call.Member, context), time)
+            .RunAsync(new LogIndex(request.StartIndex)));
+
+    public void Dispose()
+    {
+        _snapshots.Dispose();
+        _hashes.Dispose();
+        _feeds.Dispose();
+    }
+
+    private static Task<StateHashes> HashAsync(ArchiveCall call, StoreView view, long revision) =>
+        revision <= 0 ? call.HashAsync(view.HashState)
+        : revision < view.CompactedRevision ? throw RpcErrors.Create(StoreError.Compacted)
+        : revision > view.Revision ? throw RpcErrors.Create(StoreError.FutureRevision)
+        : call.HashAsync(read => view.HashBetween(view.CompactedRevision, revision, read));
+
+    private async Task SendSnapshotAsync(
+        ArchiveCall call, IStateSnapshot files, StatePosition position, IServerStreamWriter<ArchiveSnapshotResponse> responses)
+    {
+        var description = new SnapshotDescription
+        {
+            ClusterId = call.Member.Identity.ClusterId,
+            MemberId = call.Member.Identity.MemberId,
+            MemberName = options.Name,
+            SoftwareVersion = ProductVersion.Own,
+            Position = position,
+            SizeBytes = SnapshotStream.ArchiveBytes(files) + SHA256.HashSizeInBytes,
+        };
+        call.ExpireAfter(TimeSpan.FromHours(1) + TimeSpan.FromSeconds(description.SizeBytes / SnapshotBytesPerSecondMin));
+        await call.SendAsync(responses, new() { Description = description });
+        await SnapshotStream.WriteAsync(files, async (chunk, _) =>
+        {
+            await call.SendAsync(responses, new() { Chunk = UnsafeByteOperations.UnsafeWrap(chunk) });
+            await call.PauseAfterSendingAsync(chunk.Length);
+        });
+    }
+
+    /// <summary>Authorizes and admits a call, and serves it once this member has applied all acknowledged writes.</summary>
+    private async Task RunAsync(SemaphoreSlim? slots, ServerCallContext context, Func<ArchiveCall, Task> serveAsync)
+    {
+        var stopping = host.Stopping;
+        var member = host.Require();
+
+        // Authorize after the barrier, because a lagging member may not know yet that authentication has been enabled.
+        await member.Node.ReadBarrierAsync();
+        await callers.RequireRootAsync(member, context);
+        using var call = new ArchiveCall(member, time, context.CancellationToken, stopping);
+        if (slots is not null && !await slots.WaitAsync(TimeSpan.Zero))
+        {
+            throw new RpcException(new Status(
+                StatusCode.ResourceExhausted, "raftserver: too many backup calls are in progress; retry later or use another member"));
+        }
+
+        try
+        {
+            await serveAsync(call);
+        }
+        catch (Exception) when (stopping.IsCancellationRequested)
+        {
+            throw RpcErrors.Create(NodeError.Stopped);
+        }
+        catch (Exception) when (call.HasTimedOut)
+        {
+            throw new RpcException(new Status(StatusCode.DeadlineExceeded, "raftserver: the client is reading the stream too slowly"));
+        }
+        finally
+        {
+            slots?.Release();
+        }
+    }
+}

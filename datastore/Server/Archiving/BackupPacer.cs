@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: Apache-2.0
+
+namespace Raft.Server.Archiving;
+
+/// <summary>
+/// Determines how long one backup call pauses, so that it takes only a few percent of the CPU time from the clients of a busy member. An
+/// idle member works at full speed. Not thread-safe.
+/// </summary>
+/// <param name="getLoad">Returns the number of writes and reads so far, and whether requests are queuing.</param>
+internal sealed class BackupPacer(Func<(long Requests, bool IsQueuing)> getLoad, int processors, TimeProvider time)
+{
+    private const int BusyRequestsPerSecond = 500;
+
+    /// <summary>The rate also limits the receiver, which compresses and encrypts the data and may run on the same machine.</summary>
+    private const double BytesPerProcessorSecond = 2 << 20;
+
+    private const double HashingSharePerProcessor = 0.025;
+
+    private static readonly TimeSpan Window = TimeSpan.FromMilliseconds(100);
+
+    /// <summary>Prevents a single slow read from stalling the call.</summary>
+    private static readonly TimeSpan PauseMax = TimeSpan.FromSeconds(1);
+
+    /// <summary>The lower bound lets a busy member back up 8 GiB within an hour.</summary>
+    private readonly int _processors = Math.Clamp(processors, 2, 20);
+
+    private long _windowStart = time.GetTimestamp();
+    private long _requestsBefore = getLoad().Requests;
+    private bool _hasHighRate;
+
+    public TimeSpan GetPauseAfterSending(long bytes) => GetPause(TimeSpan.FromSeconds(bytes / (BytesPerProcessorSecond * _processors)));
+
+    public TimeSpan GetPauseAfterHashing(TimeSpan duration) => GetPause((duration / (HashingSharePerProcessor * _processors)) - duration);
+
+    private TimeSpan GetPause(TimeSpan whileBusy)
+    {
+        var (requests, isQueuing) = getLoad();
+        if (time.GetElapsedTime(_windowStart) is var elapsed && elapsed >= Window)
+        {
+            _hasHighRate = requests - _requestsBefore >= BusyRequestsPerSecond * elapsed.TotalSeconds;
+            (_windowStart, _requestsBefore) = (time.GetTimestamp(), requests);
+        }
+
+        return !_hasHighRate && !isQueuing ? TimeSpan.Zero : whileBusy < PauseMax ? whileBusy : PauseMax;
+    }
+}

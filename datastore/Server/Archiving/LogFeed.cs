@@ -1,0 +1,97 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using System.Globalization;
+using Grpc.Core;
+using Raft.Consensus;
+using Raft.Node;
+using Raft.Protocol.V1;
+
+namespace Raft.Server.Archiving;
+
+/// <summary>
+/// Sends committed entries to one caller of Archive/Follow. It polls the node, which does not know about the caller. A feed therefore adds
+/// no work to a write and cannot delay log compaction.
+/// </summary>
+/// <param name="authorizeAsync">Throws if the caller has lost its permission since the call started.</param>
+internal sealed class LogFeed(
+    ArchiveCall call, IServerStreamWriter<FollowResponse> responses, Func<ValueTask> authorizeAsync, TimeProvider time)
+{
+    private const int MessageBytesMax = 1 << 20;
+
+    /// <summary>Under full load, the entries that a log compaction retains cover only about 100 ms.</summary>
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(20);
+
+    private static readonly TimeSpan ConfirmationInterval = TimeSpan.FromSeconds(1);
+
+    private readonly Node.Node _node = call.Member.Node;
+
+    public async Task RunAsync(LogIndex next)
+    {
+        var confirmation = ConfirmAsync(TimeSpan.Zero);
+        var commit = LogIndex.Max((await confirmation).Index, _node.Status.Consensus.Commit);
+        if (next.Value == 0 || next > commit.Next)
+        {
+            throw new RpcException(new Status(
+                StatusCode.InvalidArgument, $"raftserver: start_index must be between 1 and {commit.Next.Value}, got {next.Value}"));
+        }
+
+        using var timer = new PeriodicTimer(PollInterval, time);
+        do
+        {
+            // Entries continue to flow while a confirmation is pending, because they could be compacted in the meantime.
+            (LogIndex Index, long UnixMs) confirmed = default;
+            if (confirmation.IsCompleted)
+            {
+                confirmed = await confirmation;
+                confirmation = ConfirmAsync(ConfirmationInterval);
+            }
+
+            commit = LogIndex.Max(commit, LogIndex.Max(confirmed.Index, _node.Status.Consensus.Commit));
+            if (next <= commit || confirmed.UnixMs != 0)
+            {
+                await SendAsync(next, commit, confirmed.UnixMs);
+                next = commit.Next;
+            }
+        }
+        while (await timer.WaitForNextTickAsync(call.Ended));
+    }
+
+    private async Task SendAsync(LogIndex next, LogIndex commit, long completeUnixMs)
+    {
+        do
+        {
+            await authorizeAsync();
+            var (previous, entries) = await _node.ReadLogAsync(next, commit, MessageBytesMax) ?? throw Compacted(next);
+            next = new LogIndex(next.Value + (ulong)entries.Count);
+            await call.SendAsync(responses, new FollowResponse
+            {
+                ClusterId = call.Member.Identity.ClusterId,
+                PreviousTerm = previous.Term.Value,
+                Entries = { entries.Select(EntryMapping.ToWire) },
+                CommitIndex = commit.Value,
+                CompleteUnixMs = next > commit ? completeUnixMs : 0,
+            });
+        }
+        while (next <= commit);
+    }
+
+    /// <summary>
+    /// Returns an index that covers every write acknowledged before the returned time. Without it, the caller could not distinguish an
+    /// idle cluster from a partitioned member.
+    /// </summary>
+    private async Task<(LogIndex Index, long UnixMs)> ConfirmAsync(TimeSpan delay)
+    {
+        await Task.Delay(delay, time, call.Ended);
+        var now = time.GetUtcNow().ToUnixTimeMilliseconds();
+        return (await _node.ReadBarrierAsync(), now);
+    }
+
+    private RpcException Compacted(LogIndex index)
+    {
+        // The status may not reflect the compaction yet.
+        var first = LogIndex.Max(index, _node.Status.Consensus.Base.Index).Next.Value;
+        return new RpcException(
+            new Status(StatusCode.OutOfRange, $"raftserver: log entry {index.Value} has been compacted; the log starts at index {first}"),
+            new Metadata { { "raft-first-index", first.ToString(CultureInfo.InvariantCulture) } });
+    }
+}

@@ -1,0 +1,88 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using Raft.Backup;
+using Raft.Consensus;
+using Raft.Node;
+using Raft.Protocol.V1;
+using Raft.Server.Lifecycle;
+using Raft.Server.Options;
+using Raft.Storage;
+
+namespace Raft.Server.Restoring;
+
+/// <summary>
+/// Implements Bootstrap/ForceNewCluster. It applies the log to a copy of the store while the member continues to run, so a failure or a
+/// returning leader leaves the member unchanged.
+/// </summary>
+internal sealed class ForcedCluster(MemberHost host, ServerOptions options, ILogger<ForcedCluster> logger)
+{
+    private const int ElectionTimeoutsMin = 10;
+
+    public async Task RunAsync(ForceNewClusterRequest request, CancellationToken cancellationToken)
+    {
+        BootstrapErrors.CheckRevisionBump(request.RevisionBump);
+        if (request.NewClusterId == 0 || request.NewClusterId == request.ClusterId
+            || request.NewMemberId == 0 || request.NewMemberId == request.MemberId)
+        {
+            throw BootstrapErrors.Invalid("new_cluster_id and new_member_id must not be 0, and must differ from the current IDs");
+        }
+
+        var identity = InitialIdentity.ForOnlyVoter(options, request.NewClusterId, request.NewMemberId);
+        try
+        {
+            await host.FormClusterAsync(
+                identity, () => Check(request), directory => PrepareAsync(directory, identity, request), cancellationToken);
+        }
+        catch (Exception error) when (BootstrapErrors.FromRestore(error) is { } status)
+        {
+            throw status;
+        }
+    }
+
+    private void Check(ForceNewClusterRequest request)
+    {
+        if (host.Identity is not { } current || (current.ClusterId, current.MemberId) != (request.ClusterId, request.MemberId))
+        {
+            throw BootstrapErrors.OtherIdentity(host.Identity);
+        }
+
+        var problem = host.IsRemoved
+            ? "this member has been removed from the cluster"
+            : FindProblem(host.Require().Node.Status.Consensus, request);
+        if (problem is not null)
+        {
+            throw BootstrapErrors.Precondition(problem);
+        }
+    }
+
+    private string? FindProblem(ConsensusStatus status, ForceNewClusterRequest request) => status.Last switch
+    {
+        _ when status.TicksWithoutLeader < (long)ElectionTimeoutsMin * options.ElectionTicks =>
+            $"this member has had a leader, or was started, within the last {ElectionTimeoutsMin} election timeouts",
+        var last when (last.Term.Value, last.Index.Value) != (request.LastLogTerm, request.LastLogIndex) =>
+            $"the last log entry has term {last.Term.Value} and index {last.Index.Value}, expected term {request.LastLogTerm} and index "
+            + $"{request.LastLogIndex}",
+        var last when last == EntryId.Zero => "this member has not received any data from its cluster",
+        _ => null,
+    };
+
+    private async Task PrepareAsync(string directory, MemberIdentity identity, ForceNewClusterRequest request)
+    {
+        var member = host.Require();
+        using var state = await RestoredState.FromStoreAsync(directory, member.Store);
+
+        // Apply the uncommitted entries too: the lost leader may have committed and acknowledged them.
+        var (_, entries) = await member.Node.ReadLogAsync(new(state.Position.LogIndex + 1), new(request.LastLogIndex), long.MaxValue)
+            ?? throw BootstrapErrors.Precondition("the log was compacted during the call");
+        state.Replay(entries.Select(EntryMapping.ToWire), new ReplayTarget());
+        await state.FormClusterAsync(InitialIdentity.GetMembers(identity), request.RevisionBump);
+
+        // Check again, because the member may have acknowledged further entries to a leader in the meantime.
+        if (!await member.Node.StopIfAsync(status => FindProblem(status, request) is null))
+        {
+            throw BootstrapErrors.Precondition("this member found a leader during the call");
+        }
+
+        logger.ForcingNewCluster(request.ClusterId, request.NewClusterId, request.LastLogIndex, entries.Count);
+    }
+}
