@@ -1,11 +1,12 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 
-# Runs a cluster of three members as local processes. Ctrl-C stops them.
+# Runs a three-member cluster as local processes. Ctrl-C stops them.
 #   TLS=1     serves clients and peers over TLS, with a dedicated CA
-#   DATA=DIR  the data directory (default: .run/local in the repository, .run/local-tls with TLS); its data is kept between runs
-#   FRESH=1   deletes the data first
-# The client ports are 2379, 22379 and 32379, as in etcd's examples. Add 1 for the peer port, and 2 for the metrics and health port.
+#   DATA=DIR  sets the data directory, which persists across runs (default: .run/local in the repository, or .run/local-tls with TLS)
+#   FRESH=1   deletes existing data before starting
+# The client ports are 2379, 22379 and 32379, as in etcd's examples.
+# Each member's peer port is its client port + 1, and its metrics and health port is its client port + 2.
 set -euo pipefail
 
 repository=$(CDPATH='' cd "$(dirname "$0")/.." && pwd)
@@ -23,7 +24,7 @@ join() { local IFS=,; echo "$*"; }
 client_urls() { local name list=(); for name in "${names[@]}"; do list+=("$(client_url "$name")"); done; join ${list[@]+"${list[@]}"}; }
 initial_cluster() { local name list=(); for name in "${names[@]}"; do list+=("$name=$(peer_url "$name")"); done; join ${list[@]+"${list[@]}"}; }
 
-# Creates a certificate authority and one certificate for all members, unless they exist and are valid for another day.
+# Creates a certificate authority and one certificate for all members, unless the existing certificate is valid for at least another day.
 create_certificates() {
   if openssl x509 -checkend 86400 -noout -in "$certificates/member.crt" > /dev/null 2>&1; then return; fi
   mkdir -p "$certificates"

@@ -3,7 +3,7 @@
 namespace Raft.Server;
 
 /// <summary>
-/// Thrown when the member cannot start or cannot participate in its cluster. The message contains the reason and the remedy.
+/// Thrown when the member cannot start or cannot participate in its cluster. The message describes the problem and how to fix it.
 /// </summary>
 internal sealed class CannotStartException(string message) : Exception(message)
 {

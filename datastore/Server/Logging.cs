@@ -29,7 +29,7 @@ internal static class Logging
             // Disable this category, because it makes ASP.NET Core allocate an Activity for every request.
             .AddFilter("Microsoft.AspNetCore.Hosting.Diagnostics", LogLevel.None)
 
-            // Suppress the error that gRPC logs whenever a client closes its connection. ErrorConverter logs the real errors.
+            // Suppress the error that gRPC logs whenever a client closes its connection. ErrorConverter logs unexpected errors.
             .AddFilter("Grpc.AspNetCore.Server.ServerCallHandler", LogLevel.None);
     }
 }

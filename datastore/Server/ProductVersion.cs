@@ -16,7 +16,7 @@ internal static class ProductVersion
     /// <summary>The only version that a downgrade can target.</summary>
     public const string EtcdDowngrade = "3.4.0";
 
-    /// <summary>Version of this software.</summary>
+    /// <summary>Version of this server.</summary>
     public static string Own { get; } = typeof(ProductVersion).Assembly
         .GetCustomAttribute<AssemblyInformationalVersionAttribute>()!.InformationalVersion.Split('+')[0];
 }

@@ -25,7 +25,9 @@ public sealed class ConcurrentStore : IDisposable
     private readonly KeyValueStore _store;
     private AuthState _auth;
 
-    /// <summary>The number of commits. A view from before the last commit must not be shared with new readers.</summary>
+    /// <summary>
+    /// The commit count, used to detect stale views. A view opened before the last commit must not be shared with new readers.
+    /// </summary>
     private long _commits;
 
     /// <summary>The view that readers share until the next commit. Null until the first read after a commit.</summary>
@@ -94,8 +96,8 @@ public sealed class ConcurrentStore : IDisposable
 
     /// <summary>Reloads the state after a snapshot has replaced the contents of the ordered store.</summary>
     /// <remarks>
-    /// Removes all tokens, because this member has not applied the commands that the snapshot includes. Some of those commands may have
-    /// revoked tokens.
+    /// Removes all tokens, because the commands covered by the snapshot may have revoked some of them, and this member never applies those
+    /// commands.
     /// </remarks>
     public void Reload()
     {

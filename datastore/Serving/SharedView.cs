@@ -7,7 +7,8 @@ using Raft.KeyValue.Ports;
 namespace Raft.Serving;
 
 /// <summary>
-/// A reference-counted committed state shared by several views. Releasing the last reference closes the view of the ordered store.
+/// The committed state that several views share through reference counting. Releasing the last reference closes the view of the ordered
+/// store.
 /// </summary>
 /// <param name="ordered">A view of the ordered store.</param>
 /// <param name="cache">The cache of current versions.</param>

@@ -11,8 +11,9 @@ using Raft.Protocol.V1;
 namespace Raft.Serving;
 
 /// <summary>
-/// The tokens of authenticated users (etcd: simple tokens). Each member adds a token when it applies the grant and removes it when the
-/// user's password changes. The table is kept in memory only, so clients may have to log in again after a restart. Thread-safe.
+/// The tokens of authenticated users (etcd: simple tokens). Each member adds a token when it applies the command that grants the token, and
+/// removes the token when the user's password changes. The table is kept in memory only, so clients may have to log in again after a
+/// restart. Thread-safe.
 /// </summary>
 /// <remarks>
 /// <para>

@@ -11,13 +11,14 @@ namespace Raft.Serving;
 /// faster than a lookup in the ordered store. Thread-safe, with one writer.
 /// </summary>
 /// <remarks>
-/// Readers use views of earlier revisions while the writer continues. Three rules prevent them from seeing the wrong version:
+/// Readers use views of earlier revisions while the writer continues. Three rules prevent readers from seeing the wrong version:
 /// <list type="number">
 /// <item>
-/// The writer updates the cache before the ordered store. A view that contains a commit thus never finds an older version here.
+/// The writer updates the cache before the ordered store. A reader whose view includes a commit therefore never gets a cached version that
+/// the commit replaced.
 /// </item>
 /// <item>Each version is stored with the first revision at which it is known to be current. Views of earlier revisions ignore it.</item>
-/// <item>A version that a reader has found is only added if its shard has not changed since the revision of the reader's view.</item>
+/// <item>A reader adds a version to the cache only if the key's shard has not changed since the revision of its view.</item>
 /// </list>
 /// The absence of a key is never cached: compaction deletes tombstones without a new revision, and an earlier view must still
 /// find the history of such a key.

@@ -6,9 +6,9 @@ namespace Raft.Serving;
 
 /// <summary>One shard of the <see cref="VersionCache"/>. Keys are assigned to shards by hash. Thread-safe.</summary>
 /// <remarks>
-/// The entries are in a ring buffer, in which new entries overwrite the oldest ones. A hash table with chaining contains the position of
-/// the newest entry of each bucket, and each entry contains the position of the next entry in its bucket. Positions increase monotonically,
-/// so an entry has been overwritten if it is more than one buffer length behind the write position.
+/// Entries are stored in a ring buffer, in which new entries overwrite the oldest ones. The index is a chained hash table: each bucket
+/// holds the position of its newest entry, and each entry holds the position of the next entry in the chain. Positions increase
+/// monotonically, so an entry has been overwritten if it is more than one buffer length behind the write position.
 /// </remarks>
 internal sealed class VersionCacheShard(int bytes)
 {
@@ -20,7 +20,7 @@ internal sealed class VersionCacheShard(int bytes)
     /// </summary>
     private const int ChainMax = 32;
 
-    // The offsets within an entry. The key and the version follow the header.
+    // The offsets of the fields in an entry header. The key and the version follow the header.
     private const int NextOffset = 0;
     private const int SinceOffset = 8;
     private const int HashOffset = 16;
@@ -121,7 +121,7 @@ internal sealed class VersionCacheShard(int bytes)
             Array.Fill(_buckets, None);
         }
 
-        // Entries are contiguous. If this entry does not fit at the end of the buffer, wrap around to the start.
+        // An entry is never split. If this entry does not fit at the end of the buffer, wrap around to the start.
         var untilEnd = bytes - (int)(_end % bytes);
         if (untilEnd < length)
             _end += untilEnd;
@@ -139,7 +139,6 @@ internal sealed class VersionCacheShard(int bytes)
         GetBucket(hash) = position;
     }
 
-    /// <param name="hash">The hash of the key.</param>
     /// <param name="position">The position of the entry.</param>
     /// <param name="previous">The position of the previous entry in the chain, or <see cref="None"/> if there is none.</param>
     private bool Find(int hash, ReadOnlySpan<byte> key, out long position, out long previous)

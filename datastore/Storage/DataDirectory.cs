@@ -15,15 +15,15 @@ namespace Raft.Storage;
 /// <code>
 /// lock          locked while the directory is open (flock)
 /// identity      the identity of the member
-/// peers         the data directories of the other members
+/// peers         the peers' data directory IDs
 /// log/          the write-ahead log
 /// store/        the RocksDB database
 /// staging/      snapshots that are being sent or received; emptied at each start
 /// restoring/    exists while a replacement for the identity, the log and the store is prepared
 /// initializing  exists during the initialization
 /// </code>
-/// Initialization writes the identity file last. If a crash interrupts it, the directory has an <c>initializing</c> file but no identity,
-/// and the next initialization replaces everything in it.
+/// Initialization writes the identity file last. An interrupted initialization leaves an <c>initializing</c> file but no identity,
+/// and the next initialization replaces the contents of the directory.
 /// </remarks>
 /// <example>
 /// <c>tests/Unit/Storage/ExampleTests.cs</c> compiles and runs this example.
@@ -81,7 +81,8 @@ public sealed class DataDirectory : IDisposable
 
     /// <summary>
     /// Opens a data directory, or creates it if it does not exist, and reads its identity. All files that this process creates from then on
-    /// have mode 0600 and all directories 0700, as in etcd. RocksDB has no option for this, so the method sets the process umask.
+    /// have mode 0600 and all directories 0700, as in etcd. RocksDB has no option for file permissions, so the method sets the process
+    /// umask.
     /// </summary>
     /// <exception cref="DataDirectoryException">The directory cannot be used. No files were modified.</exception>
     public static DataDirectory Open(string path)
@@ -125,7 +126,9 @@ public sealed class DataDirectory : IDisposable
         }
     }
 
-    /// <summary>Initializes the directory for a member. If a crash interrupts this, the directory remains uninitialized.</summary>
+    /// <summary>
+    /// Initializes the directory for a member. If a crash interrupts initialization, the directory remains uninitialized.
+    /// </summary>
     /// <exception cref="InvalidOperationException">The directory is already initialized.</exception>
     public void Initialize(MemberIdentity identity, LogOptions options)
     {

@@ -19,7 +19,7 @@ public sealed record MemberIdentity
     /// </summary>
     public ulong DirectoryId { get; init; }
 
-    /// <summary>Name of the member at its first start.</summary>
+    /// <summary>The name with which the member was first started.</summary>
     public required string Name { get; init; }
 
     /// <summary>Whether this member bootstrapped a new cluster rather than joining an existing one.</summary>
@@ -33,8 +33,7 @@ public sealed record MemberIdentity
 }
 
 /// <summary>A cluster member as recorded at initialization time.</summary>
-/// <param name="Id">The member ID.</param>
-/// <param name="Name">Name of the member; empty if it had not been started.</param>
+/// <param name="Name">Name of the member; empty if the member had not started yet.</param>
 /// <param name="PeerUrls">The member's peer URLs.</param>
 /// <param name="IsLearner">Whether the member was a learner.</param>
 public sealed record InitialMember(ulong Id, string Name, IReadOnlyList<string> PeerUrls, bool IsLearner);

@@ -14,8 +14,7 @@ public interface IPeerInbox
     void Receive(Message message);
 
     /// <summary>
-    /// Receives a complete and durable snapshot and the message that it belongs to. The receiver owns the snapshot and must install or
-    /// dispose it.
+    /// Receives a complete, durable snapshot along with its Raft message. The receiver owns the snapshot and must install or dispose it.
     /// </summary>
     void ReceiveSnapshot(Message message, IReceivedSnapshot snapshot);
 
@@ -51,7 +50,7 @@ public interface IPeerInbox
     /// <exception cref="RequestRejectedException">This member is not the leader.</exception>
     Task<LogIndex> ReadIndexAsync(CancellationToken cancellation);
 
-    /// <summary>Returns a hash of this member's data. This can take minutes.</summary>
+    /// <summary>Returns a hash of this member's data. Hashing can take minutes.</summary>
     Task<StateHashResponse> StateHashAsync(StateHashRequest request, CancellationToken cancellation);
 
     /// <summary>Returns the cluster ID and the member list, as known to this member.</summary>

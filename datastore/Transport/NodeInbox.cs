@@ -9,9 +9,8 @@ namespace Raft.Transport;
 
 /// <summary>
 /// Passes messages, requests and notifications to a node. The node depends on the transport, and the transport on this inbox, so the inbox
-/// is created first. It drops messages until <see cref="Attach"/> is called.
+/// is created first. Messages are dropped until <see cref="Attach"/> is called.
 /// </summary>
-/// <param name="clusterId">The cluster ID.</param>
 /// <param name="snapshots">Stores snapshots while they are being received.</param>
 /// <param name="removalReported">Called once, when a peer reports that this member has been removed from the cluster.</param>
 /// <param name="dataLossReported">Called once, when a peer reports that this member has lost its data.</param>

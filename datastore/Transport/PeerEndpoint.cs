@@ -11,12 +11,12 @@ public sealed class PeerEndpoint : IDisposable
     public void Serve(PeerOptions options, IPeerInbox inbox, PeerTransport transport) => _member = new(options, inbox, transport);
 
     /// <summary>
-    /// Stops serving the member after its removal from the cluster, because its member list is stale. The port stays open for other
-    /// services.
+    /// Stops accepting peer connections after this member has been removed from the cluster, because its member list is stale. The port
+    /// stays open for other services.
     /// </summary>
     public void Withdraw() => _member = null;
 
-    /// <summary>Stops serving the member and closes its connections, which would otherwise delay server shutdown.</summary>
+    /// <summary>Stops accepting peer connections and closes the existing ones, which would otherwise delay server shutdown.</summary>
     public void Close()
     {
         _member = null;
@@ -25,7 +25,7 @@ public sealed class PeerEndpoint : IDisposable
 
     public void Dispose() => _closed.Dispose();
 
-    /// <summary>Maximum duration of the handshake. It prevents clients from holding idle connections open.</summary>
+    /// <summary>Maximum duration of the handshake. The timeout prevents clients from holding idle connections open.</summary>
     internal TimeSpan HandshakeTimeout { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <summary>Canceled by <see cref="Close"/>.</summary>

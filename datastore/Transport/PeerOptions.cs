@@ -24,8 +24,8 @@ public sealed record PeerOptions
         new Dictionary<MemberId, IReadOnlyList<string>>();
 
     /// <summary>
-    /// Returns the TLS settings for connections to https URLs. It is called for each connection, so that renewed certificates take effect.
-    /// The transport sets the host name.
+    /// Returns the TLS settings for connections to https URLs. The callback is invoked for each connection, so that renewed certificates
+    /// take effect. The transport sets the host name.
     /// </summary>
     public Func<SslClientAuthenticationOptions> ClientTls { get; init; } = static () => new();
 
@@ -56,7 +56,9 @@ public sealed record PeerOptions
     /// <summary>Maximum time to establish a connection. The handshake timeout is twice this value.</summary>
     public TimeSpan ConnectTimeout { get; init; } = TimeSpan.FromSeconds(2);
 
-    /// <summary>Delay after the first failed connection attempt. Each failure doubles it, up to <see cref="BackoffMax"/>.</summary>
+    /// <summary>
+    /// Delay after the first failed connection attempt. The delay doubles with each subsequent failure, up to <see cref="BackoffMax"/>.
+    /// </summary>
     public TimeSpan BackoffMin { get; init; } = TimeSpan.FromMilliseconds(50);
 
     /// <summary>Maximum delay between connection attempts. An incoming connection from the peer cancels the delay.</summary>

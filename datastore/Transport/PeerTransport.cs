@@ -15,8 +15,8 @@ using Raft.Transport.Snapshots;
 namespace Raft.Transport;
 
 /// <summary>
-/// Connects this member to its peers. For each peer, it keeps two connections open for Raft messages, and opens a third on demand for
-/// requests. Each snapshot uses a dedicated connection. Thread-safe.
+/// Connects this member to its peers. For each peer, the transport keeps two connections open for Raft messages, and opens a third on
+/// demand for requests. Each snapshot uses a dedicated connection. Thread-safe.
 /// </summary>
 /// <example>
 /// <c>tests/Unit/Transport/ExampleTests.cs</c> compiles and runs this example.

@@ -180,12 +180,14 @@ public static class ConditionTypes
     /// <summary>The spec is valid for this cluster.</summary>
     public const string SpecValid = "SpecValid";
 
-    /// <summary>The cluster has no name conflicts with objects that it does not own. While false, the operator makes no changes.</summary>
+    /// <summary>
+    /// The cluster has no name conflicts with objects that it does not own. While this condition is false, the operator makes no changes.
+    /// </summary>
     public const string ObjectsOwned = "ObjectsOwned";
 
     /// <summary>Every volume has the desired size.</summary>
     public const string StorageResized = "StorageResized";
 
-    /// <summary>Every pod has the current template.</summary>
+    /// <summary>Every pod was created from the current pod template.</summary>
     public const string UpToDate = "UpToDate";
 }

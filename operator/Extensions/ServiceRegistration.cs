@@ -15,7 +15,6 @@ namespace Raft.Operator.Extensions;
 internal static class ServiceRegistration
 {
     /// <summary>Registers leader election. Call this before <c>AddKubernetesOperator</c>.</summary>
-    /// <param name="services">The services.</param>
     /// <param name="identity">The lease, or null if this is the only replica.</param>
     public static IServiceCollection AddLeadership(this IServiceCollection services, LeaseIdentity? identity)
     {
@@ -53,8 +52,6 @@ internal static class ServiceRegistration
     /// Caches objects that carry the given label, whose value names the owning entity in the same namespace. Any change to such an object
     /// triggers a reconciliation of its owner.
     /// </summary>
-    /// <param name="builder">The operator builder.</param>
-    /// <param name="label">Name of the label.</param>
     /// <param name="metadataOnly">Whether to cache only the metadata.</param>
     /// <param name="trim">Removes unused fields from an object before it is cached.</param>
     /// <param name="fallbackVersions">API versions to try, newest first, if the server does not serve the type's own version.</param>

@@ -26,7 +26,7 @@ LABEL org.opencontainers.image.title="raft-operator" org.opencontainers.image.ve
 # Disables diagnostics sockets and dumps, because the root file system of a pod is read-only.
 ENV DOTNET_EnableDiagnostics=0
 # Limits the fragmentation of native memory, most of which belongs to TLS connections.
-# With this mmap threshold, the unused parts of their 16 KiB buffers do not become resident.
+# With this mmap threshold, the unused parts of the 16 KiB TLS buffers do not become resident.
 ENV MALLOC_ARENA_MAX=1 MALLOC_MMAP_THRESHOLD_=16384 MALLOC_TOP_PAD_=0
 COPY --from=build /image/ /
 USER 65532:65532

@@ -25,10 +25,9 @@ namespace Raft.Operator.Host;
 /// <summary>The composition root of the operator.</summary>
 internal static class OperatorHost
 {
-    /// <summary>The name that the operator uses for its lease, as its event source and as its field manager.</summary>
+    /// <summary>The name that the operator uses as its lease name, event source and field manager.</summary>
     public const string Name = "raft-operator";
 
-    /// <param name="options">The settings.</param>
     /// <param name="createClient">
     /// Creates the Kubernetes client with the given handlers. By default, the client uses the current kubeconfig or service account.
     /// </param>

@@ -8,7 +8,7 @@ using Raft.Operator.Planning.Observation;
 
 namespace Raft.Operator.Planning;
 
-/// <summary>Combines the desired state with the observation. All rules and the status are computed from this view.</summary>
+/// <summary>Combines the desired state with the observation. This view is the input to all rules and to the status computation.</summary>
 internal sealed class ClusterView
 {
     private readonly string? _restartRequest;
@@ -48,7 +48,7 @@ internal sealed class ClusterView
     /// <inheritdoc cref="SlotMatcher.Match"/>
     public ImmutableArray<MemberSlot> Slots { get; }
 
-    /// <summary>Whether a quorum has confirmed <see cref="Members"/>.</summary>
+    /// <summary>Whether <see cref="Members"/> was obtained from a successful linearizable read.</summary>
     public bool MembersKnown { get; }
 
     /// <summary>The member list, or an empty list if it is unknown.</summary>

@@ -14,8 +14,8 @@ internal static class Labels
     public const string ClusterUid = "raft.io/cluster-uid";
 
     /// <summary>
-    /// Annotation that allows the named RaftCluster to adopt an object that the operator did not create. It is removed on adoption, so that
-    /// it does not apply to a later cluster with the same name.
+    /// Annotation that allows the named RaftCluster to adopt an object that the operator did not create. The annotation is removed on
+    /// adoption, so that it does not apply to a later cluster with the same name.
     /// </summary>
     public const string AdoptBy = "raft.io/adopt-by";
 
@@ -43,12 +43,12 @@ internal static class Labels
     /// <summary>PVC annotation: indicates that the persistent volume will be retained when the PVC is deleted.</summary>
     public const string Retained = "raft.io/retained";
 
-    /// <summary>Pod annotation: set by a user to have the member and its volume replaced.</summary>
+    /// <summary>Pod annotation: set by a user to request replacement of the member and its volume.</summary>
     public const string Replace = "raft.io/replace";
 
     /// <summary>
     /// PVC annotation: indicates that a learner was added for this PVC. The operator initializes a learner only on a PVC with this
-    /// annotation. A PVC without it was created after the learner was added, so the learner may have acknowledged entries that were lost
+    /// annotation. An unannotated PVC was created after the learner was added, so the learner may have acknowledged entries that were lost
     /// with its previous volume.
     /// </summary>
     public const string Joining = "raft.io/joining";

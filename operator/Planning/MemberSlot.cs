@@ -27,7 +27,9 @@ internal sealed record MemberSlot
 
     public bool IsLeader { get; init; }
 
-    /// <summary>Whether the pod runs the listed member, and this member follows the current leader.</summary>
+    /// <summary>
+    /// Whether the pod runs the member that the member list assigns to this slot, and that member follows the current leader.
+    /// </summary>
     public bool Serving { get; init; }
 
     public bool CaughtUp { get; init; }
@@ -43,8 +45,8 @@ internal sealed record MemberSlot
     public MemberProbe.Initialized? Identity => Probe as MemberProbe.Initialized;
 
     /// <summary>
-    /// Whether the volume is known to hold no member data. If the pod is unreachable, this is true only if the PVC is missing or
-    /// was created for this RaftCluster and never assigned to a member.
+    /// Whether the volume is known to hold no member data. If the pod is unreachable, the value is true only if the PVC is missing or was
+    /// created for this RaftCluster and never assigned to a member.
     /// </summary>
     public bool IsUninitialized(string clusterUid) => Probe switch
     {

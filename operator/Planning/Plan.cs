@@ -7,18 +7,19 @@ namespace Raft.Operator.Planning;
 
 /// <summary>The planner's output: the next step and the new status.</summary>
 /// <param name="Rule">Name of the rule that returned the step.</param>
-/// <param name="Step">The next step.</param>
 /// <param name="Status">The new status of the RaftCluster.</param>
 internal sealed record Plan(string Rule, Step Step, RaftClusterStatus Status)
 {
     /// <summary>Time until the restart scheduled by <c>spec.restartAt</c>, or null if no restart is pending.</summary>
     public TimeSpan? UntilRestart { get; init; }
 
-    /// <summary>The delay until the next reconciliation. A change to one of the cluster's objects triggers it sooner.</summary>
+    /// <summary>
+    /// The delay until the next reconciliation. A change to one of the cluster's objects triggers a reconciliation sooner.
+    /// </summary>
     public TimeSpan RequeueAfter => Step switch
     {
         Step.Wait wait => wait.RequeueAfter,
-        // Poll while the NOSPACE alarm is active, because no event signals that the store has shrunk enough to disarm it.
+        // Poll while the NOSPACE alarm is active, because no event signals that the store has shrunk enough for the alarm to be disarmed.
         Step.Nothing when HasNoSpace => RequeueIntervals.Medium,
         Step.Nothing when UntilRestart < RequeueIntervals.Settled => UntilRestart.Value,
         Step.Nothing => RequeueIntervals.Settled,

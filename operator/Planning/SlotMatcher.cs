@@ -70,8 +70,8 @@ internal static class SlotMatcher
     }
 
     /// <summary>
-    /// Finds the member that reports itself as leader; its followers may not know about it yet. After a partition, a deposed leader may do
-    /// the same, so the highest term wins.
+    /// Finds the member that reports itself as the leader, even if its followers have not learned of the election yet. After a partition, a
+    /// deposed leader may also claim leadership, so the member with the highest term is chosen.
     /// </summary>
     private static Leader? FindLeader(List<MemberSlot> slots, ClusterId? clusterId)
     {

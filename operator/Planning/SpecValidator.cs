@@ -14,7 +14,7 @@ namespace Raft.Operator.Planning;
 /// </summary>
 internal static partial class SpecValidator
 {
-    /// <summary>Maximum length of a RaftCluster name. It keeps the derived object names within 63 characters.</summary>
+    /// <summary>Maximum length of a RaftCluster name. The limit keeps the derived object names within 63 characters.</summary>
     private const int NameLengthMax = 40;
 
     /// <summary>Returns the validation errors that do not depend on existing objects.</summary>

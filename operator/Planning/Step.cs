@@ -24,7 +24,7 @@ internal abstract record Step(string Reason)
     public sealed record CreateObject(string Reason, IKubernetesObject<V1ObjectMeta> Target) : Step(Reason);
 
     /// <summary>
-    /// Updates the object with this UID using server-side apply, which preserves fields that only other field managers set.
+    /// Updates the object with this UID using server-side apply, which preserves fields owned solely by other field managers.
     /// </summary>
     public sealed record UpdateObject(string Reason, IKubernetesObject<V1ObjectMeta> Target, string Uid) : Step(Reason);
 
@@ -58,8 +58,8 @@ internal abstract record Step(string Reason)
         public bool IsNewIdentity { get; init; }
 
         /// <summary>
-        /// True for a new ID, which must be confirmed with live reads: recording it is irreversible, and a cached pod address may now
-        /// belong to another cluster.
+        /// True if the cluster ID has not been recorded yet. The ID must then be confirmed against the live state, because recording it is
+        /// irreversible, and a cached pod address may now belong to another cluster.
         /// </summary>
         public override bool IsDestructive => IsNewIdentity;
     }
@@ -77,7 +77,7 @@ internal abstract record Step(string Reason)
     /// <summary>Marks the PVC as joining, then adds a learner, unless a member with this peer URL exists.</summary>
     public sealed record AddLearner(string Reason, string Pod, string PeerUrl, string Claim, string ClaimUid) : Step(Reason);
 
-    /// <summary>Promotes a learner.</summary>
+    /// <summary>Promotes a learner to a voter.</summary>
     public sealed record PromoteLearner(string Reason, string Name, MemberId MemberId) : Step(Reason);
 
     /// <summary>Removes a member if it exists.</summary>
@@ -101,8 +101,6 @@ internal abstract record Step(string Reason)
     public sealed record DisarmNoSpaceAlarm(string Reason) : Step(Reason);
 
     /// <summary>Deletes the pod with this UID. The StatefulSet replaces it.</summary>
-    /// <param name="Reason">See <see cref="Step"/>.</param>
-    /// <param name="Name">Name of the pod.</param>
     /// <param name="Uid">The pod UID, used as a precondition for the deletion.</param>
     /// <param name="Force">Whether to force-delete the pod without waiting for its node. Used when the node is lost.</param>
     public sealed record DeletePod(string Reason, string Name, string Uid, bool Force = false) : Step(Reason)
@@ -117,7 +115,7 @@ internal abstract record Step(string Reason)
     /// <summary>Sets the persistent volume's reclaim policy to Retain, so that the volume outlives its PVC.</summary>
     public sealed record RetainVolume(string Reason, string Claim, string ClaimUid) : Step(Reason);
 
-    /// <summary>Deletes the PVC with this UID, and with it the data of a former member.</summary>
+    /// <summary>Deletes the PVC with this UID, which holds a former member's data.</summary>
     public sealed record DeleteVolumeClaim(string Reason, string Name, string Uid) : Step(Reason)
     {
         /// <inheritdoc/>
@@ -130,14 +128,14 @@ internal abstract record Step(string Reason)
     /// <summary>Creates or updates a certificate Secret.</summary>
     public sealed record IssueCertificates(string Reason, CertificateTask Task) : Step(Reason);
 
-    /// <summary>Waits for a change that the operator cannot make.</summary>
+    /// <summary>Waits for a condition outside the operator's control.</summary>
     public sealed record Wait(string Reason, TimeSpan RequeueAfter) : Step(Reason)
     {
         /// <inheritdoc/>
         public override bool Changes => false;
     }
 
-    /// <summary>The cluster matches its spec.</summary>
+    /// <summary>Takes no action, because the cluster matches its spec.</summary>
     public sealed record Nothing(string Reason = "the cluster matches its spec") : Step(Reason)
     {
         /// <inheritdoc/>

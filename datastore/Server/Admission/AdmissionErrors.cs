@@ -10,7 +10,9 @@ namespace Raft.Server.Admission;
 /// </summary>
 internal static class AdmissionErrors
 {
-    /// <summary>The limit on open calls has been reached. Uses etcd's error message so that etcd clients recognize it.</summary>
+    /// <summary>
+    /// The status for a call that exceeds the limit on open calls. The message matches etcd's, so that etcd clients recognize the error.
+    /// </summary>
     public static readonly Status TooManyCalls = new(StatusCode.ResourceExhausted, NodeError.TooManyRequests.Message);
 
     public static readonly Status NoMemoryForRequest = new(

@@ -18,7 +18,7 @@ internal sealed class CallLimiter(ServerOptions options, GrpcMetrics metrics)
     private int _open;
 
     /// <summary>
-    /// Middleware that serves a gRPC call unless the limit is reached. Calls from peers do not count. The JSON gateway calls
+    /// Middleware that serves a gRPC call unless the limit is reached. Calls from peers are exempt from the limit. The JSON gateway calls
     /// <see cref="TryStart"/> itself.
     /// </summary>
     public Task AdmitAsync(HttpContext context, RequestDelegate next)
@@ -41,7 +41,7 @@ internal sealed class CallLimiter(ServerOptions options, GrpcMetrics metrics)
     }
 
     /// <summary>
-    /// Counts a new call. Returns false if the limit is reached. Call <see cref="End"/> after each call that was counted.
+    /// Admits a call, or returns false if the limit has been reached. Invoke <see cref="End"/> when an admitted call completes.
     /// </summary>
     public bool TryStart()
     {
@@ -98,8 +98,8 @@ internal sealed class CallLimiter(ServerOptions options, GrpcMetrics metrics)
                 call.End(context);
             }
 
-            // gRPC only writes the response to the output buffer. Flush it here, so that the call and its reservation are held until the
-            // client has received the response.
+            // gRPC buffers the response without flushing it. Flush here, so that the call counts towards the limit and keeps its memory
+            // reservation until the response has been sent.
             if (ResponseBudget.HasLargeUnsentResponse(context))
             {
                 await context.Response.BodyWriter.FlushAsync();

@@ -87,7 +87,7 @@ internal sealed class FairQueue(int concurrent, int queuedMax)
         }
     }
 
-    /// <summary>Passes the slot of a completed operation to the next queued operation.</summary>
+    /// <summary>Starts the next queued operation when a running operation completes.</summary>
     private void StartNext()
     {
         lock (_gate)

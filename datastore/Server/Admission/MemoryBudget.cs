@@ -29,8 +29,7 @@ internal sealed class MemoryBudget(long bytesMax)
     {
         lock (_lock)
         {
-            // Let a call exceed a limit if it is the only call that counts towards that limit. Otherwise, an oversized call could never
-            // succeed.
+            // A call may exceed a limit if no other call counts towards that limit. Otherwise, an oversized call could never succeed.
             var clientBytes = _clientBytes.GetValueOrDefault(client);
             var fitsClient = clientBytes + bytes <= _clientBytesMax || clientBytes == callBytes;
             var fitsBudget = _reservedBytes + bytes <= bytesMax;

@@ -3,8 +3,8 @@
 namespace Raft.Server.Admission;
 
 /// <summary>
-/// Reserves memory for large metadata from the <see cref="RequestBudget"/> for the duration of the call. Otherwise, each open call could
-/// hold a megabyte of untracked memory.
+/// Charges large request metadata to the <see cref="RequestBudget"/> for the duration of the call. Otherwise, each open call could hold a
+/// megabyte of untracked memory.
 /// </summary>
 internal sealed class MetadataAdmission(RequestBudget budget)
 {

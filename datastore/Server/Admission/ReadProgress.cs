@@ -33,7 +33,7 @@ internal sealed class ReadProgress(ResponseBudget budget, HttpContext context)
     private long ReservedBytes => _reservation is null ? 0 : _reservation.Bytes - _earlierBytes;
 
     /// <summary>Records the next part of the response.</summary>
-    /// <param name="bytes">The size of the part, or 0 if the read has only visited more keys.</param>
+    /// <param name="bytes">The size of the part, or 0 if the read has scanned more keys without adding to the response.</param>
     /// <exception cref="ExpensiveReadException">The read must run in the background.</exception>
     /// <exception cref="BudgetExceededException">There is not enough memory for the response.</exception>
     /// <exception cref="OperationCanceledException">The client has canceled the call.</exception>
@@ -79,8 +79,8 @@ internal sealed class ReadProgress(ResponseBudget budget, HttpContext context)
     }
 
     /// <summary>
-    /// Discards the partial response, then waits until it can reserve 1.5 times the memory that the read has needed so far. Returns false
-    /// on timeout.
+    /// Discards the partial response, then waits until enough memory can be reserved for a retry: 1.5 times the amount that the read has
+    /// needed so far. Returns false on timeout.
     /// </summary>
     public ValueTask<bool> RestartWithReservationAsync(TimeSpan timeout, TimeProvider time)
     {

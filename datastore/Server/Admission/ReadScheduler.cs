@@ -15,8 +15,8 @@ internal sealed class ReadScheduler(ResponseBudget budget, TimeProvider time) : 
     /// <summary>Runs a read. The memory for its response stays reserved until the call completes.</summary>
     /// <param name="argument">The state passed to <paramref name="read"/>. This avoids allocating a closure for each call.</param>
     /// <param name="read">
-    /// Produces the response. It must report the size of each part in bytes before storing the part, and report 0 periodically while it
-    /// only scans keys. It may be called more than once.
+    /// Produces the response. It must report the size of each part in bytes before storing the part, and report 0 periodically while
+    /// scanning keys that add nothing to the response. It may be called more than once.
     /// </param>
     /// <exception cref="RpcException">RESOURCE_EXHAUSTED: there is not enough memory for the response.</exception>
     /// <exception cref="OperationCanceledException">The client has canceled the call.</exception>

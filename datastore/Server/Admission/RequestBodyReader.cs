@@ -12,7 +12,7 @@ namespace Raft.Server.Admission;
 /// Reads a request body as it arrives. Reserves memory for the bytes that have arrived, not for the declared length, and rejects the
 /// request if the client stops sending. A stalled request would otherwise hold its reservation forever.
 /// </summary>
-/// <param name="reservation">The request's reservation. The caller disposes it after the response.</param>
+/// <param name="reservation">The request's reservation. The caller disposes it after sending the response.</param>
 /// <param name="isStream">
 /// Whether the body is a stream of requests. A stream has no timeout, and reserves memory only for bytes that have not been consumed yet.
 /// </param>
@@ -90,7 +90,7 @@ internal sealed class RequestBodyReader(
         return false;
     }
 
-    /// <summary>Consumes the bytes before the position. The next read waits for further bytes.</summary>
+    /// <summary>Consumes the bytes up to the given position. The next read waits for new data.</summary>
     public void AdvanceTo(SequencePosition consumed)
     {
         var remainingBytes = Buffer.Slice(consumed).Length;

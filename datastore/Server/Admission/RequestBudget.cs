@@ -11,7 +11,7 @@ using Raft.Server.Rpc;
 namespace Raft.Server.Admission;
 
 /// <summary>
-/// Limits the memory for large requests, from their arrival until the server has responded. gRPC reads a request completely before any
+/// Limits the memory used by large requests, from their arrival until the server has responded. gRPC reads a request completely before any
 /// other code can reject it. Without this limit, large requests could exhaust memory before any of them reaches the node.
 /// </summary>
 internal sealed class RequestBudget(ServerOptions options, TimeProvider time, IHostApplicationLifetime lifetime, GrpcMetrics metrics)

@@ -22,8 +22,8 @@ internal sealed class ResponseBudget(TimeProvider time, long bytesMax)
     public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
 
     /// <summary>
-    /// The memory needed for a JSON gateway response, as a multiple of the protobuf message size. It covers the message, the JSON with and
-    /// without whitespace, and the encoded output.
+    /// The memory needed for a JSON gateway response, as a multiple of the protobuf message size. The factor accounts for the message, the
+    /// JSON with and without whitespace, and the encoded output.
     /// </summary>
     private const int JsonCopies = 7;
 
@@ -49,7 +49,7 @@ internal sealed class ResponseBudget(TimeProvider time, long bytesMax)
 
     /// <summary>
     /// Declares that the response of this call will be converted to JSON. The call reserves memory for all copies in one step, because
-    /// calls that reserved one copy at a time could deadlock.
+    /// reserving it incrementally could deadlock with other calls.
     /// </summary>
     public void UseJson(HttpContext context) => Create(context, JsonCopies);
 

@@ -6,7 +6,7 @@ using Raft.Protocol.Etcd;
 namespace Raft.Server.Admission;
 
 /// <summary>
-/// Estimates the size of a response. Responses that are usually small are not measured in full, because computing the exact size requires
+/// Estimates the size of a response. The exact size is not computed for response types that are usually small, because doing so requires
 /// visiting every field.
 /// </summary>
 internal static class ResponseSize

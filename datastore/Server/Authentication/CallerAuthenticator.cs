@@ -26,8 +26,7 @@ internal sealed class CallerAuthenticator(ServerOptions options, TokenSigning to
     private const string GatewayTokenKey = "authorization";
 
     /// <summary>
-    /// Caches the common names of the certificates in use. Parsing a certificate for each request would be the slowest step of
-    /// authentication.
+    /// Caches the common names of client certificates. Parsing a certificate for each request would be the slowest step of authentication.
     /// </summary>
     private readonly ConditionalWeakTable<X509Certificate2, string> _commonNames = [];
 
@@ -86,7 +85,7 @@ internal sealed class CallerAuthenticator(ServerOptions options, TokenSigning to
 
         try
         {
-            // The token may be so new that this member has not applied its grant yet.
+            // The token may have been issued so recently that this member has not applied the log entry for it yet.
             await member.Node.ReadBarrierAsync();
         }
         catch (RequestRejectedException)

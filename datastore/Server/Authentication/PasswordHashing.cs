@@ -16,7 +16,7 @@ namespace Raft.Server.Authentication;
 internal sealed class PasswordHashing(int bcryptCost, Func<string, string, bool> matches)
 {
     /// <summary>
-    /// Maximum length of a password, in bytes. bcrypt ignores further bytes, so longer passwords are rejected, as in etcd.
+    /// Maximum length of a password, in bytes. bcrypt ignores any bytes beyond this limit, so longer passwords are rejected, as in etcd.
     /// </summary>
     private const int PasswordBytesMax = 72;
 

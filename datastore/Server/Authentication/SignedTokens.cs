@@ -83,9 +83,7 @@ internal sealed class SignedTokens
             : null;
     }
 
-    /// <summary>
-    /// Issues a test token at startup, because a key that is too short for the algorithm is only detected when it is used for signing.
-    /// </summary>
+    /// <summary>Issues a test token at startup, because the key length is not validated until the key is used for signing.</summary>
     private void VerifyKey()
     {
         try

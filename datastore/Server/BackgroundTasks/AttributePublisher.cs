@@ -11,7 +11,7 @@ namespace Raft.Server.BackgroundTasks;
 /// </summary>
 /// <param name="member">The name and the client URLs of this member.</param>
 /// <param name="getMembers">Returns the current member list.</param>
-/// <param name="propose">Proposes a command.</param>
+/// <param name="propose">Proposes a command to the cluster.</param>
 internal sealed class AttributePublisher(MemberAttributes member, Func<IReadOnlyList<Member>> getMembers, Func<Command, Task> propose)
 {
     /// <summary>Proposes the attributes if they differ from this member's entry in the member list.</summary>

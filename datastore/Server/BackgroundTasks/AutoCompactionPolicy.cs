@@ -4,13 +4,13 @@ using Raft.Server.Options;
 
 namespace Raft.Server.BackgroundTasks;
 
-/// <summary>Decides when the store is compacted, and up to which revision. All times are measured from member startup.</summary>
+/// <summary>Decides when to compact the store, and up to which revision. All times are measured from member startup.</summary>
 internal abstract class AutoCompactionPolicy
 {
     /// <summary>The interval at which the policy must be evaluated.</summary>
     public abstract TimeSpan Interval { get; }
 
-    /// <summary>Creates the policy for the settings. Returns null if they disable automatic compaction.</summary>
+    /// <summary>Creates the policy for the given settings. Returns null if automatic compaction is disabled.</summary>
     public static AutoCompactionPolicy? Create(AutoCompactionSettings settings) => settings switch
     {
         { Mode: AutoCompactionMode.Periodic, Period: var period } when period > TimeSpan.Zero => new PeriodicCompaction(period),
@@ -23,7 +23,7 @@ internal abstract class AutoCompactionPolicy
     {
     }
 
-    /// <summary>Returns the revision up to which the store must be compacted now, or null.</summary>
+    /// <summary>Returns the revision to compact to, or null if no compaction is due.</summary>
     public abstract long? GetDueRevision(TimeSpan now, long revision);
 
     /// <summary>Records that the compaction has succeeded.</summary>
@@ -53,7 +53,7 @@ internal sealed class PeriodicCompaction(TimeSpan period) : AutoCompactionPolicy
     {
         _revisions.Enqueue((now, revision));
 
-        // Keep only the newest sample that is older than the retention period.
+        // Of the samples that are older than the retention period, keep only the newest.
         while (_revisions.Count > 1 && _revisions.ElementAt(1).Time <= now - _period)
         {
             _revisions.Dequeue();

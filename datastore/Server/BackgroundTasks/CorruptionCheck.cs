@@ -22,8 +22,8 @@ internal sealed class CorruptionCheck(Node.Node node, StateHashing hashing, Peer
     private const long EmptyRevision = 1;
 
     /// <summary>
-    /// How long to wait for the peers' hashes at startup. This is enough for several hundred thousand keys; larger stores are left to the
-    /// periodic check. Without the timeout, a restart with ten million keys took twenty seconds longer.
+    /// How long to wait for the peers' hashes at startup. The timeout is long enough to hash several hundred thousand keys; larger stores
+    /// are left to the periodic check. Without the timeout, a restart with ten million keys took twenty seconds longer.
     /// </summary>
     private static readonly TimeSpan StartTimeout = TimeSpan.FromSeconds(4);
 

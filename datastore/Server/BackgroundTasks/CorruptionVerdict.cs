@@ -5,9 +5,9 @@ using Raft.Consensus;
 namespace Raft.Server.BackgroundTasks;
 
 /// <summary>The hashes computed by this member and a peer for the same range.</summary>
-/// <param name="Member">The ID of the other member.</param>
+/// <param name="Member">The peer's member ID.</param>
 /// <param name="Range">The range that both hashes cover.</param>
-/// <param name="OtherHash">The other member's hash.</param>
+/// <param name="OtherHash">The peer's hash.</param>
 /// <param name="OwnHash">This member's hash.</param>
 internal readonly record struct HashComparison(ulong Member, HashRange Range, uint OtherHash, uint OwnHash)
 {
@@ -23,8 +23,8 @@ internal static class CorruptionVerdict
     public const ulong UnknownMember = 0;
 
     /// <summary>
-    /// Whether a starting member can serve clients. If any peer reports a different hash, this member must agree with the majority of the
-    /// responding members. Otherwise, its own data may be corrupt.
+    /// Whether a starting member can serve clients. If any peer reports a different hash, this member may serve only if its hash matches
+    /// that of a majority of the responding members.
     /// </summary>
     public static bool CanServe(IReadOnlyList<HashComparison> comparisons)
     {
@@ -33,8 +33,8 @@ internal static class CorruptionVerdict
     }
 
     /// <summary>
-    /// Returns the members outside the majority, or <see cref="UnknownMember"/> if no hash has a majority. Members that did not respond do
-    /// not count.
+    /// Returns the members whose hash differs from the majority's, or <see cref="UnknownMember"/> if no hash has a majority. Members that
+    /// did not respond are ignored.
     /// </summary>
     /// <param name="self">The ID of the member that runs the check.</param>
     /// <param name="comparisons">The comparisons with the members that responded.</param>
@@ -61,12 +61,12 @@ internal static class CorruptionVerdict
     /// <summary>
     /// Whether a peer reports revisions that no healthy member could have. Such revisions prove corruption without a hash comparison.
     /// </summary>
-    /// <param name="before">The revisions of this member before it sent the request.</param>
+    /// <param name="before">This member's revision range before the request was sent.</param>
     /// <param name="after">
-    /// The revisions of this member after it had applied everything that was committed when the response arrived.
+    /// This member's revision range after receiving the response and catching up with the leader.
     /// </param>
-    /// <param name="other">The revisions of the other member.</param>
-    /// <param name="isCurrent">Whether the other member had applied everything that was committed when the request arrived.</param>
+    /// <param name="other">The peer's revision range.</param>
+    /// <param name="isCurrent">Whether the peer caught up with the leader before responding.</param>
     public static bool IsImpossible(HashRange before, HashRange after, HashRange other, bool isCurrent) =>
         other.Revision > after.Revision
         || other.CompactedRevision > after.CompactedRevision

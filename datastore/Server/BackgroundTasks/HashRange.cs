@@ -9,7 +9,7 @@ internal readonly record struct HashRange(long Revision, long CompactedRevision)
 {
     public bool IsEmpty => Revision < CompactedRevision;
 
-    /// <summary>Returns the range that both members can hash. Either member may have applied or compacted more than the other.</summary>
+    /// <summary>Returns the range that both members can hash. Their current and compacted revisions may differ.</summary>
     public HashRange Intersect(HashRange other) =>
         new(Math.Min(Revision, other.Revision), Math.Max(CompactedRevision, other.CompactedRevision));
 }

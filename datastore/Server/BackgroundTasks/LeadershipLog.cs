@@ -12,7 +12,7 @@ internal sealed class LeadershipLog(ILogger logger)
 
     public void Update(MemberId leader, Term term)
     {
-        // Log only changes. In particular, do not warn at startup, when it is normal not to know the leader yet.
+        // Log only changes. In particular, do not warn at startup, before the first leader is known.
         if (leader == _leader && (leader == MemberId.None || term == _term))
         {
             return;

@@ -8,8 +8,8 @@ using Raft.Protocol.V1;
 namespace Raft.Server.BackgroundTasks;
 
 /// <summary>
-/// Computes hashes of this member's data, both for its own corruption checks and on request from peers. Reads a view of the store, so
-/// writes can continue, and computes one hash at a time on a separate thread.
+/// Computes hashes of this member's data, both for its own corruption checks and on request from peers. Hashes are computed one at a time
+/// on a separate thread, from a view of the store, so hashing does not block writes.
 /// </summary>
 internal sealed class StateHashing(Node.Node node) : IDisposable
 {
@@ -39,7 +39,9 @@ internal sealed class StateHashing(Node.Node node) : IDisposable
     /// <summary>Computes the hash of a range.</summary>
     /// <param name="view">A view that contains the range. It must stay open until the method completes.</param>
     /// <param name="range">The range, which must not be empty.</param>
-    /// <param name="isThrottled">Whether to sleep half of the time, which leaves CPU time and disk bandwidth for client requests.</param>
+    /// <param name="isThrottled">
+    /// Whether to sleep for half of the elapsed time, which leaves CPU time and disk bandwidth for client requests.
+    /// </param>
     public async Task<uint> HashAsync(StoreView view, HashRange range, bool isThrottled, CancellationToken cancellation)
     {
         await _running.WaitAsync(cancellation);

@@ -17,9 +17,9 @@ namespace Raft.Server.Connections;
 /// </summary>
 /// <remarks>
 /// Kestrel resets a connection if the client closes it while a request is open, and Linux resets a connection that is closed before all
-/// data has been read. The client then reports ECONNRESET and may lose the last responses. etcd avoids both in the same way (grpc-go
-/// <c>http2_server.go</c>, Go <c>net/http</c> <c>closeWriteAndWait</c>). Kestrel's transport cannot half-close a connection, so this class
-/// sends the output itself.
+/// data has been read. The client then reports ECONNRESET and may lose the last responses. etcd avoids both kinds of reset in the same way
+/// (grpc-go <c>http2_server.go</c>, Go <c>net/http</c> <c>closeWriteAndWait</c>). Kestrel's transport cannot half-close a connection, so
+/// this class sends the output itself.
 /// <para>
 /// A client may close its side right after a request and still read the response (RFC 9112, section 9.6), as <c>nc -N</c> does. Kestrel
 /// would abort the request, so <see cref="ConnectionClosed"/> is delayed to give the request time to complete.
@@ -114,7 +114,7 @@ internal sealed class GracefulConnection : ConnectionContext, IDuplexPipe
 
     /// <summary>
     /// Starts closing the connection. Kestrel is expected to finish the open requests and return to <see cref="ServeAsync"/>. The
-    /// connection is reset only if that does not happen in time, for example because the client has stopped reading.
+    /// connection is reset only if the requests do not finish in time, for example because the client has stopped reading.
     /// </summary>
     public override void Abort(ConnectionAbortedException abortReason)
     {
@@ -171,8 +171,8 @@ internal sealed class GracefulConnection : ConnectionContext, IDuplexPipe
     }
 
     /// <summary>
-    /// Copies Kestrel's output to the socket until the pipe completes, then shuts down the sending side. Runs in the background, so that
-    /// several responses can be sent in one system call.
+    /// Copies Kestrel's output to the socket until the pipe completes, then shuts down the sending side. Sending runs in the background, so
+    /// that several responses can be sent in one system call.
     /// </summary>
     private async Task SendAsync()
     {

@@ -11,9 +11,9 @@ namespace Raft.Server.Connections;
 /// </summary>
 /// <remarks>
 /// Kestrel rejects requests for invalid hosts before any middleware runs, and this check cannot be disabled. This server does not use the
-/// host to route requests, and etcd clients send all kinds of values: gRPC's C core joins the endpoints of a target with encoded commas,
-/// clients on a Unix socket send the socket path, and etcdctl 3.4 sends a URL. The encoding is the only part of header parsing that Kestrel
-/// lets an application replace.
+/// host to route requests, and etcd clients send values that are not valid host names: gRPC's C core joins the endpoints of a target with
+/// encoded commas, clients on a Unix socket send the socket path, and etcdctl 3.4 sends a URL. The encoding is the only part of header
+/// parsing that Kestrel lets an application replace.
 /// </remarks>
 internal sealed class HostEncoding : Encoding
 {

@@ -17,7 +17,7 @@ namespace Raft.Server.Connections;
 /// </summary>
 internal static class HttpPreface
 {
-    /// <summary>Timeout for the connection preface. It prevents clients from holding idle connections open.</summary>
+    /// <summary>Timeout for receiving the connection preface, which prevents clients from holding idle connections open.</summary>
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
 
     private static ReadOnlySpan<byte> Start => "PRI "u8;

@@ -8,8 +8,8 @@ using Raft.Server.Options;
 namespace Raft.Server.Connections;
 
 /// <summary>
-/// Checks that the process can listen on its URLs before it changes anything on disk. Kestrel binds the URLs only later, and its errors do
-/// not identify the flag that caused the failure.
+/// Checks that the listen URLs can be bound, before anything on disk is modified. Kestrel does not bind them until later in startup, and
+/// its errors do not identify the flag that caused the failure.
 /// </summary>
 internal static class ListenCheck
 {
@@ -82,8 +82,8 @@ internal static class ListenCheck
         public bool IsUnixSocket => url.Scheme == "unix";
 
         /// <summary>
-        /// The IP address to listen on, or null for localhost. <c>[::]</c> includes all IPv4 addresses. It also works on machines without
-        /// IPv6, so the same settings are valid everywhere.
+        /// The IP address to listen on, or null for localhost. <c>[::]</c> also covers all IPv4 addresses and is accepted on machines
+        /// without IPv6, so the same settings are valid everywhere.
         /// </summary>
         public IPAddress? ListenAddress => !IPAddress.TryParse(url.Host.Trim('[', ']'), out var address) ? null
             : address.Equals(IPAddress.IPv6Any) && !Socket.OSSupportsIPv6 ? IPAddress.Any

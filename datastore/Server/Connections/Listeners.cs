@@ -27,7 +27,7 @@ internal sealed record ListenerFeature(Listeners Listener);
 internal sealed record ListenerMetadata(Listeners Listeners);
 
 /// <summary>
-/// Serves each endpoint only on the listeners listed in its metadata; an endpoint without this metadata is not served at all. The check
+/// Serves each endpoint only on the listeners named in its metadata; an endpoint without this metadata is not served at all. The check
 /// compares the matched endpoint with the listener that accepted the connection. Paths, ports and host names are unsuitable: routing
 /// ignores the case of a path, two listeners can share a port number on different addresses, and the client chooses the host name.
 /// </summary>

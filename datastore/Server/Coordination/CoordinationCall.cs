@@ -10,7 +10,7 @@ namespace Raft.Server.Coordination;
 
 /// <summary>
 /// Sends requests for a lock or election on behalf of the client, with the client's metadata and permissions. Errors are returned with the
-/// UNKNOWN code, as in etcd, where these services act as clients of their own server. Only UNAVAILABLE is preserved, because it is
+/// UNKNOWN code, as in etcd, where these services act as clients of their own server. Only the UNAVAILABLE code is preserved, because it is
 /// retryable.
 /// </summary>
 /// <param name="member">This member.</param>
@@ -61,7 +61,8 @@ internal sealed class CoordinationCall(
         : (await SendAsync(() => leases.LeaseGrant(new LeaseGrantRequest { TTL = OwnLeaseSeconds }, context))).ID;
 
     /// <summary>
-    /// Creates a watch on this member's store without permission checks. Check the permission first with <see cref="RangeAsync"/>.
+    /// Creates a watch on this member's store without permission checks. The caller must first verify read permission by calling
+    /// <see cref="RangeAsync"/>.
     /// </summary>
     public KeyWatch Watch() => new(member.Node.Watches);
 

@@ -14,7 +14,7 @@ internal sealed class KeyWatch : IDisposable
     private readonly WatchChannel _stream;
     private readonly Queue<Event> _events = [];
 
-    /// <summary>Signals that messages are available. It holds at most one signal.</summary>
+    /// <summary>Signals that messages are available. Multiple signals are coalesced.</summary>
     private readonly Channel<bool> _work = Channel.CreateBounded<bool>(
         new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite, SingleReader = true });
 

@@ -14,7 +14,7 @@ namespace Raft.Server.Coordination;
 /// </param>
 /// <param name="Value">The value of the key when the lease entered the queue.</param>
 /// <param name="IsFirst">Whether the queue was empty when the lease entered it.</param>
-/// <param name="Header">The header of the response that contained this information.</param>
+/// <param name="Header">The header of the response from which the position was read.</param>
 internal sealed record WaiterPosition(
     ByteString Key, long Lease, long CreateRevision, ByteString Value, bool IsFirst, ResponseHeader Header);
 
@@ -33,7 +33,7 @@ internal sealed class WaiterQueue(CoordinationCall call, ByteString name)
     /// <summary>The exclusive range end for the prefix: '0' is the character after '/'.</summary>
     private readonly ByteString _prefixEnd = Join(name, "0");
 
-    /// <summary>The request that reads the oldest key in the queue.</summary>
+    /// <summary>A range request for the oldest key in the queue.</summary>
     public RangeRequest First => new()
     {
         Key = _prefix,
@@ -74,8 +74,8 @@ internal sealed class WaiterQueue(CoordinationCall call, ByteString name)
     /// client keeps its position while its lease exists, and can continue waiting on another member.
     /// </summary>
     /// <returns>
-    /// The header of the response that showed the position at the front, or null if the position was lost because its lease expired or its
-    /// key was deleted.
+    /// The header of the response that confirmed that the client is first in the queue, or null if the position was lost because its lease
+    /// expired or its key was deleted.
     /// </returns>
     /// <exception cref="OperationCanceledException">The call was canceled.</exception>
     public async Task<ResponseHeader?> WaitUntilFirstAsync(WaiterPosition position)

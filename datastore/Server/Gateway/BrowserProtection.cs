@@ -28,7 +28,7 @@ internal static class BrowserProtection
         })
         .WithMetadata(new AllowedHosts(options.HostWhitelist.ToHashSet(StringComparer.OrdinalIgnoreCase)));
 
-    /// <summary>Adds the middleware, which runs only for protected endpoints.</summary>
+    /// <summary>Adds the browser protection middleware, which runs only for protected endpoints.</summary>
     public static void UseBrowserProtection(this IApplicationBuilder app) => app.UseWhen(
         static context => context.GetEndpoint()?.Metadata.GetMetadata<AllowedHosts>() is not null,
         static branch => branch.Use(CheckAsync).UseCors());

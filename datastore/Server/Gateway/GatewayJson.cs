@@ -18,7 +18,10 @@ namespace Raft.Server.Gateway;
 /// </summary>
 internal static class GatewayJson
 {
-    /// <summary>Maximum number of digits that the parser preserves. It converts longer numbers to floating-point numbers.</summary>
+    /// <summary>
+    /// Maximum number of digits in an unquoted integer that the parser reads exactly. Longer integers can lose precision, because they are
+    /// parsed as floating-point numbers.
+    /// </summary>
     private const int ExactDigits = 15;
 
     private static readonly JsonParser Parser = new(JsonParser.Settings.Default.WithIgnoreUnknownFields(true));
@@ -115,7 +118,7 @@ internal static class GatewayJson
         }
     }
 
-    /// <summary>Writes the object in the form that the Google.Protobuf parser accepts.</summary>
+    /// <summary>Converts a JSON object to the form that the Google.Protobuf parser accepts.</summary>
     private static string Normalize(ReadOnlySequence<byte> value, MessageDescriptor type)
     {
         using var document = JsonDocument.Parse(value, WithoutDuplicates);
@@ -129,7 +132,9 @@ internal static class GatewayJson
     }
 
     /// <param name="element">The value to write.</param>
-    /// <param name="field">The field that contains the value, or null for the message itself and inside unknown fields.</param>
+    /// <param name="field">
+    /// The field that contains the value, or null for the top-level message and for values within unknown fields.
+    /// </param>
     /// <param name="type">The message type if the value is an object, or null if the type is unknown.</param>
     /// <param name="writer">Receives the value.</param>
     private static void Write(JsonElement element, FieldDescriptor? field, MessageDescriptor? type, Utf8JsonWriter writer)

@@ -5,8 +5,8 @@ using System.Buffers;
 namespace Raft.Server.Gateway;
 
 /// <summary>
-/// Finds the end of a JSON object in a body that arrives in chunks. It reads each byte once; a parser that restarted for every chunk would
-/// need quadratic time. It does not validate the contents of the object.
+/// Finds the end of a JSON object in a body that arrives in chunks. Each byte is scanned once, because reparsing the body for every chunk
+/// would take quadratic time. The contents of the object are not validated.
 /// </summary>
 internal sealed class JsonValueEnd
 {
@@ -14,7 +14,7 @@ internal sealed class JsonValueEnd
     private bool _isInString;
     private bool _isEscaped;
 
-    /// <summary>Number of bytes of the current value that have been read, including the whitespace before it.</summary>
+    /// <summary>Number of bytes scanned so far in the current value, including leading whitespace.</summary>
     private long _seen;
 
     /// <summary>Whether the start of an object was found.</summary>
@@ -22,7 +22,7 @@ internal sealed class JsonValueEnd
 
     /// <summary>Resumes scanning where the previous call stopped.</summary>
     /// <param name="rest">The part of the body that has not been consumed yet.</param>
-    /// <param name="length">The length of the value in bytes, including the whitespace before it.</param>
+    /// <param name="length">The length of the value in bytes, including leading whitespace.</param>
     /// <returns>Whether the complete value has arrived.</returns>
     /// <exception cref="InvalidDataException">The value is not an object.</exception>
     public bool TryFind(ReadOnlySequence<byte> rest, out long length)

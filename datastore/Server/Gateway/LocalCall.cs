@@ -70,7 +70,7 @@ internal sealed class LocalCall : IHttpResponseTrailersFeature, IHttpRequestLife
         var bytes = message.CalculateSize();
         if (_metrics is null)
         {
-            // Start the metrics lazily so that, as in etcd, a request with invalid JSON is not counted as a call.
+            // Start recording metrics lazily so that, as in etcd, a request with invalid JSON is not counted as a call.
             _metrics = new(_context.RequestServices.GetRequiredService<GrpcMetrics>().Start(_context));
             _metrics.Value.ReceivedRequest(bytes);
         }

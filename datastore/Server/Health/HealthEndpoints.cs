@@ -66,7 +66,7 @@ internal static class HealthEndpoints
         problem is null ? StatusCodes.Status200OK : StatusCodes.Status503ServiceUnavailable;
 }
 
-/// <summary>Implements grpc.health.v1.Health. It supports only the empty service name, which means the whole server.</summary>
+/// <summary>Implements grpc.health.v1.Health. It supports only the empty service name, which refers to the server as a whole.</summary>
 internal sealed class GrpcHealthService(Readiness readiness, IHostApplicationLifetime lifetime) : Grpc.Health.V1.Health.HealthBase
 {
     public override Task<HealthCheckResponse> Check(HealthCheckRequest request, ServerCallContext context) =>
@@ -114,7 +114,7 @@ internal sealed class GrpcHealthService(Readiness readiness, IHostApplicationLif
 /// <summary>The <c>/health</c> response. As in etcd, Health is the string "true" or "false".</summary>
 internal sealed record HealthResponse(string Health, string Reason);
 
-/// <summary>The <c>/version</c> response. Downgrade is the target version of an enabled downgrade.</summary>
+/// <summary>The <c>/version</c> response. If a downgrade is enabled, the Downgrade field contains its target version.</summary>
 internal sealed record VersionResponse(string Etcdserver, string Etcdcluster, string Raft, string? Downgrade);
 
 /// <summary>Source-generated JSON serializers for the responses.</summary>

@@ -40,7 +40,8 @@ internal sealed class Readiness(MemberHost host)
         host.IsRemoved ? "this member has been removed from the cluster" : "waiting for raft.v1.Bootstrap/Initialize";
 
     /// <summary>
-    /// Returns the problem that <c>/health</c> reports, or null. As in etcd, a healthy member has a leader and no active alarms.
+    /// Returns the problem that <c>/health</c> reports, or null if the member is healthy. As in etcd, a healthy member has a leader and no
+    /// active alarms.
     /// </summary>
     /// <param name="excluded">The names of alarms to ignore.</param>
     /// <param name="serializable">Whether to report the member as healthy even if it has no leader.</param>
@@ -60,7 +61,8 @@ internal sealed class Readiness(MemberHost host)
     }
 
     /// <summary>
-    /// Returns the reason why this member cannot serve requests, or null. Uses only local state and sends no requests to other members.
+    /// Returns the reason why this member cannot serve requests, or null if it is ready. Uses only local state and sends no requests to
+    /// other members.
     /// </summary>
     public string? GetReadinessError()
     {
@@ -107,8 +109,8 @@ internal sealed class Readiness(MemberHost host)
     }
 
     /// <summary>
-    /// Runs a ReadIndex round and returns the error, or null. A learner cannot serve linearizable reads but must become ready before it is
-    /// promoted, so the check falls back to <see cref="GetReadinessError"/> for learners.
+    /// Runs a ReadIndex round and returns the error, or null on success. A learner cannot serve linearizable reads but must become ready
+    /// before it is promoted, so the check falls back to <see cref="GetReadinessError"/> for learners.
     /// </summary>
     private async ValueTask<string?> GetLinearizableReadErrorAsync(CancellationToken cancellation)
     {
@@ -119,7 +121,7 @@ internal sealed class Readiness(MemberHost host)
 
         if (member.Node.Status.Consensus.Leader == MemberId.None)
         {
-            return NodeError.NoLeader.Message; // a read would wait for an election
+            return NodeError.NoLeader.Message; // fail fast, because a read would block until a leader is elected
         }
 
         try

@@ -12,14 +12,14 @@ namespace Raft.Server.Lifecycle;
 /// member IDs are derived from the settings, so such a member would reuse its old ID.
 /// </summary>
 /// <remarks>
-/// This is a best-effort check that reports the mistake early, since peers may be slow or down. Safety does not depend on it, because peers
-/// also reject the member when it connects (see <see cref="PeerDirectories"/>).
+/// The check reports the problem early, but is only best-effort, because peers may be slow or down. Safety does not depend on the check,
+/// because peers also reject the member when it connects (see <see cref="PeerDirectories"/>).
 /// </remarks>
 internal static class BootstrapCheck
 {
     /// <summary>
-    /// The timeout for connecting to a peer. The response timeout is twice as long. The value is generous, because detecting the problem
-    /// now saves the user from having to clear the data directory again.
+    /// The timeout for connecting to a peer. The response timeout is twice as long. The value is generous, because a member that starts
+    /// without detecting its data loss leaves behind a data directory that the user must clear.
     /// </summary>
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(5);
 
@@ -45,8 +45,9 @@ internal static class BootstrapCheck
     }
 
     /// <summary>
-    /// Returns the reason why this cannot be the member's first start, or null. A member has been started before if it has connected to the
-    /// peer or published its client URLs. An initial member that is missing from the member list must have been removed.
+    /// Describes the evidence that this member has been started before, or returns null if there is none. A member has been started before
+    /// if it has connected to the peer or published its client URLs. An initial member that is missing from the member list must have been
+    /// removed.
     /// </summary>
     private static string? FindProblem(ulong memberId, ClusterMembers response) =>
         response.Members.FirstOrDefault(member => member.ID == memberId) switch

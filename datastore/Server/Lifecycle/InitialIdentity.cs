@@ -10,7 +10,7 @@ using Raft.Transport;
 
 namespace Raft.Server.Lifecycle;
 
-/// <summary>Determines the identity of a member with an empty data directory from its settings.</summary>
+/// <summary>Determines a member's identity from its settings when the data directory is empty.</summary>
 internal static class InitialIdentity
 {
     /// <summary>

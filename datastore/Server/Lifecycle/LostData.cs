@@ -11,8 +11,7 @@ namespace Raft.Server.Lifecycle;
 /// </summary>
 internal static class LostData
 {
-    /// <param name="identity">The identity that the member has now.</param>
-    /// <param name="options">The settings.</param>
+    /// <param name="identity">The member's current identity.</param>
     /// <param name="problem">The phrase that follows the member's name in the message, for example "was started before".</param>
     /// <param name="source">The peer that reported the problem.</param>
     public static CannotStartException CreateError(MemberIdentity identity, ServerOptions options, string problem, string source)

@@ -36,7 +36,7 @@ internal sealed class MemberHost(
     private readonly SemaphoreSlim _changing = new(1, 1);
     private volatile CancellationTokenSource _stopping = CancellationTokenSource.CreateLinkedTokenSource(lifetime.ApplicationStopping);
 
-    /// <summary>Completes when this member learns that it has been removed. The result describes how the member found out.</summary>
+    /// <summary>Completes when this member learns that it has been removed. The result describes how the removal was detected.</summary>
     private readonly TaskCompletionSource<string> _removal = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     private DataDirectory? _directory;
@@ -69,7 +69,7 @@ internal sealed class MemberHost(
     public RunningMember Require() => Running
         ?? throw (IsRemoved ? RpcErrors.Removed() : Identity is null ? RpcErrors.Uninitialized() : RpcErrors.Create(NodeError.Stopped));
 
-    /// <summary>Opens the data directory and starts the member, or waits for its identity.</summary>
+    /// <summary>Opens the data directory and starts the member, or waits for an identity to be assigned.</summary>
     /// <exception cref="CannotStartException">The settings do not match the state of the cluster.</exception>
     /// <exception cref="DataDirectoryException">The data directory cannot be used.</exception>
     public async Task StartAsync(CancellationToken cancellation)
@@ -214,7 +214,7 @@ internal sealed class MemberHost(
         _retirement ??= RetireWhenRemovedAsync();
         if (IsRemoved)
         {
-            await _retirement; // finish retiring before the listeners start
+            await _retirement; // stop the removed member before the listeners start
         }
     }
 

@@ -11,18 +11,18 @@ namespace Raft.Server.Lifecycle;
 /// </summary>
 /// <remarks>
 /// While the node is lightly loaded, the thread that posts an input also runs the iteration that processes it, and then writes the new log
-/// entries. Waking another thread would account for most of the latency of a single client. Under load, the loop's thread runs all
-/// iterations, so that inputs that arrive while it wakes up are processed as one batch.
+/// entries. With a single client, waking another thread would account for most of the request latency. Under load, the event loop thread
+/// runs all iterations, so that inputs that arrive while that thread is waking up are processed as one batch.
 /// </remarks>
 internal sealed class NodeLoop(TimeSpan tick, WriteAheadLog log) : IDisposable
 {
-    /// <summary>Maximum number of iterations that a posting thread runs before it leaves the rest to the loop's thread.</summary>
+    /// <summary>Maximum number of iterations that a posting thread runs before handing off to the event loop thread.</summary>
     private const int InlineIterationsMax = 16;
 
     /// <summary>Interval at which deferred commit-index updates are sent, in milliseconds.</summary>
     private const int DeferredCommitMs = 1;
 
-    // Wakes the loop's thread. The event is never disposed, because a thread that posts an input may still signal it after shutdown.
+    // Wakes the event loop thread. The event is never disposed, because a thread that posts an input may still signal it after shutdown.
     private readonly AutoResetEvent _wake = new(initialState: false);
 
     /// <summary>The lock that is held while an iteration runs.</summary>
@@ -53,7 +53,8 @@ internal sealed class NodeLoop(TimeSpan tick, WriteAheadLog log) : IDisposable
     }
 
     /// <summary>
-    /// Ensures that all posted inputs are processed, on this thread or on the loop's thread. Can be called from any thread.
+    /// Ensures that all posted inputs are processed, either on the calling thread or on the event loop thread. Can be called from any
+    /// thread.
     /// </summary>
     public void Wake()
     {
@@ -82,7 +83,7 @@ internal sealed class NodeLoop(TimeSpan tick, WriteAheadLog log) : IDisposable
             RunIteration(node);
         }
 
-        // Write after releasing the lock, so that a slow disk does not block the loop.
+        // Write to the log after releasing the lock, so that a slow disk does not block the loop.
         if (writes)
         {
             log.WritePending();
@@ -103,7 +104,7 @@ internal sealed class NodeLoop(TimeSpan tick, WriteAheadLog log) : IDisposable
     public void RunInBackground(Action operation) => _background = _background.ContinueWith(
         _ => operation(), CancellationToken.None, TaskContinuationOptions.LongRunning, TaskScheduler.Default);
 
-    /// <summary>Stops the loop, and waits for the current iteration and the background operations.</summary>
+    /// <summary>Stops the loop, and waits for the current iteration and the background operations to finish.</summary>
     public void Dispose()
     {
         _isStopping = true;

@@ -49,13 +49,12 @@ internal sealed class RunningMember : IAsyncDisposable
     /// <summary>Opens the log and the store, and starts participating in the cluster.</summary>
     /// <param name="connections">Connection settings for peers, without the identity.</param>
     /// <param name="directory">The initialized data directory.</param>
-    /// <param name="endpoint">Serves this member to its peers.</param>
+    /// <param name="endpoint">Exposes this member to its peers.</param>
     /// <param name="failed">Called when the member cannot continue.</param>
     /// <param name="removed">
-    /// Called when this member learns that it has been removed from the cluster. The argument describes how the member found out. May be
-    /// called more than once, even before this method returns.
+    /// Called when this member learns that it has been removed from the cluster. The argument describes how the removal was detected. May
+    /// be called more than once, even before this method returns.
     /// </param>
-    /// <param name="loggers">Creates the loggers.</param>
     /// <exception cref="CannotStartException">This member's data may be corrupt.</exception>
     public static async Task<RunningMember> StartAsync(
         ServerOptions options, PeerOptions connections, DataDirectory directory, PeerEndpoint endpoint, Action<Exception> failed,
@@ -103,7 +102,7 @@ internal sealed class RunningMember : IAsyncDisposable
         endpoint.Serve(peers, inbox, transport);
         if (node.Status.Consensus.Configuration.Voters.SetEquals([new MemberId(identity.MemberId)]))
         {
-            node.Campaign(); // the only voter need not wait for the election timeout
+            node.Campaign(); // a sole voter does not need to wait for the election timeout
         }
 
         loop.Start(node);

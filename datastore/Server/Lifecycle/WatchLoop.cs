@@ -42,8 +42,7 @@ internal sealed class WatchLoop : IDisposable
         private readonly Thread _thread;
         private volatile bool _isStopping;
 
-        /// <param name="name">The name of the thread.</param>
-        /// <param name="work">Does some work, and returns whether there is more.</param>
+        /// <param name="work">Processes one batch of work and returns whether more work is pending.</param>
         public Worker(string name, Func<bool> work)
         {
             _thread = new Thread(() => Run(work)) { Name = name, IsBackground = true };

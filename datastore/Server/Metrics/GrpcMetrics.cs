@@ -68,7 +68,7 @@ internal sealed class GrpcMetrics
     /// <summary>Returns the metrics of the requested method, or null if its calls are not counted.</summary>
     public MethodMetrics? Find(HttpContext context) => Find(context.GetEndpoint());
 
-    /// <summary>Records a call that the JSON gateway has rejected before it reached the method.</summary>
+    /// <summary>Records a call that the JSON gateway rejected without invoking the gRPC method.</summary>
     public void Rejected(Endpoint? method, StatusCode code) => Find(method)?.Rejected(code);
 
     public CallMetrics Start(HttpContext context) => Find(context) is { } method ? new(method, method.Start()) : default;

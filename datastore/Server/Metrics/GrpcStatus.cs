@@ -13,7 +13,7 @@ internal static class GrpcStatus
     private const int PrefixBytes = 5;
 
     /// <summary>
-    /// Returns the status code that the client receives. It is in the trailers, or in the headers if the response has no message.
+    /// Returns the status code that the client receives. The code is in the trailers, or in the headers if the response has no message.
     /// </summary>
     public static StatusCode Of(HttpContext context)
     {

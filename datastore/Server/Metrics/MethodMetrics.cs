@@ -35,7 +35,7 @@ internal sealed class MethodMetrics
     /// <summary>Whether the method takes a stream of requests.</summary>
     public bool IsClientStreaming { get; }
 
-    /// <summary>Records the start of a call and returns its timestamp.</summary>
+    /// <summary>Records the start of a call and returns the start timestamp.</summary>
     public long Start()
     {
         _started.Add(1);
@@ -54,7 +54,7 @@ internal sealed class MethodMetrics
         else if (code is StatusCode.OK or StatusCode.Cancelled or StatusCode.Unknown or StatusCode.Internal
             && context.RequestAborted.IsCancellationRequested)
         {
-            // The client aborted the call, so the status only reflects an interrupted stream or read and is never delivered. Record the
+            // The client aborted the call, so the server's status merely reports the interruption and never reaches the client. Record the
             // code that the client sees instead.
             code = _isUnary && GrpcStatus.HasExpired(context, duration) ? StatusCode.DeadlineExceeded : StatusCode.Cancelled;
         }

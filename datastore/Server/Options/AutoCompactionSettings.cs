@@ -25,7 +25,8 @@ internal sealed record AutoCompactionSettings(AutoCompactionMode Mode, TimeSpan 
     private static readonly TimeSpan PeriodMin = TimeSpan.FromSeconds(1);
 
     /// <summary>
-    /// Parses the retention as etcd does: a number means hours or revisions, depending on the mode. Everything else is a duration.
+    /// Parses the retention as etcd does: a number means hours or revisions, depending on the mode. Any other value is parsed as a
+    /// duration.
     /// </summary>
     /// <exception cref="SettingException">The retention is invalid in this mode.</exception>
     public AutoCompactionSettings WithRetention(string retention)

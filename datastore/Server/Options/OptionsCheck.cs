@@ -7,7 +7,7 @@ namespace Raft.Server.Options;
 /// <summary>Fills in defaults that depend on other settings, and checks that the settings are consistent.</summary>
 internal static class OptionsCheck
 {
-    /// <summary>Returns the options with all defaults filled in. Adds a message to the list for each problem.</summary>
+    /// <summary>Returns the options with all defaults filled in. Appends any validation errors to the given list.</summary>
     public static ServerOptions Complete(ServerOptions options, List<string> problems)
     {
         options = AddDefaults(options);

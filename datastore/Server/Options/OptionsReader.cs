@@ -16,7 +16,9 @@ internal static class OptionsReader
     /// <summary>Exit code for invalid settings.</summary>
     public const int BadSettings = 64;
 
-    /// <summary>Returns the options, or null and an exit code if the settings are invalid or the arguments request help.</summary>
+    /// <summary>
+    /// Returns the parsed options. If the settings are invalid or the user requested help, returns null options and an exit code.
+    /// </summary>
     public static (ServerOptions? Options, int ExitCode) Read(string[] arguments, Func<string, string?> environment, TextWriter error)
     {
         var flags = SettingList.All.ToDictionary(setting => setting.Name, setting => new Option<string>(
@@ -67,7 +69,7 @@ internal static class OptionsReader
         return (null, BadSettings);
     }
 
-    /// <summary>Combines the settings from all sources. Adds a message to the list for each problem.</summary>
+    /// <summary>Combines the settings from all sources. Appends any validation errors to the given list.</summary>
     private static ServerOptions Combine(
         ParseResult parsed,
         Dictionary<string, Option<string>> flags,

@@ -61,17 +61,18 @@ internal sealed record ServerOptions
 
     public int MaxTxnOps { get; init; }
 
-    /// <summary>Maximum cost of applying a request, in keys. 0 means no limit.</summary>
+    /// <summary>Maximum estimated cost of a write request, where each key accessed adds 1 to the cost. 0 means no limit.</summary>
     public int MaxRequestKeys { get; init; }
 
     public int MaxConcurrentStreams { get; init; }
 
     /// <summary>
-    /// Maximum number of concurrent calls across all clients, including streams. 0 selects <see cref="MemoryLimits.OpenCalls"/>.
+    /// Maximum number of concurrent calls across all clients, including streams. If 0, the limit defaults to
+    /// <see cref="MemoryLimits.OpenCalls"/>.
     /// </summary>
     public int MaxOpenCalls { get; init; }
 
-    /// <summary>Maximum number of watchers across all clients. 0 selects <see cref="MemoryLimits.Watchers"/>.</summary>
+    /// <summary>Maximum number of watchers across all clients. If 0, the limit defaults to <see cref="MemoryLimits.Watchers"/>.</summary>
     public int MaxWatchers { get; init; }
 
     public int MaxWatchersPerStream { get; init; }

@@ -6,7 +6,7 @@ namespace Raft.Server.Options;
 
 /// <summary>A setting that can be specified as a flag, an environment variable or a configuration file key.</summary>
 /// <param name="Name">The flag name without the leading dashes.</param>
-/// <param name="Default">The value if the setting is not specified.</param>
+/// <param name="Default">The value used if the setting is not specified.</param>
 /// <param name="Description">The description in <c>--help</c>.</param>
 /// <param name="Apply">Parses the value and adds it to the options.</param>
 internal sealed record Setting(string Name, string Default, string Description, Func<ServerOptions, string, ServerOptions> Apply)
@@ -277,8 +277,8 @@ internal static class SettingList
     public static string Canonical(Uri url) => url.OriginalString.TrimEnd('/');
 
     /// <summary>
-    /// Parses a list of names. Rejects a value that contains only separators, because the resulting empty list would silently lift the
-    /// restriction.
+    /// Parses a list of names. Rejects a value that contains only separators, because the resulting empty list would silently allow every
+    /// name.
     /// </summary>
     private static string[] Names(string text) =>
         text.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries) is { Length: > 0 } names

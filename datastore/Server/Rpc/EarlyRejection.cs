@@ -10,7 +10,9 @@ internal static class EarlyRejection
 {
     public const string ContentType = "application/grpc";
 
-    /// <param name="status">The status. Its message must be ASCII without percent signs, because it is sent without encoding.</param>
+    /// <param name="status">
+    /// The status to return. Its message must be ASCII without percent signs, because it is sent without encoding.
+    /// </param>
     public static void Respond(HttpContext context, Status status)
     {
         context.Response.ContentType = ContentType;

@@ -31,7 +31,7 @@ internal static class RpcErrors
     public static RpcException Removed() =>
         new(new Status(StatusCode.Unavailable, "raftserver: this member has been removed from the cluster"));
 
-    /// <exception cref="RpcException">The error is not null.</exception>
+    /// <exception cref="RpcException">The store returned an error.</exception>
     public static void ThrowIfError(StoreError? error)
     {
         if (error is not null)

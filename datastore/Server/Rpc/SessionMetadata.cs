@@ -8,8 +8,8 @@ using Raft.Protocol.V1;
 namespace Raft.Server.Rpc;
 
 /// <summary>
-/// Reads the gRPC metadata that assigns a request to a client session (see <c>docs/reference/client-sessions.md</c>). Supported writes are
-/// stamped with the session, and reads are accepted because they are always safe to retry. Any other request with this metadata is
+/// Reads the gRPC metadata that associates a request with a client session (see <c>docs/reference/client-sessions.md</c>). Supported writes
+/// are stamped with the session, and reads are accepted because they are always safe to retry. Any other request with this metadata is
 /// rejected, so that the exactly-once guarantee is never silently dropped.
 /// </summary>
 internal static class SessionMetadata

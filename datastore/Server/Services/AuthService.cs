@@ -19,8 +19,8 @@ using Raft.Serving;
 namespace Raft.Server.Services;
 
 /// <summary>
-/// Implements etcdserverpb.Auth. The state machine checks the permission for each change; reads are linearizable. Passwords are hashed
-/// here, so they are never logged, stored or sent to another member.
+/// Implements etcdserverpb.Auth. The state machine checks permissions for each change; reads are linearizable. Passwords are hashed here,
+/// so they are never logged, stored or sent to another member.
 /// </summary>
 internal sealed class AuthService(
     MemberHost host, ServerOptions options, CallerAuthenticator callers, PasswordHashing passwords, TokenSigning tokens, TimeProvider time,
@@ -212,7 +212,7 @@ internal sealed class AuthService(
     }
 
     /// <summary>
-    /// Returns the current users and roles without keeping the view open. A view held by a queued login would delay the removal of
+    /// Returns the current users and roles without keeping the view open. If a queued login held a view, it would delay the removal of
     /// compacted versions.
     /// </summary>
     private static AuthState GetAuth(RunningMember member)

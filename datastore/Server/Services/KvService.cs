@@ -19,7 +19,7 @@ namespace Raft.Server.Services;
 
 /// <summary>
 /// Implements etcdserverpb.KV. The service proposes writes and responds when they have been applied; reads are served from the local store.
-/// The service does its own error conversion, because an interceptor would allocate several objects for each of these frequent calls.
+/// The service does its own error conversion, because an interceptor would allocate several objects per call on this hot path.
 /// </summary>
 /// <remarks>See <see cref="WriteAsync"/> for the write path and <see cref="RangeAsync"/> for the read path.</remarks>
 internal sealed class KvService(
@@ -219,7 +219,7 @@ internal sealed class KvService(
     }
 
     /// <summary>
-    /// Returns the running member, or throws if it cannot serve the request. Learners serve only serializable ranges, as in etcd.
+    /// Returns the running member, or throws if it cannot serve the request. Learners serve only serializable range requests, as in etcd.
     /// </summary>
     private RunningMember Open(ServerCallContext context, bool isSerializableRange = false)
     {

@@ -10,8 +10,6 @@ namespace Raft.Server.Services;
 /// Processes the lease renewals on one stream concurrently and responds in request order. Concurrent renewals share a ReadIndex round,
 /// whereas sequential processing would need one round per renewal.
 /// </summary>
-/// <param name="requests">The client's requests.</param>
-/// <param name="responses">The responses to the client.</param>
 /// <param name="renewAsync">Renews one lease.</param>
 internal sealed class LeaseRenewals(
     IAsyncStreamReader<LeaseKeepAliveRequest> requests, IServerStreamWriter<LeaseKeepAliveResponse> responses,

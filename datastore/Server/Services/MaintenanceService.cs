@@ -116,7 +116,7 @@ internal sealed class MaintenanceService(
     }
 
     /// <summary>
-    /// Records that a downgrade is enabled or canceled. This has no other effect, because there is only one storage format (see
+    /// Records that a downgrade is enabled or canceled. The stored data is not converted, because there is only one storage format (see
     /// <c>docs/reference/compatibility.md</c>).
     /// </summary>
     public override async Task<DowngradeResponse> Downgrade(DowngradeRequest request, ServerCallContext context)

@@ -50,7 +50,7 @@ internal static class ResponseHeaders
         return response;
     }
 
-    /// <summary>Rejects the call if its client requires a leader and there is none.</summary>
+    /// <summary>Rejects the call if its client requires a leader and this member has no leader.</summary>
     public static void CheckRequiredLeader(this RunningMember member, ServerCallContext context)
     {
         if (context.RequiresLeader() && member.Node.Status.Consensus.Leader == Raft.Consensus.MemberId.None)

@@ -10,7 +10,7 @@ using Raft.Server.Rpc;
 namespace Raft.Server.Services;
 
 /// <summary>
-/// Implements raft.v1.Sessions, which manages the client sessions in which retried requests take effect only once (see
+/// Implements raft.v1.Sessions, which manages client sessions. Within a session, a retried request takes effect only once (see
 /// <c>docs/reference/client-sessions.md</c>).
 /// </summary>
 internal sealed class SessionsService(MemberHost host, CallerAuthenticator callers, TimeProvider time) : Sessions.SessionsBase

@@ -22,8 +22,8 @@ internal static class SnapshotCommands
     /// <summary>Runs a command and returns its exit code.</summary>
     /// <param name="arguments">The arguments after the command name.</param>
     /// <param name="environment">Reads environment variables for the settings that are shared with the server.</param>
-    /// <param name="output">Receives the result.</param>
-    /// <param name="error">Receives the error.</param>
+    /// <param name="output">The standard output stream.</param>
+    /// <param name="error">The standard error stream.</param>
     public static async Task<int> RunAsync(string[] arguments, Func<string, string?> environment, TextWriter output, TextWriter error)
     {
         try

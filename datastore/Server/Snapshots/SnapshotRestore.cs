@@ -13,7 +13,7 @@ using Raft.Storage.Ordered;
 namespace Raft.Server.Snapshots;
 
 /// <summary>The settings for restoring a snapshot.</summary>
-/// <param name="Options">Name, data directory, peer URLs, initial members and token.</param>
+/// <param name="Options">The member name, data directory, peer URLs, initial members and cluster token.</param>
 /// <param name="SkipHashCheck">Whether to accept a snapshot with a wrong or missing SHA-256 checksum.</param>
 /// <param name="RevisionBump">The amount to add to the revision. If positive, all earlier revisions are marked as compacted.</param>
 internal sealed record RestoreSettings(ServerOptions Options, string SnapshotPath, bool SkipHashCheck, long RevisionBump);
@@ -59,9 +59,9 @@ internal static class SnapshotRestore
     }
 
     /// <summary>
-    /// Creates an identity as for a new cluster, but the IDs also depend on the snapshot and the revision bump. The IDs therefore differ
-    /// from the original cluster's even with the same settings, and members restored with different snapshots or bumps cannot form a
-    /// cluster.
+    /// Creates an identity in the same way as for a new cluster, except that the IDs also depend on the snapshot and the revision bump. The
+    /// IDs therefore differ from the original cluster's even with the same settings, and members restored with different snapshots or
+    /// revision bumps cannot form a cluster.
     /// </summary>
     private static MemberIdentity CreateIdentity(RestoreSettings settings, SnapshotFile snapshot) =>
         InitialIdentity.ForNewCluster(settings.Options with

@@ -15,7 +15,6 @@ namespace Raft.Server.Snapshots;
 
 /// <summary>A summary of a snapshot, as printed by <c>etcdutl snapshot status</c>.</summary>
 /// <param name="Hash">The hash that <c>etcdctl endpoint hashkv</c> prints for a member with the same data.</param>
-/// <param name="Keys">Number of keys.</param>
 /// <param name="Bytes">Size of the file in bytes.</param>
 internal sealed record SnapshotStatus(uint Hash, long Revision, long Keys, long Bytes)
 {

@@ -17,7 +17,7 @@ internal static class WatchMethods
             static context => WatchRequest.Parser.ParseFrom(context.PayloadAsReadOnlySequence())),
         WatchFrame.Marshaller);
 
-    /// <summary>Called by gRPC: once to find the methods, and then for each instance of the service.</summary>
+    /// <summary>Called by gRPC: once to discover the methods, and then once for each instance of the service.</summary>
     public static void BindService(ServiceBinderBase binder, WatchBase? service) =>
         binder.AddMethod(Method, service is null ? null : new DuplexStreamingServerMethod<WatchRequest, WatchFrame>(service.Watch));
 

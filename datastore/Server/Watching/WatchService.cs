@@ -53,7 +53,7 @@ internal sealed class WatchService(MemberHost host, ServerOptions options, Calle
         {
             var identity = await callers.AuthenticateAsync(member, context);
 
-            // An empty key means the first possible key, as in etcd.
+            // An empty key means the smallest possible key, as in etcd.
             var key = request.Key.IsEmpty ? ByteString.CopyFrom(0) : request.Key;
             using var view = member.Node.Store.OpenView();
             RpcErrors.ThrowIfError(view.Auth.CheckRead(identity, key, request.RangeEnd));

@@ -17,8 +17,8 @@ namespace Raft.Server.Watching;
 internal sealed class WatchSession : IDisposable
 {
     /// <summary>
-    /// Maximum number of pending messages. Above this limit, the server stops reading requests, as in etcd. The watch hub limits the size
-    /// of the events.
+    /// Maximum number of pending messages. Above this limit, the server stops reading requests, as in etcd. The watch hub separately limits
+    /// the total size of pending events.
     /// </summary>
     private const int PendingMax = 10_000;
 
@@ -35,11 +35,11 @@ internal sealed class WatchSession : IDisposable
     private readonly Func<WatchCreateRequest, ValueTask<string?>> _getRejection;
     private readonly WatchChannel _stream;
 
-    /// <summary>Signals that messages are pending. It holds at most one signal.</summary>
+    /// <summary>Signals that messages are pending. Multiple signals are coalesced.</summary>
     private readonly Channel<bool> _work = Channel.CreateBounded<bool>(
         new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite, SingleReader = true });
 
-    /// <summary>Signals that messages have been sent. It holds at most one signal.</summary>
+    /// <summary>Signals that messages have been sent. Multiple signals are coalesced.</summary>
     private readonly Channel<bool> _sent = Channel.CreateBounded<bool>(
         new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite, SingleReader = true });
 
@@ -72,7 +72,7 @@ internal sealed class WatchSession : IDisposable
         }
 
         await Task.WhenAll(writing, reading).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await first; // throws the original error; the other task was only canceled
+        await first; // rethrow the original error rather than the other task's cancellation
         await writing;
         await reading;
     }

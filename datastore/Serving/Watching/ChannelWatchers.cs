@@ -5,10 +5,10 @@ using Raft.Protocol.Etcd;
 namespace Raft.Serving.Watching;
 
 /// <summary>The watchers of one channel. The <see cref="WatchHub"/> lock protects this class.</summary>
-/// <param name="store">The store, for the current revision.</param>
+/// <param name="store">Provides the current revision.</param>
 /// <param name="synced">The synced watchers across all channels.</param>
 /// <param name="unsynced">The unsynced watchers across all channels.</param>
-/// <param name="queue">The unsent messages. It is thread-safe.</param>
+/// <param name="queue">The thread-safe queue of unsent messages.</param>
 /// <param name="wake">Called when the queue contains new messages.</param>
 internal sealed class ChannelWatchers(
     ConcurrentStore store, WatchBudget budget, SyncedWatchers synced, UnsyncedWatchers unsynced, SendQueue queue, Action wake)
@@ -28,21 +28,21 @@ internal sealed class ChannelWatchers(
     /// <summary>Events for synced watchers.</summary>
     public StagedEvents NewEvents { get; } = new(queue, budget);
 
-    /// <summary>Events from the history for unsynced watchers. Owned by <see cref="HistoryReader"/> while it reads.</summary>
+    /// <summary>Historical events for unsynced watchers. Owned by <see cref="HistoryReader"/> while it reads.</summary>
     public StagedEvents HistoricalEvents { get; } = new(queue, budget);
 
     public int UnsyncedCount { get; private set; }
 
     public bool IsClosed { get; private set; }
 
-    /// <summary>Notifies the client's session of new messages.</summary>
+    /// <summary>Notifies the watch session of new messages.</summary>
     public void Wake() => wake();
 
     /// <summary>Creates a watcher. If the request is rejected, queues a message with the reason, as etcd does.</summary>
     public void Create(WatchCreateRequest request)
     {
-        // Count the watcher before reading the current revision. The writer publishes events only if there are watchers, so the opposite
-        // order could lose events.
+        // Increment the watcher count before reading the current revision. The writer publishes events only if there are watchers, so the
+        // opposite order could lose events.
         var range = WatchedRange.Create(request.Key, request.RangeEnd);
         var isCounted = budget.TryAddWatcher(range);
         var revision = ReadRevision();

@@ -20,8 +20,8 @@ internal sealed class PublishedEvents(WatchBudget budget)
     {
         lock (_lock)
         {
-            // A watcher is counted before it reads the current revision (see ChannelWatchers.Create). A watcher that is not counted yet
-            // will therefore see this commit in the store, so the events can safely be dropped.
+            // ChannelWatchers.Create increments the watcher count before reading the current revision. If the count is 0, any watcher being
+            // created will find this commit in the store, so the events can safely be dropped.
             var isWatched = events.Count > 0 && budget.Watchers > 0;
             for (var i = 0; isWatched && i < events.Count; i++)
                 _bytes += events[i].Pair.Length + events[i].Previous.Length;

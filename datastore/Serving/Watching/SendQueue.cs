@@ -58,9 +58,9 @@ internal sealed class SendQueue(WatchBudget budget)
     public void Fail(Exception error) => _error = ExceptionDispatchInfo.Capture(error);
 
     /// <summary>
-    /// Pauses the queue until half of its capacity is free. <see cref="TryTake"/> then reports once that the queue is drained.
+    /// Pauses the queue until half of its capacity is free. <see cref="TryTake"/> reports when that happens, once per pause.
     /// </summary>
-    /// <param name="stagedBytes">The size of events that will be added soon.</param>
+    /// <param name="stagedBytes">The size of the staged events that are about to be queued, in bytes.</param>
     /// <returns>False if there is already sufficient capacity.</returns>
     public bool PauseUntilDrained(long stagedBytes)
     {
@@ -73,7 +73,7 @@ internal sealed class SendQueue(WatchBudget budget)
     }
 
     /// <summary>Adds a message without events.</summary>
-    /// <param name="watcher">The watcher that the message is for. Its later events are queued after the message.</param>
+    /// <param name="watcher">The watcher that the message is for. Subsequent events for this watcher are queued after the message.</param>
     public void Enqueue(WatchMessage message, Watcher? watcher)
     {
         lock (_lock)
@@ -108,7 +108,7 @@ internal sealed class SendQueue(WatchBudget budget)
         }
     }
 
-    /// <summary>Queues a message that applies to all watchers. Their later events are queued after this message.</summary>
+    /// <summary>Queues a message that applies to all watchers. Subsequent events are queued after this message.</summary>
     public void EnqueueForAll(WatchMessage message, IEnumerable<Watcher> watchers)
     {
         lock (_lock)

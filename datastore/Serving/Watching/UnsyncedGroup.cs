@@ -14,7 +14,7 @@ internal sealed class UnsyncedGroup(long next)
     /// <summary>The first revision that the group needs.</summary>
     public long Next { get; set; } = next;
 
-    /// <summary>The last step in which this group read the history.</summary>
+    /// <summary>The number of the catch-up step in which this group last read the history.</summary>
     public long LastStep { get; set; }
 
     public bool IsEmpty => _index.Count == 0;
@@ -45,7 +45,7 @@ internal sealed class UnsyncedGroup(long next)
         return larger;
     }
 
-    /// <summary>Appends the watchers that need the given change to the list.</summary>
+    /// <summary>Finds the watchers that need the given change and appends them to the list.</summary>
     public void Find(ReadOnlySpan<byte> key, long revision, bool isDelete, List<Watcher> found)
     {
         var count = found.Count;

@@ -7,22 +7,24 @@ namespace Raft.Serving.Watching;
 /// </summary>
 /// <remarks>
 /// <para>
-/// Watchers that need similar revisions form a group: the history is read once, and each event is encoded once, for all of them. The hub
-/// reads a limited number of changes for one group at a time.
+/// Watchers that need nearby revisions form a group: the history is read once, and each event is encoded once, for all of them. In each
+/// step, the hub reads a limited number of changes for one group.
 /// </para>
 /// <para>
-/// Every other step advances a sweep. A sweep starts with the group that needs the oldest revision and merges with all groups that it
-/// reaches, until it arrives at the revision that was current when the sweep began. The history is therefore read about once, regardless of
-/// the number of watchers and their start revisions, and no watcher waits for more than two sweeps, even if new watchers are added
-/// continuously. The remaining steps serve the group that has waited longest, so that watchers of recent revisions do not wait for a sweep
-/// over the entire history.
+/// Every second step is part of a sweep, which is a single forward pass over the history. A sweep starts with the group that needs the
+/// oldest revision and merges in each group whose next revision it reaches. The sweep ends at the revision that was current when it began.
+/// The history is therefore read about once, regardless of the number of watchers and their start revisions, and no watcher waits for more
+/// than two sweeps, even if new watchers are added continuously. The remaining steps serve the group that has waited longest, so that
+/// watchers of recent revisions do not wait for a sweep over the entire history.
 /// </para>
 /// </remarks>
 /// <param name="synced">Receives the watchers that have caught up.</param>
 /// <param name="wake">Called when a group is ready to read the history.</param>
 internal sealed class UnsyncedWatchers(WatchLimits limits, SyncedWatchers synced, Action wake)
 {
-    /// <summary>The groups waiting to read, sorted by <see cref="UnsyncedGroup.Next"/>. No two groups have the same value.</summary>
+    /// <summary>
+    /// The groups waiting to read, sorted by <see cref="UnsyncedGroup.Next"/>. No two groups have the same next revision.
+    /// </summary>
     private readonly List<UnsyncedGroup> _waiting = [];
 
     /// <summary>Watchers that were canceled while their group was reading.</summary>
@@ -38,7 +40,8 @@ internal sealed class UnsyncedWatchers(WatchLimits limits, SyncedWatchers synced
     private long _sweepNext;
 
     /// <summary>
-    /// The last revision of the current sweep. It is fixed at the start, so that the sweep ends even if the store grows quickly.
+    /// The last revision of the current sweep. This bound is fixed when the sweep starts, so that the sweep terminates even under a high
+    /// write rate.
     /// </summary>
     private long _sweepEnd;
 
@@ -106,8 +109,8 @@ internal sealed class UnsyncedWatchers(WatchLimits limits, SyncedWatchers synced
     }
 
     /// <summary>Completes a step: sends the events, and decides for each watcher whether it has caught up.</summary>
-    /// <param name="reader">The staged events and the overflowed watchers.</param>
-    /// <param name="last">The last revision that the group has received completely.</param>
+    /// <param name="reader">Provides the staged events and the watchers whose channels became full.</param>
+    /// <param name="last">The last revision for which the group has received all events.</param>
     /// <param name="isCurrent">Whether the group has reached the current revision of the view.</param>
     public void EndStep(HistoryReader reader, long last, bool isCurrent)
     {

@@ -13,14 +13,17 @@ internal sealed class WatchBudget(WatchLimits limits)
 
     public int Watchers => Volatile.Read(ref _watchers);
 
-    /// <summary>The total size of unsent events across all channels, in bytes. An event counts once for each channel.</summary>
+    /// <summary>
+    /// The total size of unsent events across all channels, in bytes. An event that is queued on several channels is counted once per
+    /// channel.
+    /// </summary>
     public long QueuedBytes => Volatile.Read(ref _queuedBytes);
 
     /// <summary>The current maximum size of a channel's unsent events, in bytes.</summary>
     public int ChannelBytesMax =>
         QueuedBytes > limits.QueuedBytesMax ? Math.Min(limits.ReducedChannelBytesMax, limits.ChannelBytesMax) : limits.ChannelBytesMax;
 
-    /// <summary>Adds a watcher. Returns false if a limit would be exceeded.</summary>
+    /// <summary>Charges a new watcher to the budget. Returns false if a limit would be exceeded.</summary>
     public bool TryAddWatcher(WatchedRange range)
     {
         var bytes = Interlocked.Add(ref _watchedBytes, range.Bytes);

@@ -26,15 +26,15 @@ public sealed class WatchChannel : IDisposable
     /// <summary>Creates a watcher. If the request is invalid, the client receives a message with the reason, as in etcd.</summary>
     public void Create(WatchCreateRequest request) => _hub.Create(_watchers, request);
 
-    /// <summary>Informs the client that a watcher was not created.</summary>
+    /// <summary>Notifies the client that a watcher could not be created.</summary>
     public void Reject(string reason) => _hub.Reject(_watchers, reason);
 
     /// <summary>Cancels a watcher. As in etcd, unknown IDs are ignored.</summary>
     public void Cancel(long watchId) => _hub.Cancel(_watchers, watchId);
 
     /// <summary>
-    /// Requests a progress notification for all watchers on this channel, with the ID <see cref="WatchMessage.NoWatch"/>. It is sent once
-    /// every watcher has received all events up to its revision.
+    /// Requests a progress notification for all watchers on this channel, with the ID <see cref="WatchMessage.NoWatch"/>. The notification
+    /// is sent once every watcher has received all events up to the reported revision.
     /// </summary>
     public void RequestProgress() => _hub.RequestProgress(_watchers);
 
@@ -44,7 +44,7 @@ public sealed class WatchChannel : IDisposable
     public void SendProgress() => _hub.SendProgress(_watchers);
 
     /// <summary>
-    /// Dequeues the next message. This call releases the budget held by the previous message, so send that message first.
+    /// Dequeues the next message. This call releases the memory reserved for the previous message, so send that message first.
     /// </summary>
     /// <exception cref="IOException">The history cannot be read.</exception>
     /// <exception cref="InvalidDataException">The history is corrupt.</exception>

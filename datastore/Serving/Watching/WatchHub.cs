@@ -9,16 +9,17 @@ namespace Raft.Serving.Watching;
 /// <summary>
 /// Sends the events of a store to its watchers (etcd: Watch). The writer publishes events without waiting for watchers. A synced watcher
 /// receives them from <see cref="Dispatch"/>; an unsynced watcher, which starts at an earlier revision or is a slow consumer, reads them
-/// from the history in <see cref="CatchUp"/>. This bounds the memory used per client. Thread-safe.
+/// from the history in <see cref="CatchUp"/>. Reading from the history instead of buffering events bounds the memory used per client.
+/// Thread-safe.
 /// </summary>
 /// <remarks>
 /// <para>
-/// The hub has no threads: the server calls <see cref="Dispatch"/> and <see cref="CatchUp"/> from one thread each, and the simulator calls
-/// them step by step.
+/// The hub has no threads: the server calls <see cref="Dispatch"/> and <see cref="CatchUp"/> on two dedicated threads, and the simulator
+/// calls them step by step.
 /// </para>
 /// <para>
-/// The private lock protects all watchers of all channels. Only this class acquires it; the classes that it protects do not contain
-/// locks. Reading the history, the only long operation, happens outside the lock.
+/// The private lock protects all watchers of all channels. Only this class acquires it; the classes that it protects have no locks of their
+/// own. Reading the history, the only long operation, happens outside the lock.
 /// </para>
 /// </remarks>
 /// <example>
@@ -91,7 +92,10 @@ public sealed class WatchHub
     /// <summary>The number of events sent to synced watchers since startup.</summary>
     public long EventsSent => _synced.EventsSent;
 
-    /// <summary>The total size of unsent events across all channels, in bytes. An event counts once for each channel.</summary>
+    /// <summary>
+    /// The total size of unsent events across all channels, in bytes. An event that is queued on several channels is counted once per
+    /// channel.
+    /// </summary>
     public long QueuedBytes => _budget.QueuedBytes;
 
     /// <summary>Opens a channel for a client. Dispose of it when the client disconnects.</summary>
@@ -105,7 +109,9 @@ public sealed class WatchHub
         return new WatchChannel(this, watchers, queue);
     }
 
-    /// <summary>Publishes the events of a commit. Only the writer calls this method. It is cheap if there are no watchers.</summary>
+    /// <summary>
+    /// Publishes the events of a commit. Only the writer calls this method. Publishing is cheap if there are no watchers.
+    /// </summary>
     /// <param name="events">All events of the commit, in order.</param>
     /// <param name="revision">The revision of the store after the commit.</param>
     public void Publish(IReadOnlyList<StoreEvent> events, long revision)
@@ -115,7 +121,7 @@ public sealed class WatchHub
             WakeDispatch();
     }
 
-    /// <summary>Informs the hub that a snapshot has replaced the data. Watchers read the missing events from the history.</summary>
+    /// <summary>Notifies the hub that a snapshot has replaced the data. Watchers read the missing events from the history.</summary>
     public void HandleReload()
     {
         _published.Reset(_store.Revision);

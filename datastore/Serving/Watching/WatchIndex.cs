@@ -70,7 +70,7 @@ internal sealed class WatchIndex
         Count--;
     }
 
-    /// <summary>Appends the watchers of the given key to the list.</summary>
+    /// <summary>Finds the watchers of the given key and appends them to the list.</summary>
     public void Find(ReadOnlySpan<byte> key, List<Watcher> found)
     {
         if (_keysBySpan.TryGetValue(key, out var watchers))

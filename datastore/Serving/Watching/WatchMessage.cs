@@ -15,12 +15,12 @@ public sealed class WatchMessage
     /// <summary>The ID of the watcher, or <see cref="NoWatch"/>.</summary>
     public required long WatchId { get; init; }
 
-    /// <summary>The revision for the header. The client has received all events up to this revision.</summary>
+    /// <summary>The revision for the response header. The client has received all events up to this revision.</summary>
     public long Revision { get; internal set; }
 
     public bool IsCreated { get; init; }
 
-    /// <summary>Whether the watcher was canceled. No further messages follow for it.</summary>
+    /// <summary>Whether the watcher was canceled. If so, this is the watcher's last message.</summary>
     public bool IsCanceled { get; init; }
 
     /// <summary>

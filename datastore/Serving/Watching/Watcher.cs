@@ -26,7 +26,7 @@ internal sealed class Watcher(long id, WatchedRange range, WatchCreateRequest re
     public bool NotifiesProgress { get; } = request.ProgressNotify;
 
     /// <summary>
-    /// The first revision that the watcher still needs. While it is in a group of unsynced watchers, it has also received all events before
+    /// The first revision that the watcher still needs. A watcher in an unsynced group has also received all events before
     /// <see cref="UnsyncedGroup.Next"/>.
     /// </summary>
     public long Next { get; set; }
@@ -34,7 +34,7 @@ internal sealed class Watcher(long id, WatchedRange range, WatchCreateRequest re
     /// <summary>Whether the watcher receives events as they are committed. Otherwise, it reads them from the history.</summary>
     public bool IsSynced { get; set; }
 
-    /// <summary>The group of an unsynced watcher. Null while its channel is paused.</summary>
+    /// <summary>The group that this watcher belongs to while it is unsynced. Null while the watcher's channel is paused.</summary>
     public UnsyncedGroup? Group { get; set; }
 
     public bool IsCanceled { get; set; }

@@ -20,10 +20,12 @@ public interface IDisk
     /// <summary>Opens an existing file for reading and writing.</summary>
     IDiskFile Open(string name);
 
-    /// <summary>Renames a file and overwrites the destination if it exists. Durable after <see cref="SyncDirectory"/>.</summary>
+    /// <summary>
+    /// Renames a file and overwrites the destination if it exists. The change is durable after <see cref="SyncDirectory"/>.
+    /// </summary>
     void Rename(string from, string to);
 
-    /// <summary>Deletes a file. Durable after <see cref="SyncDirectory"/>.</summary>
+    /// <summary>Deletes a file. The deletion is durable after <see cref="SyncDirectory"/>.</summary>
     void Delete(string name);
 
     /// <summary>Makes created, renamed and deleted directory entries durable.</summary>
@@ -39,7 +41,7 @@ public interface IDiskFile : IDisposable
     /// <summary>Reads until the buffer is full or EOF is reached, and returns the number of bytes read.</summary>
     int Read(long offset, Span<byte> buffer);
 
-    /// <summary>Writes all bytes. After an exception, any part of them may have been written.</summary>
+    /// <summary>Writes all bytes. After an exception, any subset of the bytes may have been written.</summary>
     void Write(long offset, ReadOnlySpan<byte> bytes);
 
     /// <summary>Makes all writes and the file length durable.</summary>

@@ -5,7 +5,7 @@ using Raft.Consensus;
 
 namespace Raft.Storage.Log;
 
-/// <summary>Encodes one frame at a time. It reuses its buffer, so that a write allocates no memory.</summary>
+/// <summary>Encodes one frame at a time. The buffer is reused to avoid an allocation per write.</summary>
 internal sealed class FrameWriter
 {
     private const int InitialBytes = 64 * 1024;

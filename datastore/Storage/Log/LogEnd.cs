@@ -5,7 +5,7 @@ using Raft.Storage.Disk;
 
 namespace Raft.Storage.Log;
 
-/// <summary>The end of a recovered log, where writing continues.</summary>
+/// <summary>The end of a recovered log, where writing resumes.</summary>
 /// <param name="Segments">The segments, oldest first.</param>
 /// <param name="File">The file of the last segment, or null for a new log.</param>
 /// <param name="Position">Position of the next frame in the last segment.</param>

@@ -3,7 +3,8 @@
 namespace Raft.Storage.Log;
 
 /// <summary>
-/// Thrown when the log has damage that a crash cannot explain. The files are left unmodified, so that the damage can be analyzed.
+/// Thrown when the log is damaged in a way that a crash could not have caused. The files are left unmodified, so that the damage can be
+/// analyzed.
 /// </summary>
 /// <param name="file">Path of the damaged file.</param>
 /// <param name="offset">Position of the damage in the file, in bytes.</param>

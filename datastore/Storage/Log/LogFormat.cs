@@ -39,7 +39,7 @@ internal static class LogFormat
             ? number
             : null;
 
-    /// <summary>Returns the size of a frame, including the header and the end mark of one to eight bytes.</summary>
+    /// <summary>Returns the size of a frame, including the header and the end mark (1 to 8 bytes).</summary>
     public static long FrameBytes(uint bodyBytes) => (FrameHeaderBytes + (long)bodyBytes + Alignment) / Alignment * Alignment;
 
     /// <summary>Computes the checksum of a complete frame.</summary>

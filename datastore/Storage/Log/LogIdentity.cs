@@ -4,7 +4,7 @@ using Raft.Consensus;
 
 namespace Raft.Storage.Log;
 
-/// <summary>Identifies the owner of a log. It is stored in every segment, so that a member cannot open another member's log.</summary>
-/// <param name="ClusterId">The cluster ID.</param>
-/// <param name="Member">The member ID.</param>
+/// <summary>
+/// Identifies the owner of a log. The identity is stored in every segment, so that a member cannot open another member's log.
+/// </summary>
 public readonly record struct LogIdentity(ulong ClusterId, MemberId Member);

@@ -12,8 +12,8 @@ public sealed record LogOptions
     public long SegmentBytes { get; init; } = 64L * 1024 * 1024;
 
     /// <summary>
-    /// Size at which a frame is closed even if more writes are pending, in bytes. This bounds the latency of the first write in the frame.
-    /// A single write may exceed the limit.
+    /// Size at which a frame is closed even if more writes are pending, in bytes. The limit bounds the latency of the first write in the
+    /// frame. A single write may exceed the limit.
     /// </summary>
     public int FrameBytesMax { get; init; } = 4 * 1024 * 1024;
 

@@ -9,13 +9,13 @@ internal sealed class LogSegment(ulong number)
 {
     public ulong Number { get; } = number;
 
-    /// <summary>Highest index of an entry in this segment that no later write has replaced, or 0.</summary>
+    /// <summary>Index of the last entry in this segment that has not been overwritten, or 0 if there is none.</summary>
     public LogIndex Last { get; set; }
 
     /// <summary>Whether the segment has frames after its header.</summary>
     public bool HasFrames { get; set; }
 
-    /// <summary>Records that the entry at this index and all later entries have been replaced.</summary>
+    /// <summary>Records that the entry at this index and all later entries have been overwritten.</summary>
     public static void Truncate(List<LogSegment> segments, LogIndex index)
     {
         foreach (var segment in segments)

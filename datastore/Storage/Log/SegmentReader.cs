@@ -2,7 +2,10 @@
 
 namespace Raft.Storage.Log;
 
-/// <summary>Identifies the last frame in the log. The next frame refers to it, so that a missing or foreign frame is detected.</summary>
+/// <summary>
+/// Identifies the last frame in the log. The next frame refers to it, so that recovery can detect a missing frame or a frame from another
+/// log.
+/// </summary>
 internal readonly record struct FrameChain(ulong Number, uint Checksum);
 
 /// <summary>

@@ -133,7 +133,8 @@ public sealed class SegmentedLog : IDisposable
     }
 
     /// <summary>
-    /// Creates the next segment file and fills it with zeros. Can run concurrently with the other methods, but not with itself.
+    /// Creates the next segment file and fills it with zeros. This method can run concurrently with the other methods, but only one call
+    /// may be in progress at a time.
     /// </summary>
     public void PrepareNextSegment()
     {
@@ -193,7 +194,7 @@ public sealed class SegmentedLog : IDisposable
         return tail;
     }
 
-    /// <summary>Writes the frame and syncs it, in a new segment if the current one is full.</summary>
+    /// <summary>Writes and syncs the frame, starting a new segment first if the current one is full.</summary>
     private void WriteFrame()
     {
         var frameBytes = LogFormat.FrameBytes((uint)(_frame.LengthBytes - LogFormat.FrameHeaderBytes));

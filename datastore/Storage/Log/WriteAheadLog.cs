@@ -28,7 +28,7 @@ namespace Raft.Storage.Log;
 /// </example>
 public sealed class WriteAheadLog : IWriteAheadLog, IDisposable
 {
-    /// <summary><see cref="TryWriteInline"/> permits an inline write only if the previous write took at most this long (2 ms).</summary>
+    /// <summary>The write latency threshold (2 ms). <see cref="TryWriteInline"/> returns false if the previous write took longer.</summary>
     private static readonly long FastWriteTicksMax = Stopwatch.Frequency / 500;
 
     private readonly SegmentedLog _log;
@@ -266,7 +266,7 @@ public sealed class WriteAheadLog : IWriteAheadLog, IDisposable
         StorageMetrics.LogWrites.Add(writes.Count);
     }
 
-    /// <summary>Fails the batch and all pending writes, in order. <see cref="Append"/> rejects later ones.</summary>
+    /// <summary>Fails the batch and all pending writes, in order. <see cref="Append"/> rejects subsequent writes.</summary>
     private void Fail(List<PendingWrite> batch, LogFailedException failure)
     {
         List<PendingWrite> pending;
@@ -280,7 +280,7 @@ public sealed class WriteAheadLog : IWriteAheadLog, IDisposable
         Complete(pending, failure);
     }
 
-    /// <summary>Prepares the next segment in the background. If this fails, the segment is created when it is needed.</summary>
+    /// <summary>Prepares the next segment in the background. On failure, the segment is created on demand instead.</summary>
     private void PrepareNextSegment()
     {
         try

@@ -27,7 +27,8 @@ internal sealed class RocksSettings : IDisposable
     private const int Level0SlowdownFiles = 40;
     private const int Level0StopFiles = 60;
 
-    // A file is compacted early if more than half of 10,000 consecutive entries are deletions, because each scan has to skip them.
+    // A file is compacted early if more than half of any 10,000 consecutive entries are tombstones, because every scan has to skip over
+    // them.
     private const int DeletionWindow = 10_000;
     private const int DeletionsMax = 5_000;
     private const int LevelBaseBytes = 256 * 1024 * 1024;

@@ -155,7 +155,7 @@ public sealed class RocksStore : IStateStore, ISnapshotReceiver
     });
 
     /// <remarks>
-    /// Flushes the memtables on the calling thread. This takes a few milliseconds if <see cref="FlushAsync"/> has just completed.
+    /// Flushes the memtables on the calling thread. The flush takes a few milliseconds if <see cref="FlushAsync"/> has just completed.
     /// </remarks>
     public IStateSnapshot TakeSnapshot()
     {

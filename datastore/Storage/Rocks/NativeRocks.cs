@@ -10,7 +10,7 @@ namespace Raft.Storage.Rocks;
 /// </summary>
 /// <remarks>
 /// Functions that only access memory are marked with <see cref="SuppressGCTransitionAttribute"/>, which makes the call cheaper. A scan
-/// calls three of them per key.
+/// calls three such functions per key.
 /// </remarks>
 internal static unsafe partial class NativeRocks
 {

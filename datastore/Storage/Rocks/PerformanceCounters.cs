@@ -8,7 +8,7 @@ internal static class PerformanceCounters
     private const int DeletedEntriesSkipped = 11; // rocksdb_internal_delete_skipped_count in rocksdb/c.h
 
     /// <summary>
-    /// A handle to the current thread's counters, valid until the thread exits. It is never freed, but occupies only a few bytes.
+    /// A handle to the current thread's counters, valid until the thread exits. The handle is never freed, but occupies only a few bytes.
     /// </summary>
     [ThreadStatic]
     private static nint _context;

@@ -26,7 +26,7 @@ internal sealed unsafe class RocksDatabase : IDisposable
 
     /// <summary>
     /// Writes a batch to the memtable. RocksDB's own write-ahead log is disabled, because the writes can be replayed from the Raft log.
-    /// RocksDB flushes complete buffers in order and does not split a batch, so after a crash, the database contains a prefix of the
+    /// RocksDB flushes whole memtables in order and does not split a batch, so after a crash, the database contains a prefix of the
     /// batches.
     /// </summary>
     /// <exception cref="RocksException">The disk is full or has failed.</exception>
@@ -119,7 +119,7 @@ internal sealed unsafe class RocksDatabase : IDisposable
         var options = NativeRocks.CreateFlushOptions();
         NativeRocks.SetWaitForFlush(options, waits ? (byte)1 : (byte)0);
 
-        // Without allow_write_stall, even a background flush blocks its caller until it can start without stalling writes.
+        // Without allow_write_stall, even a background flush blocks its caller until the flush can start without stalling writes.
         NativeRocks.SetAllowWriteStall(options, waits ? (byte)0 : (byte)1);
         return options;
     }

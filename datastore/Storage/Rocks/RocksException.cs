@@ -7,7 +7,7 @@ namespace Raft.Storage.Rocks;
 /// <summary>An error returned by RocksDB.</summary>
 internal sealed class RocksException(string message) : IOException(message)
 {
-    /// <summary>Whether the database is open elsewhere, in this or another process. RocksDB has no error code for this.</summary>
+    /// <summary>Whether the database is open elsewhere, in this or another process. RocksDB has no error code for this condition.</summary>
     public bool IsInUse =>
         Message.Contains("While lock file", StringComparison.Ordinal) || Message.Contains("lock hold by", StringComparison.Ordinal);
 

@@ -13,7 +13,7 @@ namespace Raft.Transport.Connections;
 internal static class Handshake
 {
     /// <summary>
-    /// Maximum size of the first frame, in bytes. It limits the memory that an unidentified peer can make this member allocate.
+    /// Maximum size of the first frame, in bytes. The limit bounds the memory allocated for a peer that has not identified itself yet.
     /// </summary>
     public const int FrameBytesMax = 4 * 1024;
 
@@ -49,8 +49,8 @@ internal static class Handshake
 
     /// <summary>Throws an exception if the reply is a rejection.</summary>
     /// <exception cref="PeerRejectedException">
-    /// The reply is a rejection. The reason is <see cref="Reason.Removed"/> or <see cref="Reason.DataLost"/> only if the expected member of
-    /// this cluster reports it, because these reasons stop this member.
+    /// The reply is a rejection. Because <see cref="Reason.Removed"/> and <see cref="Reason.DataLost"/> stop this member, these reasons are
+    /// preserved only if the reply carries the expected cluster ID and member ID.
     /// </exception>
     public static void ThrowIfRejected(PeerReply? reply, MemberId expected, PeerOptions options)
     {
@@ -64,7 +64,7 @@ internal static class Handshake
 
     /// <summary>Checks the caller's first frame.</summary>
     /// <exception cref="PeerRejectedException">
-    /// The caller expects another member or cluster, has been removed from the cluster, or has lost its data.
+    /// The caller intended to connect to a different member or cluster, has been removed from the cluster, or has lost its data.
     /// </exception>
     /// <exception cref="IOException">The caller's data directory ID cannot be recorded.</exception>
     public static void CheckCaller(PeerFrame hello, PeerOptions options, IPeerInbox inbox)

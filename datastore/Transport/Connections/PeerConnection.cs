@@ -68,7 +68,7 @@ internal sealed class PeerConnection : IDisposable
 
     /// <summary>Reads the next non-empty frame. Returns null if the peer has closed the connection.</summary>
     /// <param name="parser">Parses the frame payload.</param>
-    /// <param name="bytesMax">Maximum frame size in bytes. The limit in the options applies if it is lower.</param>
+    /// <param name="bytesMax">Maximum frame size in bytes. The configured limit applies instead if it is lower.</param>
     /// <exception cref="InvalidDataException">The frame is too large or incomplete.</exception>
     /// <exception cref="InvalidProtocolBufferException">The frame does not contain the expected message.</exception>
     /// <exception cref="IOException">The connection has failed.</exception>
@@ -172,7 +172,8 @@ internal sealed class PeerConnection : IDisposable
         var first = await Task.WhenAny(sending, receiving, keepingAlive).ConfigureAwait(false);
         if (first == sending)
         {
-            // A write fails if the peer has closed the connection. Wait briefly for the peer's last frame, which contains the reason.
+            // A write fails if the peer has closed the connection. Wait briefly for the peer's last frame, which contains the reason for
+            // closing.
             var others = Task.WhenAny(receiving, keepingAlive);
             var hasOther = sending.IsCompletedSuccessfully
                 || await Task.WhenAny(others, Task.Delay(RejectionTimeout, Ended)).ConfigureAwait(false) == others;
@@ -194,7 +195,9 @@ internal sealed class PeerConnection : IDisposable
         }
     }
 
-    /// <remarks>Does not dispose the semaphore or the token source, because a keepalive write may still be in progress.</remarks>
+    /// <remarks>
+    /// The semaphore and the token source are intentionally not disposed, because a keepalive write may still be in progress.
+    /// </remarks>
     public void Dispose() => Abort();
 
     /// <summary>Sends empty frames while the connection is idle, and throws an exception if the peer no longer responds.</summary>

@@ -5,7 +5,7 @@ using System.Net.Sockets;
 namespace Raft.Transport.Connections;
 
 /// <summary>
-/// A socket stream that is read by a dedicated thread, which the kernel wakes when data arrives. An asynchronous read would pass each
+/// A socket stream that is read by a dedicated thread, which blocks in the kernel until data arrives. An asynchronous read would pass each
 /// message through up to three threads; under low load, those handoffs cost more than processing the message.
 /// </summary>
 internal sealed class PeerSocketStream(Socket socket) : NetworkStream(socket, ownsSocket: true)

@@ -11,15 +11,15 @@ using Raft.Transport.Connections;
 namespace Raft.Transport.Listening;
 
 /// <summary>
-/// Serves incoming peer connections. They share a port with the Bootstrap gRPC service, so the first bytes determine the protocol:
-/// connections without the <see cref="PeerConnection"/> preface are passed to Kestrel's HTTP/2 implementation.
+/// Serves incoming peer connections. The peer protocol shares a port with the Bootstrap gRPC service, so the first bytes determine the
+/// protocol: connections without the <see cref="PeerConnection"/> preface are passed to Kestrel's HTTP/2 implementation.
 /// </summary>
 internal sealed class PeerConnectionHandler(PeerEndpoint endpoint, ILogger<PeerConnectionHandler> logger)
 {
     /// <summary>Options used to reject connections while no member is running.</summary>
     private static readonly PeerOptions DefaultOptions = new() { ClusterId = 0, Self = default };
 
-    /// <summary>The part of the preface that is the same in all versions.</summary>
+    /// <summary>The part of the preface that is the same in all protocol versions.</summary>
     private static ReadOnlySpan<byte> ProtocolName => PeerConnection.Preface[..5];
 
     /// <summary>Serves a connection that Kestrel has accepted.</summary>

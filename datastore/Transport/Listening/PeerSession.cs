@@ -126,7 +126,8 @@ internal sealed class PeerSession(
 
         if (message.Kind == MessageKind.SnapshotRequest)
         {
-            // Reject the message. Otherwise, the consensus core would replace its log with a snapshot whose data has not been received.
+            // Reject a snapshot message that arrives without a snapshot. Otherwise, the consensus core would replace its log with a
+            // snapshot whose data has not been received.
             throw new InvalidDataException($"member {_from} sent a snapshot request without a snapshot");
         }
 

@@ -36,7 +36,7 @@ internal sealed class MessageLink : IAsyncDisposable
     private string? _lastError;
     private int _refusedConnections;
 
-    /// <summary>When the oldest unacknowledged heartbeat on the current connection was sent, or 0.</summary>
+    /// <summary>When the oldest unacknowledged heartbeat on the current connection was sent, or 0 if there is none.</summary>
     private long _heartbeatTimestamp;
 
     /// <param name="purpose">The kind of traffic that the link carries, used in log messages.</param>
@@ -153,8 +153,8 @@ internal sealed class MessageLink : IAsyncDisposable
             {
                 SetDisconnected();
 
-                // Reset the backoff only after a long-lived connection, because a peer may accept a connection and then reject it
-                // immediately.
+                // Reset the backoff only if the connection stayed open for a while, because a peer may accept a connection and then reject
+                // it immediately.
                 if (Stopwatch.GetElapsedTime(connectedAt) > _options.BackoffMax)
                 {
                     _backoff.Reset();

@@ -109,8 +109,8 @@ internal static class MessageMapping
 
             if (entry.Kind == (uint)EntryKind.ConfigurationChange)
             {
-                // Validate the change now. Once it is in the log, an invalid change would stop the member when the consensus core decodes
-                // it.
+                // Validate the configuration change on receipt. Once appended to the log, an invalid change would stop the member when the
+                // consensus core decodes it.
                 ConfigurationChange.Decode(entry.Data.Memory);
             }
 

@@ -9,7 +9,7 @@ namespace Raft.Transport.Messages;
 internal sealed class MessageQueue(int messagesMax, long bytesMax)
 {
     // Synchronous continuations run the waiting sender on the thread that adds a message. The socket write does not block and is cheaper
-    // than waking another thread: with a single client, this cuts the cluster-wide CPU time per put by a sixth.
+    // than waking another thread: with a single client, sending inline cuts the cluster-wide CPU time per put by a sixth.
     private readonly Channel<Message> _messages = Channel.CreateBounded<Message>(new BoundedChannelOptions(messagesMax)
     {
         SingleReader = true,

@@ -9,8 +9,8 @@ using Raft.Transport.Connections;
 namespace Raft.Transport.Requests;
 
 /// <summary>
-/// A single request connection, which is not reused after it closes. Queued requests are batched into frames. Responses can arrive in any
-/// order.
+/// A connection that carries requests to a peer and cannot be reopened once closed. Queued requests are batched into frames. Responses can
+/// arrive in any order.
 /// </summary>
 internal sealed class RequestConnection
 {
@@ -40,7 +40,8 @@ internal sealed class RequestConnection
     /// <summary>Queues a request and sets its ID. Returns null if the connection has closed.</summary>
     public Task<PeerResponse>? TrySend(PeerRequest request)
     {
-        // Let the continuation run inline on the thread that reads the response. It only posts an input to the node, which is cheap.
+        // Let the continuation run inline on the thread that reads the response. The continuation only posts an input to the node, which is
+        // cheap.
         var response = new TaskCompletionSource<PeerResponse>();
         lock (_pending)
         {
@@ -141,7 +142,7 @@ internal sealed class RequestConnection
         }
     }
 
-    /// <summary>Fails all pending requests. Requests that were never sent fail with a definite error.</summary>
+    /// <summary>Fails all pending requests. Requests that were never sent fail with a definite error, so they are safe to retry.</summary>
     private void FailPending(Exception? error)
     {
         KeyValuePair<ulong, TaskCompletionSource<PeerResponse>>[] remaining;

@@ -23,7 +23,7 @@ internal sealed class RequestHandler(PeerConnection connection, PeerOptions opti
     private long _unsentBytes;
     private int _unsentCount;
 
-    /// <summary>Maximum size of a response. It must fit into a frame that already contains other responses.</summary>
+    /// <summary>Maximum size of a response, in bytes. The response must fit into a frame that already contains other responses.</summary>
     private int ResponseBytesMax => options.ReceivedFrameBytesMax - options.FrameBytesMax - OverheadBytes;
 
     /// <summary>Starts executing requests. <see cref="SendResponsesAsync"/> sends the responses.</summary>

@@ -37,7 +37,7 @@ internal sealed class RequestLink(MemberId peer, IReadOnlyList<string> urls, Pee
         }
     }
 
-    /// <summary>Closes the connection. In-flight requests fail with an ambiguous error.</summary>
+    /// <summary>Closes the connection. In-flight requests fail with an ambiguous error, because the peer may have executed them.</summary>
     public void Dispose()
     {
         lock (_gate)

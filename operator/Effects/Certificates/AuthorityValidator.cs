@@ -15,7 +15,7 @@ internal static class AuthorityValidator
 {
     /// <summary>
     /// Returns the reason the Secret cannot be used for signing, or null if it is usable. An empty Secret is valid, because the operator
-    /// generates a new CA in it.
+    /// generates a new CA and stores it there.
     /// </summary>
     public static string? FindProblem(V1Secret secret)
     {

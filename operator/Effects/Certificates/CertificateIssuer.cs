@@ -15,8 +15,8 @@ namespace Raft.Operator.Effects.Certificates;
 
 /// <summary>
 /// Creates and updates certificate Secrets. Each task reads the live Secret and uses its resource version as a precondition, so concurrent
-/// changes are never overwritten. Only Secrets that the cluster owns are used, which prevents a foreign CA from signing the cluster's
-/// certificates.
+/// changes are never overwritten. Only Secrets that the cluster owns are used, which prevents a CA controlled by another user from signing
+/// the cluster's certificates.
 /// </summary>
 internal sealed class CertificateIssuer(IKubernetesClient kubernetes, Expectations expectations, TimeProvider time)
 {

@@ -24,9 +24,7 @@ internal static class SecretReader
     /// <summary>Annotation that holds the digest of the issuing CA.</summary>
     public const string Issuer = "raft.io/issuer";
 
-    /// <summary>
-    /// Annotation that lists the subject names as requested. The certificate itself may store them in a different notation.
-    /// </summary>
+    /// <summary>Annotation that lists the requested subject names. The certificate itself may store them in a different notation.</summary>
     public const string SubjectNames = "raft.io/subject-names";
 
     /// <summary>Creates the view of a Secret. Invalid certificates are treated as missing.</summary>

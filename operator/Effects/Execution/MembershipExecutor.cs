@@ -17,8 +17,8 @@ namespace Raft.Operator.Effects.Execution;
 /// first: if the response to an earlier attempt was lost, the list shows that the change has already been made.
 /// </summary>
 /// <remarks>
-/// Pod addresses come from the cache. A stale address can only make a request fail: the member list is accepted only with the right
-/// cluster ID, and a leadership transfer names its target by member ID.
+/// Pod addresses come from the cache. At worst, a stale address causes a request to fail: a member list is accepted only if its cluster ID
+/// matches, and a leadership transfer names its target by member ID.
 /// </remarks>
 internal sealed class MembershipExecutor(MemberClients clients, MemberObserver observer, PodReader podReader, IObjectReader objects)
 {
@@ -130,7 +130,7 @@ internal sealed class MembershipExecutor(MemberClients clients, MemberObserver o
         }
     }
 
-    /// <summary>Finds a member that can reach the leader, and returns it with the current member list.</summary>
+    /// <summary>Finds a member that can reach the leader, and returns that member along with the current member list.</summary>
     private async Task<(MemberClient Client, ImmutableArray<ListedMember> Members)> ConnectAsync(
         RaftCluster cluster, CancellationToken cancellationToken)
     {

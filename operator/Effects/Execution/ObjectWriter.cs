@@ -132,7 +132,6 @@ internal sealed class ObjectWriter(IKubernetesClient kubernetes, LiveObjects liv
     /// <param name="uid">
     /// The UID of the existing object, or null for a new object. If it is set, the apply overrides conflicts with other field managers.
     /// </param>
-    /// <param name="cancellationToken">Cancels the request.</param>
     private Task ApplyAsync(IKubernetesObject<V1ObjectMeta> target, string? uid, CancellationToken cancellationToken)
     {
         var fields = JsonNode.Parse(KubernetesJson.Serialize((object)target))!;

@@ -42,7 +42,7 @@ internal sealed class StepExecutor(
         }
         catch (RpcException error) when (!cancellationToken.IsCancellationRequested)
         {
-            // The member may have executed the request anyway. The next observation shows the result.
+            // The member may have executed the request anyway. The next observation shows whether it did.
             return $"{error.StatusCode}: {error.Status.Detail}".TrimEnd(':', ' ');
         }
         catch (HttpOperationException error)

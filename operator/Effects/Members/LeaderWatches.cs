@@ -20,7 +20,7 @@ internal sealed class LeaderWatches(TimeProvider time) : IDisposable
     /// <summary>How long a stream may be silent before it is considered broken. Members send a message at least every 10 seconds.</summary>
     private static readonly TimeSpan SilenceTimeout = TimeSpan.FromSeconds(20);
 
-    /// <summary>Delay before a stream failure is reported. It prevents a busy loop if streams keep failing immediately.</summary>
+    /// <summary>Delay before a stream failure is reported. The delay prevents a busy loop if streams keep failing immediately.</summary>
     private static readonly TimeSpan FailureDelay = TimeSpan.FromSeconds(1);
 
     private readonly ConcurrentDictionary<ObjectKey, Watch> _watches = new();

@@ -19,7 +19,9 @@ internal sealed class MemberClient(string host, string address, int port, TlsCre
 
     public string Address { get; } = address;
 
-    /// <summary>Reads and sets the member's identity. This is the only service that requires the peer port.</summary>
+    /// <summary>
+    /// The client for the Bootstrap service, which reads and sets the member's identity. No other service requires the peer port.
+    /// </summary>
     public Protocol.V1.Bootstrap.BootstrapClient Bootstrap => new(_channel);
 
     public Protocol.Etcd.Cluster.ClusterClient Cluster => new(_channel);
@@ -35,7 +37,7 @@ internal sealed class MemberClient(string host, string address, int port, TlsCre
         var handler = new SocketsHttpHandler
         {
             ConnectTimeout = TimeSpan.FromSeconds(2),
-            // Close idle connections early: there can be 1,000 clusters, and a settled cluster is queried only every few minutes.
+            // Close idle connections early: there can be 1,000 clusters, and a cluster in a steady state is queried only every few minutes.
             PooledConnectionIdleTimeout = TimeSpan.FromSeconds(15),
             UseProxy = false,
             UseCookies = false,

@@ -32,7 +32,7 @@ internal sealed class ClusterObserver(
     MemberClients clients,
     LeaderWatches leaderWatches) : IClusterObserver
 {
-    /// <summary>How long a reconciliation waits for a watch event before it frees its worker for other clusters.</summary>
+    /// <summary>How long a reconciliation waits for a watch event before yielding its worker to other clusters.</summary>
     private static readonly TimeSpan CacheTimeout = TimeSpan.FromMilliseconds(500);
 
     public async Task<ClusterObservation?> ObserveAsync(

@@ -8,7 +8,10 @@ using Raft.Operator.Planning.Observation;
 
 namespace Raft.Operator.Effects.Observation;
 
-/// <summary>Finds foreign PVCs that new pods would mount. A StatefulSet uses any existing PVC with the expected name.</summary>
+/// <summary>
+/// Finds PVCs that new pods would mount but that were not created for this cluster. A StatefulSet uses any existing PVC with the expected
+/// name.
+/// </summary>
 internal static class ForeignClaimReader
 {
     public static async Task<ImmutableArray<Ownership>> ReadAsync(

@@ -11,12 +11,10 @@ internal interface IClusterObserver
     /// Reads a cluster's Kubernetes objects from the caches and queries its members. Returns null if the caches do not yet reflect all of
     /// the operator's writes; the pending watch event then triggers another reconciliation.
     /// </summary>
-    /// <param name="cluster">The cluster.</param>
     /// <param name="previous">
-    /// The previous observation in the same reconciliation, if any. Objects that it found to be missing are not requested from the API
-    /// server again.
+    /// The previous observation in the same reconciliation, if any. Objects that were missing in that observation are not requested from
+    /// the API server again.
     /// </param>
-    /// <param name="cancellationToken">Cancels the requests.</param>
     Task<ClusterObservation?> ObserveAsync(RaftCluster cluster, ClusterObservation? previous, CancellationToken cancellationToken);
 
     /// <summary>
@@ -31,7 +29,7 @@ internal interface IClusterObserver
     /// <summary>Closes the connections to a cluster's members, except the one that carries the leader's status stream.</summary>
     void CloseIdleConnections(RaftCluster cluster);
 
-    /// <summary>Whether member state changes trigger a reconciliation. If not, the operator has to poll the members.</summary>
+    /// <summary>Whether changes in member state trigger a reconciliation. If not, the operator has to poll the members.</summary>
     bool IsWatched(RaftCluster cluster);
 
     /// <summary>Discards all in-memory state for a deleted cluster.</summary>

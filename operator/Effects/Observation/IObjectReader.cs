@@ -10,9 +10,7 @@ namespace Raft.Operator.Effects.Observation;
 internal interface IObjectReader
 {
     /// <summary>Returns the cluster's pods or PVCs.</summary>
-    /// <param name="names">The cluster.</param>
     /// <param name="getName">Returns the object name for an ordinal.</param>
-    /// <param name="cancellationToken">Cancels the requests.</param>
     Task<IEnumerable<T>> ListAsync<T>(ClusterNames names, Func<int, string> getName, CancellationToken cancellationToken)
         where T : IKubernetesObject<V1ObjectMeta>;
 

@@ -16,7 +16,7 @@ namespace Raft.Operator.Effects.Observation;
 /// <summary>Reads the member list, then the identity and status of each member.</summary>
 /// <remarks>
 /// The order matters. If a member is listed as started and then reports an empty data directory, it has lost its volume. In the reverse
-/// order, a member that was initialized between the two requests would look the same.
+/// order, a member that was initialized between the two requests would also appear to have lost its volume.
 /// </remarks>
 internal sealed class MemberObserver(MemberClients clients, LeaderWatches leaderWatches)
 {

@@ -31,7 +31,7 @@ internal sealed class PodReader(IKubernetesClient kubernetes)
 
     /// <summary>
     /// Whether the pod's node is missing or not ready, or null if unknown. The node is read only for terminating pods, because the planner
-    /// does not need it otherwise.
+    /// does not need the node state for other pods.
     /// </summary>
     private async Task<bool?> IsNodeLostAsync(V1Pod pod, CancellationToken cancellationToken)
     {

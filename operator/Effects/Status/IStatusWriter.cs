@@ -13,6 +13,5 @@ internal interface IStatusWriter
     /// Whether another status update will follow immediately. If so, the write is skipped when only messages and other informational fields
     /// have changed.
     /// </param>
-    /// <param name="cancellationToken">Cancels the request.</param>
     Task<bool> WriteAsync(RaftCluster cluster, RaftClusterStatus status, bool isTransient, CancellationToken cancellationToken);
 }

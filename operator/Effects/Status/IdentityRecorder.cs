@@ -10,8 +10,8 @@ using Raft.Operator.Planning;
 namespace Raft.Operator.Effects.Status;
 
 /// <summary>
-/// Records the identity of a cluster in write-once fields of its status. It reads the resource from the API server, not from a cache, and
-/// writes with the resource version as a precondition. If two operators act at the same time, at most one of them succeeds.
+/// Records the identity of a cluster in write-once fields of its status. The resource is read directly from the API server, and its
+/// resource version is used as a precondition for the write. If two operators act at the same time, at most one of them succeeds.
 /// </summary>
 internal sealed class IdentityRecorder(IKubernetesClient kubernetes)
 {

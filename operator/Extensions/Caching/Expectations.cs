@@ -8,8 +8,7 @@ using k8s.Models;
 namespace Raft.Operator.Extensions.Caching;
 
 /// <summary>
-/// Tracks the operator's own writes until the caches reflect them. Without this, the operator could plan from stale state and repeat a
-/// step.
+/// Tracks the operator's own writes until the caches reflect them. Otherwise, the operator could plan from stale state and repeat a step.
 /// </summary>
 internal sealed class Expectations(IEnumerable<IInformer> informers, CacheMetrics metrics, TimeProvider time)
 {

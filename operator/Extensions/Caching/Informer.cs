@@ -111,7 +111,7 @@ internal sealed class Informer<T>(
                 metrics.WatchRestarted(typeof(T).Name, "failure");
                 logger.LogWarning("Failed to watch {Type}; retrying in {Delay}: {Error}", typeof(T).Name, delay, error.Message);
                 await Task.Delay(delay, time, cancellationToken).ConfigureAwait(false);
-                // Relist after repeated failures, in case the resource version is the cause.
+                // Relist after repeated failures, in case they are caused by the resource version that the watch resumes from.
                 if (failures > 1)
                     version = null;
             }
@@ -160,7 +160,7 @@ internal sealed class Informer<T>(
         _synchronized.TrySetResult();
         lock (_lock)
         {
-            // A refresh that was requested while this list was in flight stays pending, because it needs a newer list.
+            // A refresh requested while this list request was in flight stays pending, because the result may predate that refresh.
             if (refreshed is not null)
                 _refreshed = null;
         }

@@ -12,7 +12,6 @@ namespace Raft.Operator.Extensions.Caching;
 /// <summary>The cached objects of one type, grouped by their owner. Only the informer modifies the cache; any thread can read it.</summary>
 /// <remarks>Objects are stored as compressed JSON to save memory. Each read returns a new copy.</remarks>
 /// <param name="getOwner">Returns the name of an object's owner in the same namespace, or null if it has no owner.</param>
-/// <param name="time">The clock.</param>
 internal sealed class ObjectCache<T>(Func<T, string?> getOwner, TimeProvider time)
     where T : IKubernetesObject<V1ObjectMeta>
 {
@@ -33,7 +32,9 @@ internal sealed class ObjectCache<T>(Func<T, string?> getOwner, TimeProvider tim
         }
     }
 
-    /// <summary>Raised with the last cached state of an object when it is removed. Handlers block the watch.</summary>
+    /// <summary>
+    /// Raised with the last cached state of an object when it is removed. Handlers block the watch, so they must return quickly.
+    /// </summary>
     public event Action<T>? Removed;
 
     /// <summary>Returns the owner's object with the given name, or null if it is not cached.</summary>
@@ -70,8 +71,8 @@ internal sealed class ObjectCache<T>(Func<T, string?> getOwner, TimeProvider tim
     }
 
     /// <summary>
-    /// Replaces the cache contents with a list result and returns the affected owners. This also picks up deletions that an interrupted
-    /// watch missed.
+    /// Replaces the cache contents with a list result and returns the affected owners. Replacing the contents also picks up deletions that
+    /// an interrupted watch missed.
     /// </summary>
     public IReadOnlyCollection<ObjectKey> Replace(IReadOnlyCollection<T> objects)
     {

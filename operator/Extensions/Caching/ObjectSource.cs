@@ -18,8 +18,8 @@ namespace Raft.Operator.Extensions.Caching;
 internal sealed record ObjectScope(string? Namespace, string? Label = null, bool MetadataOnly = false, params string[] FallbackVersions);
 
 /// <summary>
-/// Lists and watches objects. The KubeOps client is unsuitable for this because it does not return the list's resource version, which is
-/// needed to start the watch.
+/// Lists and watches objects. The KubeOps client is not used because it does not return the list's resource version, which is needed to
+/// start the watch.
 /// </summary>
 internal sealed class ObjectSource<T>
     where T : IKubernetesObject<V1ObjectMeta>

@@ -11,7 +11,6 @@ internal static class Json
     public static JsonArray Strings(IEnumerable<string> values) => new([.. values.Select(value => (JsonNode?)JsonValue.Create(value))]);
 
     /// <summary>Converts one argument. A <see cref="double"/> without a fractional part becomes an integer.</summary>
-    /// <param name="value">The argument.</param>
     /// <param name="isJson">Whether to parse a string argument as JSON.</param>
     public static JsonNode? Value(object value, bool isJson = false) => value switch
     {

@@ -95,8 +95,8 @@ internal static class StructuralSchema
     }
 
     /// <summary>
-    /// Whether the property needs a default, so that the API server creates the object when it is unset. Without the object, nested
-    /// defaults would not be stored, and transition rules would have no old values to compare with.
+    /// Whether an object-valued property needs a default, so that the API server creates the object if the user omits it. Without the
+    /// object, nested defaults would not be stored, and transition rules would have no old values to compare with.
     /// </summary>
     private static bool HasObjectDefault(PropertyInfo property, JsonObject schema) =>
         (string?)schema["type"] == "object" && schema["properties"] is not null && schema["required"] is null && property.Name != "Status"

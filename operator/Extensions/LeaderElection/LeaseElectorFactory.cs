@@ -10,8 +10,6 @@ using Microsoft.Extensions.Logging;
 namespace Raft.Operator.Extensions.LeaderElection;
 
 /// <summary>Identifies the leader election lease and the replica that competes for it.</summary>
-/// <param name="Namespace">Namespace of the lease.</param>
-/// <param name="Name">Name of the lease.</param>
 /// <param name="Holder">Unique name of this replica. By default, KubeOps would use the machine name.</param>
 internal sealed record LeaseIdentity(string Namespace, string Name, string Holder);
 
@@ -41,7 +39,7 @@ internal sealed class LeaseElectorFactory(
         };
         elector.OnNewLeader += leader =>
         {
-            // The name is empty after a leader has released the lease.
+            // The holder identity is empty after the leader has released the lease.
             if (leader.Length > 0)
                 logger.LogInformation("The active operator is {Leader}", leader);
         };

@@ -42,7 +42,7 @@ internal sealed class EntityTriggers<T>(
         // Skip the entity informer, because KubeOps already watches the entities.
         foreach (var informer in informers.Where(informer => informer != entities))
             informer.Changed += key => Enqueue(key, ChangeDelay);
-        // KubeOps drops an entity from its queue when it has been unable to read the entity for about a minute.
+        // Requeue all entities after an outage, because KubeOps drops an entity from its queue after failing to read it for about a minute.
         entities.Reconnected += () => EnqueueAll(RecoveryPeriod);
         return base.StartAsync(cancellationToken);
     }

@@ -14,8 +14,8 @@ internal sealed class ClusterEvents(EventPublisher publish)
         publish(cluster, step.GetType().Name, step.Reason, EventType.Normal, cancellationToken);
 
     /// <summary>
-    /// Publishes a failed step. Only repeated failures are warnings, because a healthy leader can briefly reject a membership change, for
-    /// example until the learner's latest acknowledgement arrives.
+    /// Publishes an event for a failed step. Only repeated failures produce warnings, because a healthy leader can briefly reject a
+    /// membership change, for example until the learner's latest acknowledgement arrives.
     /// </summary>
     public Task PublishFailureAsync(RaftCluster cluster, Step step, string error, bool isRepeated, CancellationToken cancellationToken) =>
         publish(

@@ -56,13 +56,15 @@ internal sealed class RaftClusterController(
     /// <summary>Maximum number of steps in one reconciliation, so that a busy cluster cannot starve the others.</summary>
     private const int StepsMax = 16;
 
-    /// <summary>Requeue interval for a settled cluster without a status stream.</summary>
+    /// <summary>Requeue interval for a cluster that matches its spec but has no open status stream.</summary>
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(10);
 
     /// <summary>Requeue interval while the caches lag behind the operator's own writes. A watch event usually arrives sooner.</summary>
     private static readonly TimeSpan CacheInterval = TimeSpan.FromSeconds(15);
 
-    /// <summary>Delay after <see cref="StepsMax"/> steps. It prevents a busy loop if a step has no effect.</summary>
+    /// <summary>
+    /// Requeue delay after a reconciliation reaches <see cref="StepsMax"/> steps. The delay prevents a busy loop if a step has no effect.
+    /// </summary>
     private static readonly TimeSpan BusyInterval = TimeSpan.FromSeconds(2);
 
     public Task<ReconciliationResult<RaftCluster>> ReconcileAsync(RaftCluster entity, CancellationToken cancellationToken) =>
@@ -116,7 +118,7 @@ internal sealed class RaftClusterController(
     }
 
     /// <summary>
-    /// Executes steps until the cluster has to wait. Returns either the failed step's error message or the requeue interval.
+    /// Executes steps until no further progress can be made. Returns either the failed step's error message or the requeue interval.
     /// </summary>
     /// <remarks>
     /// Each step is planned from a new observation. Requeueing the cluster after each step would also be correct, but with a long queue,
@@ -201,7 +203,7 @@ internal sealed class RaftClusterController(
         return null;
     }
 
-    /// <summary>Returns the delay until the next reconciliation. Jitter spreads the load from settled clusters over time.</summary>
+    /// <summary>Returns the delay until the next reconciliation. Jitter spreads the load from steady-state clusters over time.</summary>
     private TimeSpan GetInterval(RaftCluster cluster, Plan plan)
     {
         if (plan.Step is not Step.Nothing)

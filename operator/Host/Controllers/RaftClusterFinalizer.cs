@@ -15,7 +15,8 @@ namespace Raft.Operator.Host.Controllers;
 
 /// <summary>
 /// Makes a deleted cluster the owner of its PVCs if <c>spec.storage.retention.whenDeleted</c> is <c>Delete</c>, so that Kubernetes deletes
-/// them too. After a timeout, the finalizer is removed even if this fails: a leftover PVC is better than a resource that cannot be deleted.
+/// them too. After a timeout, the finalizer is removed even if the owner references could not be set: a leftover PVC is better than a
+/// resource that cannot be deleted.
 /// </summary>
 internal sealed class RaftClusterFinalizer(
     IKubernetesClient client, IStepExecutor executor, Leadership leadership, TimeProvider time, ILogger<RaftClusterFinalizer> logger)

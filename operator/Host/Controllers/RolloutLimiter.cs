@@ -19,14 +19,14 @@ namespace Raft.Operator.Host.Controllers;
 internal sealed class RolloutLimiter(IKubernetesClient client, OperatorOptions options, TimeProvider time) : IDisposable
 {
     /// <summary>
-    /// How long to wait before recounting the active rollouts once the limit is reached. This bounds the number of list requests when many
-    /// clusters are waiting.
+    /// How long to wait before recounting the active rollouts once the limit is reached. The interval bounds the number of list requests
+    /// when many clusters are waiting.
     /// </summary>
     private static readonly TimeSpan RecountInterval = TimeSpan.FromSeconds(10);
 
     private readonly SemaphoreSlim _counting = new(1, 1);
 
-    /// <summary>UIDs of clusters whose update has been permitted, but whose status may not show it yet.</summary>
+    /// <summary>UIDs of clusters whose update has been permitted, but whose status may not reflect the update yet.</summary>
     private readonly ConcurrentDictionary<string, bool> _permitted = new(StringComparer.Ordinal);
 
     private DateTimeOffset _fullUntil;
@@ -34,7 +34,6 @@ internal sealed class RolloutLimiter(IKubernetesClient client, OperatorOptions o
     /// <summary>Returns whether the cluster may be updated. A newly permitted update immediately counts towards the limit.</summary>
     /// <param name="cluster">The cluster with its previous status.</param>
     /// <param name="planned">The new status.</param>
-    /// <param name="cancellationToken">Cancels the request to the API server.</param>
     public async Task<bool> PermitAsync(RaftCluster cluster, RaftClusterStatus planned, CancellationToken cancellationToken)
     {
         if (!Rollout.IsActive(planned) || Rollout.IsActive(cluster.Status))

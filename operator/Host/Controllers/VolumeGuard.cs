@@ -8,8 +8,8 @@ using Raft.Operator.Planning;
 namespace Raft.Operator.Host.Controllers;
 
 /// <summary>
-/// Attaches <see cref="RaftClusterFinalizer"/> only while PVCs without an owner reference can exist. A settled cluster has no finalizer, so
-/// it can be deleted even if the operator has been uninstalled.
+/// Attaches <see cref="RaftClusterFinalizer"/> only while PVCs without an owner reference can exist. A cluster in a steady state has no
+/// finalizer, so it can be deleted even if the operator has been uninstalled.
 /// </summary>
 internal sealed class VolumeGuard(IKubernetesClient client)
 {

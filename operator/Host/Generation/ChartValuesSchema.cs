@@ -7,7 +7,7 @@ using System.Text.Json.Nodes;
 namespace Raft.Operator.Host.Generation;
 
 /// <summary>
-/// Derives the raft-cluster chart's values schema from the spec schema. Unknown values are not allowed, so Helm rejects misspelt fields
+/// Derives the raft-cluster chart's values schema from the spec schema. Unknown values are not allowed, so Helm rejects misspelled fields
 /// that the API server would silently ignore.
 /// </summary>
 internal static class ChartValuesSchema
@@ -62,7 +62,7 @@ internal static class ChartValuesSchema
         var closed = new JsonObject();
         foreach (var (name, value) in fields)
         {
-            // Drop Kubernetes extensions and formats, because JSON Schema supports none of the former and only some of the latter.
+            // Drop the Kubernetes extensions, which JSON Schema does not support, and the formats, which it supports only in part.
             if (!name.StartsWith("x-kubernetes-", StringComparison.Ordinal) && name != "format" && value is not null)
                 closed[name] = Close(value);
         }

@@ -16,13 +16,14 @@ internal static class GeneratedFiles
     {
         var definition = CustomResourceDefinition.Of(typeof(RaftCluster));
         // A Helm upgrade deletes objects that are no longer in the chart, and deleting the CRD would delete all RaftClusters. This
-        // annotation prevents that. Helm reads it from the live object, so the CRD that users apply with kubectl needs it too.
+        // annotation makes Helm keep the CRD. Helm reads the annotation from the live object, so it must also be set on the CRD that users
+        // apply with kubectl.
         definition["metadata"]!["annotations"] = new JsonObject { ["helm.sh/resource-policy"] = "keep" };
         var name = $"{definition["metadata"]!["name"]}.yaml";
         var yaml = Heading + YamlText.Of(definition);
         yield return ($"crds/{name}", yaml);
         // The chart needs its own copies, because it cannot read files outside its directory. Helm rejects fields that the API server does
-        // not know, so Kubernetes versions before 1.25 get a CRD without validation rules.
+        // not recognize, so Kubernetes versions before 1.25 get a CRD without validation rules.
         yield return ($"charts/raft-operator/files/{name}", yaml);
         yield return ($"charts/raft-operator/files/before-1.25/{name}", Heading + YamlText.Of(WithoutValidationRules(definition)));
         yield return ("charts/raft-cluster/values.schema.json", ChartValuesSchema.Create(definition));

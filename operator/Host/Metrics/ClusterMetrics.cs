@@ -61,7 +61,7 @@ internal sealed class ClusterMetrics
 
     private ConcurrentDictionary<ObjectKey, Report> GetReports()
     {
-        // A standby replica discards its reports, because they would be stale by the time it regains the lease.
+        // A standby replica discards its per-cluster metrics, because they would be stale by the time it regains the lease.
         if (!_isLeader())
             _reports.Clear();
         return _reports;

@@ -18,7 +18,7 @@ internal sealed record CertificateNames(
     public static CertificateNames Of(RaftCluster cluster)
     {
         var name = cluster.Metadata.Name;
-        // The peer CA is not called NAME-peer-ca, because that would collide with the client CA of a cluster named NAME-peer.
+        // The peer CA's Secret is not named NAME-peer-ca, because that name would collide with the client CA of a cluster named NAME-peer.
         var (authority, peerAuthority) = ($"{name}-ca", $"{name}-ca-peers");
         return cluster.Spec.Tls is { ServerSecretName: { } server, PeerSecretName: { } peer, OperatorSecretName: { } client }
             ? new CertificateNames(authority, peerAuthority, server, peer, client, IssuedByOperator: false)

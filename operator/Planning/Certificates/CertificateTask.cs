@@ -15,7 +15,7 @@ internal abstract record CertificateTask(string Secret)
     public sealed record CreateAuthority(string Secret, string CommonName, TimeSpan Lifetime, ImmutableArray<string> Leaves)
         : CertificateTask(Secret);
 
-    /// <summary>Creates the next CA and adds it to the trust bundle. It is not used for signing yet.</summary>
+    /// <summary>Creates the next CA and adds it to the trust bundle. The new CA is not used for signing yet.</summary>
     public sealed record AddNextAuthority(string Secret, string CommonName, TimeSpan Lifetime) : CertificateTask(Secret);
 
     /// <summary>Makes the next CA the signing CA. The previous CA remains trusted.</summary>

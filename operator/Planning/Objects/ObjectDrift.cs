@@ -14,7 +14,8 @@ internal static class ObjectDrift
 {
     /// <summary>
     /// Lists that server-side apply merges by key. Extra items in these lists do not count as drift, because an apply cannot remove items
-    /// owned by other field managers. The template hash detects when the operator drops one of its own items from the pod template.
+    /// owned by other field managers. If the operator removes one of its own items from the pod template, the change is detected through
+    /// the template hash instead.
     /// </summary>
     private static readonly HashSet<string> KeyedLists =
         ["containers", "env", "imagePullSecrets", "ownerReferences", "ports", "topologySpreadConstraints", "volumeMounts", "volumes"];

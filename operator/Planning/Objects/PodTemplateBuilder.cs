@@ -18,7 +18,6 @@ internal static class PodTemplateBuilder
     private static readonly string[] TopologyKeys = ["kubernetes.io/hostname", "topology.kubernetes.io/zone"];
 
     /// <summary>Builds the template and adds its hash as an annotation.</summary>
-    /// <param name="cluster">The cluster.</param>
     /// <param name="restartRequest">The latest request to restart all members; see <see cref="RestartRequest"/>.</param>
     public static V1PodTemplateSpec Build(RaftCluster cluster, string? restartRequest = null)
     {
@@ -99,8 +98,8 @@ internal static class PodTemplateBuilder
             new V1ContainerPort { Name = "metrics", ContainerPort = ClusterNames.MetricsPort, Protocol = "TCP" },
         ],
         Resources = Resources(cluster.Spec.Resources),
-        // A member with a long log can take several minutes to start. The kubelet restarts the container if it has not started within ten
-        // minutes.
+        // A member with a large Raft log can take several minutes to start. The kubelet restarts the container if it has not started within
+        // ten minutes.
         StartupProbe = Probe("/livez", periodSeconds: 2, failures: 300),
         LivenessProbe = Probe("/livez", periodSeconds: 10, failures: 6),
         // Check only that the member follows a leader. The full /readyz check also fails on alarms and slow linearizable reads, which

@@ -22,7 +22,7 @@ internal static class RestartRequest
             .Where(request => request is not null).MaxBy(TimeOf);
     }
 
-    /// <summary>Returns the time until the scheduled restart, or null if there is none in the future.</summary>
+    /// <summary>Returns the time until the scheduled restart, or null if no restart is pending.</summary>
     public static TimeSpan? TimeUntil(RaftCluster cluster, DateTimeOffset now) =>
         cluster.Spec.RestartAt is { } time && Utc(time) > now ? Utc(time) - now : null;
 

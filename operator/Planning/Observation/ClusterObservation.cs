@@ -46,7 +46,8 @@ internal sealed record ClusterObservation
     public bool CanStartRollout { get; init; } = true;
 
     /// <summary>
-    /// Random IDs to use if this reconciliation bootstraps the cluster. They are an input because the planner must be deterministic.
+    /// Random IDs to use if this reconciliation bootstraps the cluster. They are generated outside the planner, which must be
+    /// deterministic.
     /// </summary>
     public FreshIdentity FreshIdentity { get; init; } = new(new ClusterId(1), new MemberId(1));
 

@@ -42,7 +42,7 @@ internal sealed record MemberReport(
 
     /// <summary>
     /// The members that have a CORRUPT alarm. Each member reports the alarms of all members. A null element means that the corruption check
-    /// could not identify the corrupt member. While such an alarm is active, all members reject writes.
+    /// could not identify the corrupt member. While any CORRUPT alarm is active, all members reject writes.
     /// </summary>
     public IEnumerable<MemberId?> CorruptMembers => FindAlarms("CORRUPT");
 

@@ -14,9 +14,6 @@ namespace Raft.Operator.Planning.Observation;
 /// with a matching name.
 /// </summary>
 /// <param name="ApiVersion">API version with which the object was read, if it is known.</param>
-/// <param name="Kind">Kind of the object.</param>
-/// <param name="Name">Name of the object.</param>
-/// <param name="Uid">UID of the object.</param>
 /// <param name="ResourceVersion">The resource version, used as a precondition when the object is adopted.</param>
 /// <param name="Owners">All owner references of the object. At most one of them is its controller.</param>
 /// <param name="AdoptBy">Value of the <see cref="Labels.AdoptBy"/> annotation.</param>

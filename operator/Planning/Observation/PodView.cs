@@ -26,7 +26,7 @@ internal sealed record PodView
     /// <summary>The node that the pod is scheduled on, or null if the pod is unscheduled.</summary>
     public string? Node { get; init; }
 
-    /// <summary>Whether the node does not exist or is not ready; null if this is unknown.</summary>
+    /// <summary>Whether the node does not exist or is not ready; null if unknown.</summary>
     public bool? NodeLost { get; init; }
 
     public bool Ready { get; init; }

@@ -39,7 +39,7 @@ internal sealed record VolumeView
 
     public string? StorageClass { get; init; }
 
-    /// <summary>Whether the storage class supports volume expansion; null if this is unknown.</summary>
+    /// <summary>Whether the storage class supports volume expansion; null if unknown.</summary>
     public bool? Expandable { get; init; }
 
     public bool Terminating { get; init; }

@@ -10,8 +10,8 @@ namespace Raft.Operator.Planning.Reporting;
 internal static class ConditionReport
 {
     /// <summary>
-    /// The reason for conditions that a new cluster does not meet yet. It applies until the cluster first becomes available or reaches its
-    /// full size, or until a problem persists. During this time, missing members are expected.
+    /// The condition reason while a cluster is being created and missing members are expected. It is used until the cluster first becomes
+    /// available (for Available) or reaches its full size (for Degraded), or until a problem persists.
     /// </summary>
     public const string Creating = "Creating";
 
@@ -21,7 +21,10 @@ internal static class ConditionReport
     /// <summary>The <see cref="ConditionTypes.StorageResized"/> reason while volumes are being expanded.</summary>
     public const string Resizing = "Resizing";
 
-    /// <summary>How long quorum must be missing before it is reported as lost. This allows for a restart followed by an election.</summary>
+    /// <summary>
+    /// How long a cluster must be without a quorum before quorum loss is reported. The grace period allows for a restart followed by an
+    /// election.
+    /// </summary>
     private static readonly TimeSpan QuorumGrace = TimeSpan.FromSeconds(60);
 
     /// <summary>Time after which a new cluster that is still incomplete counts as degraded.</summary>
@@ -112,8 +115,8 @@ internal static class ConditionReport
     }
 
     /// <summary>
-    /// Whether the pod still has a problem after the start timeout. Earlier problems are ignored, because new pods are reported as
-    /// Unschedulable while they wait for a volume and a node.
+    /// Whether the pod still has a problem after the start timeout. Problems before the timeout are ignored, because new pods are reported
+    /// as Unschedulable while they wait for a volume and a node.
     /// </summary>
     private static bool HasPersistentProblem(ClusterView view, MemberSlot slot) =>
         slot.Pod is { Problem: not null, Terminating: false } pod && view.Now - pod.CreatedAt >= StuckPodRule.StartTimeout;
@@ -162,8 +165,8 @@ internal static class ConditionReport
             from slot in view.Slots
             where slot.Identity?.Status is not null
             let status = slot.Identity!.Status
-            // Rank by the last log entry (Raft paper, §5.4.1). The current term is unsuitable, because elections increase it even if the
-            // log does not grow.
+            // Rank the members by their last log entry (Raft paper, §5.4.1). The current term is unsuitable, because elections increase it
+            // even if the log does not grow.
             orderby status.LastLogTerm descending, status.LastLogIndex descending
             select string.Create(
                 CultureInfo.InvariantCulture, $"{slot.Name} (last entry: term {status.LastLogTerm}, index {status.LastLogIndex})");

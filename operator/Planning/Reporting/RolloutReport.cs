@@ -13,7 +13,7 @@ internal static class RolloutReport
     {
         if (PreconditionRule.FindProblems(view).Count > 0)
             return new Finding(null, "Invalid", "the spec is invalid");
-        // Unlike ClusterView.IsOutdated, this compares with the desired template even while updates are on hold.
+        // Unlike ClusterView.IsOutdated, compare the pods with the desired template even while updates are on hold.
         var hash = TemplateHash.Of(view.Template);
         var outdated = view.Slots
             .Where(slot => slot.Pod is { } pod && pod.TemplateHash != hash)

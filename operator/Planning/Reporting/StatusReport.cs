@@ -80,7 +80,7 @@ internal static class StatusReport
         _ => "Unknown",
     };
 
-    /// <summary>Returns the image tag of the pods. During a rolling update, this is the previous tag.</summary>
+    /// <summary>Returns the image tag of the pods. During a rolling update, returns the previous tag.</summary>
     private static string? CurrentVersion(ClusterView view)
     {
         var tags = view.Slots.Select(slot => Tag(slot.Pod?.Image)).OfType<string>().Distinct(StringComparer.Ordinal).ToList();

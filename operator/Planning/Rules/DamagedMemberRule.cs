@@ -3,8 +3,8 @@
 namespace Raft.Operator.Planning.Rules;
 
 /// <summary>
-/// Replaces a member if its data is damaged or a user requests it. The operator retains the volume and removes the member. LostVolumeRule
-/// then deletes the PVC and the pod, and a new member replicates the data from the leader.
+/// Replaces a member if its data is damaged or a user requests its replacement. The operator retains the volume and removes the member.
+/// LostVolumeRule then deletes the PVC and the pod, and a new member replicates the data from the leader.
 /// </summary>
 /// <remarks>
 /// If several members are damaged, the operator leaves the decision to a user. Such failures usually have a common cause, such as a
@@ -37,8 +37,8 @@ internal static class DamagedMemberRule
     }
 
     /// <summary>
-    /// Transfers leadership away from a member that a user wants to replace. This must happen before a learner is added, because new
-    /// members copy the leader's data.
+    /// Transfers leadership away from a member that a user wants to replace. The transfer must happen before a learner is added, because
+    /// new members copy the leader's data.
     /// </summary>
     public static Step? TransferLeadership(ClusterView view) =>
         view.Leader is { } leader && IsRequested(leader) && TransferTarget.Select(view, mustBeUpdated: false) is { } target
@@ -82,8 +82,8 @@ internal static class DamagedMemberRule
     }
 
     /// <summary>
-    /// Whether the volume is the likely cause of a failure. If a learner fails on its new volume, or no other pod uses the same template,
-    /// the image may be the cause, and each replacement would fail as well.
+    /// Whether the volume is the likely cause of a failure. If a learner fails on its new volume, or no healthy pod uses the same template,
+    /// the image may be at fault instead, in which case every replacement would also fail.
     /// </summary>
     private static bool IsVolumeAtFault(ClusterView view, MemberSlot slot) =>
         slot.IsVoter && view.HealthyVotersWithout(slot) == view.VoterCount - 1

@@ -14,7 +14,7 @@ internal static class FailureHistory
     /// <summary>Number of restarts after which a failure counts as repeated. Two restarts mean three exits in a row.</summary>
     private const int RestartsMin = 2;
 
-    /// <summary>How long a pod must be ready before its earlier failures no longer count.</summary>
+    /// <summary>How long a pod must be ready before its earlier failures are disregarded.</summary>
     private static readonly TimeSpan RecoveryTime = TimeSpan.FromMinutes(5);
 
     /// <summary>Returns the failure to record in the status, or null if there is none.</summary>

@@ -3,7 +3,7 @@
 namespace Raft.Operator.Planning.Rules;
 
 /// <summary>
-/// Waits until all members are healthy voters that have caught up. This rule applies when no earlier rule has a repair to make.
+/// Waits until all members are healthy voters that have caught up. This rule applies when no earlier rule can repair the cluster.
 /// </summary>
 internal static class HealthRule
 {

@@ -5,8 +5,8 @@ using Raft.Operator.Planning.Observation;
 namespace Raft.Operator.Planning.Rules;
 
 /// <summary>
-/// Initializes and promotes a pending learner, or removes it, before another membership change begins. The learner is found in the member
-/// list, so this works even if the operator crashed while adding it.
+/// Initializes and promotes a pending learner, or removes it, before another membership change begins. The rule finds the learner in the
+/// member list, so it also handles a learner that was added just before an operator crash.
 /// </summary>
 internal static class LearnerRule
 {

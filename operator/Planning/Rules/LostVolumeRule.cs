@@ -9,7 +9,7 @@ internal static class LostVolumeRule
 {
     /// <summary>
     /// Removes a voter that has lost its data, so that a member with a new ID can replace it. The voter must not rejoin, because it has
-    /// forgotten its votes and the entries that it acknowledged (Raft paper, §5).
+    /// lost the record of its votes and the entries that it acknowledged (Raft paper, §5).
     /// </summary>
     public static Step? RemoveUninitializedVoter(ClusterView view)
     {

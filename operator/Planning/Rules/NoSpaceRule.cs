@@ -9,7 +9,7 @@ namespace Raft.Operator.Planning.Rules;
 internal static class NoSpaceRule
 {
     /// <summary>
-    /// The fraction of the quota below which the alarm is disarmed. The headroom prevents it from being raised again immediately.
+    /// The fraction of the quota below which the alarm is disarmed. The headroom prevents the alarm from being raised again immediately.
     /// </summary>
     private const double UsageMax = 0.9;
 

@@ -26,7 +26,7 @@ internal static class OwnershipRule
         };
     }
 
-    /// <summary>Returns the existing objects that the cluster needs but neither owns nor may adopt.</summary>
+    /// <summary>Returns the existing objects that the cluster needs but does not own and is not allowed to adopt.</summary>
     public static IEnumerable<Ownership> FindForeignObjects(ClusterView view)
     {
         var cluster = view.Desired.Cluster;
@@ -47,7 +47,10 @@ internal static class OwnershipRule
                 + $"{Labels.AdoptBy}={names.Cluster} (deleting the RaftCluster can then delete this object)";
     }
 
-    /// <summary>Returns the reason an object cannot be adopted, or null. A multi-port Service must name all its ports.</summary>
+    /// <summary>
+    /// Returns the reason an object cannot be adopted, or null if there is none. A Service with an unnamed port cannot be adopted, because
+    /// the operator adds ports and Kubernetes requires all ports of a multi-port Service to be named.
+    /// </summary>
     private static string? FindProblem(object existing) =>
         existing is k8s.Models.V1Service { Spec.Ports: [{ Name: null or "" }] } service && service.Metadata.Annotations is { } annotations
         && annotations.ContainsKey(Labels.AdoptBy)
@@ -65,7 +68,7 @@ internal static class OwnershipRule
 
         if (view.Observation.StatefulSet is { } statefulSet)
             yield return Ownership.Of(statefulSet);
-        // In a running cluster, a foreign PVC blocks only ScaleOutRule, so that repairs continue.
+        // In a running cluster, a PVC that was not created for the cluster blocks only ScaleOutRule, so that repairs continue.
         var isRunning = view.Bootstrapped && view.Observation.StatefulSet is not null;
         foreach (var claim in isRunning ? [] : view.Observation.ForeignClaims)
             yield return claim;

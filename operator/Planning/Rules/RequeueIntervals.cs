@@ -16,6 +16,6 @@ internal static class RequeueIntervals
     /// <summary>The delay for problems that require manual intervention.</summary>
     public static readonly TimeSpan Long = TimeSpan.FromMinutes(1);
 
-    /// <summary>The delay for a settled cluster. Changes to its objects or members trigger a reconciliation sooner.</summary>
+    /// <summary>The delay for a cluster that matches its spec. Changes to its objects or members trigger a reconciliation sooner.</summary>
     public static readonly TimeSpan Settled = TimeSpan.FromMinutes(5);
 }

@@ -25,7 +25,7 @@ internal static class ScaleInRule
             return deletion;
         if (view.Slots.LastOrDefault(slot => slot.Member is not null && slot.Ordinal >= replicas) is not { } surplus)
             return null;
-        // If none of the ordinals that will remain has a voter, ScaleOutRule must add a member there first.
+        // If scaling in would remove every voter, ScaleOutRule must first add a member at one of the remaining ordinals.
         if (!view.Slots.Any(slot => slot.IsVoter && slot.Ordinal < replicas))
             return null;
         if (surplus.IsLeader)

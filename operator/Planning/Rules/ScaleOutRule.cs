@@ -5,8 +5,8 @@ using Raft.Operator.Planning.Observation;
 namespace Raft.Operator.Planning.Rules;
 
 /// <summary>
-/// Adds members, both to scale out and to replace removed members. The new pods start first and wait for their identity. Then their members
-/// are added as learners, one at a time.
+/// Adds members, both to scale out and to replace removed members. The new pods start first and wait to be assigned an identity. Then their
+/// members are added as learners, one at a time.
 /// </summary>
 internal static class ScaleOutRule
 {

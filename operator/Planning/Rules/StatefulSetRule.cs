@@ -29,7 +29,8 @@ internal static class StatefulSetRule
         }
 
         var template = desired.Cluster.Spec.Updates.Hold ? existing.Spec.Template : view.Template;
-        // Keep the existing size, because the claim template is immutable. VolumeExpansionRule recreates the StatefulSet to change it.
+        // Keep the existing size, because the claim template is immutable. VolumeExpansionRule recreates the StatefulSet to change the
+        // size.
         var target = desired.StatefulSet(view.StatefulSetReplicas, template, StatefulSetBuilder.ClaimSize(existing) ?? desired.StorageSize);
         return Differs(target, existing)
             ? new Step.UpdateObject($"updating StatefulSet {name}, which differs from its desired state", target, existing.Metadata.Uid)

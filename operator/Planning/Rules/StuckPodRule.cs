@@ -69,8 +69,9 @@ internal static class StuckPodRule
         slot => slot is { IsVoter: true, Serving: true, Pod.Terminating: false } && slot.Ordinal != excluded.Ordinal);
 
     /// <summary>
-    /// Returns a slot whose pod is missing, terminating, or starting with the current template. Waiting for this pod shows whether the
-    /// template works. Pods that have no usable node or have damaged data are ignored, because their failure is unrelated to the template.
+    /// Returns a slot whose pod is missing, terminating, or starting with the current template. The operator waits for that pod to find out
+    /// whether the template works. Pods that have no usable node or have damaged data are ignored, because their failure is unrelated to
+    /// the template.
     /// </summary>
     private static MemberSlot? FindPodInTransition(ClusterView view) =>
         view.Slots.FirstOrDefault(slot => CanStart(view, slot) && slot.Pod switch
@@ -83,8 +84,8 @@ internal static class StuckPodRule
         });
 
     /// <summary>
-    /// Whether the slot's pod can become ready. A removed member's pod cannot, because the member exits as soon as it learns of its
-    /// removal.
+    /// Whether the slot's pod can become ready. A removed member's pod never becomes ready, because the member exits as soon as it learns
+    /// of its removal.
     /// </summary>
     private static bool CanStart(ClusterView view, MemberSlot slot) =>
         !view.HasStaleVolume(slot) && (slot.Member is not null || slot.Ordinal < view.Desired.Replicas);

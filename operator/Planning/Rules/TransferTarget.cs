@@ -9,7 +9,6 @@ internal static class TransferTarget
     /// Returns a healthy voter that has caught up, or null if there is none. Prefers members that will not be replaced, then
     /// those with the current pod template, then the lowest ordinal, which is removed last when the cluster is scaled in.
     /// </summary>
-    /// <param name="view">The cluster.</param>
     /// <param name="mustBeUpdated">Whether the target must have the current pod template.</param>
     /// <param name="below">Exclusive upper bound for the target's ordinal. Defaults to the desired number of members.</param>
     public static MemberSlot? Select(ClusterView view, bool mustBeUpdated, int? below = null) =>

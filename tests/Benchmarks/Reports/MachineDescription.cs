@@ -20,7 +20,7 @@ internal static class MachineDescription
             $"Machine: {Environment.ProcessorCount} cores ({Fact("/proc/cpuinfo", "model name")}), {MemoryGiB():0} GiB, "
                 + $"Linux {Fact("/proc/sys/kernel/osrelease")}",
             $"Disk: {new DriveInfo(plan.Data.FullName).DriveFormat}, "
-                + $"a 4 KiB append with sync takes {SyncMs(plan.Data):0.00} ms (median of {Syncs})",
+                + $"appending and syncing 4 KiB takes {SyncMs(plan.Data):0.00} ms (median of {Syncs})",
         };
         foreach (var kind in plan.Servers)
         {
@@ -28,7 +28,7 @@ internal static class MachineDescription
             {
                 ServerKind.Raft => $"raft: commit {commit}, {RuntimeInformation.FrameworkDescription}",
                 ServerKind.Etcd => await EtcdVersionAsync(kind.Program.Path),
-                _ => $"{kind.Name}: ASP.NET Core gRPC with our server's settings, which responds at once and stores nothing",
+                _ => $"{kind.Name}: ASP.NET Core gRPC with this server's settings, but without storage or replication",
             });
         }
 

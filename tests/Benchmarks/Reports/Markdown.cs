@@ -16,7 +16,7 @@ internal static class Markdown
 
     private static readonly List<string> DetailsHeader =
     [
-        "load", "clients", "p50 ms", "p99 ms", "p99.9 ms", "server CPU µs/request", "generator CPU µs/request",
+        "workload", "clients", "p50 ms", "p99 ms", "p99.9 ms", "server CPU µs/request", "generator CPU µs/request",
         "resident MiB", "anonymous MiB", "written bytes/request",
     ];
 
@@ -30,32 +30,32 @@ internal static class Markdown
         }
 
         var (measured, warmUp) = (plan.Measured.TotalSeconds, plan.WarmUp.TotalSeconds);
-        text.Append(Culture, $"- Medians of {plan.Rounds} alternating round(s); ");
-        text.Append(Culture, $"each load was measured for {measured:0.#} s after a warm-up of {warmUp:0.#} s\n");
-        var called = plan.Target == Target.All ? "all members in turn (a single client only the leader)" : "the leader";
+        text.Append(Culture, $"- Results are medians over {plan.Rounds} round(s), alternating between servers; ");
+        text.Append(Culture, $"each workload was measured for {measured:0.#} s after a warm-up of {warmUp:0.#} s\n");
+        var called = plan.Target == Target.All ? "all members round-robin (a lone client calls the leader)" : "the leader";
         text.Append(Culture, $"- {plan.Keys:N0} keys, values of {KeySpace.ValueBytes} bytes; ");
-        text.Append(Culture, $"clients call {called}, with {Connections.PerMember} connections to each member\n\n");
+        text.Append(Culture, $"clients call {called}, with {Connections.PerMember} connections per member\n\n");
         text.Append(
-            "Ratios compare this server (raft) with the others. For requests/s, more than 1 is better; for p99 and server CPU, less than "
-            + "1. ");
-        text.Append("Server CPU is the sum of all three members.\n\n");
+            "Ratios compare this server (raft) with the other servers. Higher is better for requests/s; lower is better for p99 latency "
+            + "and server CPU. ");
+        text.Append("Server CPU is the total across all three members.\n\n");
         text.Append("![Requests per second relative to etcd](benchmarks.svg)\n\n");
         Table(text, ComparisonHeader(plan), plan.Loads.Select(load => ComparisonRow(plan, results, load)));
         var names = string.Join(" / ", plan.Servers.Select(static kind => kind.Name));
-        text.Append(Culture, $"\nEach cell contains the values of {names}. Memory is that of the largest member at the end of the load. ");
+        text.Append(Culture, $"\nEach cell lists the values for {names}. Memory is the highest usage of any member after the workload. ");
         text.Append("Anonymous memory excludes mapped files, because etcd maps its database into memory. ");
-        text.Append("Written bytes are those that have reached the disk.\n\n");
+        text.Append("Written bytes include only data that reached the disk.\n\n");
         Table(text, DetailsHeader, plan.Loads.Select(load => DetailsRow(plan, results, load)));
         text.Append('\n');
         var durable = plan.Servers.Where(static kind => kind.IsDurable).ToList();
         var moments = Enum.GetValues<Moment>().Select(moment => Row(plan, durable, results, moment));
-        Table(text, ["ms", .. durable.Select(static kind => kind.Name)], moments);
+        Table(text, ["duration (ms)", .. durable.Select(static kind => kind.Name)], moments);
         return text.ToString();
     }
 
     private static List<string> ComparisonHeader(BenchmarkPlan plan) =>
     [
-        "load", "clients", .. plan.Servers.Select(static kind => $"{kind.Name}, requests/s"),
+        "workload", "clients", .. plan.Servers.Select(static kind => $"{kind.Name}, requests/s"),
         .. Others(plan).Select(static other => $"requests/s, raft : {other.Name}"),
         .. DurableOthers(plan).SelectMany(static other => new[] { $"p99, raft : {other.Name}", $"server CPU, raft : {other.Name}" }),
     ];
@@ -94,10 +94,10 @@ internal static class Markdown
     [
         moment switch
         {
-            Moment.Fill => string.Create(Culture, $"write {plan.Keys:N0} keys, 100 in each transaction, 16 concurrent transactions"),
+            Moment.Fill => string.Create(Culture, $"write {plan.Keys:N0} keys, 100 per transaction, 16 concurrent transactions"),
             Moment.FillStall => "longest time without an acknowledged write while writing these keys",
-            Moment.StartEmpty => "start without data until the first acknowledged write",
-            Moment.RestartWithData => "restart after kill -9 of all members until the first acknowledged write",
+            Moment.StartEmpty => "time to the first acknowledged write after starting an empty cluster",
+            Moment.RestartWithData => "time to the first acknowledged write on restart after kill -9 of all members",
             _ => "longest time without an acknowledged write after kill -9 of the leader",
         },
         .. durable.Select(kind => results.MedianMs(kind, moment)?.ToString("0", Culture) ?? NotMeasured),

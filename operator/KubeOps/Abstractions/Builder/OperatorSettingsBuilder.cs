@@ -26,7 +26,7 @@ public sealed class OperatorSettingsBuilder
 
     public OperatorSettings Build()
     {
-        // A holder that cannot renew the lease must stop before another replica can acquire it.
+        // A holder that cannot renew the lease must stop reconciling before another replica can acquire the lease.
         if (LeaderElectionRetryPeriod >= LeaderElectionRenewDeadline || LeaderElectionRenewDeadline >= LeaderElectionLeaseDuration)
         {
             throw new InvalidOperationException(

@@ -18,8 +18,8 @@ using Microsoft.Extensions.Logging;
 namespace KubeOps.Operator.Events;
 
 /// <summary>
-/// Publishes Kubernetes events. Events with the same entity, reason and message are aggregated into one event with a count. This works even
-/// across restarts, because the event name is derived from those values. Write failures are logged and otherwise ignored.
+/// Publishes Kubernetes events. Events with the same entity, reason and message are aggregated into one event with a count. Aggregation
+/// works even across restarts, because the event name is derived from those values. Write failures are logged and otherwise ignored.
 /// </summary>
 internal sealed class EventRecorder(IKubernetesClient client, OperatorSettings settings, TimeProvider time, ILogger<EventRecorder> logger)
 {

@@ -10,8 +10,8 @@ namespace KubeOps.Operator.LeaderElection;
 internal sealed class LeaderElectionLoop(OperatorSettings settings, IServiceProvider services, ILogger<LeaderElectionLoop> logger)
 {
     /// <summary>
-    /// Runs <paramref name="work"/> whenever this replica holds the lease. The token passed to it is cancelled as soon as the lease cannot
-    /// be renewed, which is before another replica can acquire it.
+    /// Runs <paramref name="work"/> whenever this replica holds the lease. The work is canceled as soon as the lease cannot be renewed,
+    /// before another replica can take over.
     /// </summary>
     public async Task RunAsync(Func<CancellationToken, Task> work, CancellationToken cancellationToken)
     {

@@ -4,7 +4,6 @@ namespace KubeOps.Operator.Queue;
 
 /// <summary>Exponential backoff with jitter.</summary>
 /// <param name="initial">Delay after the first failure.</param>
-/// <param name="maximum">Maximum delay.</param>
 /// <param name="random">Returns random numbers in the range [0, 1).</param>
 internal sealed class Backoff(TimeSpan initial, TimeSpan maximum, Func<double> random)
 {

@@ -6,7 +6,7 @@ using KubeOps.KubernetesClient;
 
 namespace KubeOps.Operator.Reconciliation;
 
-/// <summary>Adds and removes finalizers. Like KubeOps, it replaces the whole entity.</summary>
+/// <summary>Adds and removes finalizers. As in KubeOps, each change replaces the whole entity.</summary>
 internal static class FinalizerList
 {
     public static Task<TEntity> AddAsync<TEntity>(

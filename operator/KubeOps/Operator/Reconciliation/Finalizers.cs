@@ -22,7 +22,7 @@ internal sealed class Finalizers<TEntity>(
 {
     private readonly IReadOnlyList<FinalizerRegistration<TEntity>> _registrations = [.. registrations];
 
-    /// <summary>Attaches missing finalizers if the settings require it. Returns the updated entity.</summary>
+    /// <summary>Attaches missing finalizers if automatic attachment is enabled. Returns the updated entity.</summary>
     public async Task<TEntity> AttachAsync(TEntity entity, CancellationToken cancellationToken)
     {
         if (!settings.AutoAttachFinalizers)
@@ -43,7 +43,7 @@ internal sealed class Finalizers<TEntity>(
                 continue;
             var finalizer = (IEntityFinalizer<TEntity>)services.GetRequiredService(registration.Implementation);
             var result = await finalizer.FinalizeAsync(entity, cancellationToken).ConfigureAwait(false);
-            // A finalizer that has not finished returns a failure or a delay.
+            // A finalizer that has not finished returns a failure or a requeue delay.
             if (!result.IsSuccess || result.RequeueAfter is not null)
                 return result;
             if (settings.AutoDetachFinalizers)

@@ -10,7 +10,7 @@ namespace KubeOps.Operator.Watching;
 
 internal interface IEntityPipeline
 {
-    /// <summary>Reconciles entities until it is cancelled. Returns after the last running reconciliation has finished.</summary>
+    /// <summary>Reconciles entities until canceled. Returns after the last running reconciliation has finished.</summary>
     Task RunAsync(CancellationToken cancellationToken);
 }
 
