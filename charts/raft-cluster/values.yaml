@@ -1,4 +1,4 @@
-# All values except nameOverride and monitoring are fields of the RaftCluster spec; see `kubectl explain raftcluster.spec`.
+# All values except nameOverride, backups and monitoring are fields of the RaftCluster spec; see `kubectl explain raftcluster.spec`.
 # Unset fields use the operator's defaults.
 
 # Name of the RaftCluster (at most 40 characters). Default: the release name.
@@ -83,6 +83,18 @@ priorityClassName: ""
 
 # Whether to pause the operator for this cluster.
 paused: false
+
+# Scheduled backups. All values except enabled and store are fields of the RaftBackupSchedule spec, such as retention and verification;
+# see `kubectl explain raftbackupschedule.spec`. Uninstalling the release deletes no backup.
+backups:
+  enabled: false
+  # Spec of a RaftBackupStore to create, for example {s3: {bucket: backups, credentialsSecretRef: {name: s3-key}}}. The store has the name
+  # of the cluster, and remains after an uninstall because a restore needs it. To use an existing store, set storeRef.name instead.
+  store: {}
+  schedule: "0 */6 * * *"
+  archiving:
+    # Whether to archive the log between full backups, for point-in-time recovery.
+    enabled: false
 
 # Metrics, alerts and dashboard. Set a value to true, false or auto; auto creates the resource only if the API server serves its type.
 # Because `helm template` does not contact an API server, set the values explicitly, or pass

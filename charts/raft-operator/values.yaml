@@ -17,9 +17,18 @@ imagePullSecrets: []
 # storage classes and for patching persistent volumes to set their reclaim policy.
 watchNamespaces: []
 
+backups:
+  # Whether the operator takes backups, restores them and mirrors etcd clusters. This requires permissions for Jobs and Deployments.
+  enabled: true
+  # Image of the pods that do this work. It uses image.pullPolicy.
+  agentImage:
+    repository: raft-agent
+    # Image tag. Default: the chart's appVersion.
+    tag: ""
+
 crds:
-  # Whether this release installs and updates the CustomResourceDefinition. A definition that kubectl or another release applied remains
-  # unchanged. Uninstalling the release does not delete the definition, because this would delete all RaftClusters.
+  # Whether this release installs and updates the CustomResourceDefinitions. A definition that kubectl or another release applied remains
+  # unchanged. Uninstalling the release does not delete the definitions, because this would delete all RaftClusters.
   install: true
 
 # Whether the replicas elect a leader. Disable this only with a single replica and for debugging.

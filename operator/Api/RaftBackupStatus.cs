@@ -46,6 +46,9 @@ public sealed record RaftBackupStatus : JobOwnerStatus
     [Description("RaftBackupStores that have a copy.")]
     public IList<string>? CopiedTo { get; set; }
 
+    [Description("Time at which the operator began to delete the stored objects.")]
+    public DateTime? DeletionStartedAt { get; set; }
+
     [Description("RaftBackupStores from which the objects have been removed while this resource is being deleted.")]
     public IList<string>? DeletedFrom { get; set; }
 }

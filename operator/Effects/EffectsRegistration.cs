@@ -2,6 +2,7 @@
 
 using Microsoft.Extensions.DependencyInjection;
 using Raft.Operator.Effects.Agents;
+using Raft.Operator.Effects.Backups;
 using Raft.Operator.Effects.Certificates;
 using Raft.Operator.Effects.Execution;
 using Raft.Operator.Effects.Members;
@@ -22,6 +23,7 @@ internal static class EffectsRegistration
         .AddSingleton<LiveObjects>()
         .AddSingleton<CachedObjects>()
         .AddSingleton<IObjectReader>(provider => provider.GetRequiredService<CachedObjects>())
+        .AddSingleton<BackupCaches>()
         .AddSingleton<AgentObserver>()
         .AddSingleton<AgentStatusReader>()
         .AddSingleton<AgentWriter>()

@@ -32,20 +32,28 @@ internal static class ServiceRegistration
         return services.AddSingleton(leadership);
     }
 
-    /// <summary>Caches the entities and reconciles each of them periodically.</summary>
-    public static IOperatorBuilder AddEntityCache<T>(this IOperatorBuilder builder, TimeSpan resyncPeriod)
-        where T : IKubernetesObject<V1ObjectMeta>
+    /// <summary>Registers the services that all caches share.</summary>
+    public static IOperatorBuilder AddCaches(this IOperatorBuilder builder, TimeSpan resyncPeriod)
     {
         builder.Services
             .AddSingleton<CacheMetrics>()
             .AddSingleton<Expectations>()
             .AddSingleton<CacheService>()
             .AddHostedService(provider => provider.GetRequiredService<CacheService>())
-            .AddSingleton(new ResyncPeriod(resyncPeriod))
+            .AddSingleton(new ResyncPeriod(resyncPeriod));
+        return builder;
+    }
+
+    /// <summary>Caches the entities and reconciles each of them periodically.</summary>
+    /// <param name="groupBy">Returns the name under which the cache lists an entity. By default, this is its own name.</param>
+    public static IOperatorBuilder AddEntityCache<T>(this IOperatorBuilder builder, Func<T, string?>? groupBy = null)
+        where T : IKubernetesObject<V1ObjectMeta>
+    {
+        builder.Services
             .AddHostedService<DeletionNotifier<T>>()
             .AddSingleton<EntityTriggers<T>>()
             .AddHostedService(provider => provider.GetRequiredService<EntityTriggers<T>>());
-        return builder.AddInformer<T>(new ObjectScope(builder.Settings.Namespace), entity => entity.Metadata.Name);
+        return builder.AddInformer(new ObjectScope(builder.Settings.Namespace), groupBy ?? (entity => entity.Metadata.Name));
     }
 
     /// <summary>
@@ -55,12 +63,17 @@ internal static class ServiceRegistration
     /// <param name="metadataOnly">Whether to cache only the metadata.</param>
     /// <param name="trim">Removes unused fields from an object before it is cached.</param>
     /// <param name="fallbackVersions">API versions to try, newest first, if the server does not serve the type's own version.</param>
-    public static IOperatorBuilder AddOwnedCache<T>(
+    public static IOperatorBuilder AddOwnedCache<TOwner, T>(
         this IOperatorBuilder builder, string label, bool metadataOnly = false, Action<T>? trim = null, params string[] fallbackVersions)
-        where T : IKubernetesObject<V1ObjectMeta> => builder.AddInformer<T>(
+        where T : IKubernetesObject<V1ObjectMeta>
+    {
+        builder.Services.AddSingleton(provider => new OwnedCache<TOwner>(provider.GetRequiredService<Informer<T>>()));
+        return builder.AddInformer(
             new ObjectScope(builder.Settings.Namespace, label, metadataOnly, fallbackVersions), owned => owned.GetLabel(label), trim);
+    }
 
-    private static IOperatorBuilder AddInformer<T>(
+    /// <summary>Caches objects without triggering reconciliations.</summary>
+    public static IOperatorBuilder AddInformer<T>(
         this IOperatorBuilder builder, ObjectScope scope, Func<T, string?> getOwner, Action<T>? trim = null)
         where T : IKubernetesObject<V1ObjectMeta>
     {

@@ -7,6 +7,7 @@ using KubeOps.Operator;
 using Raft.Metrics;
 using Raft.Operator.Api;
 using Raft.Operator.Effects;
+using Raft.Operator.Effects.Agents;
 using Raft.Operator.Effects.Certificates;
 using Raft.Operator.Effects.Members;
 using Raft.Operator.Effects.Observation;
@@ -14,6 +15,7 @@ using Raft.Operator.Extensions;
 using Raft.Operator.Extensions.Caching;
 using Raft.Operator.Extensions.LeaderElection;
 using Raft.Operator.Extensions.Reconciliation;
+using Raft.Operator.Host.Backups;
 using Raft.Operator.Host.Controllers;
 using Raft.Operator.Host.Endpoints;
 using Raft.Operator.Host.Metrics;
@@ -52,6 +54,7 @@ internal static class OperatorHost
         application.MapMetrics(application.Services.GetRequiredService<MetricSet>());
         var triggers = application.Services.GetRequiredService<EntityTriggers<RaftCluster>>();
         application.Services.GetRequiredService<LeaderWatches>().Changed += cluster => triggers.Enqueue(cluster);
+        application.Services.GetService<BackupTriggers>()?.Subscribe();
         return application;
     }
 
@@ -82,7 +85,8 @@ internal static class OperatorHost
             provider.GetRequiredService<MetricSet>(), () => provider.GetRequiredService<Leadership>().IsHeld));
         services.AddSingleton(options);
         services.AddSingleton<RolloutLimiter>();
-        services
+        services.AddSingleton(new AgentSettings(options.AgentImage));
+        var builder = services
             .AddKubernetesOperator(settings =>
             {
                 settings.Name = Name;
@@ -97,14 +101,17 @@ internal static class OperatorHost
             })
             .AddController<RaftClusterController, RaftCluster>()
             .AddFinalizer<RaftClusterFinalizer, RaftCluster>(RaftClusterFinalizer.Identifier)
-            .AddEntityCache<RaftCluster>(options.Resync)
-            .AddOwnedCache<V1StatefulSet>(Labels.Cluster)
-            .AddOwnedCache<V1Pod>(Labels.Cluster, trim: PodReader.Trim)
-            .AddOwnedCache<V1PersistentVolumeClaim>(Labels.Cluster)
-            .AddOwnedCache<V1Service>(Labels.Cluster)
-            .AddOwnedCache<V1ServiceAccount>(Labels.Cluster)
-            .AddOwnedCache<V1Secret>(Labels.Cluster, metadataOnly: true, trim: SecretStore.Trim)
-            .AddOwnedCache<V1PodDisruptionBudget>(Labels.Cluster, fallbackVersions: "v1beta1");
+            .AddCaches(options.Resync)
+            .AddEntityCache<RaftCluster>()
+            .AddOwnedCache<RaftCluster, V1StatefulSet>(Labels.Cluster)
+            .AddOwnedCache<RaftCluster, V1Pod>(Labels.Cluster, trim: PodReader.Trim)
+            .AddOwnedCache<RaftCluster, V1PersistentVolumeClaim>(Labels.Cluster)
+            .AddOwnedCache<RaftCluster, V1Service>(Labels.Cluster)
+            .AddOwnedCache<RaftCluster, V1ServiceAccount>(Labels.Cluster)
+            .AddOwnedCache<RaftCluster, V1Secret>(Labels.Cluster, metadataOnly: true, trim: SecretStore.Trim)
+            .AddOwnedCache<RaftCluster, V1PodDisruptionBudget>(Labels.Cluster, fallbackVersions: "v1beta1");
+        if (options.AgentImage is not null)
+            builder.AddBackups();
     }
 
     private static void AddLogging(ILoggingBuilder logging, OperatorOptions options)

@@ -110,4 +110,30 @@ spec:
         summary: A certificate for cluster {{ $cluster }} expires soon.
         description: The certificate in the Secret {{ `{{ $labels.secret }}` }} expires in {{ `{{ $value | humanizeDuration }}` }}. Connections will then fail.
         runbook_url: {{ $runbooks }}/RaftCertificateExpiring.md
+    # The timestamp is 0 until the first backup succeeds. Only a cluster with a schedule has an interval.
+    - alert: RaftBackupStale
+      expr: |-
+        max by (namespace, cluster) (raft_backup_last_completed_timestamp_seconds{ {{- $of -}} })
+          <= clamp_min(time() - 2 * max by (namespace, cluster) (raft_backup_interval_seconds{ {{- $of -}} }), 0)
+      for: 1h
+      labels: {severity: critical}
+      annotations:
+        summary: Cluster {{ $cluster }} has no recent backup.
+        description: No backup has ever succeeded, or the newest one is more than two intervals old. A restore could lose more writes than planned.
+        runbook_url: {{ $runbooks }}/RaftBackupStale.md
+    - alert: RaftBackupDamaged
+      expr: max by (namespace, cluster) (raft_backup_damaged{ {{- $of -}} }) > 0
+      labels: {severity: critical}
+      annotations:
+        summary: A backup of cluster {{ $cluster }} is damaged.
+        description: A test restore found missing or altered content. Other backups in the same store may be affected.
+        runbook_url: {{ $runbooks }}/RaftBackupDamaged.md
+    - alert: RaftArchiveLagging
+      expr: max by (namespace, cluster) (raft_archive_lag_seconds{ {{- $of -}} }) > 300
+      for: 5m
+      labels: {severity: warning}
+      annotations:
+        summary: The log archive of cluster {{ $cluster }} is lagging.
+        description: The writes of the last {{ `{{ $value | humanizeDuration }}` }} may not be archived. A restore would lose them.
+        runbook_url: {{ $runbooks }}/RaftArchiveLagging.md
 {{- end }}

@@ -22,12 +22,14 @@ helm.sh/chart: {{ .Chart.Name }}-{{ .Chart.Version }}
 {{- end }}
 
 {{/*
-Renders "true" if this release manages the CustomResourceDefinition. A CRD that was applied by kubectl or by another release is
+Takes (list CONTEXT NAME). Renders "true" if this release manages this CRD. A CRD that was applied by kubectl or by another release is
 left alone, because Helm rejects an installation with objects that it does not own.
 */}}
 {{- define "raft-operator.manages-definition" -}}
+{{- $name := index . 1 }}
+{{- with index . 0 }}
 {{- if .Values.crds.install }}
-{{- $existing := lookup "apiextensions.k8s.io/v1" "CustomResourceDefinition" "" "raftclusters.raft.io" | default dict }}
+{{- $existing := lookup "apiextensions.k8s.io/v1" "CustomResourceDefinition" "" $name | default dict }}
 {{- $labels := dig "metadata" "labels" dict $existing }}
 {{- $annotations := dig "metadata" "annotations" dict $existing }}
 {{- $owned := and
@@ -35,6 +37,7 @@ left alone, because Helm rejects an installation with objects that it does not o
   (eq (get $annotations "meta.helm.sh/release-name") .Release.Name)
   (eq (get $annotations "meta.helm.sh/release-namespace") .Release.Namespace) }}
 {{- if or (not $existing) $owned }}true{{ end }}
+{{- end }}
 {{- end }}
 {{- end }}
 

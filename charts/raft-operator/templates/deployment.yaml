@@ -57,6 +57,10 @@ spec:
         - --resync={{ .Values.resync }}
         - --parallel={{ .Values.parallel }}
         - --max-rolling-clusters={{ .Values.maxRollingClusters }}
+        {{- if .Values.backups.enabled }}
+        - --agent-image={{ .Values.backups.agentImage.repository }}:{{ .Values.backups.agentImage.tag | default .Chart.AppVersion }}
+        - --agent-image-pull-policy={{ .Values.image.pullPolicy }}
+        {{- end }}
         - --log-level={{ .Values.log.level }}
         - --log-json={{ .Values.log.json }}
         - --listen=http://[::]:8080

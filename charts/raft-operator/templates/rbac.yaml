@@ -39,6 +39,26 @@ If watchNamespaces is set, they are limited to those namespaces.
 - apiGroups: [""]
   resources: [events]
   verbs: [get, create, update, patch]
+{{- if .Values.backups.enabled }}
+- apiGroups: [raft.io]
+  resources: [raftbackupstores]
+  verbs: [get, list, watch, patch]
+- apiGroups: [raft.io]
+  resources: [raftbackups]
+  verbs: [get, list, watch, create, patch, delete]
+- apiGroups: [raft.io]
+  resources: [raftbackupschedules]
+  verbs: [get, list, watch]
+- apiGroups: [raft.io]
+  resources: [raftbackupstores/status, raftbackups/status, raftbackupschedules/status]
+  verbs: [patch]
+- apiGroups: [batch]
+  resources: [jobs]
+  verbs: [get, list, watch, create, delete]
+- apiGroups: [apps]
+  resources: [deployments]
+  verbs: [get, list, watch, create, patch, delete]
+{{- end }}
 {{- end }}
 {{- define "raft-operator.cluster-rules" }}
 - apiGroups: [""]

@@ -9,6 +9,7 @@ using k8s.Autorest;
 using k8s.Models;
 using KubeOps.KubernetesClient;
 using Raft.Operator.Api;
+using Raft.Operator.Effects.Backups;
 using Raft.Operator.Effects.Certificates;
 using Raft.Operator.Effects.Members;
 using Raft.Operator.Extensions.Caching;
@@ -24,6 +25,7 @@ internal sealed class ClusterObserver(
     CachedObjects cached,
     LiveObjects live,
     CacheService caches,
+    BackupCaches backups,
     Expectations expectations,
     SecretStore secrets,
     KubernetesFeatureReader featureReader,
@@ -88,6 +90,7 @@ internal sealed class ClusterObserver(
             Probes = probes,
             Objects = await readingObjects.ConfigureAwait(false),
             Secrets = await readingSecrets.ConfigureAwait(false),
+            Backups = backups.OfCluster(ObjectKey.Of(cluster)),
             Features = features,
             FreshIdentity = new FreshIdentity(new ClusterId(CreateId()), new MemberId(CreateId())),
         };

@@ -20,6 +20,7 @@ internal sealed class ObjectCache<T>(Func<T, string?> getOwner, TimeProvider tim
 
     private readonly ConcurrentDictionary<ObjectKey, ImmutableDictionary<string, Entry>> _owners = new();
     private readonly Dictionary<ObjectKey, ObjectKey> _ownerOf = [];
+    private readonly Lock _ownerOfLock = new();
     private readonly ConcurrentDictionary<(ObjectKey Key, string Version), bool> _superseded = new();
     private readonly Queue<(DateTimeOffset Time, (ObjectKey Key, string Version) Version)> _supersededOrder = new();
 
@@ -40,6 +41,15 @@ internal sealed class ObjectCache<T>(Func<T, string?> getOwner, TimeProvider tim
     /// <summary>Returns the owner's object with the given name, or null if it is not cached.</summary>
     public T? Get(ObjectKey owner, string name) => OfOwner(owner).TryGetValue(name, out var entry) ? entry.Read() : default;
 
+    /// <summary>Returns an object regardless of its owner, or null if it is not cached.</summary>
+    public T? Find(ObjectKey key)
+    {
+        Entry? entry;
+        lock (_ownerOfLock)
+            entry = _ownerOf.TryGetValue(key, out var owner) ? OfOwner(owner)[key.Name] : null;
+        return entry is null ? default : entry.Read();
+    }
+
     /// <summary>Returns the resource version of an object, or null if the object is not cached.</summary>
     public string? GetVersion(ObjectKey owner, string name) => OfOwner(owner).GetValueOrDefault(name)?.Version;
 
@@ -48,6 +58,8 @@ internal sealed class ObjectCache<T>(Func<T, string?> getOwner, TimeProvider tim
 
     /// <summary>Returns the objects of all owners.</summary>
     public IEnumerable<T> ListAll() => _owners.Keys.SelectMany(List);
+
+    public IEnumerable<T> ListNamespace(string @namespace) => _owners.Keys.Where(owner => owner.Namespace == @namespace).SelectMany(List);
 
     /// <summary>Whether the cache has observed the given resource version of an object, even if it has since been superseded.</summary>
     /// <remarks>Kubernetes defines resource versions as opaque strings, so they can only be compared for equality.</remarks>
@@ -90,6 +102,7 @@ internal sealed class ObjectCache<T>(Func<T, string?> getOwner, TimeProvider tim
     {
         if (owner is { } current && GetVersion(current, key.Name) == target?.Metadata.ResourceVersion)
             return [];
+        using var locked = _ownerOfLock.EnterScope();
         List<ObjectKey> changed = [];
         if (_ownerOf.Remove(key, out var previous))
         {

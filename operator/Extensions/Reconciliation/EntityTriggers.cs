@@ -13,10 +13,13 @@ namespace Raft.Operator.Extensions.Reconciliation;
 /// <summary>Interval at which each entity is reconciled even without changes.</summary>
 internal sealed record ResyncPeriod(TimeSpan Period);
 
+/// <summary>A cache whose objects belong to entities of the type <typeparamref name="TOwner"/>.</summary>
+internal sealed record OwnedCache<TOwner>(IInformer Informer);
+
 /// <summary>Triggers reconciliations periodically and when an owned object changes. KubeOps does neither.</summary>
 internal sealed class EntityTriggers<T>(
-    Informer<T> entities, IEnumerable<IInformer> informers, EntityQueue<T> queue, Leadership leadership, ResyncPeriod resync, TimeProvider time)
-    : BackgroundService
+    Informer<T> entities, IEnumerable<OwnedCache<T>> owned, EntityQueue<T> queue, Leadership leadership, ResyncPeriod resync,
+    TimeProvider time) : BackgroundService
     where T : IKubernetesObject<V1ObjectMeta>
 {
     /// <summary>Debounce delay that coalesces bursts of changes, such as updates to a StatefulSet's pods.</summary>
@@ -30,18 +33,20 @@ internal sealed class EntityTriggers<T>(
     /// </summary>
     public void Enqueue(ObjectKey key, TimeSpan delay = default)
     {
-        if (leadership.IsHeld && entities.Cache.Get(key, key.Name) is { } entity)
+        if (leadership.IsHeld && entities.Cache.Find(key) is { } entity)
         {
             _ = queue(
                 entity, ReconciliationType.Modified, ReconciliationTriggerSource.Operator, delay, retryCount: 0, CancellationToken.None);
         }
     }
 
+    /// <summary>Enqueues an entity because an object that it depends on has changed.</summary>
+    public void OnChanged(ObjectKey key) => Enqueue(key, ChangeDelay);
+
     public override Task StartAsync(CancellationToken cancellationToken)
     {
-        // Skip the entity informer, because KubeOps already watches the entities.
-        foreach (var informer in informers.Where(informer => informer != entities))
-            informer.Changed += key => Enqueue(key, ChangeDelay);
+        foreach (var cache in owned)
+            cache.Informer.Changed += OnChanged;
         // Requeue all entities after an outage, because KubeOps drops an entity from its queue after failing to read it for about a minute.
         entities.Reconnected += () => EnqueueAll(RecoveryPeriod);
         return base.StartAsync(cancellationToken);

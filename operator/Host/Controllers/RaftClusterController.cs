@@ -179,7 +179,7 @@ internal sealed class RaftClusterController(
     {
         // This patch requires the observed resource version, so it must precede the status update, which changes the version.
         await guard.UpdateFinalizerAsync(entity, plan.Step, cancellationToken);
-        metrics.Update(entity, plan.Status, observation.Secrets);
+        metrics.Update(entity, plan.Status, observation.Secrets, observation.Backups);
         if (await status.WriteAsync(entity, plan.Status, isTransient: plan.Step.Changes, cancellationToken))
             await events.PublishConditionsAsync(entity, plan.Status, cancellationToken);
     }

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using System.Collections.Concurrent;
-using Raft.Operator.Api;
+using k8s;
+using k8s.Models;
 
 namespace Raft.Operator.Host.Controllers;
 
-/// <summary>Per-cluster exponential backoff with jitter for retrying failed reconciliations.</summary>
+/// <summary>Per-resource exponential backoff with jitter for retrying failed reconciliations.</summary>
 /// <remarks>
 /// The published KubeOps packages retry a failure only if the result specifies a delay, and give up after five exceptions. Therefore, the
 /// controller converts every error to a failure with a delay.
@@ -18,15 +19,15 @@ internal sealed class RetryBackoff
     private readonly ConcurrentDictionary<string, int> _failures = new(StringComparer.Ordinal);
 
     /// <summary>Records a failure and returns the delay until the next attempt.</summary>
-    public TimeSpan NextDelay(RaftCluster cluster)
+    public TimeSpan NextDelay(IMetadata<V1ObjectMeta> resource)
     {
-        var failures = _failures.AddOrUpdate(cluster.Metadata.Uid, 1, (_, count) => Math.Min(count + 1, 10));
+        var failures = _failures.AddOrUpdate(resource.Metadata.Uid, 1, (_, count) => Math.Min(count + 1, 10));
         var exponential = Initial * Math.Pow(2, failures - 1);
         return (exponential < Maximum ? exponential : Maximum) * (0.5 + Random.Shared.NextDouble() / 2);
     }
 
-    /// <summary>Whether the cluster's last three reconciliations have failed.</summary>
-    public bool IsFailingRepeatedly(RaftCluster cluster) => _failures.GetValueOrDefault(cluster.Metadata.Uid) >= 3;
+    /// <summary>Whether the resource's last three reconciliations have failed.</summary>
+    public bool IsFailingRepeatedly(IMetadata<V1ObjectMeta> resource) => _failures.GetValueOrDefault(resource.Metadata.Uid) >= 3;
 
-    public void Reset(RaftCluster cluster) => _failures.TryRemove(cluster.Metadata.Uid, out _);
+    public void Reset(IMetadata<V1ObjectMeta> resource) => _failures.TryRemove(resource.Metadata.Uid, out _);
 }

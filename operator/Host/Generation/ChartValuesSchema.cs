@@ -3,6 +3,8 @@
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Raft.Operator.Api;
+using Raft.Operator.Extensions.CustomResources;
 
 namespace Raft.Operator.Host.Generation;
 
@@ -36,18 +38,28 @@ internal static class ChartValuesSchema
         }
         """;
 
-    public static string Create(JsonObject definition)
+    public static string Create()
     {
-        var spec = definition["spec"]!["versions"]![0]!["schema"]!["openAPIV3Schema"]!["properties"]!["spec"]!;
-        var schema = Close(spec).AsObject();
-        // The chart provides a default for every required field. It also adds nameOverride, monitoring and global to the spec fields.
-        schema.Remove("required");
+        var schema = SpecOf(typeof(RaftCluster));
+        var backups = SpecOf(typeof(RaftBackupSchedule));
+        backups["properties"]!.AsObject().Remove("clusterRef");
+        backups["properties"]!["enabled"] = new JsonObject { ["type"] = "boolean" };
+        backups["properties"]!["store"] = SpecOf(typeof(RaftBackupStore));
+        schema["properties"]!["backups"] = backups;
         schema["properties"]!["nameOverride"] = new JsonObject { ["type"] = "string", ["maxLength"] = 40 };
         schema["properties"]!["monitoring"] = JsonNode.Parse(Monitoring);
         schema["properties"]!["global"] = new JsonObject { ["type"] = "object" };
         schema["properties"]!["version"]!.AsObject().Remove("pattern");
         schema["$schema"] = "http://json-schema.org/draft-07/schema#";
         return schema.ToJsonString(Indented) + "\n";
+    }
+
+    private static JsonObject SpecOf(Type resource)
+    {
+        var schema = Close(StructuralSchema.OfEntity(resource)["properties"]!["spec"]!).AsObject();
+        // The chart provides a default for every required field.
+        schema.Remove("required");
+        return schema;
     }
 
     /// <summary>Returns a copy of a schema that disallows additional properties.</summary>

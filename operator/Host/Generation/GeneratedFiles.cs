@@ -6,16 +6,22 @@ using Raft.Operator.Extensions.CustomResources;
 
 namespace Raft.Operator.Host.Generation;
 
-/// <summary>Generates the CustomResourceDefinition, and the chart files that depend on it, from <c>operator/Api</c>.</summary>
+/// <summary>Generates the CustomResourceDefinitions, and the chart files that depend on them, from <c>operator/Api</c>.</summary>
 internal static class GeneratedFiles
 {
+    public static readonly Type[] Resources =
+        [typeof(RaftCluster), typeof(RaftBackupStore), typeof(RaftBackup), typeof(RaftBackupSchedule)];
+
     private const string Heading = "# Generated from operator/Api by `make crds`; do not edit.\n";
 
     /// <summary>Returns the repository-relative path and contents of each generated file.</summary>
-    public static IEnumerable<(string Path, string Content)> All()
+    public static IEnumerable<(string Path, string Content)> All() =>
+        Resources.SelectMany(DefinitionFiles).Append(("charts/raft-cluster/values.schema.json", ChartValuesSchema.Create()));
+
+    private static IEnumerable<(string Path, string Content)> DefinitionFiles(Type resource)
     {
-        var definition = CustomResourceDefinition.Of(typeof(RaftCluster));
-        // A Helm upgrade deletes objects that are no longer in the chart, and deleting the CRD would delete all RaftClusters. This
+        var definition = CustomResourceDefinition.Of(resource);
+        // A Helm upgrade deletes objects that are no longer in the chart, and deleting the CRD would delete its resources. This
         // annotation makes Helm keep the CRD. Helm reads the annotation from the live object, so it must also be set on the CRD that users
         // apply with kubectl.
         definition["metadata"]!["annotations"] = new JsonObject { ["helm.sh/resource-policy"] = "keep" };
@@ -26,7 +32,6 @@ internal static class GeneratedFiles
         // not recognize, so Kubernetes versions before 1.25 get a CRD without validation rules.
         yield return ($"charts/raft-operator/files/{name}", yaml);
         yield return ($"charts/raft-operator/files/before-1.25/{name}", Heading + YamlText.Of(WithoutValidationRules(definition)));
-        yield return ("charts/raft-cluster/values.schema.json", ChartValuesSchema.Create(definition));
     }
 
     private static JsonNode WithoutValidationRules(JsonNode node) => node switch

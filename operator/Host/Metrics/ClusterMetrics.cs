@@ -5,6 +5,7 @@ using Raft.Metrics;
 using Raft.Operator.Api;
 using Raft.Operator.Extensions.Caching;
 using Raft.Operator.Planning.Observation;
+using Raft.Operator.Planning.Reporting;
 
 namespace Raft.Operator.Host.Metrics;
 
@@ -31,6 +32,23 @@ internal sealed class ClusterMetrics
         Observe(
             "raft_certificate_expiry_timestamp_seconds", "Certificate expiry time in seconds since the Unix epoch.", ["secret"],
             report => report.Certificates.Select(certificate => (new[] { certificate.Secret }, certificate.ExpiresAt)));
+        ObserveBackups(
+            "raft_backup_last_completed_timestamp_seconds", "Completion time of the newest usable backup, or 0 if there is none.",
+            backups => UnixSeconds(backups.Status.LastCompletedAt));
+        ObserveBackups(
+            "raft_backup_last_verified_timestamp_seconds", "Time of the last successful test restore, or 0 if there is none.",
+            backups => UnixSeconds(backups.Status.LastVerifiedAt));
+        ObserveBackups(
+            "raft_backup_recoverable_to_timestamp_seconds", "End of the archived log, or 0 if there is none.",
+            backups => UnixSeconds(backups.Status.Recoverable?.To));
+        ObserveBackups("raft_backup_interval_seconds", "Longest time between two scheduled backups.", backups => backups.IntervalSeconds);
+        ObserveBackups("raft_backup_damaged", "Number of RaftBackups whose last verification found damage.", backups => backups.Damaged);
+        ObserveBackups("raft_archive_lag_seconds", "Time since the archive last contained the whole log.", backups => backups.LagSeconds);
+
+        static double UnixSeconds(DateTime? time) => (time - DateTime.UnixEpoch)?.TotalSeconds ?? 0;
+
+        void ObserveBackups(string name, string help, Func<BackupSummary, double?> read) =>
+            Observe(name, help, [], report => report.Backups is { } backups && read(backups) is { } value ? [([], value)] : []);
 
         void Observe(string name, string help, string[] labels, Func<Report, IEnumerable<(string[] Labels, double Value)>> read) =>
             metrics.ObserveGauges(name, help, ["namespace", "cluster", .. labels], () =>
@@ -40,9 +58,9 @@ internal sealed class ClusterMetrics
     }
 
     private sealed record Report(
-        (string Type, string Status)[] Conditions, string? Phase, (string Secret, double ExpiresAt)[] Certificates);
+        (string Type, string Status)[] Conditions, string? Phase, (string Secret, double ExpiresAt)[] Certificates, BackupSummary? Backups);
 
-    public void Update(RaftCluster cluster, RaftClusterStatus status, IEnumerable<SecretView> secrets) =>
+    public void Update(RaftCluster cluster, RaftClusterStatus status, IEnumerable<SecretView> secrets, ClusterBackups backups) =>
         _reports[ObjectKey.Of(cluster)] = new Report(
             [.. (status.Conditions ?? []).Select(condition => (condition.Type, condition.Status))],
             status.Phase,
@@ -50,7 +68,8 @@ internal sealed class ClusterMetrics
                 .. from secret in secrets
                 where secret.Certificate is not null
                 select (secret.Name, (double)secret.Certificate!.NotAfter.ToUnixTimeSeconds()),
-            ]);
+            ],
+            BackupSummary.Create(backups, status.ClusterId));
 
     /// <summary>Stops reporting a deleted cluster. Returns false if it was not being reported.</summary>
     public bool Remove(RaftCluster cluster) => _reports.TryRemove(ObjectKey.Of(cluster), out _);

@@ -38,6 +38,13 @@ internal static class CommandLine
         "--max-rolling-clusters", "maximum number of clusters whose pods are updated at the same time", _ => 5,
         text => Check(int.Parse(text, CultureInfo.InvariantCulture), count => count >= 1, "at least 1"));
 
+    private static readonly Option<string?> AgentImage = Flag<string?>(
+        "--agent-image", "image that runs backups, restores and mirrors; without it, these features are disabled", _ => null, text => text);
+
+    private static readonly Option<string> AgentPullPolicy = Flag(
+        "--agent-image-pull-policy", "when nodes pull the agent image: Always, IfNotPresent or Never", _ => "IfNotPresent",
+        text => Check(text, policy => policy is "Always" or "IfNotPresent" or "Never", "Always, IfNotPresent or Never"));
+
     private static readonly Option<Uri> Listen = Flag(
         "--listen", "address for health checks and metrics", _ => new Uri("http://[::]:8080"),
         text => Check(new Uri(text), address => address.Scheme == "http", "a URL such as http://[::]:8080"));
@@ -58,11 +65,12 @@ internal static class CommandLine
     public static Task<int> RunAsync(
         string[] arguments, Func<OperatorOptions, CancellationToken, Task<int>> run, Func<DirectoryInfo, int> generate)
     {
-        var crds = new Command("crds", "Writes the CustomResourceDefinition and the chart files that depend on it.") { Repository };
+        var crds = new Command("crds", "Writes the CustomResourceDefinitions and the chart files that depend on them.") { Repository };
         crds.SetAction(result => generate(result.GetRequiredValue(Repository)));
         var root = new RootCommand("Runs the operator for RaftClusters.")
         {
-            Namespace, LeaderElection, LeaseNamespace, Identity, Resync, Parallel, MaxRollingClusters, Listen, Level, Json, crds,
+            Namespace, LeaderElection, LeaseNamespace, Identity, Resync, Parallel, MaxRollingClusters, AgentImage, AgentPullPolicy,
+            Listen, Level, Json, crds,
         };
         root.SetAction((result, cancellationToken) => run(CreateOptions(result), cancellationToken));
         return root.Parse(arguments).InvokeAsync();
@@ -77,6 +85,7 @@ internal static class CommandLine
         Resync = result.GetValue(Resync),
         Parallel = result.GetValue(Parallel),
         MaxRollingClusters = result.GetValue(MaxRollingClusters),
+        AgentImage = result.GetValue(AgentImage) is { Length: > 0 } image ? new(image, result.GetValue(AgentPullPolicy)!) : null,
         Listen = result.GetValue(Listen)!,
         LogLevel = result.GetValue(Level),
         LogJson = result.GetValue(Json),

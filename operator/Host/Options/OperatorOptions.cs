@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using Raft.Operator.Planning.Agents;
+
 namespace Raft.Operator.Host.Options;
 
 /// <summary>The operator's settings. See <see cref="CommandLine"/> for their descriptions.</summary>
@@ -19,6 +21,9 @@ internal sealed record OperatorOptions
     public int Parallel { get; init; } = 32;
 
     public int MaxRollingClusters { get; init; } = 5;
+
+    /// <summary>Null disables backups, restores and mirrors.</summary>
+    public AgentImage? AgentImage { get; init; }
 
     public Uri Listen { get; init; } = new("http://[::]:8080");
 

@@ -40,6 +40,8 @@ internal sealed record ClusterObservation
     /// <summary>The existing certificate Secrets, looked up by name. The cluster does not necessarily own them.</summary>
     public ImmutableArray<SecretView> Secrets { get; init; } = [];
 
+    public ClusterBackups Backups { get; init; } = ClusterBackups.None;
+
     public KubernetesFeatures Features { get; init; } = new();
 
     /// <summary>Whether the operator-wide limit on concurrent rolling updates allows this cluster to start its update.</summary>

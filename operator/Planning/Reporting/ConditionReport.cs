@@ -193,20 +193,8 @@ internal static class ConditionReport
     private static string CountHealthy(ClusterView view) =>
         string.Create(CultureInfo.InvariantCulture, $"{view.HealthyVoters} of {view.Desired.Replicas} members are healthy");
 
-    private static ClusterCondition Condition(ClusterView view, string type, Finding finding)
-    {
-        var status = finding.Status switch { true => "True", false => "False", null => "Unknown" };
-        var previous = Previous(view, type);
-        return new ClusterCondition
-        {
-            Type = type,
-            Status = status,
-            Reason = finding.Reason,
-            Message = finding.Message,
-            LastTransitionTime = previous?.Status == status ? previous.LastTransitionTime : view.Now.UtcDateTime,
-            ObservedGeneration = view.Desired.Cluster.Metadata.Generation,
-        };
-    }
+    private static ClusterCondition Condition(ClusterView view, string type, Finding finding) =>
+        finding.ToCondition(type, view.Status.Conditions, view.Desired.Cluster.Metadata.Generation, view.Now.UtcDateTime);
 
     private static ClusterCondition? Previous(ClusterView view, string type) =>
         view.Status.Conditions?.FirstOrDefault(condition => condition.Type == type);

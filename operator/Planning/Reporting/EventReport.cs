@@ -43,6 +43,9 @@ internal static class EventReport
 
     private static bool IsWorthAnEvent(ClusterCondition? previous, ClusterCondition condition)
     {
+        // Backups and schedules publish their own events.
+        if (condition.Type is BackupConditionTypes.BackedUp or BackupConditionTypes.Archiving)
+            return false;
         if (condition.Status == "Unknown" || condition.Reason == ConditionReport.Creating)
             return false;
         return IsDesired(condition)

@@ -12,6 +12,8 @@ internal static class StatusReport
     public static RaftClusterStatus Create(ClusterView view, Rule rule, Step step)
     {
         var conditions = ConditionReport.Create(view, rule, step);
+        var backups = BackupSummary.Create(view.Observation.Backups, view.Status.ClusterId);
+        conditions.AddRange(backups?.CreateConditions(view.Desired.Cluster, view.Now.UtcDateTime) ?? []);
         return new RaftClusterStatus
         {
             Phase = PhaseReport.Create(view, rule, conditions),
@@ -30,6 +32,7 @@ internal static class StatusReport
             Selector = Labels.SelectorText(view.Desired.Names),
             QuorumMissingSince = ConditionReport.QuorumMissingSince(view)?.UtcDateTime,
             CurrentVersion = CurrentVersion(view),
+            Backup = backups?.Status,
             Conditions = conditions,
         };
     }

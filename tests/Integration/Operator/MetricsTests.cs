@@ -60,7 +60,7 @@ public sealed class MetricsTests(ApiServer server)
         var set = new MetricSet();
         var metrics = new ClusterMetrics(set, () => true);
         for (var number = 0; number < 5000; number++)
-            metrics.Update(new RaftCluster { Metadata = new() { Name = $"db-{number}" } }, new() { Phase = Phases.Running }, []);
+            metrics.Update(new() { Metadata = new() { Name = $"db-{number}" } }, new() { Phase = Phases.Running }, [], new([], []));
 
         var output = new ArrayBufferWriter<byte>();
         MetricSet.Write(output, set);

@@ -29,6 +29,7 @@ internal sealed class RunningOperator : IAsyncDisposable
                 LeaderElection = leaderElection,
                 LeaseNamespace = leaseNamespace ?? ApiServer.OperatorNamespace,
                 Identity = identity,
+                AgentImage = new("raft-agent:test"),
                 Listen = new Uri("http://127.0.0.1:0"),
                 LogLevel = Microsoft.Extensions.Logging.LogLevel.Warning,
             },

@@ -100,6 +100,8 @@ internal sealed class EventRecorder(IKubernetesClient client, OperatorSettings s
     private static string NameOf(IKubernetesObject<V1ObjectMeta> entity, string reason, string message, EventType type)
     {
         var digest = SHA256.HashData(Encoding.UTF8.GetBytes($"{entity.Metadata.Uid}\n{type}\n{reason}\n{message}"));
-        return $"{entity.Metadata.Name}.{Convert.ToHexStringLower(digest.AsSpan(0, 8))}";
+        // The name of the entity can already have the maximum length of 253 characters.
+        var prefix = entity.Metadata.Name[..Math.Min(entity.Metadata.Name.Length, 200)].TrimEnd('.', '-');
+        return $"{prefix}.{Convert.ToHexStringLower(digest.AsSpan(0, 8))}";
     }
 }

@@ -62,9 +62,9 @@ public sealed class ApiServer : IAsyncLifetime
         await Helm.RunAsync(
             "upgrade", "--install", "raft-operator", Repository.Find("charts/raft-operator"), "--kubeconfig", Kubeconfig,
             "--namespace", OperatorNamespace, "--create-namespace");
-        await Until.TrueAsync("RaftClusters are served", StartTimeout, async () =>
-            (await Admin.ApiextensionsV1.ReadCustomResourceDefinitionAsync("raftclusters.raft.io")).Status?.Conditions?
-                .Any(condition => condition is { Type: "Established", Status: "True" }) == true);
+        await Until.TrueAsync("the custom resources are served", StartTimeout, async () =>
+            (await Admin.ApiextensionsV1.ListCustomResourceDefinitionAsync()).Items.All(definition =>
+                definition.Status?.Conditions?.Any(condition => condition is { Type: "Established", Status: "True" }) == true));
     }
 
     /// <summary>Creates a client with the permissions that the chart grants to the operator.</summary>

@@ -9,12 +9,12 @@ using k8s.Autorest;
 namespace Raft.Operator.Host.Tests.Kubernetes;
 
 /// <summary>
-/// An API server that serves only custom resources and validates them as a current Kubernetes version does. The RaftCluster CRD is
+/// An API server that serves only custom resources and validates them as a current Kubernetes version does. The CRDs are
 /// preinstalled.
 /// </summary>
 public sealed class CustomResourceServer : IAsyncLifetime
 {
-    private const string Definition = "crds/raftclusters.raft.io.yaml";
+    private const string Definitions = "crds";
     private static readonly string Folder = Path.Combine(Tool.Cache, "crd-server");
     private static readonly TimeSpan StartTimeout = TimeSpan.FromMinutes(3);
 
@@ -35,8 +35,8 @@ public sealed class CustomResourceServer : IAsyncLifetime
         _client = _processes.NewClient("ignored");
         await _processes.WriteKubeconfigAsync("ignored");
         await Until.TrueAsync("the API server for custom resources is ready", StartTimeout, ReadyAsync);
-        await KubectlAsync(["apply", "--server-side", "-f", Repository.Find(Definition)]);
-        await KubectlAsync(["wait", "--for=condition=Established", "--timeout=60s", "-f", Repository.Find(Definition)]);
+        await KubectlAsync(["apply", "--server-side", "-f", Repository.Find(Definitions)]);
+        await KubectlAsync(["wait", "--for=condition=Established", "--timeout=60s", "-f", Repository.Find(Definitions)]);
     }
 
     /// <summary>Skips the current test if the server does not compile with the latest libraries in Debian unstable.</summary>

@@ -56,7 +56,7 @@ internal sealed class OperatorProcess : IAsyncDisposable
             [
                 "-c", StartScript, Path.Combine(AppContext.BaseDirectory, "Raft.Operator.Host"),
                 "--namespace", @namespace, "--lease-namespace", @namespace, "--listen", _http.BaseAddress.ToString(),
-                "--log-level", "warning",
+                "--log-level", "warning", "--agent-image", "raft-agent:test",
             ])
         {
             start.ArgumentList.Add(argument);

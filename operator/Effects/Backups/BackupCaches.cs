@@ -1,0 +1,24 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using k8s;
+using k8s.Models;
+using Raft.Operator.Api;
+using Raft.Operator.Extensions.Caching;
+using Raft.Operator.Planning.Observation;
+
+namespace Raft.Operator.Effects.Backups;
+
+/// <summary>Reads custom resources from the caches. If backups are disabled, it finds no stores, backups or schedules.</summary>
+internal sealed class BackupCaches(IEnumerable<IInformer> informers)
+{
+    public ClusterBackups OfCluster(ObjectKey cluster) => new(List<RaftBackup>(cluster), List<RaftBackupSchedule>(cluster));
+
+    public T? Find<T>(string @namespace, string? name)
+        where T : class, IKubernetesObject<V1ObjectMeta> => name is null ? null : CacheOf<T>()?.Find(new ObjectKey(@namespace, name));
+
+    private List<T> List<T>(ObjectKey cluster)
+        where T : IKubernetesObject<V1ObjectMeta> => [.. CacheOf<T>()?.List(cluster) ?? []];
+
+    private ObjectCache<T>? CacheOf<T>()
+        where T : IKubernetesObject<V1ObjectMeta> => informers.OfType<Informer<T>>().FirstOrDefault()?.Cache;
+}

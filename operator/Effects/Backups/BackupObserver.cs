@@ -1,0 +1,65 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using k8s;
+using k8s.Models;
+using Raft.Operator.Api;
+using Raft.Operator.Effects.Agents;
+using Raft.Operator.Extensions.Caching;
+using Raft.Operator.Planning.Backups;
+using Raft.Operator.Planning.Backups.Full;
+using Raft.Operator.Planning.Backups.Jobs;
+using Raft.Operator.Planning.Backups.Schedules;
+using Raft.Operator.Planning.Backups.Stores;
+
+namespace Raft.Operator.Effects.Backups;
+
+/// <summary>Collects the inputs of the backup planners. A resource without an active Job causes no API request.</summary>
+internal sealed class BackupObserver(
+    CacheService cacheService, BackupCaches caches, AgentObserver agents, AgentStatusReader statusReader, AgentSettings settings,
+    TimeProvider time)
+{
+    public async Task<BackupStoreView> ObserveAsync(RaftBackupStore store, CancellationToken cancellationToken) =>
+        new(store, await ObserveJobsAsync(store, store.Status, [], cancellationToken).ConfigureAwait(false));
+
+    public async Task<BackupView> ObserveAsync(RaftBackup backup, CancellationToken cancellationToken) =>
+        new(backup, await ObserveJobsAsync(backup, backup.Status, StoreReferences.Of(backup), cancellationToken).ConfigureAwait(false))
+        {
+            Cluster = caches.Find<RaftCluster>(backup.Namespace(), backup.Spec.ClusterRef.Name),
+            Schedule = caches.Find<RaftBackupSchedule>(backup.Namespace(), backup.GetAnnotation(BackupAnnotations.Schedule)),
+        };
+
+    public async Task<ScheduleView> ObserveAsync(RaftBackupSchedule schedule, CancellationToken cancellationToken)
+    {
+        var jobs = await ObserveJobsAsync(schedule, schedule.Status, StoreReferences.Of(schedule), cancellationToken).ConfigureAwait(false);
+        var cluster = new ObjectKey(schedule.Namespace(), schedule.Spec.ClusterRef.Name);
+        var archiver = agents.ListDeployments(schedule).FirstOrDefault();
+        return new ScheduleView(schedule, caches.OfCluster(cluster).Backups, jobs)
+        {
+            Cluster = caches.Find<RaftCluster>(cluster.Namespace, cluster.Name),
+            Zone = FindZone(schedule.Spec.TimeZone),
+            Archiver = archiver,
+            ArchiverStatus = ArchiveReport.IsDue(schedule.Status, jobs.Now)
+                ? await statusReader.ReadAsync(archiver?.PodIp, cancellationToken).ConfigureAwait(false)
+                : null,
+        };
+    }
+
+    /// <summary>The default zone also works in an image without a time zone database.</summary>
+    private static TimeZoneInfo? FindZone(string name) =>
+        TimeZoneInfo.TryFindSystemTimeZoneById(name == "Etc/UTC" ? "UTC" : name, out var zone) ? zone : null;
+
+    private async Task<JobObservation> ObserveJobsAsync(
+        IKubernetesObject<V1ObjectMeta> owner, JobOwnerStatus status, IEnumerable<string> stores, CancellationToken cancellationToken)
+    {
+        await cacheService.Synchronized.WaitAsync(cancellationToken).ConfigureAwait(false);
+        var wholeSeconds = DateTime.UnixEpoch.AddSeconds(time.GetUtcNow().ToUnixTimeSeconds());
+        return new JobObservation(settings.Image!, wholeSeconds)
+        {
+            ActiveJob = status.Jobs?.Active is { } active
+                ? await agents.FindJobAsync(owner, active.Name, cancellationToken).ConfigureAwait(false)
+                : null,
+            OwnedJobs = [.. agents.ListJobs(owner)],
+            Stores = [.. stores.Select(name => caches.Find<RaftBackupStore>(owner.Namespace(), name)).OfType<RaftBackupStore>()],
+        };
+    }
+}

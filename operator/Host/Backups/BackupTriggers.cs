@@ -1,0 +1,65 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using k8s;
+using k8s.Models;
+using Raft.Operator.Api;
+using Raft.Operator.Extensions.Caching;
+using Raft.Operator.Extensions.Reconciliation;
+using Raft.Operator.Planning.Agents;
+using Raft.Operator.Planning.Backups;
+using Raft.Operator.Planning.Observation;
+
+namespace Raft.Operator.Host.Backups;
+
+/// <summary>Reconciles a resource when one of the other inputs of its planner changes.</summary>
+internal sealed class BackupTriggers(IServiceProvider services)
+{
+    private readonly Informer<RaftBackup> _backups = services.GetRequiredService<Informer<RaftBackup>>();
+    private readonly Informer<RaftBackupSchedule> _schedules = services.GetRequiredService<Informer<RaftBackupSchedule>>();
+
+    private readonly Dictionary<string, Action<ObjectKey>> _enqueue = new()
+    {
+        [RaftCluster.KindName] = services.GetRequiredService<EntityTriggers<RaftCluster>>().OnChanged,
+        [RaftBackupStore.KindName] = services.GetRequiredService<EntityTriggers<RaftBackupStore>>().OnChanged,
+        [RaftBackup.KindName] = services.GetRequiredService<EntityTriggers<RaftBackup>>().OnChanged,
+        [RaftBackupSchedule.KindName] = services.GetRequiredService<EntityTriggers<RaftBackupSchedule>>().OnChanged,
+    };
+
+    public void Subscribe()
+    {
+        services.GetRequiredService<Informer<V1Job>>().Changed += OnWorkloadChanged;
+        services.GetRequiredService<Informer<V1Deployment>>().Changed += OnWorkloadChanged;
+        services.GetRequiredService<Informer<AgentPod>>().Changed += OnWorkloadChanged;
+        services.GetRequiredService<Informer<RaftCluster>>().Changed += OnClusterChanged;
+        services.GetRequiredService<Informer<RaftBackupStore>>().Changed += OnStoreChanged;
+        // These two caches are grouped by cluster, so their events name the cluster.
+        _schedules.Changed += _enqueue[RaftCluster.KindName];
+        _backups.Changed += _enqueue[RaftCluster.KindName];
+        _backups.Changed += cluster => Enqueue(_schedules.Cache.List(cluster));
+    }
+
+    private void OnWorkloadChanged(ObjectKey owner)
+    {
+        if (owner.Name.Split('/') is [var kind, var name] && _enqueue.TryGetValue(kind, out var enqueue))
+            enqueue(owner with { Name = name });
+    }
+
+    private void OnClusterChanged(ObjectKey cluster)
+    {
+        Enqueue(_schedules.Cache.List(cluster));
+        Enqueue(_backups.Cache.List(cluster).Where(backup => backup.FinishedAt() is null));
+    }
+
+    private void OnStoreChanged(ObjectKey store)
+    {
+        Enqueue(_schedules.Cache.ListNamespace(store.Namespace).Where(schedule => StoreReferences.Of(schedule).Contains(store.Name)));
+        Enqueue(_backups.Cache.ListNamespace(store.Namespace).Where(backup => StoreReferences.Of(backup).Contains(store.Name)
+            && backup.Status.Conditions?.Any(condition => condition.Reason is StoreValidator.NotFound or StoreValidator.Invalid) == true));
+    }
+
+    private void Enqueue(IEnumerable<IKubernetesObject<V1ObjectMeta>> resources)
+    {
+        foreach (var resource in resources)
+            _enqueue[resource.Kind](ObjectKey.Of(resource));
+    }
+}

@@ -1,0 +1,58 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using k8s.Models;
+using Raft.Operator.Api;
+using Raft.Operator.Planning.Reporting;
+
+namespace Raft.Operator.Planning.Backups;
+
+/// <summary>The next status of a store, backup or schedule, and at most one step.</summary>
+/// <remarks>
+/// The status is written first, and only if the resource has not changed since it was read. It never assumes that the step succeeds, so the
+/// operator can stop between the two.
+/// </remarks>
+internal sealed record BackupPlan<TStatus>(TStatus Status, BackupStep? Step = null)
+    where TStatus : JobOwnerStatus
+{
+    public IReadOnlyList<ClusterEvent> Events { get; init; } = [];
+
+    /// <summary>Time at which the plan can change even if no object does.</summary>
+    public DateTime? RequeueAt { get; init; }
+
+    public BackupPlan<TStatus> WithEvent(string reason, string message) => this with { Events = [.. Events, new(false, reason, message)] };
+
+    public BackupPlan<TStatus> WithWarning(string reason, string message) => this with { Events = [.. Events, new(true, reason, message)] };
+
+    public BackupPlan<TStatus> RequeueAtEarliest(DateTime now, params DateTime?[] times) =>
+        this with { RequeueAt = times.Where(time => time > now).Min() };
+}
+
+internal static class BackupPlanExtensions
+{
+    public static BackupPlan<TStatus> ToPlan<TStatus>(this TStatus status)
+        where TStatus : JobOwnerStatus => new(status);
+}
+
+/// <summary>An idempotent change of a Kubernetes object.</summary>
+internal abstract record BackupStep
+{
+    public sealed record CreateJob(V1Job Job) : BackupStep;
+
+    public sealed record DeleteJob(string Name, string Uid) : BackupStep;
+
+    public sealed record ApplyArchiver(V1Deployment Deployment) : BackupStep;
+
+    public sealed record DeleteArchiver(string Name, string Uid) : BackupStep;
+
+    public sealed record CreateBackup(RaftBackup Backup) : BackupStep;
+
+    public sealed record DeleteBackup(string Name, string Uid) : BackupStep;
+
+    public sealed record RequestVerification(string Backup, string Request) : BackupStep;
+
+    public sealed record RequestProbe(string Store, string Request) : BackupStep;
+
+    public sealed record AddFinalizer(string Name) : BackupStep;
+
+    public sealed record RemoveFinalizer(string Name) : BackupStep;
+}

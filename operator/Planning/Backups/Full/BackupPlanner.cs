@@ -1,0 +1,28 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using Raft.Operator.Api;
+using Raft.Operator.Planning.Backups.Jobs;
+
+namespace Raft.Operator.Planning.Backups.Full;
+
+/// <summary>Decides the next step for a RaftBackup. The first rule that returns a plan wins.</summary>
+internal static class BackupPlanner
+{
+    /// <summary>Verification precedes the copies, so that a damaged backup is not distributed.</summary>
+    private static readonly JobSequence<BackupView, RaftBackupStatus> Regular = new(new UploadRule(), new VerifyRule(), new CopyRule());
+
+    /// <summary>A sequence cancels Jobs for which it has no rule, so a deletion stops an upload.</summary>
+    private static readonly JobSequence<BackupView, RaftBackupStatus> Deletion = new(new DeletionRule());
+
+    public static BackupPlan<RaftBackupStatus> Plan(BackupView view)
+    {
+        var jobs = view.IsDeleting ? Deletion : Regular;
+        var plan = FinalizerRule.Decide(view)
+            ?? jobs.Decide(view)
+            ?? SuspectStoreRule.Decide(view)
+            ?? TimeToLiveRule.Decide(view)
+            ?? view.Status.ToPlan();
+        return (plan with { Status = BackupReport.Create(view, plan.Status) })
+            .RequeueAtEarliest(view.Now, jobs.NextCheck(view), TimeToLiveRule.ExpiresAt(view), FinalizerRule.GiveUpAt(view));
+    }
+}

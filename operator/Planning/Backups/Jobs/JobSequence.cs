@@ -1,0 +1,102 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using k8s.Models;
+using Raft.Operator.Api;
+using Raft.Operator.Planning.Agents;
+
+namespace Raft.Operator.Planning.Backups.Jobs;
+
+/// <summary>
+/// Runs the Jobs of one resource, one at a time. Each Job passes through five plans: record its name, create it, record its UID, record its
+/// outcome, delete it. Because of this order, a restart of the operator neither starts a second Job nor loses a result.
+/// </summary>
+/// <param name="rules">The kinds of Jobs, in order of priority.</param>
+internal sealed class JobSequence<TView, TStatus>(params JobRule<TView, TStatus>[] rules)
+    where TView : JobOwnerView<TStatus>
+    where TStatus : JobOwnerStatus
+{
+    /// <summary>No event reports a deadline or a lost node, so an active Job is also checked periodically.</summary>
+    private const int PollSeconds = 10;
+
+    public BackupPlan<TStatus>? Decide(TView view) =>
+        DeleteUnused(view) ?? (view.Status.Jobs?.Active is { } active ? Follow(view, active) : Start(view));
+
+    public DateTime? NextCheck(TView view) => view.Status.Jobs?.Active is null
+        ? rules.SelectMany(rule => rule.FindDue(view).Select(due => RetryAt(view, rule, due))).Min()
+        : view.Now.AddSeconds(PollSeconds);
+
+    /// <summary>Keeps the last failed Job of each task for its logs, unless its container could still run.</summary>
+    private static BackupPlan<TStatus>? DeleteUnused(TView view)
+    {
+        var jobs = view.Status.Jobs;
+        var unused = view.Observed.OwnedJobs.FirstOrDefault(job => !job.Terminating && job.Name != jobs?.Active?.Name
+            && (job.FinishedAt is null || jobs?.Failures?.Any(failure => failure.Name == job.Name) != true));
+        return unused is null ? null : view.Execute(new BackupStep.DeleteJob(unused.Name, unused.Uid));
+    }
+
+    private BackupPlan<TStatus>? Start(TView view)
+    {
+        foreach (var rule in rules)
+        {
+            if (rule.FindDue(view).FirstOrDefault(due => (RetryAt(view, rule, due) ?? view.Now) <= view.Now) is not { } due)
+                continue;
+            var jobs = view.Status.Jobs ?? new AgentJobsStatus();
+            var job = new ActiveJobStatus
+            {
+                Name = AgentNames.Join(view.Owner.Name(), $"{rule.Purpose}-{AgentNames.Hash($"{view.Owner.Uid()}/{jobs.Started}")}"),
+                Purpose = rule.Purpose,
+                Store = due.Store,
+                Trigger = due.Trigger,
+                StartedAt = view.Now,
+            };
+            return rule.OnStarted(view, view.Status with { Jobs = jobs with { Started = jobs.Started + 1, Active = job } }, job);
+        }
+
+        return null;
+    }
+
+    private BackupPlan<TStatus>? Follow(TView view, ActiveJobStatus active)
+    {
+        if (rules.FirstOrDefault(rule => rule.Purpose == active.Purpose) is not { } rule || rule.IsObsolete(view, active))
+            return new(view.Status.WithActiveJob(null));
+        if (AttemptRule.FindFailure(view, active) is { } problem)
+            return Fail(view, rule, active, problem);
+        return view.Observed.ActiveJob switch
+        {
+            null => Create(view, rule, active),
+            { Result: { } result } => rule.OnSucceeded(view, view.Status.WithOutcome(active, failure: null), active, result)
+                ?? Fail(view, rule, active, new AgentProblem("InvalidResult", $"the result of Job {active.Name} is incomplete")),
+            var job when active.Uid is null => new(view.Status.WithActiveJob(active with { Uid = job.Uid })),
+            _ => null,
+        };
+    }
+
+    private static BackupPlan<TStatus> Create(TView view, JobRule<TView, TStatus> rule, ActiveJobStatus active)
+    {
+        if (rule.FindDue(view).FirstOrDefault(due => (due.Store, due.Trigger) == (active.Store, active.Trigger)) is not { } due)
+            return new(view.Status.WithActiveJob(null));
+        var workload = due.Build(active.Name) with { Deadline = view.Deadline };
+        return view.Execute(new BackupStep.CreateJob(AgentBuilder.Job(workload, view.Observed.Image)));
+    }
+
+    private static BackupPlan<TStatus> Fail(TView view, JobRule<TView, TStatus> rule, ActiveJobStatus job, AgentProblem problem)
+    {
+        var failure = new FailedJobStatus
+        {
+            Name = job.Name,
+            Purpose = job.Purpose,
+            Store = job.Store,
+            Trigger = job.Trigger,
+            Count = (view.Status.FindFailure(job.Purpose, job.Store)?.Count ?? 0) + 1,
+            At = view.Now,
+            Reason = problem.Reason,
+            Message = problem.Message,
+        };
+        return rule.OnFailed(view, view.Status.WithOutcome(job, failure), failure);
+    }
+
+    private static DateTime? RetryAt(TView view, JobRule<TView, TStatus> rule, DueJob due) =>
+        view.Status.FindFailure(rule.Purpose, due.Store) is { } failure && failure.Trigger == due.Trigger
+            ? failure.RetryAt(rule.RetryDelayMax)
+            : null;
+}

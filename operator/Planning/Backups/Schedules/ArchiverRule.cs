@@ -1,0 +1,34 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using k8s.Models;
+using Raft.AgentApi;
+using Raft.Operator.Api;
+using Raft.Operator.Planning.Agents;
+
+namespace Raft.Operator.Planning.Backups.Schedules;
+
+/// <summary>Maintains the Deployment that archives the log. An invalid or missing store does not stop a running archiver.</summary>
+internal static class ArchiverRule
+{
+    public static BackupPlan<RaftBackupScheduleStatus>? Decide(ScheduleView view)
+    {
+        if (!view.Spec.Archiving.Enabled || view is not { Cluster: { } cluster, Location: { } location })
+            return view.Archiver is { } unused ? view.Execute(new BackupStep.DeleteArchiver(unused.Name, unused.Uid)) : null;
+        if (view.FindStore(view.Spec.StoreRef.Name) is not { } store)
+            return null;
+
+        var members = AgentMounts.Members(cluster, Enumerable.Range(0, cluster.Spec.Replicas).Select(ClusterNames.Of(cluster).Pod));
+        var task = new ArchiveTask(AgentMounts.Store(store), location, members, TimeSpan.FromSeconds(view.Spec.Archiving.MaxDelaySeconds))
+        {
+            Schedule = view.Owner.Name(),
+        };
+        var workload = new AgentWorkload(view.Owner, AgentNames.Join(view.Owner.Name(), "archiver"), task)
+        {
+            Cluster = cluster,
+            Store = store,
+            Secrets = AgentMounts.ClientSecrets(cluster),
+        };
+        var desired = AgentBuilder.Deployment(workload, view.Observed.Image);
+        return view.Archiver?.Matches(desired) == true ? null : view.Execute(new BackupStep.ApplyArchiver(desired));
+    }
+}

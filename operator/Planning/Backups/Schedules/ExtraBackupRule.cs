@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using k8s.Models;
+using Raft.AgentApi;
+using Raft.Operator.Api;
+using Raft.Operator.Planning.Backups.Jobs;
+using Raft.Operator.Planning.Observation;
+
+namespace Raft.Operator.Planning.Backups.Schedules;
+
+/// <summary>Takes a backup outside the timetable if waiting for the next one would leave the cluster poorly protected.</summary>
+internal static class ExtraBackupRule
+{
+    private const string Initial = "initial", Retry = "retry", Damage = "damage", Gap = "gap", LogSize = "log-size";
+
+    /// <summary>Minimum pause after a failure or repeated damage, so that a defective store does not cause a stream of backups.</summary>
+    private static readonly TimeSpan DefectPause = TimeSpan.FromMinutes(15);
+
+    /// <summary>Time that the archiver needs to continue from a new backup.</summary>
+    private static readonly TimeSpan ArchiverPause = TimeSpan.FromSeconds(30);
+
+    public static BackupPlan<RaftBackupScheduleStatus>? Decide(ScheduleView view) =>
+        view.Obstacle is null && view.Unfinished is null && FindCause(view) is { } cause
+            ? view.Execute(new BackupStep.CreateBackup(BackupBuilder.Extra(view, cause)))
+            : null;
+
+    private static string? FindCause(ScheduleView view)
+    {
+        // The archive starts from a full backup.
+        if (view.Current is not [.., var newest])
+            return view.Spec.Immediate || view.Spec.Archiving.Enabled ? Initial : null;
+
+        var previousCause = newest.GetAnnotation(BackupAnnotations.Cause);
+        var hasPaused = view.Now >= newest.FinishedAt() + DefectPause;
+        if (newest.Status.FailedAt is { } failedAt)
+            return hasPaused || (previousCause != Retry && HasStoreRecovered(view, failedAt)) ? Retry : null;
+        if (newest.IsDamaged() || view.Current.Any(each => each.IsDamaged() && each.Status.Verification!.At > newest.FinishedAt()))
+            return hasPaused || previousCause != Damage ? Damage : null;
+        return view.Spec.Archiving.Enabled && view.Status.Archive is { } archive ? FindArchiveCause(view, archive, newest.Status) : null;
+    }
+
+    private static bool HasStoreRecovered(ScheduleView view, DateTime since) =>
+        view.FindStore(view.Spec.StoreRef.Name) is { } store && SuspectStoreRule.IsReachable(store) && store.Status.ProbedAt > since;
+
+    private static string? FindArchiveCause(ScheduleView view, LogArchiveStatus archive, RaftBackupStatus newest)
+    {
+        if (archive.State is nameof(ArchiverState.Gap) or nameof(ArchiverState.AwaitingBackup))
+            return newest.StartedAt < archive.Since && archive.ObservedAt >= newest.CompletedAt + ArchiverPause ? Gap : null;
+        var isLarge = archive.BytesSinceBackup >= view.Spec.Archiving.FullBackupAfterMiB * 1024L * 1024;
+        // The size refers to an older backup until the archiver has found the newest one.
+        var isCurrent = archive.BackupIndex >= newest.Position?.LogIndex;
+        return archive.State == nameof(ArchiverState.Archiving) && isLarge && isCurrent ? LogSize : null;
+    }
+}

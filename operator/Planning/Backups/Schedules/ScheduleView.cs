@@ -1,0 +1,84 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using System.Globalization;
+using k8s.Models;
+using Raft.AgentApi;
+using Raft.Operator.Api;
+using Raft.Operator.Planning.Agents;
+using Raft.Operator.Planning.Backups.Full;
+using Raft.Operator.Planning.Backups.Jobs;
+using Raft.Operator.Planning.Observation;
+
+namespace Raft.Operator.Planning.Backups.Schedules;
+
+/// <param name="backups">All backups that refer to the cluster.</param>
+internal sealed class ScheduleView(RaftBackupSchedule schedule, IEnumerable<RaftBackup> backups, JobObservation observed)
+    : JobOwnerView<RaftBackupScheduleStatus>(schedule, schedule.Status, observed)
+{
+    public RaftBackupScheduleSpec Spec { get; } = schedule.Spec;
+
+    public RaftCluster? Cluster { get; init; }
+
+    /// <summary>Null if the time zone of the spec is unknown. It is an input, because the lookup reads files.</summary>
+    public TimeZoneInfo? Zone { get; init; }
+
+    public AgentDeploymentView? Archiver { get; init; }
+
+    /// <summary>Null if the archiver did not respond or if no report is due; see <see cref="ArchiveReport.IsDue"/>.</summary>
+    public AgentStatus? ArchiverStatus { get; init; }
+
+    public override TimeSpan Deadline => TimeSpan.FromSeconds(Spec.DeadlineSeconds);
+
+    /// <summary>The backups that this schedule has created, oldest first, including those of earlier cluster IDs.</summary>
+    public IReadOnlyList<RaftBackup> Created => field ??=
+    [
+        .. backups.Where(backup => backup.GetAnnotation(BackupAnnotations.Schedule) == Owner.Name() && backup.DeletionTimestamp() is null)
+            .OrderBy(backup => backup.CreationTimestamp()).ThenBy(backup => backup.Name(), StringComparer.Ordinal),
+    ];
+
+    /// <summary>The backups for the current cluster ID and store, oldest first. Backups that have not started are included.</summary>
+    public IReadOnlyList<RaftBackup> Current => field ??=
+    [
+        .. Created.Where(backup => backup.Spec.StoreRef == Spec.StoreRef
+            && (backup.FinishedAt() is null || BackupLocation.TryParse(backup.Status.Path)?.Cluster.ClusterId == ClusterId)),
+    ];
+
+    public RaftBackup? Unfinished => Current.FirstOrDefault(backup => backup.FinishedAt() is null);
+
+    public RaftBackup? LastUsable => Current.LastOrDefault(backup => backup.IsUsable());
+
+    public RaftBackup? LastVerified => Current.Where(backup => backup.VerifiedAt() is not null).MaxBy(backup => backup.VerifiedAt());
+
+    /// <summary>Null unless the cluster exists and has been bootstrapped.</summary>
+    public ClusterLocation? Location => Cluster is { Metadata.DeletionTimestamp: null, Status: { Bootstrapped: true, ClusterId: { } id } }
+        ? new ClusterLocation(Cluster.Namespace(), Cluster.Name(), id)
+        : null;
+
+    /// <summary>Keeps its value while the cluster is missing, which is when users need the recoverable range.</summary>
+    public string? ClusterId => Location?.ClusterId ?? Status.ClusterId;
+
+    public IEnumerable<string> StoreNames { get; } = StoreReferences.Of(schedule);
+
+    public Timetable? Times => field ??= Zone is null ? null : Timetable.TryParse(Spec.Schedule, Zone, Now);
+
+    public DateTime? LastScheduledAt => Created.Select(ScheduledAt).Append(Status.LastScheduledAt).Max();
+
+    /// <summary>The reason why the schedule starts no new work, or null if it is active.</summary>
+    public AgentProblem? Obstacle => this switch
+    {
+        { Zone: null } => new("InvalidSpec", $"spec.timeZone is unknown: expected a name such as Europe/Berlin, got '{Spec.TimeZone}'"),
+        { Times: null } =>
+            new("InvalidSpec", $"spec.schedule is invalid: expected an expression such as '0 * * * *', got '{Spec.Schedule}'"),
+        { Spec.Suspend: true } => new("Suspended", "spec.suspend is true"),
+        { Cluster: null } => new("ClusterNotFound", $"RaftCluster {Spec.ClusterRef.Name} does not exist"),
+        { Location: null } => new("ClusterNotReady", $"RaftCluster {Spec.ClusterRef.Name} is being created or deleted"),
+        _ => VerifyRule.FindSpecProblem(Spec.Verification) ?? FindStoreProblem(Spec.StoreRef.Name),
+    };
+
+    /// <summary>Ignores future times, because one wrong annotation would otherwise stop the schedule.</summary>
+    private DateTime? ScheduledAt(RaftBackup backup) =>
+        DateTimeOffset.TryParse(backup.GetAnnotation(BackupAnnotations.ScheduledAt), CultureInfo.InvariantCulture, out var time)
+        && time.UtcDateTime <= Now
+            ? time.UtcDateTime
+            : null;
+}

@@ -1,0 +1,16 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using k8s.Models;
+using Raft.Operator.Api;
+using Raft.Operator.Planning.Backups.Jobs;
+
+namespace Raft.Operator.Planning.Backups.Stores;
+
+internal sealed class BackupStoreView(RaftBackupStore store, JobObservation observed)
+    : JobOwnerView<RaftBackupStoreStatus>(store, store.Status, observed with { Stores = [store] })
+{
+    public override TimeSpan Deadline => TimeSpan.FromMinutes(10);
+
+    /// <summary>Changes with the spec and with each request for a probe.</summary>
+    public string Trigger => $"{Owner.Generation()}/{Owner.GetAnnotation(BackupAnnotations.Probe)}";
+}

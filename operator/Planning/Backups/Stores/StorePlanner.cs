@@ -1,0 +1,30 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using k8s.Models;
+using Raft.Operator.Api;
+using Raft.Operator.Planning.Backups.Jobs;
+using Raft.Operator.Planning.Reporting;
+
+namespace Raft.Operator.Planning.Backups.Stores;
+
+/// <summary>Decides the next step for a RaftBackupStore.</summary>
+internal static class StorePlanner
+{
+    private static readonly JobSequence<BackupStoreView, RaftBackupStoreStatus> Sequence = new(new ProbeRule());
+
+    public static BackupPlan<RaftBackupStoreStatus> Plan(BackupStoreView view)
+    {
+        var plan = Sequence.Decide(view) ?? view.Status.ToPlan();
+        return (plan with { Status = view.WithConditions(plan.Status, (BackupConditionTypes.Reachable, Reachable(view, plan.Status))) })
+            .RequeueAtEarliest(view.Now, Sequence.NextCheck(view), plan.Status.ProbedAt + ProbeRule.Interval);
+    }
+
+    private static Finding Reachable(BackupStoreView view, RaftBackupStoreStatus status)
+    {
+        if (view.FindJobProblem(status, ProbeRule.Name, view.Owner.Name()) is { } problem)
+            return new Finding(false, problem.Reason, problem.Message);
+        return status.ProbeTrigger == view.Trigger
+            ? new Finding(true, "ProbeSucceeded", "a test object was written and read, and no encryption key is missing")
+            : new Finding(null, "Probing", "waiting for the result of the probe");
+    }
+}
