@@ -48,11 +48,11 @@ spec:
                   default: raft-datastore
                 version:
                   type: string
-                  description: Tag of the image. A change starts a rolling update, which restarts the leader last.
+                  description: Image tag. Changing it starts a rolling update, which restarts the leader last.
                   pattern: ^[A-Za-z0-9_][A-Za-z0-9_.-]{0,127}$
                 imagePullPolicy:
                   type: string
-                  description: 'When nodes pull the image: Always, IfNotPresent or Never.'
+                  description: 'Image pull policy: Always, IfNotPresent or Never.'
                   enum:
                     - Always
                     - IfNotPresent
@@ -111,7 +111,7 @@ spec:
                     retention:
                       whenScaled: Delete
                       whenDeleted: Retain
-                  description: Volumes of the members.
+                  description: Persistent storage for each member.
                 resources:
                   type: object
                   properties:
@@ -119,13 +119,13 @@ spec:
                       type: object
                       additionalProperties:
                         type: string
-                      description: 'Reserved resources, for example cpu: 500m, memory: 512Mi.'
+                      description: 'Resource requests, for example cpu: 500m, memory: 512Mi.'
                     limits:
                       type: object
                       additionalProperties:
                         type: string
-                      description: Maximum resources.
-                  description: CPU and memory of each member.
+                      description: 'Resource limits, for example memory: 1Gi.'
+                  description: CPU and memory requests and limits for each member.
                 placement:
                   type: object
                   properties:
@@ -460,7 +460,7 @@ spec:
                                       type: string
                                   topologyKey:
                                     type: string
-                      description: Affinity of the pods.
+                      description: Node affinity, pod affinity and pod anti-affinity rules for the member pods.
                     tolerations:
                       type: array
                       items:
@@ -477,7 +477,7 @@ spec:
                             format: int64
                           value:
                             type: string
-                      description: Tolerations of the pods.
+                      description: Tolerations for the member pods.
                     nodeSelector:
                       type: object
                       additionalProperties:
@@ -642,11 +642,166 @@ spec:
                       default: false
                   default:
                     hold: false
-                  description: Rolling updates.
+                  description: Settings for rolling updates.
                 restartAt:
                   type: string
                   format: date-time
                   description: Time at which to perform a rolling restart. If the time has already passed, the restart begins immediately. Running `kubectl rollout restart` on the StatefulSet has the same effect.
+                bootstrap:
+                  type: object
+                  properties:
+                    backup:
+                      type: object
+                      properties:
+                        name:
+                          type: string
+                          description: Name of a completed RaftBackup in the same namespace.
+                          minLength: 1
+                          maxLength: 253
+                        storeRef:
+                          type: object
+                          properties:
+                            name:
+                              type: string
+                              description: Name of the object, which must be in the same namespace.
+                              maxLength: 253
+                              pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                          required:
+                            - name
+                          description: RaftBackupStore in which to find the newest intact backup before the target. No RaftBackup resource is needed.
+                        clusterName:
+                          type: string
+                          description: Name of the cluster that was backed up. Required only if the store contains backups of several clusters.
+                          pattern: ^[a-z0-9][a-z0-9.-]{0,62}$
+                        clusterNamespace:
+                          type: string
+                          description: Namespace of the cluster that was backed up. Required only if its name is ambiguous.
+                          pattern: ^[a-z0-9][a-z0-9.-]{0,62}$
+                        clusterId:
+                          type: string
+                          description: Hexadecimal ID of the cluster that was backed up. Required only if its name and namespace are ambiguous.
+                          pattern: ^[1-9a-f][0-9a-f]{0,15}$
+                        target:
+                          type: object
+                          properties:
+                            latest:
+                              type: boolean
+                              description: Restores the last archived entry.
+                              default: false
+                            time:
+                              type: string
+                              format: date-time
+                              description: Restores the state at this time, according to the clocks of the members.
+                            revision:
+                              type: integer
+                              format: int64
+                              description: Restores the state after the entry that created this revision.
+                              minimum: 1
+                            logIndex:
+                              type: integer
+                              format: int64
+                              description: Restores the state after the log entry with this index.
+                              minimum: 1
+                            exclusive:
+                              type: boolean
+                              description: Whether to omit the entry that matches the target exactly.
+                              default: false
+                          x-kubernetes-validations:
+                            - rule: '(self.latest ? 1 : 0) + (has(self.time) ? 1 : 0) + (has(self.revision) ? 1 : 0) + (has(self.logIndex) ? 1 : 0) == 1'
+                              message: set exactly one of latest, time, revision and logIndex
+                          description: Point to which the archived log is replayed. If unset, a named backup is restored as it is, and a restore from a store continues to the latest archived state.
+                        bumpRevision:
+                          type: integer
+                          format: int64
+                          description: Amount to add to the revision, so that clients notice that the state has gone back in time. Unless it is 0, all earlier revisions become compacted.
+                          minimum: 0
+                          maximum: 1000000000000
+                          default: 1000000000
+                      x-kubernetes-validations:
+                        - rule: has(self.name) != has(self.storeRef)
+                          message: set exactly one of name and storeRef
+                        - rule: has(self.storeRef) || !(has(self.clusterName) || has(self.clusterNamespace) || has(self.clusterId))
+                          message: clusterName, clusterNamespace and clusterId require storeRef
+                      description: Restores a backup of a RaftCluster.
+                    etcd:
+                      type: object
+                      properties:
+                        endpoints:
+                          type: array
+                          items:
+                            type: string
+                          description: Client URLs of the etcd members.
+                          minItems: 1
+                          maxItems: 16
+                        tlsSecretRef:
+                          type: object
+                          properties:
+                            name:
+                              type: string
+                              description: Name of the object, which must be in the same namespace.
+                              maxLength: 253
+                              pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                          required:
+                            - name
+                          description: Secret (tls.crt, tls.key, ca.crt) for connections to etcd.
+                        userSecretRef:
+                          type: object
+                          properties:
+                            name:
+                              type: string
+                              description: Name of the object, which must be in the same namespace.
+                              maxLength: 253
+                              pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                          required:
+                            - name
+                          description: Secret (username, password) of an etcd user.
+                        prefix:
+                          type: string
+                          description: Copies only keys with this prefix. By default, all keys are copied.
+                        mode:
+                          type: string
+                          description: Copy ends after the initial copy. Follow applies changes until the annotation raft.io/cutover=true is set.
+                          enum:
+                            - Copy
+                            - Follow
+                          default: Follow
+                      required:
+                        - endpoints
+                      description: Copies the data of a running etcd cluster.
+                    etcdSnapshot:
+                      type: object
+                      properties:
+                        storeRef:
+                          type: object
+                          properties:
+                            name:
+                              type: string
+                              description: Name of the object, which must be in the same namespace.
+                              maxLength: 253
+                              pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                          required:
+                            - name
+                          description: RaftBackupStore that contains the file.
+                        key:
+                          type: string
+                          description: Object name of the unencrypted file, relative to the prefix of the store.
+                          minLength: 1
+                          maxLength: 1024
+                        bumpRevision:
+                          type: integer
+                          format: int64
+                          description: Amount to add to the revision. Set it if etcd accepted writes after the snapshot. Unless it is 0, all earlier revisions become compacted.
+                          minimum: 0
+                          maximum: 1000000000000
+                          default: 0
+                      required:
+                        - storeRef
+                        - key
+                      description: Restores a file from `etcdctl snapshot save`.
+                  x-kubernetes-validations:
+                    - rule: '(has(self.backup) ? 1 : 0) + (has(self.etcd) ? 1 : 0) + (has(self.etcdSnapshot) ? 1 : 0) == 1'
+                      message: set exactly one of backup, etcd and etcdSnapshot
+                  description: Data from which a new cluster starts. If unset, it starts empty. The field is ignored once the data has been loaded.
                 recovery:
                   type: object
                   properties:
@@ -658,12 +813,19 @@ spec:
                       default: 300
                     keepLostVolumes:
                       type: boolean
-                      description: Whether to keep persistent volumes with damaged data for later analysis. The operator sets their reclaim policy to Retain; delete them when they are no longer needed.
+                      description: Whether to keep persistent volumes of damaged or fenced members for later analysis. The operator sets their reclaim policy to Retain; delete them when they are no longer needed.
                       default: true
+                    proposeAfterSeconds:
+                      type: integer
+                      format: int32
+                      description: Seconds without a quorum after which the operator proposes a recovery, if too many voters are permanently lost. The recovery starts only after a user has approved it.
+                      minimum: 10
+                      default: 300
                   default:
                     lostPodSeconds: 300
                     keepLostVolumes: true
-                  description: Replacement of failed members.
+                    proposeAfterSeconds: 300
+                  description: Replacement of failed members, and recovery from quorum loss.
                 clientService:
                   type: object
                   properties:
@@ -686,13 +848,13 @@ spec:
                       type: object
                       additionalProperties:
                         type: string
-                      description: Annotations of the Service, for example for the load balancer of a cloud provider.
+                      description: Annotations to add to the Service, for example to configure a cloud load balancer.
                     externalNames:
                       type: array
                       items:
                         type: string
                       description: DNS names or IP addresses of the Service outside the Kubernetes cluster. Clients that synchronize their endpoints receive them instead of the internal names of the members. They are added to the server certificate. A change restarts the members one by one.
-                  description: Service for clients.
+                  description: Settings for the client Service.
                 podLabels:
                   type: object
                   additionalProperties:
@@ -709,12 +871,12 @@ spec:
                     runAsUser:
                       type: integer
                       format: int64
-                      description: ID of the user. It cannot be 0.
+                      description: User ID that the server runs as. Must not be 0.
                       minimum: 1
                     runAsGroup:
                       type: integer
                       format: int64
-                      description: ID of the primary group.
+                      description: Group ID that the server runs as.
                       minimum: 0
                     fsGroup:
                       type: integer
@@ -724,7 +886,7 @@ spec:
                   description: User and group IDs for the pods. If unset, all IDs are 65532. IDs omitted from this object are left to the platform. On OpenShift, which assigns its own IDs, use an empty object.
                 priorityClassName:
                   type: string
-                  description: Priority class of the pods.
+                  description: Name of the PriorityClass for the member pods.
                 paused:
                   type: boolean
                   description: Pauses the operator for this cluster. It still updates the status.
@@ -744,10 +906,10 @@ spec:
                   description: Generation of the resource that this status describes.
                 clusterId:
                   type: string
-                  description: ID of the Raft cluster, in hexadecimal. It never changes.
+                  description: ID of the Raft cluster, in hexadecimal. Only a recovery from quorum loss changes it.
                 firstMemberId:
                   type: string
-                  description: ID of the first member, in hexadecimal. It never changes.
+                  description: ID of the first member, in hexadecimal. Only a recovery from quorum loss changes it.
                 bootstrapped:
                   type: boolean
                   description: Whether the cluster has been bootstrapped. Once true, the operator never bootstraps it again.
@@ -756,6 +918,119 @@ spec:
                   items:
                     type: string
                   description: Previous IDs of the Raft cluster, in hexadecimal. The operator replaces volumes that hold data from these clusters.
+                mirroring:
+                  type: boolean
+                  description: Whether data is still being copied from spec.bootstrap.etcd. Once false, the operator never starts the mirror again.
+                bootstrap:
+                  type: object
+                  properties:
+                    uri:
+                      type: string
+                      description: Location of the backup or snapshot file that was restored.
+                    logIndex:
+                      type: integer
+                      format: int64
+                      description: Index of the last restored log entry in the original cluster.
+                    revision:
+                      type: integer
+                      format: int64
+                      description: Revision of this cluster after the restore.
+                    mirror:
+                      type: object
+                      properties:
+                        phase:
+                          type: string
+                          description: Copying, Following or Completed.
+                        sourceRevision:
+                          type: integer
+                          format: int64
+                          description: Current revision of the source.
+                        appliedRevision:
+                          type: integer
+                          format: int64
+                          description: Last revision of the source that this cluster contains.
+                        lag:
+                          type: integer
+                          format: int64
+                          description: Number of revisions that have not been applied yet.
+                        splitRevisions:
+                          type: integer
+                          format: int64
+                          description: Number of source revisions that were too large for one transaction.
+                        usersWithoutPassword:
+                          type: array
+                          items:
+                            type: string
+                          description: Copied users whose passwords must be set again, because etcd does not expose password hashes.
+                      description: Progress of the migration from a running etcd cluster.
+                    updatedAt:
+                      type: string
+                      format: date-time
+                      description: Time at which the operator last updated the progress.
+                  description: Progress and result of the restore or the migration.
+                recovery:
+                  type: object
+                  properties:
+                    state:
+                      type: string
+                      description: None, Proposed, Approved, Fencing, Reforming, Rebuilding or Done.
+                    proposal:
+                      type: string
+                      description: Value of the annotation raft.io/approve-recovery that approves this recovery.
+                    survivor:
+                      type: object
+                      properties:
+                        name:
+                          type: string
+                          description: Name of the member and its pod.
+                        clusterId:
+                          type: string
+                          description: ID of the cluster before the recovery, in hexadecimal.
+                        memberId:
+                          type: string
+                          description: ID of the member before the recovery, in hexadecimal.
+                        lastLogTerm:
+                          type: integer
+                          format: int64
+                          description: Term of the last entry in the member's log.
+                        lastLogIndex:
+                          type: integer
+                          format: int64
+                          description: Index of the last entry in the member's log.
+                      description: Member from which the cluster continues.
+                    backup:
+                      type: object
+                      properties:
+                        name:
+                          type: string
+                          description: Name of the RaftBackup.
+                        store:
+                          type: string
+                          description: Name of the RaftBackupStore.
+                        uri:
+                          type: string
+                          description: Location of the backup.
+                        logIndex:
+                          type: integer
+                          format: int64
+                          description: Index of the last log entry in the backup. The restore also replays all entries that were archived after it.
+                      description: Backup from which the cluster is restored if no member has survived.
+                  description: State of the latest recovery from quorum loss. Unset if the operator has never proposed one.
+                fencedVolumes:
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      name:
+                        type: string
+                        description: Name of the PersistentVolume.
+                      claimUid:
+                        type: string
+                        description: UID of the deleted PersistentVolumeClaim.
+                      reclaimPolicy:
+                        type: string
+                        description: Original reclaim policy. The operator restores it after the recovery if spec.recovery.keepLostVolumes is false.
+                  description: Persistent volumes of fenced members. They may contain writes that a recovery has lost.
                 leader:
                   type: string
                   description: Name of the leader.
@@ -777,6 +1052,9 @@ spec:
                       role:
                         type: string
                         description: Leader, Follower or Learner; None if the pod is not a member yet; Unknown if no quorum responds.
+                      learner:
+                        type: boolean
+                        description: True if the member was a learner when a quorum last responded.
                       health:
                         type: string
                         description: Healthy, Lagging, Unhealthy, Waiting (uninitialized) or Unknown (no response).
@@ -828,6 +1106,30 @@ spec:
                 currentVersion:
                   type: string
                   description: Version of the members. During a rolling update, the previous version.
+                backup:
+                  type: object
+                  properties:
+                    lastCompletedAt:
+                      type: string
+                      format: date-time
+                      description: Time at which the newest backup that is not known to be damaged was completed.
+                    lastVerifiedAt:
+                      type: string
+                      format: date-time
+                      description: Time of the last successful test restore.
+                    recoverable:
+                      type: object
+                      properties:
+                        from:
+                          type: string
+                          format: date-time
+                          description: Earliest time of the newest range without gaps.
+                        to:
+                          type: string
+                          format: date-time
+                          description: Latest time to which the cluster can be restored.
+                      description: Range for point-in-time recovery.
+                  description: Backups of the cluster. With a RaftBackupSchedule, the cluster also has the conditions BackedUp and Archiving.
                 quorumMissingSince:
                   type: string
                   format: date-time
