@@ -8,7 +8,7 @@ export DOTNET_CLI_TELEMETRY_OPTOUT := 1
 export DOTNET_NOLOGO := 1
 
 .DEFAULT_GOAL := help
-.PHONY: help build up down run test quick scenarios-update docs-update e2e scale scale-faults sim lab robustness differential bench images charts crds lint
+.PHONY: help build up down run test quick scenarios-update docs-update e2e scale scale-faults sim lab robustness differential bench bench-backup images charts crds lint
 
 help: ## show this list
 	@awk 'BEGIN { FS = ":.*## " } /^[a-z0-9-]+:.*## / { printf "  make %-18s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -62,6 +62,9 @@ differential: ## compare responses to random requests against etcd (SEQUENCES=50
 
 bench: ## compare performance with etcd (QUICK=1 takes three minutes, KEYS=10000000, MICRO=1 runs the microbenchmarks)
 	@tests/Benchmarks/run.sh $(if $(MICRO),micro) $(if $(QUICK),--quick) $(if $(KEYS),--keys $(KEYS))
+
+bench-backup: ## measure a restore of 1 GiB, and the write throughput during backups
+	@tests/Benchmarks/run.sh backup
 
 images: ## build both images with the tag TAG, and push them if RAFT_REGISTRY is set
 	@tests/EndToEnd/images/build.sh $(TAG)

@@ -3,12 +3,14 @@
 using System.Globalization;
 using BenchmarkDotNet.Running;
 using Raft.Benchmarks;
+using Raft.Benchmarks.Backups;
 using Raft.Benchmarks.Servers;
 
 // See run.sh for the arguments. The load generator also starts this executable as the no-op (ceiling) server.
 return args switch
 {
     ["micro", .. var rest] => Micro(rest),
+    ["backup", .. var rest] => await BackupCommand.RunAsync(rest),
     [CeilingProcess.Command, var port] => await CeilingProcess.ServeAsync(int.Parse(port, CultureInfo.InvariantCulture)),
     _ => await LoadCommand.RunAsync(args),
 };

@@ -59,10 +59,12 @@ internal sealed class Suite(BenchmarkPlan plan)
         using var connections = await Connections.OpenAsync(cluster, plan.Target, stop);
         var observation = new MeasurementWindow(cluster, _disk);
         var measurement = load.Watchers > 0
-            ? await new WatchFanOut(load, connections, observation, cluster.Kind).RunAsync(plan.WarmUp, measured, stop)
-            : await new LoadRun(load, plan.Keys, connections, observation).RunAsync(plan.WarmUp, measured, stop);
+            ? await new WatchFanOut(load, connections, observation, cluster.Kind).RunAsync(plan.WarmUp, WaitForEnd, stop)
+            : await new LoadRun(load, plan.Keys, connections, observation).RunAsync(plan.WarmUp, WaitForEnd, stop);
         Report($"  {load.Name,-22} {measurement}");
         return measurement;
+
+        void WaitForEnd() => stop.WaitHandle.WaitOne(measured);
     }
 
     private async Task MeasureFailuresAsync(MeasuredCluster cluster, CancellationToken stop)

@@ -7,6 +7,7 @@
 #   run.sh --quick             runs one short round, which takes about three minutes
 #   run.sh --only put-,get-64  selects loads; --servers raft,etcd selects servers; --help lists all options
 #   run.sh micro [OPTIONS]     runs the microbenchmarks with BenchmarkDotNet options, such as --filter '*Read*'
+#   run.sh backup              measures a restore of 1 GiB, and the write throughput during backups
 #   DATA         the directory for the members' data (default .run/bench in the repository)
 #   RAFT_SERVER  the server binary to measure (default: built with the same settings as the image)
 set -euo pipefail
@@ -51,8 +52,14 @@ fi
 
 server=${RAFT_SERVER:-$published/Raft.Server}
 [ -n "${RAFT_SERVER:-}" ] || publish_server
+mkdir -p "$data"
+if [ "${1:-}" = backup ]; then
+  agent=$repository/artifacts/publish/raft-agent
+  dotnet publish "$repository/datastore/Agent" -c Release -p:ForImage=true -o "$agent" --nologo -v quiet >&2
+  exec "$program" "$@" --data "$data" --raft "$server" --agent "$agent/Raft.Agent"
+fi
+
 report=()
 if runs_everything "$@"; then report=(--report "$repository/docs/benchmarks.md"); fi
-mkdir -p "$data"
 etcd=$("$repository/tests/etcd.sh")
 exec "$program" --data "$data" --raft "$server" --etcd "$etcd" --commit "$(commit | paste -sd ' ')" "${report[@]}" "$@"

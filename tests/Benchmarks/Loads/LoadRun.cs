@@ -21,7 +21,7 @@ internal sealed class LoadRun
     public LoadRun(Load load, int keys, Connections connections, MeasurementWindow observation) =>
         (_load, _keys, _connections, _observation) = (load, keys, connections, observation);
 
-    public async Task<Measurement> RunAsync(TimeSpan warmUp, TimeSpan measured, CancellationToken stop)
+    public async Task<Measurement> RunAsync(TimeSpan warmUp, Action waitForEnd, CancellationToken stop)
     {
         var clients = Enumerable.Range(0, _load.Clients).Select(number => new Client(this, number)).ToList();
         for (var number = 0; number < clients.Count; number++)
@@ -33,7 +33,7 @@ internal sealed class LoadRun
         clients.ForEach(static client => client.Choose());
         // Wait for all calls, so that they do not affect the next load.
         var calling = _connections.RunAsync(clients, () => _active == 0, stop);
-        var sample = await _observation.RunAsync(warmUp, measured, stop);
+        var sample = await _observation.RunAsync(warmUp, waitForEnd, stop);
         await calling;
         return new(_latencies, sample, _failures) { FirstFailure = _firstFailure };
     }

@@ -18,10 +18,11 @@ internal sealed class MeasurementWindow(MeasuredCluster cluster, DataDisk disk)
     public bool HasEnded => _hasEnded;
 
     /// <summary>Runs the measurement on a dedicated thread, so that a busy thread pool cannot delay it.</summary>
-    public Task<ResourceSample> RunAsync(TimeSpan warmUp, TimeSpan measured, CancellationToken stop) => Task.Factory.StartNew(
-        () => Measure(warmUp, measured, stop), stop, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+    /// <param name="waitForEnd">Blocks for the duration of the measurement.</param>
+    public Task<ResourceSample> RunAsync(TimeSpan warmUp, Action waitForEnd, CancellationToken stop) => Task.Factory.StartNew(
+        () => Measure(warmUp, waitForEnd, stop), stop, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 
-    private ResourceSample Measure(TimeSpan warmUp, TimeSpan measured, CancellationToken stop)
+    private ResourceSample Measure(TimeSpan warmUp, Action waitForEnd, CancellationToken stop)
     {
         stop.WaitHandle.WaitOne(warmUp);
         var before = Usages();
@@ -29,9 +30,16 @@ internal sealed class MeasurementWindow(MeasuredCluster cluster, DataDisk disk)
         var writtenBefore = disk.WrittenBytes;
         var started = Stopwatch.GetTimestamp();
         _isMeasuring = true;
-        stop.WaitHandle.WaitOne(measured);
-        _isMeasuring = false;
-        _hasEnded = true;
+        try
+        {
+            waitForEnd();
+        }
+        finally
+        {
+            _isMeasuring = false;
+            _hasEnded = true;
+        }
+
         var time = Stopwatch.GetElapsedTime(started);
         return new(time, before, Usages(), Environment.CpuUsage.TotalTime - generatorBefore, disk.WrittenBytes - writtenBefore);
     }

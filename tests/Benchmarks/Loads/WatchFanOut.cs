@@ -20,7 +20,7 @@ internal sealed class WatchFanOut(Load load, Connections connections, Measuremen
     private int _pending;
     private bool _hasEnded;
 
-    public async Task<Measurement> RunAsync(TimeSpan warmUp, TimeSpan measured, CancellationToken stop)
+    public async Task<Measurement> RunAsync(TimeSpan warmUp, Action waitForEnd, CancellationToken stop)
     {
         var watchers = Enumerable.Range(0, load.Watchers).Select(_ => new Watcher(this)).ToList();
         for (var number = 0; number < watchers.Count; number++)
@@ -37,7 +37,7 @@ internal sealed class WatchFanOut(Load load, Connections connections, Measuremen
 
         _pending = load.Watchers;
         var calling = connections.RunAsync(watchers, () => _hasEnded, stop);
-        var sample = await observation.RunAsync(warmUp, measured, stop);
+        var sample = await observation.RunAsync(warmUp, waitForEnd, stop);
         await calling;
         return new(_latencies, sample, Failures: 0);
     }

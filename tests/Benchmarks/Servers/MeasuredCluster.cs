@@ -8,19 +8,21 @@ using Raft.Protocol.Etcd;
 namespace Raft.Benchmarks.Servers;
 
 /// <summary>
-/// A three-member cluster that runs one of the servers under test. Requests sent by this class are not part of the measured load.
+/// A cluster that runs one of the servers under test. Requests sent by this class are not part of the measured load.
 /// </summary>
-internal sealed class MeasuredCluster(ServerKind kind, DirectoryInfo data) : IAsyncDisposable
+internal sealed class MeasuredCluster(ServerKind kind, DirectoryInfo data, int size = 3) : IAsyncDisposable
 {
     private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(1);
 
-    private readonly LocalCluster _cluster = new(kind.Program, size: 3, data.FullName);
+    private readonly LocalCluster _cluster = new(kind.Program, size, data.FullName);
 
     public ServerKind Kind => kind;
 
     public IReadOnlyList<LocalMember> Members => _cluster.Members;
 
     public void StartAll() => _cluster.StartAll();
+
+    public void StartUninitialized(LocalMember member) => _cluster.Start(member, "await");
 
     public void Restart(LocalMember member) => _cluster.Restart(member);
 
@@ -44,6 +46,20 @@ internal sealed class MeasuredCluster(ServerKind kind, DirectoryInfo data) : IAs
     public async Task PutAsync(LocalMember member, TimeSpan timeout) => await new KV.KVClient(_cluster.GetChannel(member)).PutAsync(
         new PutRequest { Key = ByteString.CopyFromUtf8("probe"), Value = ByteString.CopyFromUtf8("probe") },
         deadline: DateTime.UtcNow + timeout);
+
+    public async Task<ResponseHeader> GetHeaderAsync() =>
+        (await new KV.KVClient(_cluster.GetChannel(Members[0])).RangeAsync(new() { Key = ByteString.CopyFromUtf8("probe") })).Header;
+
+    /// <summary>Compacts the history and reclaims its disk space on all members.</summary>
+    public async Task CompactAsync()
+    {
+        var header = await GetHeaderAsync();
+        await new KV.KVClient(_cluster.GetChannel(Members[0])).CompactAsync(new() { Revision = header.Revision, Physical = true });
+        foreach (var member in Members)
+        {
+            await new Maintenance.MaintenanceClient(_cluster.GetChannel(member)).DefragmentAsync(new());
+        }
+    }
 
     public ValueTask DisposeAsync() => _cluster.DisposeAsync();
 }

@@ -1,0 +1,80 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using System.Diagnostics;
+using Raft.Benchmarks.Loads;
+using Raft.Benchmarks.Servers;
+
+namespace Raft.Benchmarks.Backups;
+
+/// <summary>Measures how long a restore takes, and how much write throughput clients lose during a backup.</summary>
+internal sealed class BackupBenchmark(ServerKind server, MeasuredAgent agent, DirectoryInfo data)
+{
+    private const int KeysInOneGiB = 4_000_000;
+    private const int Rounds = 5;
+
+    private static readonly TimeSpan WarmUp = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan Baseline = TimeSpan.FromSeconds(20);
+
+    /// <summary>Measures from the start of the agent until the restored member acknowledges a write.</summary>
+    public async Task MeasureRestoreAsync(CancellationToken cancellationToken)
+    {
+        await using var source = new MeasuredCluster(server, data, size: 1);
+        await FillAsync(source, KeysInOneGiB, cancellationToken);
+        var backup = await agent.BackUpAsync(source, cancellationToken);
+        await source.Members[0].Process!.KillAsync();
+        Console.WriteLine(
+            $"Backup of {backup.Keys:N0} keys ({backup.Bytes >> 20} MiB): {(backup.CompletedAt - backup.StartedAt).TotalSeconds:0.0} s");
+
+        await using var target = new MeasuredCluster(server, data, size: 1);
+        target.StartUninitialized(target.Members[0]);
+        var started = Stopwatch.GetTimestamp();
+        await agent.RestoreAsync(backup, target.Members[0], cancellationToken);
+        await target.WaitUntilWritableAsync();
+        Console.WriteLine($"Restore, until the first acknowledged write: {Stopwatch.GetElapsedTime(started).TotalSeconds:0.0} s");
+    }
+
+    /// <summary>
+    /// Compares the throughput during each backup with the average of the periods before and after it, which cancels out gradual changes
+    /// in the speed of the machine.
+    /// </summary>
+    public async Task MeasureThroughputAsync(CancellationToken cancellationToken)
+    {
+        await using var cluster = new MeasuredCluster(server, data);
+        await FillAsync(cluster, KeySpace.DefaultKeys, cancellationToken);
+        var losses = new List<double>();
+        var before = await MeasureBaselineAsync();
+        for (var round = 1; round <= Rounds; round++)
+        {
+            var during = await MeasurePutsAsync(cluster, () => agent.BackUpAsync(cluster, cancellationToken), cancellationToken);
+            var after = await MeasureBaselineAsync();
+            losses.Add(1 - (2 * during.PerSecond / (before.PerSecond + after.PerSecond)));
+            Console.WriteLine(
+                $"Round {round}: {before.PerSecond:N0} puts/s before, {during.PerSecond:N0} during a backup of "
+                + $"{during.Resources.Time.TotalSeconds:0} s, {after.PerSecond:N0} after; loss: {losses[^1]:P1}");
+            before = after;
+        }
+
+        Console.WriteLine($"Median loss of throughput during a backup: {losses.Order().ElementAt(Rounds / 2):P1}");
+
+        Task<Measurement> MeasureBaselineAsync() =>
+            MeasurePutsAsync(cluster, () => Task.Delay(Baseline, cancellationToken), cancellationToken);
+    }
+
+    private async Task<Measurement> MeasurePutsAsync(MeasuredCluster cluster, Func<Task> activity, CancellationToken cancellationToken)
+    {
+        // Discard the history, so that every measurement starts with the same amount of data.
+        await cluster.CompactAsync();
+        using var connections = await Connections.OpenAsync(cluster, Target.All, cancellationToken);
+        var window = new MeasurementWindow(cluster, new DataDisk(data));
+        var run = new LoadRun(LoadList.Matching("put-256").Single(), KeySpace.DefaultKeys, connections, window);
+        var measurement = await run.RunAsync(WarmUp, () => activity().GetAwaiter().GetResult(), cancellationToken);
+        return measurement.Failures == 0 ? measurement : throw new InvalidOperationException($"a put failed: {measurement.FirstFailure}");
+    }
+
+    private static async Task FillAsync(MeasuredCluster cluster, int keys, CancellationToken cancellationToken)
+    {
+        cluster.StartAll();
+        await cluster.WaitUntilWritableAsync();
+        await Filling.FillAsync(cluster, keys, cancellationToken);
+    }
+}
