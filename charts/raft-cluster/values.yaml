@@ -62,8 +62,17 @@ updates:
 recovery:
   # Seconds to wait before replacing a member whose pod is stuck terminating on a lost node.
   lostPodSeconds: 300
-  # Whether to keep volumes with damaged data for later analysis.
+  # Whether to keep volumes of damaged or fenced members for later analysis.
   keepLostVolumes: true
+  # Seconds without a quorum after which the operator proposes a recovery, if too many voters are permanently lost.
+  proposeAfterSeconds: 300
+
+# Data from which a new cluster starts. Set at most one of backup, etcd and etcdSnapshot, for example:
+#   backup: {name: before-upgrade}
+#   backup: {storeRef: {name: offsite}, clusterName: sample, target: {time: "2026-12-17T01:30:00Z"}}
+#   etcd: {endpoints: ["https://etcd.example.com:2379"], tlsSecretRef: {name: etcd-client}}
+#   etcdSnapshot: {storeRef: {name: offsite}, key: etcd/snapshot.db}
+bootstrap: {}
 
 # Client Service settings: type (ClusterIP, NodePort or LoadBalancer), annotations and externalNames.
 clientService: {}

@@ -35,7 +35,8 @@ public sealed class BackupBootstrapSpec
     private const string NamePattern = "^[a-z0-9][a-z0-9.-]{0,62}$";
 
     [Description("Name of a completed RaftBackup in the same namespace.")]
-    [Length(minLength: 1, maxLength: 253)]
+    [Pattern(LocalReference.NamePattern)]
+    [Length(maxLength: 253)]
     public string? Name { get; set; }
 
     [Description("RaftBackupStore in which to find the newest intact backup before the target. No RaftBackup resource is needed.")]

@@ -5,8 +5,11 @@ using KubeOps.Abstractions.Entities.Attributes;
 namespace Raft.Operator.Api;
 
 /// <summary>The progress and the result of a restore or a migration.</summary>
-public sealed class BootstrapStatus
+public sealed record BootstrapStatus
 {
+    [Description("Time at which the restore began. From then on, the operator never starts the cluster empty.")]
+    public DateTime? StartedAt { get; set; }
+
     [Description("Location of the backup or snapshot file that was restored.")]
     public string? Uri { get; set; }
 
@@ -18,9 +21,6 @@ public sealed class BootstrapStatus
 
     [Description("Progress of the migration from a running etcd cluster.")]
     public BootstrapMirrorStatus? Mirror { get; set; }
-
-    [Description("Time at which the operator last updated the progress.")]
-    public DateTime? UpdatedAt { get; set; }
 }
 
 /// <summary>The progress of a migration from a running etcd cluster.</summary>
@@ -43,4 +43,7 @@ public sealed class BootstrapMirrorStatus
 
     [Description("Copied users whose passwords must be set again, because etcd does not expose password hashes.")]
     public IList<string>? UsersWithoutPassword { get; set; }
+
+    [Description("Time at which the operator last updated the progress.")]
+    public DateTime? UpdatedAt { get; set; }
 }

@@ -109,7 +109,7 @@ public sealed class MemberStatus
     [Description("UID of the PersistentVolumeClaim.")]
     public string? VolumeUid { get; set; }
 
-    [Description("Node that the pod is scheduled on.")]
+    [Description("Node that the pod is scheduled on. Without a quorum, the last known node of the member.")]
     public string? Node { get; set; }
 
     [Description("Recent exits of the server that may indicate damaged data.")]

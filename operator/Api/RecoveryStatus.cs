@@ -48,10 +48,10 @@ public sealed record RecoveryBackup
     [Description("Name of the RaftBackupStore.")]
     public string Store { get; init; } = string.Empty;
 
-    [Description("Location of the backup.")]
-    public string Uri { get; init; } = string.Empty;
+    [Description("Path of the backup in the store.")]
+    public string Path { get; init; } = string.Empty;
 
-    [Description("Index of the last log entry in the backup. The restore also replays all entries that were archived after it.")]
+    [Description("Index of the last log entry in the backup. The restore continues to the latest intact state in the store.")]
     public long LogIndex { get; init; }
 }
 

@@ -30,6 +30,10 @@ internal sealed record ClusterNames(string Cluster, string Namespace)
 
     public string ClientService => $"{Cluster}-client";
 
+    public string RestoreJob => $"{Cluster}-restore";
+
+    public string MirrorDeployment => $"{Cluster}-mirror";
+
     /// <summary>Returns the name of a pod, which is also the name of its member.</summary>
     public string Pod(int ordinal) => string.Create(CultureInfo.InvariantCulture, $"{Cluster}-{ordinal}");
 

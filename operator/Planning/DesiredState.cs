@@ -3,7 +3,6 @@
 using k8s.Models;
 using Raft.Operator.Api;
 using Raft.Operator.Planning.Objects;
-using Raft.Operator.Planning.Observation;
 
 namespace Raft.Operator.Planning;
 

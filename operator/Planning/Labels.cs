@@ -46,6 +46,12 @@ internal static class Labels
     /// <summary>Pod annotation: set by a user to request replacement of the member and its volume.</summary>
     public const string Replace = "raft.io/replace";
 
+    /// <summary>RaftCluster annotation: set by a user to approve <c>status.recovery.proposal</c>. The operator removes it.</summary>
+    public const string ApproveRecovery = "raft.io/approve-recovery";
+
+    /// <summary>RaftCluster annotation: set to <c>true</c> by a user to complete a migration from etcd.</summary>
+    public const string Cutover = "raft.io/cutover";
+
     /// <summary>
     /// PVC annotation: indicates that a learner was added for this PVC. The operator initializes a learner only on a PVC with this
     /// annotation. An unannotated PVC was created after the learner was added, so the learner may have acknowledged entries that were lost

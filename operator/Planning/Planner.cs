@@ -3,8 +3,8 @@
 using System.Collections.Immutable;
 using System.Diagnostics;
 using Raft.Operator.Api;
-using Raft.Operator.Planning.Objects;
 using Raft.Operator.Planning.Observation;
+using Raft.Operator.Planning.Recovery;
 using Raft.Operator.Planning.Reporting;
 using Raft.Operator.Planning.Rules;
 
@@ -41,16 +41,22 @@ internal static class Planner
         new("ownership", OwnershipRule.Decide),
         new("certificates", CertificateRule.Decide),
         new("objects", ObjectRule.Decide),
+        new("existing data", BootstrapCheckRule.ExistingData),
         new("volumes grow", VolumeExpansionRule.ExpandClaim),
         new("claim template", VolumeExpansionRule.ReplaceClaimTemplate),
         new("stateful set", StatefulSetRule.Decide),
         new("pod without claim", StuckPodRule.DeletePodWithoutClaim),
         new("pod of an earlier cluster", StuckPodRule.DeletePodOfEarlierCluster),
+        new("quorum recovery", QuorumRecoveryRule.Advance, Phases.Healing),
         new("stuck pod", StuckPodRule.ReplaceOutdatedPod, Phases.Updating),
+        new("restore", RestoreRule.Decide),
         new("bootstrap", BootstrapRule.Decide),
+        new("authorization", BootstrapCheckRule.Authorization),
+        new("quorum recovery", QuorumRecoveryRule.Decide, Phases.Healing),
         new("quorum", QuorumRule.Decide),
         new("corrupt alarm", DamagedMemberRule.DisarmAlarm, Phases.Healing),
         new("no space", NoSpaceRule.Decide),
+        new("migration", MirrorRule.Decide),
         new("leader to replace", DamagedMemberRule.TransferLeadership, Phases.Healing),
         new("learner", LearnerRule.Decide, Phases.Scaling),
         new("lost pod", LostPodRule.Decide, Phases.Healing),
@@ -61,16 +67,22 @@ internal static class Planner
         new("scale out", ScaleOutRule.Decide, Phases.Scaling),
         new("roll", RollingUpdateRule.Decide, Phases.Updating),
         new("surplus volume", VolumeRetentionRule.DeleteUnusedClaim),
+        new("fenced volume", QuorumRecoveryRule.ReleaseVolume),
         new("adopt volume", VolumeRetentionRule.AdoptClaim),
         new("recovery", HealthRule.Decide),
+        new("migration", MirrorRule.Wait),
         new("rollout limit", RollingUpdateRule.WaitForOtherClusters),
         new("settled", static _ => new Step.Nothing()),
     ];
 
-    public static Plan Plan(DesiredState desired, ClusterObservation observation, DateTimeOffset now)
+    public static Plan Plan(DesiredState desired, ClusterObservation observation, DateTimeOffset now) =>
+        Plan(desired, observation, now, Rules);
+
+    /// <summary>Plans with other rules. Tests use this to confirm that they detect a broken rule.</summary>
+    public static Plan Plan(DesiredState desired, ClusterObservation observation, DateTimeOffset now, ImmutableArray<Rule> rules)
     {
         var view = new ClusterView(desired, observation, now);
-        foreach (var rule in Rules)
+        foreach (var rule in rules)
         {
             if (rule.Decide(view) is { } step)
             {

@@ -40,6 +40,9 @@ internal static partial class SpecValidator
                 problems.Add($"spec.clientService.externalNames contains '{name}', which is neither a DNS name nor an IP address");
         }
 
+        // An ignored field must not block repairs.
+        if (spec.Bootstrap is { } bootstrap && cluster.Status is not { Bootstrapped: true, Mirroring: not true })
+            problems.AddRange(ValidateBootstrap(bootstrap));
         if (spec.ServerOptions is { } options)
             problems.AddRange(ValidateOptions(options));
         var secrets = new[] { spec.Tls.ServerSecretName, spec.Tls.PeerSecretName, spec.Tls.OperatorSecretName };
@@ -69,6 +72,28 @@ internal static partial class SpecValidator
         var usesTls = container?.Args?.Any(flag => flag.StartsWith("--listen-peer-urls=https", StringComparison.Ordinal));
         if (usesTls is { } enabled && enabled != spec.Tls.Enabled)
             yield return "spec.tls.enabled cannot change in an existing cluster";
+    }
+
+    private static IEnumerable<string> ValidateBootstrap(BootstrapSpec bootstrap)
+    {
+        if (CountSet(bootstrap.Backup, bootstrap.Etcd, bootstrap.EtcdSnapshot) != 1)
+            yield return "spec.bootstrap must contain exactly one of backup, etcd and etcdSnapshot";
+        foreach (var endpoint in bootstrap.Etcd?.Endpoints ?? [])
+        {
+            if (!Uri.TryCreate(endpoint, UriKind.Absolute, out var url) || url.Scheme is not ("http" or "https"))
+                yield return $"spec.bootstrap.etcd.endpoints is invalid: expected http://host:port or https://host:port, got '{endpoint}'";
+        }
+
+        if (bootstrap.Backup is not { } backup)
+            yield break;
+        if (CountSet(backup.Name, backup.StoreRef) != 1)
+            yield return "spec.bootstrap.backup must contain exactly one of name and storeRef";
+        if (backup.StoreRef is null && CountSet(backup.ClusterName, backup.ClusterNamespace, backup.ClusterId) > 0)
+            yield return "clusterName, clusterNamespace and clusterId in spec.bootstrap.backup require storeRef";
+        if (backup.Target is { } target && CountSet(target.Time, target.Revision, target.LogIndex) != (target.Latest ? 0 : 1))
+            yield return "spec.bootstrap.backup.target must contain exactly one of latest, time, revision and logIndex";
+
+        static int CountSet(params object?[] fields) => fields.Count(field => field is not null);
     }
 
     private static IEnumerable<string> ValidateOptions(ServerOptionsSpec options)

@@ -8,7 +8,6 @@ using Raft.Operator.Planning.Observation;
 namespace Raft.Operator.Planning;
 
 /// <summary>A single operator action. Steps are idempotent, because the operator can crash at any point during a step.</summary>
-/// <remarks>The type name of a step is used as its event reason.</remarks>
 /// <param name="Reason">Why the step is necessary. Users see it in an event and in the <c>Progressing</c> condition.</param>
 internal abstract record Step(string Reason)
 {
@@ -19,6 +18,12 @@ internal abstract record Step(string Reason)
     /// Whether the step can cause data loss or downtime. Such a step is replanned against the live state, because the caches can be stale.
     /// </summary>
     public virtual bool IsDestructive => false;
+
+    /// <summary>The reason of the event that is published after the step.</summary>
+    public virtual string EventReason => GetType().Name;
+
+    /// <summary>Whether this event requires a user's attention.</summary>
+    public virtual bool IsWarning => false;
 
     /// <summary>Creates an object. Fails if the name is already taken, because the existing object may have a different owner.</summary>
     public sealed record CreateObject(string Reason, IKubernetesObject<V1ObjectMeta> Target) : Step(Reason);
@@ -56,6 +61,9 @@ internal abstract record Step(string Reason)
     {
         /// <summary>Whether the ID was reported by the members but is not yet recorded in the status.</summary>
         public bool IsNewIdentity { get; init; }
+
+        /// <summary>Whether the new cluster is to be filled from <c>spec.bootstrap.etcd</c>.</summary>
+        public bool StartsMirror { get; init; }
 
         /// <summary>
         /// True if the cluster ID has not been recorded yet. The ID must then be confirmed against the live state, because recording it is

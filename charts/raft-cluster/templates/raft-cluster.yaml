@@ -16,6 +16,9 @@ spec:
   disruptionBudget: {{- toYaml .Values.disruptionBudget | nindent 4 }}
   updates: {{- toYaml .Values.updates | nindent 4 }}
   recovery: {{- toYaml .Values.recovery | nindent 4 }}
+  {{- with .Values.bootstrap }}
+  bootstrap: {{ toJson . }}
+  {{- end }}
   {{- with .Values.serverOptions }}
   serverOptions:
     {{- range $option := list "heartbeatIntervalMilliseconds" "electionTimeoutMilliseconds" "snapshotCount" "quotaBackendBytes" }}

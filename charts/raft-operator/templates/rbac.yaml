@@ -63,7 +63,7 @@ If watchNamespaces is set, they are limited to those namespaces.
 {{- define "raft-operator.cluster-rules" }}
 - apiGroups: [""]
   resources: [nodes]
-  verbs: [get]
+  verbs: [get, list]
 - apiGroups: [storage.k8s.io]
   resources: [storageclasses]
   verbs: [get]

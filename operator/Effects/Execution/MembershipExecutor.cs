@@ -23,6 +23,7 @@ namespace Raft.Operator.Effects.Execution;
 internal sealed class MembershipExecutor(MemberClients clients, MemberObserver observer, PodReader podReader, IObjectReader objects)
 {
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan RestartTimeout = TimeSpan.FromMinutes(1);
 
     /// <summary>Returns the current members.</summary>
     /// <exception cref="StepRejectedException">No member can serve a linearizable read.</exception>
@@ -53,6 +54,27 @@ internal sealed class MembershipExecutor(MemberClients clients, MemberObserver o
         using var client = MemberClients.CreateForPeerPort(cluster, step.Pod, address, credentials);
         await client.Bootstrap.InitializeAsync(
             request, deadline: DateTime.UtcNow + RequestTimeout, cancellationToken: cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <summary>Makes the survivor the only voter of a new cluster. It rejects the request unless it is in the approved state.</summary>
+    public async Task ForceNewClusterAsync(
+        RaftCluster cluster, RecoverySurvivor survivor, string address, ClusterId clusterId, MemberId memberId,
+        CancellationToken cancellationToken)
+    {
+        var request = new ForceNewClusterRequest
+        {
+            ClusterId = ClusterId.Parse(survivor.ClusterId)!.Value.Value,
+            MemberId = MemberId.Parse(survivor.MemberId)!.Value.Value,
+            LastLogTerm = (ulong)survivor.LastLogTerm,
+            LastLogIndex = (ulong)survivor.LastLogIndex,
+            NewClusterId = clusterId.Value,
+            NewMemberId = memberId.Value,
+            RevisionBump = BootstrapSpec.DefaultBumpRevision,
+        };
+        var credentials = await clients.ReadCredentialsAsync(cluster, cancellationToken).ConfigureAwait(false);
+        using var client = MemberClients.CreateForPeerPort(cluster, survivor.Name, address, credentials);
+        await client.Bootstrap.ForceNewClusterAsync(
+            request, deadline: DateTime.UtcNow + RestartTimeout, cancellationToken: cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>Adds a learner, unless a member with the same peer URL already exists.</summary>

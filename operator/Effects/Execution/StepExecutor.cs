@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-using System.Net;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Grpc.Core;
@@ -11,7 +10,6 @@ using KubeOps.KubernetesClient;
 using Raft.Operator.Api;
 using Raft.Operator.Effects.Certificates;
 using Raft.Operator.Effects.Status;
-using Raft.Operator.Extensions.Caching;
 using Raft.Operator.Planning;
 using Raft.Operator.Planning.Objects;
 
@@ -24,10 +22,13 @@ namespace Raft.Operator.Effects.Execution;
 internal sealed class StepExecutor(
     IKubernetesClient kubernetes,
     ObjectWriter writer,
+    ObjectDeleter deleter,
+    VolumeWriter volumes,
     IdentityRecorder recorder,
     CertificateIssuer certificates,
     MembershipExecutor membership,
-    Expectations expectations) : IStepExecutor
+    RecoveryExecutor recovery,
+    BootstrapExecutor bootstrap) : IStepExecutor
 {
     public async Task<string?> ExecuteAsync(RaftCluster cluster, Step step, CancellationToken cancellationToken)
     {
@@ -59,13 +60,8 @@ internal sealed class StepExecutor(
             Step.CreateObject create => writer.CreateAsync(create.Target, cancellationToken),
             Step.UpdateObject update => writer.UpdateAsync(update.Target, update.Uid, cancellationToken),
             Step.AdoptObject adopt => writer.AdoptAsync(cluster, adopt.Target, cancellationToken),
-            Step.DeleteDisruptionBudget budget => CompleteDeletionAsync<V1PodDisruptionBudget>(
-                cluster, budget.Name, budget.Uid, kubernetes.ApiClient.CustomObjects.DeleteNamespacedCustomObjectAsync(
-                    "policy", budget.PolicyV1 ? "v1" : "v1beta1", @namespace, "poddisruptionbudgets", budget.Name, DeleteOptions(budget.Uid),
-                    cancellationToken: cancellationToken)),
-            Step.RecreateStatefulSet recreate => CompleteDeletionAsync<V1StatefulSet>(
-                cluster, recreate.Name, recreate.Uid, kubernetes.ApiClient.AppsV1.DeleteNamespacedStatefulSetAsync(
-                    recreate.Name, @namespace, DeleteOptions(recreate.Uid, propagation: "Orphan"), cancellationToken: cancellationToken)),
+            Step.DeleteDisruptionBudget budget => deleter.DeleteBudgetAsync(cluster, budget, cancellationToken),
+            Step.RecreateStatefulSet recreate => deleter.OrphanStatefulSetAsync(cluster, recreate.Name, recreate.Uid, cancellationToken),
             Step.ScaleStatefulSet scale => ScaleAsync(cluster, scale, cancellationToken),
             Step.RecordClusterIdentity identity => recorder.RecordIdentityAsync(cluster, identity, cancellationToken),
             Step.RecordBootstrapped bootstrapped => recorder.RecordBootstrappedAsync(cluster, bootstrapped, cancellationToken),
@@ -75,16 +71,16 @@ internal sealed class StepExecutor(
             Step.RemoveMember remove => membership.RemoveAsync(cluster, remove, cancellationToken),
             Step.MoveLeader move => membership.MoveLeaderAsync(cluster, move, cancellationToken),
             Step.DisarmNoSpaceAlarm => membership.DisarmNoSpaceAlarmAsync(cluster, cancellationToken),
-            Step.DeletePod pod => CompleteDeletionAsync<V1Pod>(
-                cluster, pod.Name, pod.Uid, kubernetes.ApiClient.CoreV1.DeleteNamespacedPodAsync(
-                    pod.Name, @namespace, DeleteOptions(pod.Uid, graceSeconds: pod.Force ? 0 : null), cancellationToken: cancellationToken)),
+            Step.DeletePod pod => deleter.DeletePodAsync(cluster, pod.Name, pod.Uid, pod.Force, cancellationToken),
             Step.ResizeVolume resize => writer.MergeAsync<V1PersistentVolumeClaim>(
                 resize.Name, @namespace, resize.Uid, StorageRequest(resize.Size), cancellationToken),
             Step.DisarmCorruptAlarm => membership.DisarmCorruptAlarmAsync(cluster, cancellationToken),
-            Step.RetainVolume retain => RetainVolumeAsync(cluster, retain, cancellationToken),
+            Step.RetainVolume retain => volumes.RetainAsync(cluster, retain.Claim, retain.ClaimUid, cancellationToken),
             Step.DeleteVolumeClaim claim => DeleteClaimAsync(cluster, claim, cancellationToken),
             Step.AdoptVolumeClaim adopt => writer.UpdateAsync(AdoptedClaim(cluster, adopt), adopt.Uid, cancellationToken),
             Step.IssueCertificates issue => certificates.ExecuteAsync(cluster, issue.Task, cancellationToken),
+            RecoveryStep recover => recovery.ExecuteAsync(cluster, recover, cancellationToken),
+            BootstrapStep load => bootstrap.ExecuteAsync(cluster, load, cancellationToken),
             Step.Wait or Step.Nothing => Task.CompletedTask,
             _ => throw new ArgumentException($"unknown step {step.GetType().Name}", nameof(step)),
         };
@@ -113,7 +109,7 @@ internal sealed class StepExecutor(
 
     private async Task AddLearnerAsync(RaftCluster cluster, Step.AddLearner step, CancellationToken cancellationToken)
     {
-        await AnnotateClaimAsync(
+        await volumes.AnnotateAsync(
             cluster, step.Claim, step.ClaimUid, new JsonObject { [Labels.Joining] = "true" }, cancellationToken).ConfigureAwait(false);
         await membership.AddLearnerAsync(cluster, step, cancellationToken).ConfigureAwait(false);
     }
@@ -125,6 +121,8 @@ internal sealed class StepExecutor(
             throw new StepRejectedException("the status contains a different cluster ID");
         if (step.FormNewCluster && (live.Status.Bootstrapped == true || live.Status.FirstMemberId != step.MemberId.ToString()))
             throw new StepRejectedException("the cluster already exists, so no member may bootstrap it again");
+        if (step.FormNewCluster && live.Spec.Bootstrap is { Etcd: null })
+            throw new StepRejectedException("spec.bootstrap requests a restore, so the cluster must not start empty");
         var pod = await kubernetes.ApiClient.CoreV1.ReadNamespacedPodAsync(
             step.Pod, cluster.Metadata.NamespaceProperty, cancellationToken: cancellationToken).ConfigureAwait(false);
         if (pod.Metadata.Uid != step.PodUid)
@@ -133,39 +131,9 @@ internal sealed class StepExecutor(
             throw new StepRejectedException($"pod {step.Pod} has no IP address");
 
         // Annotate the PVC before initializing the member, because a PVC without these annotations is treated as uninitialized.
-        var identity = new JsonObject
-        {
-            [Labels.ClusterId] = step.ClusterId.ToString(),
-            [Labels.MemberId] = step.MemberId.ToString(),
-        };
-        await AnnotateClaimAsync(cluster, step.Claim, step.ClaimUid, identity, cancellationToken).ConfigureAwait(false);
+        await volumes.AssignAsync(cluster, step.Claim, step.ClaimUid, step.ClusterId, step.MemberId, cancellationToken)
+            .ConfigureAwait(false);
         await membership.InitializeAsync(live, step, address, cancellationToken).ConfigureAwait(false);
-    }
-
-    private async Task RetainVolumeAsync(RaftCluster cluster, Step.RetainVolume step, CancellationToken cancellationToken)
-    {
-        var claim = await kubernetes.ApiClient.CoreV1.ReadNamespacedPersistentVolumeClaimAsync(
-            step.Claim, cluster.Metadata.NamespaceProperty, cancellationToken: cancellationToken).ConfigureAwait(false);
-        if (claim.Metadata.Uid != step.ClaimUid)
-            throw new StepRejectedException($"volume claim {step.Claim} has been replaced");
-        if (claim.Spec.VolumeName is { Length: > 0 } name)
-        {
-            var volume = await kubernetes.ApiClient.CoreV1.ReadPersistentVolumeAsync(name, cancellationToken: cancellationToken)
-                .ConfigureAwait(false);
-            if (volume.Spec.ClaimRef?.Uid != step.ClaimUid)
-                throw new StepRejectedException($"persistent volume {name} is not bound to {step.Claim}");
-            var change = new JsonObject
-            {
-                ["metadata"] = new JsonObject { ["uid"] = volume.Metadata.Uid, ["resourceVersion"] = volume.Metadata.ResourceVersion },
-                ["spec"] = new JsonObject { ["persistentVolumeReclaimPolicy"] = "Retain" },
-            };
-            await kubernetes.ApiClient.CoreV1.PatchPersistentVolumeAsync(
-                new V1Patch(change.ToJsonString(), V1Patch.PatchType.MergePatch), name, cancellationToken: cancellationToken)
-                .ConfigureAwait(false);
-        }
-
-        await AnnotateClaimAsync(
-            cluster, step.Claim, step.ClaimUid, new JsonObject { [Labels.Retained] = "true" }, cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>Deletes a PVC after verifying that it does not hold a current member's data.</summary>
@@ -182,18 +150,8 @@ internal sealed class StepExecutor(
                 throw new StepRejectedException($"{step.Name} contains the data of member {id}");
         }
 
-        await CompleteDeletionAsync<V1PersistentVolumeClaim>(
-            cluster, step.Name, step.Uid, kubernetes.ApiClient.CoreV1.DeleteNamespacedPersistentVolumeClaimAsync(
-                step.Name, cluster.Metadata.NamespaceProperty, DeleteOptions(step.Uid), cancellationToken: cancellationToken))
-            .ConfigureAwait(false);
+        await deleter.DeleteClaimAsync(cluster, step.Name, step.Uid, cancellationToken).ConfigureAwait(false);
     }
-
-    private Task AnnotateClaimAsync(
-        RaftCluster cluster, string name, string uid, JsonObject annotations, CancellationToken cancellationToken) =>
-        writer.MergeAsync<V1PersistentVolumeClaim>(
-            name, cluster.Metadata.NamespaceProperty, uid,
-            new JsonObject { ["metadata"] = new JsonObject { ["annotations"] = annotations } },
-            cancellationToken);
 
     private static JsonObject StorageRequest(ResourceQuantity size) => new()
     {
@@ -215,30 +173,6 @@ internal sealed class StepExecutor(
             OwnerReferences = adopt.Owned ? [ObjectBuilder.Owner(cluster, controller: false)] : null,
         },
     };
-
-    private static V1DeleteOptions DeleteOptions(string uid, string? propagation = null, long? graceSeconds = null) => new()
-    {
-        Preconditions = new V1Preconditions { Uid = uid },
-        PropagationPolicy = propagation,
-        GracePeriodSeconds = graceSeconds,
-    };
-
-    /// <summary>
-    /// Awaits a deletion and records an expectation for it. Also succeeds if the object has already been deleted or recreated.
-    /// </summary>
-    private async Task CompleteDeletionAsync<T>(RaftCluster cluster, string name, string uid, Task deletion)
-        where T : IKubernetesObject<V1ObjectMeta>
-    {
-        try
-        {
-            await deletion.ConfigureAwait(false);
-        }
-        catch (HttpOperationException error) when (error.Response.StatusCode is HttpStatusCode.NotFound or HttpStatusCode.Conflict)
-        {
-        }
-
-        expectations.AddDeleted<T>(ObjectKey.Of(cluster), name, uid);
-    }
 
     private static string MessageOf(HttpOperationException error)
     {

@@ -31,6 +31,7 @@ internal sealed class ClusterObserver(
     KubernetesFeatureReader featureReader,
     PodReader podReader,
     MemberObserver memberObserver,
+    RecoveryObserver recoveryObserver,
     MemberClients clients,
     LeaderWatches leaderWatches) : IClusterObserver
 {
@@ -94,6 +95,7 @@ internal sealed class ClusterObserver(
             Features = features,
             FreshIdentity = new FreshIdentity(new ClusterId(CreateId()), new MemberId(CreateId())),
         };
+        observation = await recoveryObserver.CompleteAsync(cluster, observation, cancellationToken).ConfigureAwait(false);
         return observation with
         {
             ForeignClaims = await ForeignClaimReader.ReadAsync(cluster, observation, objects, cancellationToken).ConfigureAwait(false),

@@ -4,7 +4,7 @@ using System.Globalization;
 using k8s;
 using k8s.Models;
 using KubeOps.KubernetesClient;
-using Raft.Operator.Planning.Observation;
+using Raft.Operator.Planning;
 
 namespace Raft.Operator.Effects.Observation;
 

@@ -93,6 +93,28 @@ internal sealed class MemberObserver(MemberClients clients, LeaderWatches leader
         return new MemberList.Unknown(problem);
     }
 
+    /// <summary>Whether authentication is enabled and the operator lacks the root role. Returns false if this is unknown.</summary>
+    public async Task<bool> IsAccessDeniedAsync(RaftCluster cluster, ClusterObservation observation, CancellationToken cancellationToken)
+    {
+        var leader = observation.Pods.FirstOrDefault(pod => observation.Probes.TryGetValue(pod.Name, out var probe) && IsLeader(probe));
+        if (leader is null)
+            return false;
+        try
+        {
+            var credentials = await clients.ReadCredentialsAsync(cluster, cancellationToken).ConfigureAwait(false);
+            await clients.GetOrCreate(cluster, leader.Name, leader.Ip!, credentials).Maintenance.AlarmAsync(
+                new AlarmRequest { Action = AlarmRequest.Types.AlarmAction.Get },
+                deadline: DateTime.UtcNow + RequestTimeout, cancellationToken: cancellationToken).ConfigureAwait(false);
+            return false;
+        }
+        catch (Exception error) when (IsUnreachable(error))
+        {
+            // As in etcd, only the message identifies the errors for a missing or unknown user.
+            return error is RpcException { Status: var status }
+                && (status.StatusCode == StatusCode.PermissionDenied || status.Detail.Contains("user name", StringComparison.Ordinal));
+        }
+    }
+
     private async Task<MemberList> RequestMemberListAsync(
         RaftCluster cluster, PodView pod, ClusterId clusterId, CredentialSecrets credentials, CancellationToken cancellationToken)
     {

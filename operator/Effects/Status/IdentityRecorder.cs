@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using System.Text.Json;
 using System.Text.Json.Nodes;
 using k8s;
 using k8s.Models;
@@ -30,13 +31,23 @@ internal sealed class IdentityRecorder(IKubernetesClient kubernetes)
             : throw new StepRejectedException($"RaftCluster {cluster.Metadata.Name} was deleted and created again");
     }
 
+    /// <summary>Reads the resource, and verifies that a step planned from <paramref name="planned"/> still applies to it.</summary>
+    /// <exception cref="StepRejectedException">The spec, the approval or a recorded field has changed.</exception>
+    public async Task<RaftCluster> ReadUnchangedAsync(RaftCluster planned, CancellationToken cancellationToken)
+    {
+        var live = await ReadAsync(planned, cancellationToken).ConfigureAwait(false);
+        return PlanBasis.Of(live) == PlanBasis.Of(planned)
+            ? live
+            : throw new StepRejectedException($"RaftCluster {planned.Metadata.Name} has changed since the step was planned");
+    }
+
     /// <summary>Records the IDs of a new cluster and its first member.</summary>
     public async Task RecordIdentityAsync(RaftCluster cluster, Step.RecordClusterIdentity step, CancellationToken cancellationToken)
     {
         var live = await ReadAsync(cluster, cancellationToken).ConfigureAwait(false);
         if (live.Status?.ClusterId is { } recorded)
             throw new StepRejectedException($"the status already contains cluster ID {recorded}");
-        await WriteAsync(live, step.ClusterId, step.FirstMemberId, bootstrapped: null, cancellationToken).ConfigureAwait(false);
+        await WriteAsync(live, Identity(step.ClusterId, step.FirstMemberId), cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>Records that the cluster has been bootstrapped.</summary>
@@ -47,15 +58,46 @@ internal sealed class IdentityRecorder(IKubernetesClient kubernetes)
             throw new StepRejectedException($"the status contains cluster ID {recorded}, not {step.ClusterId}");
         if (live.Status?.Bootstrapped == true)
             return;
-        await WriteAsync(live, step.ClusterId, step.FirstMemberId, bootstrapped: true, cancellationToken).ConfigureAwait(false);
+        var status = Identity(step.ClusterId, step.FirstMemberId);
+        status["bootstrapped"] = true;
+        if (step.StartsMirror)
+            status["mirroring"] = true;
+        await WriteAsync(live, status, cancellationToken).ConfigureAwait(false);
     }
 
-    private Task<RaftCluster> WriteAsync(
-        RaftCluster live, ClusterId clusterId, MemberId firstMember, bool? bootstrapped, CancellationToken cancellationToken)
+    /// <summary>Records that the migration from etcd has ended.</summary>
+    /// <param name="live">The result of <see cref="ReadUnchangedAsync"/>.</param>
+    public Task RecordMirrorEndedAsync(RaftCluster live, CancellationToken cancellationToken) =>
+        WriteAsync(live, new JsonObject { ["mirroring"] = false }, cancellationToken);
+
+    /// <summary>Records the next state of a recovery. This is the only method that replaces a recorded cluster ID.</summary>
+    /// <param name="live">The result of <see cref="ReadUnchangedAsync"/>.</param>
+    public Task RecordRecoveryAsync(RaftCluster live, RecoveryStep.RecordRecovery step, CancellationToken cancellationToken)
     {
-        var status = new JsonObject { ["clusterId"] = clusterId.ToString(), ["firstMemberId"] = firstMember.ToString() };
-        if (bootstrapped is { } value)
-            status["bootstrapped"] = value;
+        JsonObject status = [];
+        if (step.Identity is { } identity)
+        {
+            status = Identity(identity.ClusterId, identity.MemberId);
+            status["formerClusterIds"] = ToJson(
+                (live.Status.FormerClusterIds ?? []).Append(live.Status.ClusterId!).Except([identity.ClusterId.ToString()]).ToList());
+        }
+
+        status["recovery"] = ToJson(step.Next);
+        return WriteAsync(live, status, cancellationToken);
+    }
+
+    /// <param name="live">The result of <see cref="ReadUnchangedAsync"/>.</param>
+    public Task RecordFencedVolumesAsync(RaftCluster live, IReadOnlyList<FencedVolume> volumes, CancellationToken cancellationToken) =>
+        WriteAsync(live, new JsonObject { ["fencedVolumes"] = ToJson(volumes) }, cancellationToken);
+
+    private static JsonObject Identity(ClusterId clusterId, MemberId firstMember) =>
+        new() { ["clusterId"] = clusterId.ToString(), ["firstMemberId"] = firstMember.ToString() };
+
+    /// <summary>Unlike <see cref="KubernetesJson"/>, writes null values, which remove the fields in a merge patch.</summary>
+    private static JsonNode? ToJson<T>(T value) => JsonSerializer.SerializeToNode(value, JsonSerializerOptions.Web);
+
+    private Task<RaftCluster> WriteAsync(RaftCluster live, JsonObject status, CancellationToken cancellationToken)
+    {
         var patch = new JsonObject
         {
             ["metadata"] = new JsonObject { ["uid"] = live.Metadata.Uid, ["resourceVersion"] = live.Metadata.ResourceVersion },

@@ -16,6 +16,9 @@ internal sealed class StatusWriter(IKubernetesClient kubernetes) : IStatusWriter
 {
     private const string FieldManager = "raft-operator-status";
 
+    private static readonly string[] RecordedFields =
+        ["clusterId", "formerClusterIds", "firstMemberId", "bootstrapped", "mirroring", "recovery", "fencedVolumes"];
+
     public async Task<bool> WriteAsync(RaftCluster cluster, RaftClusterStatus status, bool isTransient, CancellationToken cancellationToken)
     {
         if (cluster.Status is { } previous && JsonNode.DeepEquals(Comparable(previous, isTransient), Comparable(status, isTransient)))
@@ -60,8 +63,8 @@ internal sealed class StatusWriter(IKubernetesClient kubernetes) : IStatusWriter
     private static JsonObject Derived(RaftClusterStatus status)
     {
         var json = JsonNode.Parse(KubernetesJson.Serialize(status))!.AsObject();
-        foreach (var writeOnce in new[] { "clusterId", "formerClusterIds", "firstMemberId", "bootstrapped" })
-            json.Remove(writeOnce);
+        foreach (var recorded in RecordedFields)
+            json.Remove(recorded);
         return json;
     }
 }

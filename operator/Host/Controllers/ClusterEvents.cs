@@ -11,7 +11,7 @@ namespace Raft.Operator.Host.Controllers;
 internal sealed class ClusterEvents(EventPublisher publish)
 {
     public Task PublishStepAsync(RaftCluster cluster, Step step, CancellationToken cancellationToken) =>
-        publish(cluster, step.GetType().Name, step.Reason, EventType.Normal, cancellationToken);
+        publish(cluster, step.EventReason, step.Reason, step.IsWarning ? EventType.Warning : EventType.Normal, cancellationToken);
 
     /// <summary>
     /// Publishes an event for a failed step. Only repeated failures produce warnings, because a healthy leader can briefly reject a

@@ -36,7 +36,8 @@ namespace Raft.Operator.Host.Controllers;
 [EntityRbac(typeof(V1Secret), Verbs = RbacVerb.Get | RbacVerb.List | RbacVerb.Watch | RbacVerb.Create | RbacVerb.Update | RbacVerb.Patch)]
 [EntityRbac(typeof(V1Pod), Verbs = RbacVerb.Get | RbacVerb.List | RbacVerb.Watch | RbacVerb.Delete)]
 [EntityRbac(typeof(V1PersistentVolumeClaim), Verbs = RbacVerb.Get | RbacVerb.List | RbacVerb.Watch | RbacVerb.Patch | RbacVerb.Delete)]
-[EntityRbac(typeof(V1Node), typeof(V1StorageClass), Verbs = RbacVerb.Get)]
+[EntityRbac(typeof(V1Node), Verbs = RbacVerb.Get | RbacVerb.List)]
+[EntityRbac(typeof(V1StorageClass), Verbs = RbacVerb.Get)]
 [EntityRbac(typeof(V1PersistentVolume), Verbs = RbacVerb.Get | RbacVerb.Patch)]
 [EntityRbac(typeof(Corev1Event), Verbs = RbacVerb.Get | RbacVerb.Create | RbacVerb.Update | RbacVerb.Patch)]
 internal sealed class RaftClusterController(

@@ -23,6 +23,8 @@ internal sealed record ClusterObservation
     /// <summary>PVCs that new pods would mount, but that were not created for a RaftCluster with this name.</summary>
     public ImmutableArray<Ownership> ForeignClaims { get; init; } = [];
 
+    public BootstrapView Bootstrap { get; init; } = BootstrapView.None;
+
     /// <summary>The result of querying each pod for its identity, keyed by pod name.</summary>
     public ImmutableDictionary<string, MemberProbe> Probes { get; init; } = ImmutableDictionary<string, MemberProbe>.Empty;
 
@@ -58,8 +60,3 @@ internal sealed record ClusterObservation
 }
 
 internal sealed record FreshIdentity(ClusterId ClusterId, MemberId MemberId);
-
-/// <summary>API features that only some of the supported Kubernetes versions provide.</summary>
-/// <param name="PolicyV1">Whether the API server supports <c>policy/v1</c>. Kubernetes before 1.21 supports only <c>v1beta1</c>.</param>
-/// <param name="UnhealthyPodEvictionPolicy">Whether PodDisruptionBudgets have this field (Kubernetes 1.27 and later).</param>
-internal sealed record KubernetesFeatures(bool PolicyV1 = true, bool UnhealthyPodEvictionPolicy = true);

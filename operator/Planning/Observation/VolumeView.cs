@@ -39,6 +39,12 @@ internal sealed record VolumeView
 
     public string? StorageClass { get; init; }
 
+    /// <summary>Name of the persistent volume, or null if the PVC has never been bound.</summary>
+    public string? PersistentVolume { get; init; }
+
+    /// <summary>Why the persistent volume can never be mounted again. It is determined only while the cluster has no quorum.</summary>
+    public string? Loss { get; init; }
+
     /// <summary>Whether the storage class supports volume expansion; null if unknown.</summary>
     public bool? Expandable { get; init; }
 
@@ -62,6 +68,7 @@ internal sealed record VolumeView
             Requested = claim.Spec?.Resources?.Requests?.TryGetValue("storage", out var requested) == true ? requested : null,
             Capacity = claim.Status?.Capacity?.TryGetValue("storage", out var capacity) == true ? capacity : null,
             StorageClass = claim.Spec?.StorageClassName,
+            PersistentVolume = claim.Status?.Phase is "Bound" or "Lost" ? claim.Spec?.VolumeName : null,
             Terminating = claim.Metadata.DeletionTimestamp is not null,
             OwnerUid = claim.Metadata.OwnerReferences?.FirstOrDefault(owner => owner.Kind == RaftCluster.KindName)?.Uid,
         };

@@ -30,6 +30,8 @@ internal static class ConditionReport
     /// <summary>Time after which a new cluster that is still incomplete counts as degraded.</summary>
     private static readonly TimeSpan CreationTimeout = TimeSpan.FromMinutes(10);
 
+    private static readonly Finding AccessDenied = new(null, "OperatorNotAuthorized", "the members reject the operator's requests");
+
     /// <summary>Returns all conditions. Conditions with an unchanged status keep their last transition time.</summary>
     public static List<ClusterCondition> Create(ClusterView view, Rule rule, Step step)
     {
@@ -42,6 +44,10 @@ internal static class ConditionReport
             Condition(view, ConditionTypes.Progressing, Progressing(rule, step)),
             Condition(view, ConditionTypes.Degraded, Degraded(view, quorumProblem, quorumLost.Status == true)),
             Condition(view, ConditionTypes.QuorumLost, quorumLost),
+            .. RecoveryReport.Create(view, quorumLost.Status == true) is { } proposal
+                ? new[] { Condition(view, ConditionTypes.RecoveryProposed, proposal) }
+                : [],
+            .. BootstrapReport.CreateConditions(view).Select(each => Condition(view, each.Type, each.Finding)),
             Condition(view, ConditionTypes.NoSpace, NoSpace(view)),
             Condition(view, ConditionTypes.SpecValid, specProblems.Count == 0
                 ? new Finding(true, "Valid", "the spec is valid")
@@ -65,10 +71,14 @@ internal static class ConditionReport
     /// quorum loss, because the operator can observe the alarm only while there is a leader and a quorum.
     /// </summary>
     private static string? FindQuorumProblem(ClusterView view) =>
-        view.Bootstrapped && !view.CorruptMembers.Any() ? QuorumRule.FindProblem(view) : null;
+        view.Bootstrapped && !view.CorruptMembers.Any() && !view.Observation.Bootstrap.IsAccessDenied
+            ? QuorumRule.FindProblem(view)
+            : null;
 
     private static Finding Available(ClusterView view, string? quorumProblem, bool quorumLost)
     {
+        if (view.Observation.Bootstrap.IsAccessDenied)
+            return AccessDenied;
         if (view.Bootstrapped && quorumProblem is null)
         {
             if (view.CorruptMembers.Any())
@@ -131,6 +141,8 @@ internal static class ConditionReport
     {
         if (!view.Bootstrapped)
             return new Finding(null, Creating, "the cluster has not been created yet");
+        if (view.Observation.Bootstrap.IsAccessDenied)
+            return AccessDenied;
         if (view.CorruptMembers.Any())
             return new Finding(false, "Corrupt", "a quorum responds, but a CORRUPT alarm is active");
         if (quorumProblem is null)

@@ -17,14 +17,19 @@ internal sealed record ClusterEvent(bool IsWarning, string Reason, string Messag
 internal static class EventReport
 {
     // For these conditions, True indicates a problem.
-    private static readonly HashSet<string> Problems = [ConditionTypes.Degraded, ConditionTypes.QuorumLost, ConditionTypes.NoSpace];
+    private static readonly HashSet<string> Problems =
+        [ConditionTypes.Degraded, ConditionTypes.BootstrapFailed, ConditionTypes.QuorumLost, ConditionTypes.NoSpace];
 
     // Every step already publishes its own event, so events for these conditions would be redundant.
-    private static readonly HashSet<string> CoveredBySteps = [ConditionTypes.Progressing, ConditionTypes.UpToDate];
+    private static readonly HashSet<string> CoveredBySteps =
+        [ConditionTypes.Progressing, ConditionTypes.Restoring, ConditionTypes.RecoveryProposed, ConditionTypes.UpToDate];
 
     /// <summary>Returns the events for the condition changes between two successive statuses.</summary>
     public static IEnumerable<ClusterEvent> Compare(RaftClusterStatus? before, RaftClusterStatus after)
     {
+        if (after.Bootstrap?.Mirror?.SplitRevisions > (before?.Bootstrap?.Mirror?.SplitRevisions ?? 0))
+            yield return new ClusterEvent(true, "TransactionSplit", "the mirror applied a large revision of etcd in several transactions");
+
         foreach (var condition in after.Conditions ?? [])
         {
             if (CoveredBySteps.Contains(condition.Type))
@@ -36,8 +41,8 @@ internal static class EventReport
             if (IsDesired(condition) && IsExpected(previous, before?.Phase))
                 continue;
             var isWarning = !IsDesired(condition) && condition.Reason != ConditionReport.Resizing;
-            yield return new ClusterEvent(
-                isWarning, condition.Reason ?? condition.Type, $"{condition.Type} is {condition.Status}: {condition.Message}");
+            var reason = isWarning && condition.Type == ConditionTypes.QuorumLost ? condition.Type : condition.Reason ?? condition.Type;
+            yield return new ClusterEvent(isWarning, reason, $"{condition.Type} is {condition.Status}: {condition.Message}");
         }
     }
 

@@ -22,6 +22,10 @@ internal static class StatusReport
             FormerClusterIds = view.Status.FormerClusterIds,
             FirstMemberId = view.Status.FirstMemberId,
             Bootstrapped = view.Status.Bootstrapped,
+            Mirroring = view.Status.Mirroring,
+            Recovery = view.Status.Recovery,
+            FencedVolumes = view.Status.FencedVolumes,
+            Bootstrap = BootstrapReport.CreateStatus(view),
             Leader = view.Leader?.Name,
             Members = Members(view),
             Replicas = view.Slots.Count(slot => slot.Pod is not null),
@@ -51,6 +55,7 @@ internal static class StatusReport
                     Ordinal = slot.Ordinal,
                     Id = slot.Member?.Id.ToString() ?? previous.GetValueOrDefault(slot.Name)?.Id,
                     Role = Role(view, slot),
+                    Learner = slot.Member is { IsLearner: true } ? true : previous.GetValueOrDefault(slot.Name)?.Learner,
                     Health = Health(slot),
                     Version = slot.Probe switch
                     {
@@ -60,7 +65,10 @@ internal static class StatusReport
                     },
                     PodUid = slot.Pod?.Uid,
                     VolumeUid = slot.Volume?.Uid,
-                    Node = slot.Pod?.Node,
+                    // A recovery proposal names the node on which a lost member last ran.
+                    Node = slot.Identity is null && previous.GetValueOrDefault(slot.Name) is { Id: not null, Node: { } node }
+                        ? node
+                        : slot.Pod?.Node,
                     Failure = FailureHistory.Find(view, slot.Pod),
                 }),
         ];

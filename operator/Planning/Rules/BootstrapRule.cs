@@ -57,6 +57,7 @@ internal static class BootstrapRule
             $"cluster {identity.ClusterId} exists", identity.ClusterId, MemberId.Parse(view.Status.FirstMemberId) ?? identity.MemberId)
         {
             IsNewIdentity = view.ClusterId is null,
+            StartsMirror = view.Desired.Cluster.Spec.Bootstrap?.Etcd is not null && view is { ClusterId: not null, Status.Bootstrap: null },
         };
     }
 
@@ -83,6 +84,8 @@ internal static class BootstrapRule
             return new Step.RecordClusterIdentity($"the new cluster gets the ID {newClusterId}", newClusterId, newMemberId);
         }
 
+        if (RestoreSource.IsRequired(view.Desired.Cluster))
+            return new Step.Wait($"{first.Name} is waiting to be restored", RequeueIntervals.Short);
         return first.Volume is { Terminating: false } volume
             ? new Step.InitializeMember(
                 $"{first.Name} bootstraps cluster {clusterId} as member {memberId}",

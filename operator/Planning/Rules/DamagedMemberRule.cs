@@ -69,10 +69,7 @@ internal static class DamagedMemberRule
             return null;
         if (view.CorruptMembers.Contains(member.Id))
             return "the corruption check found different data";
-        if (slot.Pod is not { Ready: false, Terminating: false, Problem: not null } pod
-            || view.Now - (pod.ReadyChangedAt ?? pod.CreatedAt) < FailureTime || !FailureHistory.IsRepeated(view, pod))
-            return null;
-        return pod.ExitCode switch
+        return FindPersistentExitCode(view, slot) switch
         {
             DataDamaged => "its data is damaged",
             Failed when IsVolumeAtFault(view, slot) => "it cannot start because of a failed disk or invalid data",
@@ -80,6 +77,13 @@ internal static class DamagedMemberRule
             _ => null,
         };
     }
+
+    /// <summary>Returns the code with which the server keeps exiting, or null if the failure may be transient.</summary>
+    public static int? FindPersistentExitCode(ClusterView view, MemberSlot slot) =>
+        slot.Pod is { Ready: false, Terminating: false, Problem: not null } pod
+        && view.Now - (pod.ReadyChangedAt ?? pod.CreatedAt) >= FailureTime && FailureHistory.IsRepeated(view, pod)
+            ? pod.ExitCode
+            : null;
 
     /// <summary>
     /// Whether the volume is the likely cause of a failure. If a learner fails on its new volume, or no healthy pod uses the same template,

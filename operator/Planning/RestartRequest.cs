@@ -4,7 +4,7 @@ using System.Globalization;
 using Raft.Operator.Api;
 using Raft.Operator.Planning.Observation;
 
-namespace Raft.Operator.Planning.Objects;
+namespace Raft.Operator.Planning;
 
 /// <summary>Finds the latest request to restart all members: <c>spec.restartAt</c> or <c>kubectl rollout restart</c>.</summary>
 internal static class RestartRequest

@@ -1,0 +1,83 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using k8s.Models;
+using KubeOps.KubernetesClient;
+using Raft.Operator.Api;
+using Raft.Operator.Effects.Agents;
+using Raft.Operator.Planning;
+using Raft.Operator.Planning.Observation;
+using Raft.Operator.Planning.Recovery;
+
+namespace Raft.Operator.Effects.Observation;
+
+/// <summary>Adds the inputs of a restore, a migration or a recovery to an observation. Other clusters cause no requests.</summary>
+internal sealed class RecoveryObserver(
+    IKubernetesClient kubernetes,
+    AgentSettings settings,
+    AgentObserver agents,
+    AgentStatusReader progress,
+    MemberObserver members,
+    VolumeLossReader losses,
+    TimeProvider time)
+{
+    public async Task<ClusterObservation> CompleteAsync(
+        RaftCluster cluster, ClusterObservation observation, CancellationToken cancellationToken)
+    {
+        var bootstrap = settings.Image is null ? BootstrapView.None
+            : RestoreSource.IsRequired(cluster) ? await ReadRestoreAsync(cluster, cancellationToken).ConfigureAwait(false)
+            : await ReadMirrorAsync(cluster, cancellationToken).ConfigureAwait(false);
+
+        // A second member proves that the operator was able to change the restored cluster.
+        if (cluster.Status is { Bootstrapped: true, Bootstrap.StartedAt: not null }
+            && observation.Members is not MemberList.Known { Members.Length: > 1 }
+            && await members.IsAccessDeniedAsync(cluster, observation, cancellationToken).ConfigureAwait(false))
+        {
+            bootstrap = bootstrap with { IsAccessDenied = true };
+        }
+
+        var volumes = observation.Volumes;
+        if (observation.Members is MemberList.Unknown && QuorumAssessment.IsDue(cluster, time.GetUtcNow()))
+            volumes = [.. await Task.WhenAll(volumes.Select(volume => AddLossAsync(volume, cancellationToken))).ConfigureAwait(false)];
+        return observation with { Bootstrap = bootstrap, Volumes = volumes };
+    }
+
+    private async Task<VolumeView> AddLossAsync(VolumeView volume, CancellationToken cancellationToken) =>
+        volume.PersistentVolume is { } name
+            ? volume with { Loss = await losses.ReadAsync(name, cancellationToken).ConfigureAwait(false) }
+            : volume;
+
+    private async Task<BootstrapView> ReadRestoreAsync(RaftCluster cluster, CancellationToken cancellationToken)
+    {
+        var backup = cluster.Spec.Bootstrap?.Backup?.Name is { } name
+            ? await kubernetes.GetAsync<RaftBackup>(name, cluster.Namespace(), cancellationToken).ConfigureAwait(false)
+            : null;
+        var job = await agents.FindJobAsync(cluster, ClusterNames.Of(cluster).RestoreJob, cancellationToken).ConfigureAwait(false);
+        return new BootstrapView
+        {
+            Image = settings.Image,
+            Backup = backup,
+            Store = RestoreSource.Find(cluster, backup) is { } source
+                ? await kubernetes.GetAsync<RaftBackupStore>(source.Store, cluster.Namespace(), cancellationToken).ConfigureAwait(false)
+                : null,
+            Job = job,
+            Progress = await progress.ReadAsync(job?.PodIp, cancellationToken).ConfigureAwait(false),
+        };
+    }
+
+    private async Task<BootstrapView> ReadMirrorAsync(RaftCluster cluster, CancellationToken cancellationToken)
+    {
+        if (cluster.Status?.Mirroring is not { } isMirroring)
+            return BootstrapView.None;
+        var name = ClusterNames.Of(cluster).MirrorDeployment;
+        if (!isMirroring)
+            return new BootstrapView { Mirror = agents.ListDeployments(cluster).FirstOrDefault(deployment => deployment.Name == name) };
+
+        var mirror = await agents.FindDeploymentAsync(cluster, name, cancellationToken).ConfigureAwait(false);
+        return new BootstrapView
+        {
+            Image = settings.Image,
+            Mirror = mirror,
+            Progress = await progress.ReadAsync(mirror?.PodIp, cancellationToken).ConfigureAwait(false),
+        };
+    }
+}

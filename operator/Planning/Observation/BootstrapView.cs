@@ -1,0 +1,31 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using Raft.AgentApi;
+using Raft.Operator.Api;
+using Raft.Operator.Planning.Agents;
+
+namespace Raft.Operator.Planning.Observation;
+
+/// <summary>The objects of a restore or a migration. They are read only while one is in progress.</summary>
+internal sealed record BootstrapView
+{
+    public static readonly BootstrapView None = new();
+
+    /// <summary>Null if the operator was installed without support for backups.</summary>
+    public AgentImage? Image { get; init; }
+
+    /// <summary>The RaftBackup that <c>spec.bootstrap.backup.name</c> refers to.</summary>
+    public RaftBackup? Backup { get; init; }
+
+    public RaftBackupStore? Store { get; init; }
+
+    public AgentJobView? Job { get; init; }
+
+    public AgentDeploymentView? Mirror { get; init; }
+
+    /// <summary>The progress of the running Job or mirror, or null if it did not respond.</summary>
+    public AgentStatus? Progress { get; init; }
+
+    /// <summary>Whether the restored data enables authentication without granting the root role to the operator.</summary>
+    public bool IsAccessDenied { get; init; }
+}

@@ -1,0 +1,49 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using Raft.Operator.Planning.Agents;
+using Raft.Operator.Planning.Certificates;
+using Raft.Operator.Planning.Rules;
+
+namespace Raft.Operator.Planning.Recovery;
+
+/// <summary>Stops a bootstrap from existing data at the problems that only a user can resolve.</summary>
+internal static class BootstrapCheckRule
+{
+    /// <summary>
+    /// Waits while retained volumes would take the place of <c>spec.bootstrap</c>. This precedes the creation of the StatefulSet, so the
+    /// old data is never served, and no pod blocks the deletion of the PVCs.
+    /// </summary>
+    public static Step? ExistingData(ClusterView view) => WaitFor(FindExistingData(view));
+
+    public static Step? Authorization(ClusterView view) => WaitFor(FindMissingRole(view));
+
+    public static AgentProblem? FindExistingData(ClusterView view)
+    {
+        if (view.ClusterId is not null || view.Desired.Cluster.Spec.Bootstrap is null)
+            return null;
+        var names = view.Desired.Names;
+        var used = view.Slots.FirstOrDefault(
+            slot => slot.Volume?.MemberId is null ? slot.Identity is not null : slot.Volume.ClusterUid != view.Desired.Uid);
+        return used is null ? null : new(
+            "ExistingData",
+            $"volume claim {names.Claim(used.Ordinal)} was used by an earlier cluster. To keep its data, remove spec.bootstrap or use "
+            + "another name for the RaftCluster. To discard its data, run: "
+            + $"kubectl delete pvc,pod -n {names.Namespace} -l {Labels.Cluster}={names.Cluster}");
+    }
+
+    public static AgentProblem? FindMissingRole(ClusterView view)
+    {
+        if (!view.Observation.Bootstrap.IsAccessDenied)
+            return null;
+        var certificates = CertificateNames.Of(view.Desired.Cluster);
+        var user = $"{certificates.Client}.{view.Desired.Names.Namespace}";
+        var remedy = !view.Desired.Cluster.Spec.Tls.Enabled
+            ? "without TLS, it cannot authenticate. Restore into a RaftCluster with TLS, or run: etcdctl --user root auth disable"
+            : certificates.IssuedByOperator
+                ? $"run: etcdctl --user root user add --no-password {user}; etcdctl --user root user grant-role {user} root"
+                : $"grant it to a user with the common name of the certificate in Secret {certificates.Client}";
+        return new("OperatorNotAuthorized", $"the restored data enables authentication, and the operator needs the root role; {remedy}");
+    }
+
+    private static Step.Wait? WaitFor(AgentProblem? problem) => problem is null ? null : new(problem.Message, RequeueIntervals.Medium);
+}

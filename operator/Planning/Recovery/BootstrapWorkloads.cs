@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using k8s.Models;
+using Raft.AgentApi;
+using Raft.Operator.Api;
+using Raft.Operator.Planning.Agents;
+using Raft.Operator.Planning.Certificates;
+
+namespace Raft.Operator.Planning.Recovery;
+
+/// <summary>Describes the restore Job and the mirror Deployment.</summary>
+internal static class BootstrapWorkloads
+{
+    public static readonly AgentProblem Disabled = new(
+        "BackupsDisabled", "restores and migrations need the agent; install the operator with backups.enabled=true");
+
+    public static AgentWorkload Restore(ClusterView view, MemberSlot first, ClusterId clusterId, MemberId memberId)
+    {
+        var (cluster, names, observed) = (view.Desired.Cluster, view.Desired.Names, view.Observation.Bootstrap);
+        var source = RestoreSource.Find(cluster, observed.Backup)!;
+        string[] secrets = cluster.Spec.Tls.Enabled ? [CertificateNames.Of(cluster).Peer] : [];
+        // The address ties the Job to this pod, so an agent that outlives its Job does not follow the DNS name to a replacement.
+        var member = new MemberAccess(
+            [new AgentEndpoint(first.Name, names.PeerUrl(first.Name, cluster.Spec.Tls.Enabled), first.Pod!.Ip)],
+            secrets.Select(AgentMounts.Secret).SingleOrDefault());
+        var task = new RestoreTask(
+            AgentMounts.Store(observed.Store!), source.Origin, member, clusterId.Value, memberId.Value, source.BumpRevision)
+        {
+            StatusUrl = AgentBuilder.StatusUrl,
+        };
+        return new AgentWorkload(cluster, names.RestoreJob, task) { Cluster = cluster, Store = observed.Store, Secrets = secrets };
+    }
+
+    public static AgentWorkload Mirror(RaftCluster cluster, EtcdBootstrapSpec etcd)
+    {
+        var (tls, user) = (etcd.TlsSecretRef?.Name, etcd.UserSecretRef?.Name);
+        var source = new MemberAccess(
+            [.. etcd.Endpoints.Select(url => new AgentEndpoint(url, url))], tls is null ? null : AgentMounts.Secret(tls));
+        var task = new MirrorTask(source, AgentMounts.Service(cluster))
+        {
+            SourceUserDirectory = user is null ? null : AgentMounts.Secret(user),
+            Prefix = etcd.Prefix,
+            Cutover = IsCutoverRequested(cluster),
+        };
+        return new AgentWorkload(cluster, ClusterNames.Of(cluster).MirrorDeployment, task)
+        {
+            Cluster = cluster,
+            Secrets = [.. AgentMounts.ClientSecrets(cluster), .. new[] { tls, user }.OfType<string>()],
+        };
+    }
+
+    public static bool IsCutoverRequested(RaftCluster cluster) =>
+        cluster.Spec.Bootstrap?.Etcd?.Mode == EtcdBootstrapSpec.Copy || cluster.GetAnnotation(Labels.Cutover) == "true";
+}

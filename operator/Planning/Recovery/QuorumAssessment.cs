@@ -1,0 +1,123 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using System.Globalization;
+using Raft.Operator.Api;
+using Raft.Operator.Planning.Observation;
+
+namespace Raft.Operator.Planning.Recovery;
+
+/// <summary>A member of the last known configuration of a cluster without a quorum.</summary>
+/// <param name="IsKnownVoter">False for a learner, which may have been promoted just before the quorum was lost.</param>
+/// <param name="Loss">The evidence that its data is lost, or null if it may return.</param>
+internal sealed record AssessedMember(string Name, MemberSlot? Slot, bool IsKnownVoter, string? Loss)
+{
+    public MemberReport? Report => Slot?.Identity?.Status;
+}
+
+/// <summary>Determines whether a quorum can return, and otherwise the best data from which the cluster can continue.</summary>
+internal sealed class QuorumAssessment(ClusterView view)
+{
+    private readonly List<AssessedMember> _members = Assess(view);
+
+    public IEnumerable<AssessedMember> Lost => _members.Where(member => member.Loss is not null);
+
+    /// <summary>The members that do not respond, but may still have their data.</summary>
+    public IEnumerable<AssessedMember> Unreachable => Remaining.Where(member => member.Report is null);
+
+    /// <summary>Whether the members that are not lost can never form a quorum.</summary>
+    public bool IsPermanent
+    {
+        get
+        {
+            if (view.MembersKnown || Remaining.Any(member => member.Report is { Leader: not null, IsLearner: false }))
+                return false;
+            // It is unknown whether a learner was promoted. If all remaining members respond and still have no leader, the configuration
+            // that lacks a quorum must be the one in effect.
+            var withLearner = LacksQuorum(_members);
+            var withoutLearner = LacksQuorum(_members.FindAll(member => member.IsKnownVoter));
+            return Unreachable.Any() ? withLearner && withoutLearner : withLearner || withoutLearner;
+        }
+    }
+
+    private IEnumerable<AssessedMember> Remaining => _members.Where(member => member.Loss is null);
+
+    /// <summary>Whether the quorum has been missing for at least <c>spec.recovery.proposeAfterSeconds</c>.</summary>
+    public static bool IsDue(RaftCluster cluster, DateTimeOffset now) =>
+        now.UtcDateTime - cluster.Status?.QuorumMissingSince >= TimeSpan.FromSeconds(cluster.Spec.Recovery.ProposeAfterSeconds);
+
+    /// <summary>Returns the recovery that the current evidence justifies, or null if there is none.</summary>
+    public RecoveryStatus? Propose()
+    {
+        if (!IsPermanent)
+            return null;
+        // The most up-to-date log has the highest last term; its length only breaks ties (Raft paper, §5.4.1).
+        if (Remaining.Where(HasUsableData).MaxBy(member => (member.Report!.LastLogTerm, member.Report.LastLogIndex)) is { } best)
+        {
+            var survivor = Describe(best.Slot!)!;
+            return new RecoveryStatus
+            {
+                State = RecoveryStates.Proposed,
+                Proposal = string.Create(
+                    CultureInfo.InvariantCulture, $"{survivor.ClusterId}/{survivor.Name}/{survivor.LastLogTerm}/{survivor.LastLogIndex}"),
+                Survivor = survivor,
+            };
+        }
+
+        return Unreachable.Any() || FindVerifiedBackup() is not { } backup ? null : new RecoveryStatus
+        {
+            State = RecoveryStates.Proposed,
+            Proposal = string.Create(CultureInfo.InvariantCulture, $"restore/{backup.Name}/{backup.LogIndex}"),
+            Backup = backup,
+        };
+    }
+
+    /// <summary>Returns the identity and the last log entry of a member, or null if it has not reported them.</summary>
+    public static RecoverySurvivor? Describe(MemberSlot slot) => slot.Identity is not { Status: { } report } identity ? null : new()
+    {
+        Name = slot.Name,
+        ClusterId = identity.ClusterId.ToString(),
+        MemberId = identity.MemberId.ToString(),
+        LastLogTerm = (long)report.LastLogTerm,
+        LastLogIndex = (long)report.LastLogIndex,
+    };
+
+    /// <summary>Ignores the backups of former cluster IDs, so that the approval of a completed restore can never match again.</summary>
+    private RecoveryBackup? FindVerifiedBackup() => (
+        from backup in view.Observation.Backups.Backups
+        let status = backup.Status
+        where backup.Metadata.DeletionTimestamp is null && status?.Verification?.Result == BackupVerificationStatus.Verified
+            && status.Position?.ClusterId == view.Status.ClusterId
+        orderby status.Position!.LogIndex descending, backup.Metadata.Name
+        select new RecoveryBackup
+        {
+            Name = backup.Metadata.Name,
+            Store = status.Store!,
+            Path = status.Path!,
+            LogIndex = status.Position!.LogIndex,
+        }).FirstOrDefault();
+
+    /// <summary>Excludes a learner, which may have received only a small part of the data, and a member with a CORRUPT alarm.</summary>
+    private static bool HasUsableData(AssessedMember member) =>
+        member.Report is { LastLogIndex: > 0 } report && (member.IsKnownVoter || !report.IsLearner)
+        && !report.CorruptMembers.Contains(member.Slot!.Identity!.MemberId);
+
+    private static bool LacksQuorum(List<AssessedMember> voters) =>
+        voters.Count > 0 && voters.Count(voter => voter.Loss is null) < Quorum.Size(voters.Count);
+
+    private static List<AssessedMember> Assess(ClusterView view)
+    {
+        List<AssessedMember> recorded =
+        [
+            .. from member in view.Status.Members ?? []
+               where member.Id is not null
+               let slot = view.FindSlot(member.Ordinal)
+               select new AssessedMember(
+                   member.Name, slot, member.Learner != true, LossEvidence.Find(view, slot, view.ClusterId, MemberId.Parse(member.Id))),
+        ];
+        // A RaftCluster that was created on retained volumes may never have had a quorum. Any slot may then belong to a voter.
+        return recorded.Count > 0
+            ? recorded
+            : [.. view.Slots.Select(slot => new AssessedMember(
+                slot.Name, slot, IsKnownVoter: false, LossEvidence.Find(view, slot, view.ClusterId, member: null)))];
+    }
+}

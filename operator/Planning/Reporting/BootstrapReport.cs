@@ -1,0 +1,85 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using Raft.AgentApi;
+using Raft.Operator.Api;
+using Raft.Operator.Planning.Agents;
+using Raft.Operator.Planning.Recovery;
+
+namespace Raft.Operator.Planning.Reporting;
+
+/// <summary>Reports a restore or a migration in <c>status.bootstrap</c> and in two conditions.</summary>
+internal static class BootstrapReport
+{
+    /// <summary>Each status update triggers a reconciliation, so reporting every new revision would cause a busy loop.</summary>
+    private static readonly TimeSpan ProgressInterval = TimeSpan.FromSeconds(2);
+
+    public static BootstrapStatus? CreateStatus(ClusterView view)
+    {
+        var previous = view.Status.Bootstrap;
+        if (view.Observation.Bootstrap.Progress?.Mirror is { } progress)
+            return (previous ?? new()) with { Mirror = Mirror(view, previous?.Mirror, progress) };
+        if (RestoreRule.FindJob(view)?.Result?.Restore is { } result)
+            return (previous ?? new()) with { Uri = result.Uri, LogIndex = result.LogIndex, Revision = result.Revision };
+
+        var isRestoring = RestoreSource.IsRequired(view.Desired.Cluster) && view.ClusterId is not null
+            && view.FindSlot(0) is { AwaitsIdentity: true };
+        return isRestoring && previous is not { StartedAt: not null, Uri: null } ? new() { StartedAt = view.Now.UtcDateTime } : previous;
+    }
+
+    public static IEnumerable<(string Type, Finding Finding)> CreateConditions(ClusterView view)
+    {
+        if (view.Desired.Cluster.Spec.Bootstrap is null && view.Status is { Bootstrap: null, Mirroring: null })
+            yield break;
+        var problem = FindProblem(view);
+        yield return (ConditionTypes.Restoring, Restoring(view, problem));
+        yield return (ConditionTypes.BootstrapFailed, problem is null
+            ? new(false, "NoFailure", "no failure has been reported")
+            : new(true, problem.Reason, problem.Message));
+    }
+
+    private static AgentProblem? FindProblem(ClusterView view) =>
+        BootstrapCheckRule.FindExistingData(view)
+        ?? BootstrapCheckRule.FindMissingRole(view)
+        ?? (RestoreSource.IsRequired(view.Desired.Cluster) ? RestoreRule.FindProblem(view) : null)
+        ?? (view.Status.Mirroring == true ? MirrorRule.FindProblem(view) : null)
+        ?? (view.Observation.Bootstrap.Progress?.Failure is { } failure ? AgentProblem.Of(failure) : null);
+
+    private static Finding Restoring(ClusterView view, AgentProblem? problem)
+    {
+        if (!view.Bootstrapped || RestoreSource.IsRequired(view.Desired.Cluster))
+            return problem is null ? Progress(view) : new(false, "Failed", $"see the {ConditionTypes.BootstrapFailed} condition");
+        return view.Status switch
+        {
+            { Mirroring: true } => new(true, "Mirroring", MirrorRule.Describe(view)),
+            { Bootstrap.Uri: { } uri } => new(false, "Completed", $"the data was restored from {uri}"),
+            { Bootstrap.StartedAt: not null } => new(false, "Completed", "the data was restored"),
+            { Bootstrap.Mirror.Phase: nameof(MirrorState.Completed) } => new(false, "Completed", "the data was copied from etcd"),
+            { Mirroring: false } => new(false, "Canceled", "the migration ended before the cutover, so the data may be incomplete"),
+            _ => new(false, "Ignored", "spec.bootstrap was set after the cluster had been created; it applies only to a new RaftCluster"),
+        };
+    }
+
+    private static Finding Progress(ClusterView view) => view.Observation.Bootstrap.Progress?.Restore switch
+    {
+        { Entries: > 0 } => new(true, "Running", "replaying the archived log"),
+        { TotalBytes: > 0 } sent => new(true, "Running", $"{sent.Bytes * 20 / sent.TotalBytes * 5} % of the snapshot has been transferred"),
+        _ => new(true, "Running", "the first member is being initialized"),
+    };
+
+    private static BootstrapMirrorStatus Mirror(ClusterView view, BootstrapMirrorStatus? previous, MirrorProgress progress)
+    {
+        var phase = progress.State.ToString();
+        if (previous?.Phase == phase && view.Now.UtcDateTime - previous.UpdatedAt < ProgressInterval)
+            return previous;
+        return new BootstrapMirrorStatus
+        {
+            Phase = phase,
+            SourceRevision = progress.SourceRevision,
+            AppliedRevision = progress.AppliedRevision,
+            Lag = Math.Max(0, progress.SourceRevision - progress.AppliedRevision),
+            SplitRevisions = Math.Max(progress.SplitRevisions, previous?.SplitRevisions ?? 0),
+            UsersWithoutPassword = progress.UsersWithoutPassword is [_, ..] users ? [.. users] : previous?.UsersWithoutPassword,
+            UpdatedAt = view.Now.UtcDateTime,
+        };
+    }
+}

@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using System.Globalization;
+using Raft.Operator.Api;
+using Raft.Operator.Planning.Recovery;
+
+namespace Raft.Operator.Planning.Reporting;
+
+/// <summary>Explains a proposal, or why there is none, in the <see cref="ConditionTypes.RecoveryProposed"/> condition.</summary>
+internal static class RecoveryReport
+{
+    /// <summary>Returns null if the condition does not apply to the cluster.</summary>
+    public static Finding? Create(ClusterView view, bool quorumLost) => view.Status.Recovery switch
+    {
+        { State: RecoveryStates.Proposed } recovery => new(true, "AwaitingApproval", string.Join(' ', Describe(view, recovery))),
+        { State: RecoveryStates.Approved or RecoveryStates.Fencing or RecoveryStates.Reforming } recovery =>
+            new(false, "Approved", $"recovery {recovery.Proposal} is in progress"),
+        _ when !view.MembersKnown && (quorumLost || QuorumAssessment.IsDue(view.Desired.Cluster, view.Now)) => ExplainAbsence(view),
+        null => null,
+        _ => new(false, "NotNeeded", "the cluster needs no recovery"),
+    };
+
+    private static Finding ExplainAbsence(ClusterView view)
+    {
+        var assessment = new QuorumAssessment(view);
+        var missing = string.Join(", ", assessment.Unreachable.Select(member => member.Name));
+        if (!assessment.IsPermanent)
+        {
+            return new(false, "QuorumCanReturn", missing.Length > 0
+                ? $"these members may still have their data and must return: {missing}"
+                : "enough members have their data; check the network between them");
+        }
+
+        if (!QuorumAssessment.IsDue(view.Desired.Cluster, view.Now) || assessment.Propose() is not null)
+            return new(false, "Pending", $"waiting for spec.recovery.proposeAfterSeconds; lost members: {ListLost(assessment)}");
+        return missing.Length > 0
+            ? new(false, "SurvivorsUnreachable", $"the quorum cannot return, and a recovery needs one of these members: {missing}")
+            : new(
+                false, "NoVerifiedBackup",
+                $"no voter has usable data, and no RaftBackup of cluster {view.ClusterId} is verified; to restore another backup, create "
+                + "a RaftCluster with spec.bootstrap");
+    }
+
+    private static IEnumerable<string> Describe(ClusterView view, RecoveryStatus recovery)
+    {
+        var (assessment, names) = (new QuorumAssessment(view), view.Desired.Names);
+        var since = view.Status.QuorumMissingSince?.ToString("u", CultureInfo.InvariantCulture);
+        yield return $"The quorum has been missing since {since} and cannot return. Lost members: {ListLost(assessment)}.";
+        yield return recovery.Survivor is { } survivor
+            ? $"The cluster can continue from {survivor.Name}. Writes that it had not received by then, after log index "
+                + $"{survivor.LastLogIndex}, will be lost."
+            : $"The cluster can be restored to the latest intact state in store {recovery.Backup?.Store}, whose newest verified backup is "
+                + $"{recovery.Backup?.Name}. Writes that were neither backed up nor archived will be lost.";
+
+        var unreachable = assessment.Unreachable.Where(member => member.Name != recovery.Survivor?.Name).ToList();
+        if (unreachable.Count > 0)
+            yield return $"Unreachable members that may have newer data: {string.Join(", ", unreachable.Select(member => member.Name))}.";
+
+        var nodes = assessment.Lost.Concat(unreachable).Select(member => FindUncertainNode(view, member)).OfType<string>().Distinct();
+        if (string.Join(", ", nodes) is { Length: > 0 } list)
+            yield return $"Former members could still be running on these nodes; switch off those that are not Ready: {list}.";
+        yield return $"To approve, run: kubectl annotate -n {names.Namespace} raftcluster {names.Cluster} "
+            + $"{Labels.ApproveRecovery}={recovery.Proposal}";
+    }
+
+    /// <summary>Returns the last node of a member, unless a pod that responds there shows that the node can stop its processes.</summary>
+    private static string? FindUncertainNode(ClusterView view, AssessedMember member)
+    {
+        var node = view.Status.Members?.FirstOrDefault(recorded => recorded.Name == member.Name)?.Node;
+        return view.Slots.Any(slot => slot.Pod?.Node == node && (slot.AwaitsIdentity || slot.Identity is not null)) ? null : node;
+    }
+
+    private static string ListLost(QuorumAssessment assessment) =>
+        string.Join(", ", assessment.Lost.Select(member => $"{member.Name} ({member.Loss})"));
+}
