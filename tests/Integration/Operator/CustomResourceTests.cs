@@ -62,7 +62,7 @@ public sealed class CustomResourceTests
         var created = await CreateAsync("minimal", MinimalSpec);
         Assert.Equal(
             """
-            {"disruptionBudget":{"enabled":true},"image":"raft-datastore","imagePullPolicy":"IfNotPresent","paused":false,"recovery":{"keepLostVolumes":true,"lostPodSeconds":300},
+            {"disruptionBudget":{"enabled":true},"image":"raft-datastore","imagePullPolicy":"IfNotPresent","paused":false,"recovery":{"keepLostVolumes":true,"lostPodSeconds":300,"proposeAfterSeconds":300},
             "replicas":3,"storage":{"retention":{"whenDeleted":"Retain","whenScaled":"Delete"},"size":"8Gi"},
             "tls":{"authorityDays":3650,"certificateDays":90,"enabled":true},"updates":{"hold":false},"version":"1"}
             """.ReplaceLineEndings(string.Empty),
@@ -90,6 +90,27 @@ public sealed class CustomResourceTests
     [InlineData("""{"version":"1","replica":3}""", "unknown field")]
     [InlineData("""{"version":"1","tls":{"enabeld":true}}""", "unknown field")]
     public async Task Rejects_an_invalid_spec(string spec, string message) => await RejectedAsync(message, () => CreateAsync("invalid", spec));
+
+    [Theory]
+    [InlineData("""{"backup":{"name":"a"}}""", null)]
+    [InlineData("""{"backup":{"name":"a","target":{"latest":true},"bumpRevision":0}}""", null)]
+    [InlineData("""{"backup":{"storeRef":{"name":"a"},"clusterId":"3f2a","target":{"time":"2026-12-17T01:30:00Z"}}}""", null)]
+    [InlineData("""{"etcd":{"endpoints":["http://127.0.0.1:2379"],"mode":"Copy"}}""", null)]
+    [InlineData("""{"etcdSnapshot":{"storeRef":{"name":"a"},"key":"etcd.db"}}""", null)]
+    [InlineData("""{}""", "exactly one of backup, etcd and etcdSnapshot")]
+    [InlineData("""{"backup":{"name":"a"},"etcd":{"endpoints":["http://127.0.0.1"]}}""", "exactly one of backup, etcd and etcdSnapshot")]
+    [InlineData("""{"backup":{"name":"a","storeRef":{"name":"a"}}}""", "exactly one of name and storeRef")]
+    [InlineData("""{"backup":{"name":"a","clusterName":"b"}}""", "require storeRef")]
+    [InlineData("""{"backup":{"storeRef":{"name":"a"},"clusterName":"../b"}}""", "backup.clusterName")]
+    [InlineData("""{"backup":{"name":"a","target":{"revision":1,"logIndex":1}}}""", "exactly one of latest")]
+    [InlineData("""{"backup":{"name":"a","bumpRevision":-1}}""", "greater than or equal to 0")]
+    [InlineData("""{"etcd":{"endpoints":[]}}""", "at least 1 items")]
+    [InlineData("""{"etcdSnapshot":{"key":"etcd.db"}}""", "storeRef: Required value")]
+    public async Task Validates_the_bootstrap_source(string bootstrap, string? message)
+    {
+        Task Create() => CreateAsync("restored", $$"""{"version":"1","bootstrap":{{bootstrap}}}""");
+        await (message is null ? Create() : RejectedAsync(message, Create));
+    }
 
     [Fact]
     public async Task Rejects_a_name_that_is_too_long() =>
@@ -151,6 +172,7 @@ public sealed class CustomResourceTests
     [InlineData("serverOptions.quotaBackendBytes=8589934592,serverOptions.logLevel=debug,serverOptions.electionTimeoutMilliseconds=2000")]
     [InlineData("clientService.type=NodePort,clientService.annotations.a=b,podLabels.a=b,podAnnotations.a=b,priorityClassName=high,paused=true")]
     [InlineData("imagePullSecrets[0].name=registry,disruptionBudget.maxUnavailable=1,resources.limits.memory=1Gi,placement.nodeSelector.disk=fast")]
+    [InlineData("bootstrap.backup.name=a,bootstrap.backup.target.revision=3000000000,recovery.proposeAfterSeconds=60")]
     public async Task Accepts_the_RaftClusters_that_the_chart_renders(string settings)
     {
         var rendered = await Helm.RunAsync("template", "charted", Repository.Find("charts/raft-cluster"), "--namespace", _namespace, "--set", settings);

@@ -67,6 +67,8 @@ internal sealed class ObservationBuilder
 
     public bool CanStartRollout { get; set; } = true;
 
+    public BootstrapView Bootstrap { get; set; } = BootstrapView.None;
+
     /// <summary>The Services, ServiceAccount and PodDisruptionBudget. Defaults to the desired Services and ServiceAccount.</summary>
     public List<IKubernetesObject<V1ObjectMeta>>? Objects { get; set; }
 
@@ -216,6 +218,7 @@ internal sealed class ObservationBuilder
         Members = _membersKnown ? new MemberList.Known([.. _members]) : new MemberList.Unknown("no leader"),
         Objects = [.. Objects ?? [Desired.ServiceAccount, Desired.PeerService, Desired.ClientService]],
         Secrets = Secrets,
+        Bootstrap = Bootstrap,
         CanStartRollout = CanStartRollout,
         FreshIdentity = new FreshIdentity(new ClusterId(0xf00d), new MemberId(0xbeef)),
     };

@@ -26,6 +26,18 @@ public sealed class RandomClusterTests(ITestOutputHelper output)
     }
 
     [Fact]
+    public void Recovers_only_with_a_matching_approval_and_never_runs_two_clusters()
+    {
+        var recoveries = 0;
+        Parallel.ForEach(Seeds(), seed => Simulate(seed, simulation =>
+        {
+            new DisasterRun(simulation).Run();
+            Interlocked.Add(ref recoveries, simulation.Cluster.Status.FormerClusterIds?.Count ?? 0);
+        }));
+        output.WriteLine($"{recoveries} recoveries were started");
+    }
+
+    [Fact]
     public void A_rolling_update_restarts_each_pod_once_and_changes_the_leader_at_most_once() =>
         Parallel.ForEach(Seeds().Take(300), seed => Simulate(seed, simulation =>
         {

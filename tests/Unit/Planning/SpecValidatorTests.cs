@@ -11,6 +11,14 @@ public sealed class SpecValidatorTests
         ["spec.replicas must be at least 1"] = spec => spec.Replicas = 0,
         ["spec.image is empty"] = spec => spec.Image = " ",
         ["spec.version is empty"] = spec => spec.Version = "",
+        ["spec.bootstrap must contain exactly one of backup, etcd and etcdSnapshot"] = spec => spec.Bootstrap = new(),
+        ["spec.bootstrap.backup must contain exactly one of name and storeRef"] = spec => spec.Bootstrap = new() { Backup = new() },
+        ["clusterName, clusterNamespace and clusterId in spec.bootstrap.backup require storeRef"] = spec =>
+            spec.Bootstrap = new() { Backup = new() { Name = "a", ClusterId = "c1" } },
+        ["spec.bootstrap.backup.target must contain exactly one of latest, time, revision and logIndex"] = spec =>
+            spec.Bootstrap = new() { Backup = new() { Name = "a", Target = new() { Latest = true, Revision = 1 } } },
+        ["spec.bootstrap.etcd.endpoints is invalid: expected http://host:port or https://host:port, got 'localhost:2379'"] = spec =>
+            spec.Bootstrap = new() { Etcd = new() { Endpoints = ["localhost:2379"] } },
         ["spec.storage.size is invalid: expected a size such as 8Gi, got '8 Gi'"] = spec => spec.Storage.Size = "8 Gi",
         ["spec.resources.limits.memory is not a quantity: 'much'"] = spec =>
             spec.Resources = new ResourceRequirementsSpec { Limits = new Dictionary<string, string> { ["memory"] = "much" } },

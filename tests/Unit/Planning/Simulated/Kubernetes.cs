@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using System.Collections.Immutable;
 using k8s;
 using k8s.Models;
 using Raft.Operator.Planning.Objects;
@@ -14,6 +15,17 @@ internal sealed class Disk
     public MemberId? Member { get; set; }
     public ulong Applied { get; set; }
 
+    /// <summary>The unique numbers of the writes in the log, whether or not they were acknowledged.</summary>
+    public ImmutableList<int> Writes { get; set; } = [];
+
+    public ulong LastLogTerm { get; set; }
+
+    /// <summary>The first entry of a log is its configuration.</summary>
+    public ulong LastLogIndex => LastLogTerm == 0 ? 0 : (ulong)Writes.Count + 1;
+
+    /// <summary>Whether the volume is local to a node that no longer exists.</summary>
+    public bool NodeDeleted { get; set; }
+
     /// <summary>The code that a server exits with when it starts on this volume, or 0 if it starts successfully.</summary>
     public int ExitCode { get; set; }
 }
@@ -22,7 +34,7 @@ internal sealed class Claim(int ordinal, string uid, ResourceQuantity size)
 {
     public int Ordinal => ordinal;
     public string Uid => uid;
-    public Disk Disk { get; } = new();
+    public Disk Disk { get; init; } = new();
     public ResourceQuantity Size { get; set; } = size;
     public bool Terminating { get; set; }
     public string? ClusterUid { get; set; } = TestResources.ClusterUid;
@@ -99,7 +111,7 @@ internal sealed class Kubernetes(Random random, ClusterNames names)
         foreach (var pod in Pods.Values)
         {
             // A pod whose PVC was deleted remains pending. The controller creates a new PVC only with a new pod.
-            if (pod.Claim is null && Claims.TryGetValue(pod.Ordinal, out var claim) && !claim.Terminating)
+            if (pod.Claim is null && Claims.TryGetValue(pod.Ordinal, out var claim) && !claim.Terminating && !claim.Disk.NodeDeleted)
                 pod.Claim = claim;
             if (pod.Scheduled && pod.StartsInTicks > 0)
                 pod.StartsInTicks--;
@@ -147,7 +159,7 @@ internal sealed class Kubernetes(Random random, ClusterNames names)
         RestartedAt = pod.RestartedAt,
         Image = pod.Image,
         Ip = pod.Running ? "10.0.0.1" : null,
-        Node = pod.Scheduled ? "node" : null,
+        Node = pod.Scheduled ? $"node-{pod.Ordinal}" : null,
         NodeLost = pod.DeletionTimestamp is null ? null : pod.NodeLost,
         Ready = pod.Ready,
         ReadyChangedAt = pod.ReadyChangedAt,
@@ -171,6 +183,7 @@ internal sealed class Kubernetes(Random random, ClusterNames names)
         MemberId = claim.MemberId,
         ClusterId = claim.ClusterId,
         Retained = claim.Retained,
+        Loss = claim.Disk.NodeDeleted ? "its node no longer exists" : null,
         Joining = claim.Joining,
         Requested = claim.Size,
         Capacity = claim.Size,

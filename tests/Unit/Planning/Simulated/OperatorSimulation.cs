@@ -19,6 +19,8 @@ internal sealed class OperatorSimulation
     private readonly SafetyRules _safety;
     private readonly CacheHistory<PodView> _podCache;
     private readonly CacheHistory<VolumeView> _volumeCache;
+    private readonly RecoveryEffects _recovery;
+    private PlanBasis? _basis;
 
     public OperatorSimulation(int seed, RaftCluster cluster)
     {
@@ -29,6 +31,8 @@ internal sealed class OperatorSimulation
         Kubernetes = new Kubernetes(Random, Names);
         Raft = new RaftGroup(Random, Kubernetes, Names);
         _safety = new SafetyRules(this);
+        _recovery = new RecoveryEffects(this);
+        Agent = new RestoreAgent(Kubernetes, Raft);
         _podCache = new CacheHistory<PodView>(Random, () => [.. Kubernetes.Pods.Values.Select(Kubernetes.View)]);
         _volumeCache = new CacheHistory<VolumeView>(Random, () => [.. Kubernetes.Claims.Values.Select(Kubernetes.View)]);
     }
@@ -39,6 +43,10 @@ internal sealed class OperatorSimulation
     public ClusterNames Names { get; }
     public Kubernetes Kubernetes { get; }
     public RaftGroup Raft { get; }
+
+    public RestoreAgent Agent { get; }
+
+    public ImmutableArray<Rule> Rules { get; set; } = Planner.Rules;
     public List<string> Timeline { get; } = [];
     public List<Step> Steps { get; } = [];
     public List<ClusterEvent> Events { get; } = [];
@@ -81,7 +89,7 @@ internal sealed class OperatorSimulation
 
     public ClusterObservation Observe(bool live = true)
     {
-        var members = IsLost() ? new MemberList.Unknown("timeout") : Raft.List();
+        var members = IsLost() || Raft.Id?.ToString() != Cluster.Status.ClusterId ? new MemberList.Unknown("timeout") : Raft.List();
         var pods = live ? _podCache.Current : _podCache.Read();
         return new ClusterObservation
         {
@@ -90,6 +98,8 @@ internal sealed class OperatorSimulation
             Volumes = live ? _volumeCache.Current : _volumeCache.Read(),
             Probes = pods.ToImmutableDictionary(pod => pod.Name, Probe),
             Members = members,
+            Bootstrap = Agent.Observe(),
+            Backups = new([.. Agent.Backups], []),
             Objects = [.. Kubernetes.Objects],
             FreshIdentity = new FreshIdentity(new ClusterId((ulong)Random.NextInt64(1, long.MaxValue)), NextMemberId()),
         };
@@ -110,6 +120,7 @@ internal sealed class OperatorSimulation
         Kubernetes.Now += TimeSpan.FromSeconds(1);
         Kubernetes.Tick();
         Raft.Tick();
+        Agent.Tick();
         if (!HasOutdatedCaches)
             return;
         _podCache.Record();
@@ -125,10 +136,11 @@ internal sealed class OperatorSimulation
         var desired = Desired;
         if (staleStatus is not null)
             desired = new DesiredState(new RaftCluster { Metadata = Cluster.Metadata, Spec = Cluster.Spec, Status = staleStatus });
-        var plan = Planner.Plan(desired, Observe(live: !HasOutdatedCaches), Kubernetes.Now);
+        _basis = PlanBasis.Of(desired.Cluster);
+        var plan = Planner.Plan(desired, Observe(live: !HasOutdatedCaches), Kubernetes.Now, Rules);
         // Like the real controller, replan a destructive step against the live state.
         if (HasOutdatedCaches && plan.Step.IsDestructive)
-            plan = Planner.Plan(desired, Observe(), Kubernetes.Now);
+            plan = Planner.Plan(desired, Observe(), Kubernetes.Now, Rules);
         if (staleStatus is null)
             WriteStatus(plan.Status);
         _safety.Verify(plan);
@@ -140,6 +152,10 @@ internal sealed class OperatorSimulation
         ClusterId = status.ClusterId,
         FirstMemberId = status.FirstMemberId,
         Bootstrapped = status.Bootstrapped,
+        FormerClusterIds = status.FormerClusterIds,
+        Bootstrap = status.Bootstrap,
+        Recovery = status.Recovery,
+        FencedVolumes = status.FencedVolumes,
         Members = status.Members,
         Conditions = status.Conditions,
         QuorumMissingSince = status.QuorumMissingSince,
@@ -164,7 +180,8 @@ internal sealed class OperatorSimulation
     }
 
     /// <summary>Executes a step with the same live reads and preconditions as the real executor.</summary>
-    public void Execute(Step step)
+    /// <param name="isInterrupted">Whether the operator crashes before the last request of a restore or recovery step.</param>
+    public void Execute(Step step, bool isInterrupted = false)
     {
         if (step.Changes)
             Log($"{step.GetType().Name}: {step.Reason}");
@@ -206,6 +223,9 @@ internal sealed class OperatorSimulation
                 Cluster.Status.ClusterId = record.ClusterId.ToString();
                 Cluster.Status.FirstMemberId = record.FirstMemberId.ToString();
                 Cluster.Status.Bootstrapped = true;
+                break;
+            case RecoveryStep or BootstrapStep when _basis == PlanBasis.Of(Cluster):
+                _recovery.Execute(step, isInterrupted);
                 break;
             case Step.InitializeMember initialize:
                 Initialize(initialize);
@@ -300,6 +320,32 @@ internal sealed class OperatorSimulation
             Tick();
         }
         Assert.Fail($"the cluster did not settle within {ticksMax} s: {Plan().Step}");
+    }
+
+    /// <summary>Executes one step per second until the condition holds.</summary>
+    public void RunUntil(Func<bool> condition, int secondsMax = 600)
+    {
+        for (var second = 0; !condition(); second++)
+        {
+            if (second == secondsMax)
+                Assert.Fail($"still waiting after {secondsMax} s: {Plan().Step}\n{string.Join('\n', Timeline.TakeLast(30))}");
+            Run(1);
+        }
+    }
+
+    public void Run(int seconds)
+    {
+        for (var second = 0; second < seconds; second++)
+        {
+            Execute(Plan().Step);
+            Tick();
+        }
+    }
+
+    public void Approve(string proposal)
+    {
+        Log($"a user approves {proposal}");
+        Cluster.SetAnnotation(Labels.ApproveRecovery, proposal);
     }
 
     private void AssertMatchesSpec()

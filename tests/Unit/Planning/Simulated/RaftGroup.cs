@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using System.Collections.Immutable;
 using Raft.Operator.Planning.Observation;
 
 namespace Raft.Operator.Planning.Tests.Simulated;
@@ -12,12 +13,20 @@ internal sealed class GroupMember(MemberId id, int ordinal)
     public bool IsLearner { get; set; } = true;
 }
 
-/// <summary>Simulates the membership of a Raft cluster, its leader, and the applied index of each member.</summary>
+/// <summary>Simulates the membership of a Raft cluster, its leader, the logs of its members, and one write per second.</summary>
 internal sealed class RaftGroup(Random random, Kubernetes kubernetes, ClusterNames names)
 {
     private const ulong CatchUpPerTick = 4000;
 
     private readonly Dictionary<MemberId, Disk> _disks = [];
+    private readonly List<(ClusterId Id, List<GroupMember> Voters)> _formerClusters = [];
+    private int _writes;
+
+    /// <summary>The writes that clients can rely on.</summary>
+    public ImmutableList<int> Acknowledged { get; private set; } = [];
+
+    /// <summary>The acknowledged writes that recoveries have lost.</summary>
+    public List<int> LostWrites { get; } = [];
 
     public ClusterId? Id { get; private set; }
     public List<GroupMember> Members { get; } = [];
@@ -33,8 +42,10 @@ internal sealed class RaftGroup(Random random, Kubernetes kubernetes, ClusterNam
     public int QuorumSize => Quorum.Size(Voters.Count());
     public bool HasQuorum => Id is not null && Voters.Count(IsRunning) >= QuorumSize;
 
-    public bool IsRunning(GroupMember member) => kubernetes.Pods.TryGetValue(member.Ordinal, out var pod)
-        && pod.Running && pod.Claim!.Disk.Member == member.Id && pod.Claim.Disk.Cluster == Id;
+    public bool IsRunning(GroupMember member) => IsRunning(member, Id);
+
+    private bool IsRunning(GroupMember member, ClusterId? cluster) => kubernetes.Pods.TryGetValue(member.Ordinal, out var pod)
+        && pod.Running && pod.Claim!.Disk.Member == member.Id && pod.Claim.Disk.Cluster == cluster;
 
     public void Tick()
     {
@@ -43,9 +54,9 @@ internal sealed class RaftGroup(Random random, Kubernetes kubernetes, ClusterNam
         if (!HasQuorum || !Members.Any(member => member.Id == LeaderId && IsRunning(member)))
             LeaderId = null;
         if (LeaderId is null && HasQuorum)
-            SetLeader(Voters.Where(IsRunning).OrderByDescending(AppliedIndex).ThenBy(_ => random.Next()).First().Id);
+            SetLeader(Voters.Where(IsRunning).OrderByDescending(Position).ThenBy(_ => random.Next()).First().Id);
         if (LeaderId is not null)
-            Committed += (ulong)random.Next(100);
+            Write();
 
         foreach (var member in Members.Where(member => LeaderId is not null && IsRunning(member)))
         {
@@ -69,15 +80,32 @@ internal sealed class RaftGroup(Random random, Kubernetes kubernetes, ClusterNam
         if (!formNewCluster)
             return;
         Assert.True(Id is null, "a second cluster was created");
-        Id = cluster;
-        disk.Applied = Committed;
+        Form(pod, cluster, member, []);
+    }
+
+    /// <summary>Makes a member the only voter of a new cluster. The members of the previous cluster are unaware of this.</summary>
+    public void Form(Pod pod, ClusterId cluster, MemberId member, ImmutableList<int> writes)
+    {
+        Assert.True(cluster != Id, $"cluster {cluster} was formed twice");
+        if (Id is { } former)
+            _formerClusters.Add((former, [.. Voters]));
+        LostWrites.AddRange(Acknowledged.Except(writes));
+        (Id, LeaderId, Acknowledged) = (cluster, null, writes);
+
+        var disk = pod.Claim!.Disk;
+        (disk.Cluster, disk.Member, disk.Writes, disk.LastLogTerm, disk.Applied) = (cluster, member, writes, Term, Committed);
+        Members.Clear();
         Members.Add(new GroupMember(member, pod.Ordinal) { IsLearner = false });
     }
 
     public void TransferLeadership(MemberId target)
     {
-        if (HasQuorum && Voters.Any(member => member.Id == target && IsRunning(member)))
+        if (HasQuorum && Voters.FirstOrDefault(member => member.Id == target && IsRunning(member)) is { } voter)
+        {
+            // The leader brings the target's log up to date first.
+            (DiskOf(voter).Writes, DiskOf(voter).LastLogTerm) = (Acknowledged, Term);
             SetLeader(target);
+        }
     }
 
     public MemberList List() => HasQuorum && LeaderId is not null
@@ -94,10 +122,13 @@ internal sealed class RaftGroup(Random random, Kubernetes kubernetes, ClusterNam
         if (disk is not { Member: { } id, Cluster: { } cluster })
             return new MemberProbe.Uninitialized();
         // A member stops as soon as it learns of its removal.
-        return LeaderId is not null && Members.All(member => member.Id != id)
+        var leader = cluster == Id ? LeaderId : null;
+        return leader is not null && Members.All(member => member.Id != id)
             ? new MemberProbe.Unreachable("connection refused")
             : new MemberProbe.Initialized(cluster, id, "1", new MemberReport(
-                LeaderId, Term, Committed, disk.Applied, Errors: [.. Corrupt.Select(corrupt => $"memberID:{corrupt.Value} alarm:CORRUPT ")]));
+                leader, Term, Committed, disk.Applied, Members.Exists(member => member.Id == id && member.IsLearner),
+                [.. Corrupt.Select(corrupt => $"memberID:{corrupt.Value} alarm:CORRUPT ")],
+                LastLogTerm: disk.LastLogTerm, LastLogIndex: disk.LastLogIndex));
     }
 
     private void SetLeader(MemberId leader)
@@ -109,5 +140,22 @@ internal sealed class RaftGroup(Random random, Kubernetes kubernetes, ClusterNam
         LeadershipChanges++;
     }
 
-    private ulong AppliedIndex(GroupMember member) => kubernetes.Pods[member.Ordinal].Claim!.Disk.Applied;
+    private void Write()
+    {
+        Assert.False(
+            _formerClusters.Exists(former => former.Voters.Count(voter => IsRunning(voter, former.Id)) >= Quorum.Size(former.Voters.Count)),
+            "two clusters accept writes at the same time");
+        var log = DiskOf(Members.First(member => member.Id == LeaderId)).Writes;
+        Assert.True(log == Acknowledged || !Acknowledged.Except(log).Any(), "the leader lacks an acknowledged write");
+
+        Committed += (ulong)random.Next(100);
+        Acknowledged = log.Add(++_writes);
+        foreach (var disk in Members.Where(IsRunning).Select(DiskOf))
+            (disk.Writes, disk.LastLogTerm) = (Acknowledged, Term);
+    }
+
+    private Disk DiskOf(GroupMember member) => kubernetes.Pods[member.Ordinal].Claim!.Disk;
+
+    private (ulong, ulong, ulong) Position(GroupMember member) =>
+        (DiskOf(member).LastLogTerm, DiskOf(member).LastLogIndex, DiskOf(member).Applied);
 }

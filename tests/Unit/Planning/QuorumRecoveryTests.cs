@@ -1,0 +1,323 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using Raft.Operator.Api;
+using Raft.Operator.Planning.Tests.Simulated;
+using Xunit.Sdk;
+
+namespace Raft.Operator.Planning.Tests;
+
+/// <summary>
+/// Recovers simulated clusters under continuous writes. The simulation fails if a leader lacks an acknowledged write, if two clusters
+/// accept writes, or if a recovery step has no matching approval.
+/// </summary>
+public sealed class QuorumRecoveryTests
+{
+    private readonly OperatorSimulation _simulation =
+        new(seed: 1, TestResources.Cluster(configure: spec => spec.DisruptionBudget.Enabled = false));
+
+    public QuorumRecoveryTests()
+    {
+        _simulation.Settle();
+        _simulation.Steps.Clear();
+    }
+
+    private RaftClusterStatus Status => _simulation.Cluster.Status;
+
+    private ClusterCondition Proposed => Status.Condition(ConditionTypes.RecoveryProposed);
+
+    private IEnumerable<string> Changes => _simulation.Steps.Where(step => step.Changes).Select(step => step.EventReason);
+
+    [Theory]
+    [Trait("Scenario", "Q1")]
+    [InlineData(VolumeFault.ClaimDeleted)]
+    [InlineData(VolumeFault.ClaimDeletedOnLostNode)]
+    [InlineData(VolumeFault.NodeDeleted)]
+    [InlineData(VolumeFault.DataDamaged)]
+    public void Continues_from_the_survivor_and_loses_only_the_announced_writes(VolumeFault fault)
+    {
+        var (formerId, survivor) = (Status.ClusterId!, DiskOf(1));
+        _simulation.Kubernetes.Pods[1].StartsInTicks = 10;
+        _simulation.Run(5);
+        _simulation.Inject(fault, 0, 2);
+        var acknowledged = _simulation.Raft.Acknowledged;
+
+        _simulation.Run(299);
+        Assert.Empty(Changes);
+        _simulation.Run(11);
+        var proposal = $"{formerId}/store-1/{survivor.LastLogTerm}/{survivor.LastLogIndex}";
+        Assert.EndsWith($"raftcluster store raft.io/approve-recovery={proposal}", Proposed.Message, StringComparison.Ordinal);
+        Assert.Equal(fault != VolumeFault.ClaimDeleted, Proposed.Message!.Contains("node-0, node-2", StringComparison.Ordinal));
+        _simulation.Run(600);
+        Assert.Equal(["RecoveryProposed"], Changes);
+
+        _simulation.Approve(proposal);
+        _simulation.RunUntil(() => _simulation.Raft.LeaderId is not null, secondsMax: 60);
+        _simulation.Settle(ticksMax: 120);
+
+        Assert.Equal(acknowledged.TakeLast(5), _simulation.Raft.LostWrites);
+        Assert.Equal(RecoveryStates.Done, Status.Recovery!.State);
+        Assert.Equal([formerId], Status.FormerClusterIds);
+        Assert.Contains(_simulation.Events, @event => @event.Reason == "QuorumLost");
+        Assert.Contains("ClusterReformed", Changes);
+    }
+
+    [Fact]
+    [Trait("Scenario", "Q2")]
+    public void Proposes_nothing_during_a_partition()
+    {
+        var pods = _simulation.Kubernetes.Pods.Values.Skip(1).ToList();
+        pods.ForEach(pod => pod.NodeLost = true);
+        _simulation.Run(300);
+        pods.ForEach(pod => _simulation.Kubernetes.Delete(pod));
+        _simulation.Run(300);
+
+        Assert.True(Status.Recovery is null, "a recovery was proposed");
+        Assert.EndsWith("must return: store-1, store-2", Proposed.Message, StringComparison.Ordinal);
+        pods.ForEach(pod => pod.NodeLost = false);
+        _simulation.Settle();
+        Assert.Empty(Changes);
+    }
+
+    [Theory]
+    [Trait("Scenario", "Q3")]
+    [InlineData(0, "c1")]
+    [InlineData(1, "store-1")]
+    [InlineData(2, "1")]
+    [InlineData(3, "1")]
+    public void Ignores_the_approval_of_another_cluster_survivor_or_position(int part, string value)
+    {
+        var parts = LoseQuorum().Split('/');
+        parts[part] = value;
+
+        _simulation.Approve(string.Join('/', parts));
+        _simulation.Run(60);
+
+        Assert.Equal(["RecoveryProposed", "ApprovalStale"], Changes);
+    }
+
+    [Fact]
+    [Trait("Scenario", "Q3")]
+    public void Ignores_an_approval_that_is_repeated_after_the_recovery_or_after_another_loss()
+    {
+        var proposal = LoseQuorum();
+        _simulation.Approve(proposal);
+        _simulation.Settle();
+        _simulation.Steps.Clear();
+
+        _simulation.Approve(proposal);
+        LoseQuorum();
+        _simulation.Approve(proposal);
+        _simulation.Run(60);
+
+        Assert.Equal(["ApprovalStale", "RecoveryProposed", "ApprovalStale"], Changes);
+    }
+
+    [Fact]
+    [Trait("Scenario", "Q3")]
+    public void Ignores_an_approval_that_precedes_the_proposal()
+    {
+        _simulation.Inject(VolumeFault.DataDamaged, 1, 2);
+        _simulation.Approve($"{Status.ClusterId}/store-0/{DiskOf(0).LastLogTerm}/{DiskOf(0).LastLogIndex}");
+        _simulation.Run(400);
+
+        Assert.Equal(["ApprovalStale", "RecoveryProposed"], Changes);
+    }
+
+    [Theory]
+    [Trait("Scenario", "Q3")]
+    [InlineData(RecoveryStates.Proposed)]
+    [InlineData(RecoveryStates.Approved)]
+    [InlineData(RecoveryStates.Fencing)]
+    public void Keeps_the_cluster_if_its_quorum_returns_after_the_approval(string state)
+    {
+        var id = Status.ClusterId;
+        _simulation.Approve(LoseQuorum());
+        RunUntil(state);
+
+        DiskOf(1).ExitCode = DiskOf(2).ExitCode = 0;
+        _simulation.Tick();
+        _simulation.Settle();
+
+        Assert.Equal((id, RecoveryStates.None), (Status.ClusterId, Status.Recovery!.State));
+        Assert.Contains(state == RecoveryStates.Fencing ? "ApprovalUsed" : "ApprovalStale", Changes);
+        Assert.DoesNotContain("MemberFenced", Changes);
+    }
+
+    [Fact]
+    [Trait("Scenario", "Q4")]
+    public void Former_members_that_return_cannot_elect_a_leader_and_keep_their_volumes()
+    {
+        var claims = _simulation.Kubernetes.Claims.Values.Skip(1).ToList();
+        _simulation.Approve(LoseQuorum());
+        _simulation.RunUntil(() => _simulation.Raft.LeaderId is not null);
+
+        claims.ForEach(claim => claim.Disk.ExitCode = 0);
+        _simulation.Settle();
+
+        foreach (var claim in claims)
+        {
+            var rebound = _simulation.Rebind(claim.Ordinal, claim.Disk);
+            _simulation.Settle();
+            Assert.True(claim.Retained && rebound.Retained);
+            Assert.NotSame(claim.Disk, DiskOf(claim.Ordinal));
+        }
+
+        Assert.Equal(claims.Select(claim => claim.Uid), Status.FencedVolumes!.Select(volume => volume.ClaimUid));
+        Assert.Empty(_simulation.Raft.LostWrites);
+    }
+
+    [Theory]
+    [Trait("Scenario", "Q5")]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Completes_although_every_step_is_interrupted_and_the_survivor_crashes(bool crashesBeforeItsCommit)
+    {
+        var survivor = DiskOf(0);
+        _simulation.Approve(LoseQuorum());
+        HashSet<string> interrupted = [];
+
+        for (var second = 0; second < 300; second++)
+        {
+            var step = _simulation.Plan().Step;
+            var isFirstAttempt = interrupted.Add(step is RecoveryStep.RecordRecovery ? step.EventReason : step.Reason);
+            var crashes = isFirstAttempt && step is RecoveryStep.ForceNewCluster;
+            if (!(crashes && crashesBeforeItsCommit))
+                _simulation.Execute(step, isInterrupted: isFirstAttempt);
+            if (crashes)
+                _simulation.Kubernetes.Pods[0].StartsInTicks = 20;
+            _simulation.Tick();
+        }
+
+        _simulation.Settle(ticksMax: 1);
+        Assert.Same(survivor, DiskOf(0));
+        Assert.Equal(survivor.Cluster, _simulation.Kubernetes.Claims[0].ClusterId);
+        Assert.Single(Status.FormerClusterIds!);
+        Assert.Empty(_simulation.Raft.LostWrites);
+    }
+
+    [Fact]
+    [Trait("Scenario", "Q6")]
+    public void Prefers_the_higher_last_term_to_the_longer_log()
+    {
+        _simulation.ChangeSpec(spec => spec.Replicas = 5);
+        _simulation.Settle();
+        // The leader appends entries that never commit, while the others elect a new leader.
+        _simulation.Kubernetes.Pods[0].StartsInTicks = 20;
+        DiskOf(0).Writes = DiskOf(0).Writes.AddRange(Enumerable.Range(-100, 100));
+        _simulation.Run(10);
+        _simulation.Inject(VolumeFault.NodeDeleted, 1, 2, 4);
+
+        _simulation.Kubernetes.Pods[3].StartsInTicks = 350;
+        _simulation.Run(320);
+        Assert.Contains("may have newer data: store-3", Proposed.Message, StringComparison.Ordinal);
+        _simulation.Run(40);
+        Assert.Equal("store-3", Status.Recovery!.Survivor!.Name);
+        Assert.True(DiskOf(3).LastLogIndex < DiskOf(0).LastLogIndex);
+
+        _simulation.Approve(Status.Recovery.Proposal!);
+        _simulation.Settle();
+        Assert.Empty(_simulation.Raft.LostWrites);
+    }
+
+    [Fact]
+    [Trait("Scenario", "Q7")]
+    public void Restores_in_place_if_no_member_survives()
+    {
+        var (formerId, backedUp) = (Status.ClusterId!, _simulation.Raft.Acknowledged);
+        _simulation.Run(60);
+        var archived = _simulation.Raft.Acknowledged;
+        _simulation.Agent.AddBackup("foreign", "c1", archived);
+        _simulation.Agent.AddBackup("damaged", formerId, archived, BackupVerificationStatus.Damaged);
+        _simulation.Run(10);
+        _simulation.Inject(VolumeFault.NodeDeleted, 0, 1, 2);
+        _simulation.Run(400);
+        Assert.Equal("NoVerifiedBackup", Proposed.Reason);
+
+        _simulation.Agent.AddBackup("nightly", formerId, backedUp);
+        _simulation.Agent.Stored = archived;
+        RunUntil(RecoveryStates.Proposed);
+        _simulation.Approve($"restore/nightly/{backedUp.Count}");
+        _simulation.Settle();
+
+        Assert.Equal(
+            new AgentApi.RestoreOrigin.NewestBackup(AgentApi.RecoveryPoint.Latest, "space", "store", formerId),
+            Assert.Single(_simulation.Agent.Attempts).Origin);
+        Assert.Equal(10, _simulation.Raft.LostWrites.Count);
+    }
+
+    [Fact]
+    public void Needs_a_new_approval_if_the_survivor_is_lost_during_the_recovery()
+    {
+        _simulation.Agent.AddBackup("nightly", Status.ClusterId!, _simulation.Raft.Acknowledged);
+        _simulation.Approve(LoseQuorum());
+        RunUntil(RecoveryStates.Reforming);
+
+        _simulation.Inject(VolumeFault.NodeDeleted, 0);
+        _simulation.Run(100);
+
+        Assert.Equal((RecoveryStates.Proposed, "nightly"), (Status.Recovery!.State, Status.Recovery.Backup?.Name));
+        _simulation.Approve(Status.Recovery.Proposal!);
+        _simulation.Settle();
+    }
+
+    [Fact]
+    public void Does_not_propose_a_restore_while_a_member_may_have_its_data()
+    {
+        _simulation.Agent.AddBackup("nightly", Status.ClusterId!, _simulation.Raft.Acknowledged);
+        _simulation.Kubernetes.Pods[0].NodeLost = true;
+        _simulation.Inject(VolumeFault.NodeDeleted, 1, 2);
+        _simulation.Run(400);
+
+        Assert.Equal("SurvivorsUnreachable", Proposed.Reason);
+        Assert.Empty(Changes);
+    }
+
+    [Fact]
+    public void Releases_the_fenced_volumes_if_they_are_not_to_be_kept()
+    {
+        _simulation.ChangeSpec(spec => spec.Recovery.KeepLostVolumes = false);
+        _simulation.Approve(LoseQuorum());
+        _simulation.Settle();
+
+        Assert.Equal(["RecoveryDone", "ReleaseVolume", "ReleaseVolume"], Changes.TakeLast(3));
+    }
+
+    [Fact]
+    [Trait("Scenario", "Q2")]
+    public void Detects_a_rule_that_counts_unreachable_members_as_lost()
+    {
+        _simulation.Rules = BrokenRecoveryRules.UnreachableCountsAsLost;
+        AssertFails("a recovery was proposed", Proposes_nothing_during_a_partition);
+    }
+
+    [Fact]
+    [Trait("Scenario", "Q3")]
+    public void Detects_a_rule_that_accepts_any_approval()
+    {
+        _simulation.Rules = BrokenRecoveryRules.AnyApprovalMatches;
+        AssertFails("without a matching approval", () => Ignores_the_approval_of_another_cluster_survivor_or_position(3, "1"));
+    }
+
+    [Fact]
+    [Trait("Scenario", "Q4")]
+    public void Detects_a_rule_that_skips_fencing()
+    {
+        _simulation.Rules = BrokenRecoveryRules.NoFencing;
+        AssertFails("two clusters accept writes", Former_members_that_return_cannot_elect_a_leader_and_keep_their_volumes);
+    }
+
+    private static void AssertFails(string message, Action scenario) =>
+        Assert.Contains(message, Assert.ThrowsAny<XunitException>(scenario).Message, StringComparison.Ordinal);
+
+    /// <summary>Damages the data of ordinals 1 and 2, and returns the proposal.</summary>
+    private string LoseQuorum()
+    {
+        _simulation.Inject(VolumeFault.DataDamaged, 1, 2);
+        RunUntil(RecoveryStates.Proposed);
+        return Status.Recovery!.Proposal!;
+    }
+
+    private void RunUntil(string state) => _simulation.RunUntil(() => Status.Recovery?.State == state);
+
+    private Disk DiskOf(int ordinal) => _simulation.Kubernetes.Claims[ordinal].Disk;
+}

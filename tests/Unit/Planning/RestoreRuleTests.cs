@@ -1,0 +1,180 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using System.Collections.Immutable;
+using Raft.AgentApi;
+using Raft.Operator.Api;
+using Raft.Operator.Planning.Tests.Simulated;
+
+namespace Raft.Operator.Planning.Tests;
+
+public sealed class RestoreRuleTests
+{
+    private static readonly ImmutableList<int> BackedUp = [-3, -2, -1];
+
+    [Theory]
+    [Trait("Scenario", "R1")]
+    [InlineData("member")]
+    [InlineData("pod")]
+    [InlineData("agent")]
+    [InlineData("job")]
+    [InlineData("operator")]
+    public void Forms_one_cluster_with_the_data_whenever_the_restore_is_interrupted(string victim)
+    {
+        for (var second = 0; second < RestoreAgent.Messages + 4; second++)
+        {
+            var simulation = Create();
+            simulation.HasOutdatedCaches = true;
+            simulation.RunUntil(() => simulation.Cluster.Status.ClusterId is not null);
+            var id = simulation.Cluster.Status.ClusterId;
+            simulation.Run(second);
+
+            Kill(simulation, victim);
+            simulation.Settle();
+
+            AssertRestored(simulation);
+            Assert.Equal(id, simulation.Raft.Id.ToString());
+        }
+    }
+
+    [Theory]
+    [Trait("Scenario", "R2")]
+    [InlineData(AgentFailureReason.VersionTooNew)]
+    [InlineData(AgentFailureReason.BackupDamaged)]
+    [InlineData(AgentFailureReason.TargetUnreachable)]
+    public void Forms_no_cluster_from_unusable_data_and_retries_with_a_corrected_spec(AgentFailureReason defect)
+    {
+        var simulation = Create();
+        simulation.Agent.Defect = defect;
+        AssertBlocked(simulation, defect.ToString());
+        Assert.Single(simulation.Agent.Attempts);
+
+        simulation.Agent.Defect = null;
+        simulation.ChangeSpec(spec => spec.Bootstrap!.Backup!.Target = new() { Revision = 7, Exclusive = true });
+        simulation.Settle();
+
+        AssertRestored(simulation);
+        Assert.Equal(
+            new RestoreOrigin.NamedBackup(new(new("space", "store", "c1"), "nightly"), new(Revision: 7, Exclusive: true)),
+            simulation.Agent.Attempts[^1].Origin);
+    }
+
+    [Fact]
+    public void Retries_after_a_temporary_failure()
+    {
+        var simulation = Create();
+        simulation.Agent.Defect = AgentFailureReason.StoreUnreachable;
+        simulation.Run(100);
+        Assert.InRange(simulation.Agent.Attempts.Count, 2, 5);
+
+        simulation.Agent.Defect = null;
+        simulation.Settle();
+        AssertRestored(simulation);
+    }
+
+    [Fact]
+    public void Does_not_start_empty_if_the_backup_is_missing_or_the_field_is_removed()
+    {
+        var simulation = Create();
+        simulation.Agent.Backups.Clear();
+        AssertBlocked(simulation, "BackupMissing");
+
+        simulation.ChangeSpec(spec => spec.Bootstrap = null);
+        AssertBlocked(simulation, "SourceRemoved");
+    }
+
+    [Fact]
+    public void Starts_no_pod_on_the_retained_volumes_of_an_earlier_cluster()
+    {
+        var simulation = Create();
+        var retained = simulation.Rebind(1, new Disk());
+        (retained.ClusterUid, retained.MemberId) = ("earlier", new MemberId(1));
+        AssertBlocked(simulation, "ExistingData");
+        Assert.Null(simulation.Kubernetes.StatefulSet);
+
+        retained.Terminating = true;
+        simulation.Settle();
+        AssertRestored(simulation);
+    }
+
+    [Fact]
+    public void Restores_from_a_store_without_a_backup_resource()
+    {
+        var store = new LocalReference { Name = "offsite" };
+        Verify(new() { Backup = new() { StoreRef = store, ClusterName = "old" } }, new RestoreOrigin.NewestBackup(new(), Name: "old"));
+        Verify(new() { EtcdSnapshot = new() { StoreRef = store, Key = "etcd.db" } }, new RestoreOrigin.EtcdSnapshot("etcd.db"));
+
+        static void Verify(BootstrapSpec bootstrap, RestoreOrigin expected)
+        {
+            var simulation = Create(bootstrap);
+            simulation.Agent.Backups.Clear();
+            simulation.Settle();
+            AssertRestored(simulation);
+            Assert.Equal(expected, Assert.Single(simulation.Agent.Attempts).Origin);
+            Assert.Equal("file:///backup", simulation.Cluster.Status.Bootstrap!.Uri);
+            Assert.DoesNotContain(simulation.Events, @event => @event.IsWarning);
+        }
+    }
+
+    [Fact]
+    public void Explains_how_to_authorize_the_operator_in_a_restored_cluster()
+    {
+        var builder = new ObservationBuilder(TestResources.Cluster(configure: spec => spec.Tls.Enabled = true), members: 1);
+        builder.Cluster.Status.Bootstrap = new() { StartedAt = builder.Now.UtcDateTime };
+        builder.Bootstrap = new() { IsAccessDenied = true };
+
+        var condition = builder.Plan().Status.Condition(ConditionTypes.BootstrapFailed);
+
+        Assert.EndsWith("user grant-role store-client-tls.space root", condition.Message, StringComparison.Ordinal);
+    }
+
+    private static OperatorSimulation Create(BootstrapSpec? bootstrap = null)
+    {
+        var simulation = new OperatorSimulation(seed: 1, TestResources.Cluster(configure: spec =>
+        {
+            spec.DisruptionBudget.Enabled = false;
+            spec.Bootstrap = bootstrap ?? new() { Backup = new() { Name = "nightly" } };
+        }));
+        simulation.Agent.AddBackup("nightly", "c1", BackedUp);
+        return simulation;
+    }
+
+    private static void Kill(OperatorSimulation simulation, string victim)
+    {
+        switch (victim)
+        {
+            case "member":
+                simulation.Kubernetes.Pods[0].StartsInTicks = 5;
+                break;
+            case "pod":
+                simulation.Kubernetes.Delete(simulation.Kubernetes.Pods[0]);
+                break;
+            case "agent":
+                simulation.Agent.Fail(AgentFailureReason.Interrupted);
+                break;
+            case "job" when simulation.Agent.Job is { } job:
+                simulation.Agent.Delete(job.Uid);
+                break;
+            case "operator":
+                simulation.Execute(simulation.Plan().Step, isInterrupted: true);
+                for (var second = 0; second < 30; second++)
+                    simulation.Tick();
+                break;
+        }
+    }
+
+    private static void AssertBlocked(OperatorSimulation simulation, string reason)
+    {
+        simulation.Run(120);
+        var condition = simulation.Cluster.Status.Condition(ConditionTypes.BootstrapFailed);
+        Assert.Equal(("True", reason), (condition.Status, condition.Reason));
+        Assert.Contains(simulation.Events, @event => @event.IsWarning && @event.Reason == reason);
+        Assert.Null(simulation.Raft.Id);
+    }
+
+    private static void AssertRestored(OperatorSimulation simulation)
+    {
+        Assert.All(simulation.Kubernetes.Claims.Values, claim => Assert.Equal(BackedUp, claim.Disk.Writes.Take(BackedUp.Count)));
+        Assert.Equal("Completed", simulation.Cluster.Status.Condition(ConditionTypes.Restoring).Reason);
+        Assert.Null(simulation.Agent.Job);
+    }
+}

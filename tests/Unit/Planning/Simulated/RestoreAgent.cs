@@ -1,0 +1,90 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using System.Collections.Immutable;
+using k8s.Models;
+using Raft.AgentApi;
+using Raft.Operator.Api;
+using Raft.Operator.Planning.Agents;
+using Raft.Operator.Planning.Observation;
+
+namespace Raft.Operator.Planning.Tests.Simulated;
+
+/// <summary>Simulates a backup store, and a restore Job that sends one message per second to the first member.</summary>
+internal sealed class RestoreAgent(Kubernetes kubernetes, RaftGroup raft)
+{
+    public const int Messages = 5;
+
+    private static readonly RaftBackupStore Store = new()
+    {
+        Metadata = new() { Name = "offsite" },
+        Spec = new() { Volume = new() { ClaimName = "backups" } },
+    };
+
+    private int _sent;
+
+    public List<RaftBackup> Backups { get; } = [];
+
+    /// <summary>The writes in the newest backup and in the log that was archived after it.</summary>
+    public ImmutableList<int> Stored { get; set; } = [];
+
+    /// <summary>The failure with which each attempt ends, or null if the stored data is usable.</summary>
+    public AgentFailureReason? Defect { get; set; }
+
+    public AgentJobView? Job { get; private set; }
+
+    public List<RestoreTask> Attempts { get; } = [];
+
+    public BootstrapView Observe() => new() { Image = new("agent"), Backup = Backups.FirstOrDefault(), Store = Store, Job = Job };
+
+    public void AddBackup(string name, string clusterId, ImmutableList<int> writes, string result = BackupVerificationStatus.Verified)
+    {
+        Stored = writes;
+        Backups.Add(new RaftBackup
+        {
+            Metadata = new() { Name = name },
+            Status = new()
+            {
+                Phase = BackupPhases.Completed,
+                Store = Store.Name(),
+                Path = $"space/store/{clusterId}/full/{name}",
+                Position = new() { ClusterId = clusterId, LogIndex = writes.Count },
+                Verification = new() { Result = result },
+            },
+        });
+    }
+
+    public void Start(V1Job job)
+    {
+        if (Job is not null)
+            return;
+        Job = AgentJobView.From(job, pod: null, isNodeLost: false, kubernetes.Now) with { Uid = kubernetes.NextUid() };
+        Attempts.Add((RestoreTask)AgentProtocol.DecodeTask(job.Spec.Template.Spec.Containers[0].Env[0].Value));
+        _sent = 0;
+    }
+
+    public void Delete(string uid) => Job = Job?.Uid == uid ? null : Job;
+
+    public void Fail(AgentFailureReason reason)
+    {
+        var failure = new AgentFailure(reason, "simulated failure");
+        if (Job is { Result: null })
+            Job = Job with { Result = new() { Failure = failure }, Failure = AgentProblem.Of(failure), FinishedAt = kubernetes.Now };
+    }
+
+    public void Tick()
+    {
+        if (Job is not { Result: null })
+            return;
+        var task = Attempts[^1];
+        if (Defect is { } defect)
+            Fail(defect);
+        else if (kubernetes.Pods.GetValueOrDefault(0) is not { Running: true } pod)
+            Fail(AgentFailureReason.MemberUnavailable);
+        else if (pod.Claim!.Disk.Cluster?.Value == task.ClusterId)
+            Job = Job with { Result = new() { Restore = new("file:///backup", Stored.Count, task.BumpRevision) } };
+        else if (pod.Claim.Disk.Cluster is not null)
+            Fail(AgentFailureReason.MemberRejected);
+        else if (++_sent == Messages)
+            raft.Form(pod, new ClusterId(task.ClusterId), new MemberId(task.MemberId), Stored);
+    }
+}
