@@ -656,7 +656,7 @@ spec:
                         name:
                           type: string
                           description: Name of a completed RaftBackup in the same namespace.
-                          minLength: 1
+                          pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                           maxLength: 253
                         storeRef:
                           type: object
@@ -924,6 +924,10 @@ spec:
                 bootstrap:
                   type: object
                   properties:
+                    startedAt:
+                      type: string
+                      format: date-time
+                      description: Time at which the restore began. From then on, the operator never starts the cluster empty.
                     uri:
                       type: string
                       description: Location of the backup or snapshot file that was restored.
@@ -962,11 +966,11 @@ spec:
                           items:
                             type: string
                           description: Copied users whose passwords must be set again, because etcd does not expose password hashes.
+                        updatedAt:
+                          type: string
+                          format: date-time
+                          description: Time at which the operator last updated the progress.
                       description: Progress of the migration from a running etcd cluster.
-                    updatedAt:
-                      type: string
-                      format: date-time
-                      description: Time at which the operator last updated the progress.
                   description: Progress and result of the restore or the migration.
                 recovery:
                   type: object
@@ -1007,13 +1011,13 @@ spec:
                         store:
                           type: string
                           description: Name of the RaftBackupStore.
-                        uri:
+                        path:
                           type: string
-                          description: Location of the backup.
+                          description: Path of the backup in the store.
                         logIndex:
                           type: integer
                           format: int64
-                          description: Index of the last log entry in the backup. The restore also replays all entries that were archived after it.
+                          description: Index of the last log entry in the backup. The restore continues to the latest intact state in the store.
                       description: Backup from which the cluster is restored if no member has survived.
                   description: State of the latest recovery from quorum loss. Unset if the operator has never proposed one.
                 fencedVolumes:
@@ -1069,7 +1073,7 @@ spec:
                         description: UID of the PersistentVolumeClaim.
                       node:
                         type: string
-                        description: Node that the pod is scheduled on.
+                        description: Node that the pod is scheduled on. Without a quorum, the last known node of the member.
                       failure:
                         type: object
                         properties:

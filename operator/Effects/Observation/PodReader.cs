@@ -1,9 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using System.Collections.Immutable;
-using System.Net;
-using k8s;
-using k8s.Autorest;
 using k8s.Models;
 using KubeOps.KubernetesClient;
 using Raft.Operator.Planning;
@@ -33,22 +30,8 @@ internal sealed class PodReader(IKubernetesClient kubernetes)
     /// Whether the pod's node is missing or not ready, or null if unknown. The node is read only for terminating pods, because the planner
     /// does not need the node state for other pods.
     /// </summary>
-    private async Task<bool?> IsNodeLostAsync(V1Pod pod, CancellationToken cancellationToken)
-    {
-        if (pod.Metadata.DeletionTimestamp is null || pod.Spec?.NodeName is not { } name)
-            return null;
-        try
-        {
-            var node = await kubernetes.ApiClient.CoreV1.ReadNodeAsync(name, cancellationToken: cancellationToken).ConfigureAwait(false);
-            return node.Status?.Conditions?.FirstOrDefault(condition => condition.Type == "Ready")?.Status != "True";
-        }
-        catch (HttpOperationException error) when (error.Response.StatusCode == HttpStatusCode.NotFound)
-        {
-            return true;
-        }
-        catch (HttpOperationException error) when (error.Response.StatusCode == HttpStatusCode.Forbidden)
-        {
-            return null;
-        }
-    }
+    private async Task<bool?> IsNodeLostAsync(V1Pod pod, CancellationToken cancellationToken) =>
+        pod is { Metadata.DeletionTimestamp: not null, Spec.NodeName: { } node }
+            ? await NodeReadiness.IsLostAsync(kubernetes.ApiClient, node, cancellationToken).ConfigureAwait(false)
+            : null;
 }
