@@ -50,9 +50,11 @@ public sealed class S3Server : IAsyncDisposable
 
     public static async Task<S3Server> StartMotoAsync(IPAddress? address = null)
     {
+        // moto labels its error responses as HTML, which the AWS SDK for .NET does not parse.
+        const string Script = "import flask, moto.server; flask.Response.default_mimetype = 'application/xml'; moto.server.main()";
         var packages = StoreProcess.GetInstalled("moto/usr/lib/python3/dist-packages");
         var process = new StoreProcess(address);
-        await process.StartAsync(Python, ["-m", "moto.server", "-H", process.Host, "-p", process.Port], new()
+        await process.StartAsync(Python, ["-c", Script, "-H", process.Host, "-p", process.Port], new()
         {
             ["PYTHONPATH"] = packages,
             ["AWS_EC2_METADATA_DISABLED"] = "true",

@@ -101,6 +101,9 @@ internal sealed class AzureProvider(AzureSettings settings, CredentialFiles? sec
             "AuthenticationFailed" when error.Message.Contains("Request date header too", StringComparison.Ordinal) =>
                 StoreFailure.ClockSkew,
             "Md5Mismatch" => StoreFailure.Unavailable,
+
+            // The SDK reconnects once after an interrupted download, on the condition that the blob has not changed.
+            "ConditionNotMet" => StoreFailure.Unavailable,
             _ => IsLocked(error) ? StoreFailure.AccessDenied : StoreHttp.Classify(error.Status),
         },
         AuthenticationFailedException => StoreFailure.AccessDenied,
