@@ -21,6 +21,8 @@ public sealed class ProjectDependencyTests
         ["Raft.Transport"] = ["Raft.Metrics", "Raft.Node", "Raft.Protocol"],
         ["Raft.Backup"] = ["Raft.Node", "Raft.Storage"],
         ["Raft.Server"] = ["Raft.Backup", "Raft.Metrics", "Raft.Node", "Raft.Storage", "Raft.Transport", "Raft.Protocol"],
+        ["Raft.AgentApi"] = [],
+        ["Raft.Agent"] = ["Raft.AgentApi", "Raft.Backup", "Raft.Protocol"],
         ["Raft.Operator.KubeOps"] = [],
         ["Raft.Operator.Extensions"] = ["Raft.Operator.KubeOps", "Raft.Metrics"],
         ["Raft.Operator.Api"] = ["Raft.Operator.KubeOps"],

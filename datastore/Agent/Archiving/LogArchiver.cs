@@ -1,0 +1,173 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using System.Threading.Channels;
+using Raft.Agent.Layout;
+using Raft.Agent.Stores;
+using Raft.AgentApi;
+
+namespace Raft.Agent.Archiving;
+
+/// <summary>Uploads the committed log continuously. All state is in the store, so any number of archivers can run at any time.</summary>
+internal sealed class LogArchiver(
+    ArchiveTask task, BackupRepository repository, Action<AgentStatus> report, TimeProvider time, ILogger logger)
+{
+    /// <summary>Members keep only a short log, so the archiver continues to read while an upload is slow.</summary>
+    private const int QueuedBatchesMax = 8;
+
+    private static readonly TimeSpan DrainTimeout = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan StatusInterval = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan ListingInterval = TimeSpan.FromMinutes(1);
+
+    private readonly ArchiveTracker _tracker = new(report, time);
+
+    public Task RunAsync(CancellationToken cancellationToken) =>
+        RunTogetherAsync([ArchiveAsync, WatchBackupsAsync, PublishStatusAsync], cancellationToken);
+
+    private async Task ArchiveAsync(CancellationToken cancellationToken)
+    {
+        var end = await RetryAsync(ArchiveActivity.Listing, () => FindEndAsync(cancellationToken), cancellationToken);
+        var batches = Channel.CreateBounded<ArchiveBatch>(QueuedBatchesMax);
+        var follower = new LogFollower(task, end?.Position, batches.Writer, _tracker, time, logger);
+        await RunTogetherAsync([follower.RunAsync, token => UploadAsync(batches.Reader, end, token)], cancellationToken);
+    }
+
+    private async Task<ArchiveEnd?> FindEndAsync(CancellationToken cancellationToken)
+    {
+        var archive = await LogArchive.ReadAsync(repository, task.Cluster, cancellationToken);
+        if (archive.Newest is not { } chain || chain.Segments.MaxBy(static segment => segment.Name.Last) is not { } last)
+            return null;
+
+        try
+        {
+            var segment = await ArchiveSegment.ReadAsync(repository, last.Name, cancellationToken);
+            logger.LogInformation("Continuing the archive after index {Index}", chain.Last);
+            _tracker.HandleResumed(chain);
+            return new ArchiveEnd(segment.Previous.Advance(segment.Entries), last.Name, chain.Head?.CompleteAt);
+        }
+        catch (Exception error) when (error.IsUnreadableObject())
+        {
+            logger.LogWarning("Cannot continue the archive; starting from the oldest available entry: {Problem}", error.Message);
+            return null;
+        }
+    }
+
+    private async Task UploadAsync(ChannelReader<ArchiveBatch> batches, ArchiveEnd? end, CancellationToken stopping)
+    {
+        // A graceful shutdown uploads the entries that have already been received.
+        using var drain = new CancellationTokenSource();
+        await using var registration = stopping.Register(() => drain.CancelAfter(DrainTimeout));
+        var (chain, head) = (end?.Position.Chain, new ChainHead(end?.Segment.ToString(), end?.CompleteAt, task.Schedule));
+        await foreach (var batch in batches.ReadAllAsync(drain.Token))
+        {
+            if (chain != batch.Segment.Previous.Chain)
+                (chain, head) = (batch.Segment.Previous.Chain, head with { LastSegment = null, CompleteAt = null });
+
+            var stored = await RetryAsync(ArchiveActivity.Uploading, () => WriteSegmentAsync(batch.Segment, drain.Token), drain.Token);
+            head = new ChainHead(stored?.Name.ToString() ?? head.LastSegment, batch.CompleteAt ?? head.CompleteAt, task.Schedule);
+
+            // A backlog writes only its last head, because some stores limit the rate of writes to one name.
+            var isHeadWritten = batches.Count == 0 && await TryWriteHeadAsync(batch.Segment.Previous.Chain, head, drain.Token);
+            _tracker.HandleUploaded(batch, stored?.Bytes ?? 0, isHeadWritten);
+        }
+    }
+
+    private async Task<StoredSegment?> WriteSegmentAsync(ArchiveSegment segment, CancellationToken cancellationToken)
+    {
+        repository.ReloadKeys();
+        return segment.Entries.Count > 0 ? await segment.WriteAsync(repository, task.Cluster, cancellationToken) : null;
+    }
+
+    /// <summary>A failure does not stop the archiver, because immutable buckets accept new segments but reject overwrites.</summary>
+    private async Task<bool> TryWriteHeadAsync(ulong chain, ChainHead head, CancellationToken cancellationToken)
+    {
+        try
+        {
+            var name = ChainHead.GetName(task.Cluster, chain);
+            await repository.Store.PutAsync(name, await repository.SealAsync(name, head, cancellationToken), cancellationToken);
+            _tracker.SetFailure(ArchiveActivity.WritingHead, null);
+            return true;
+        }
+        catch (ObjectStoreException error)
+        {
+            logger.LogWarning("Failed to record the end of the archive: {Problem}", error.Message);
+            _tracker.SetFailure(ArchiveActivity.WritingHead, error.ToFailure());
+            return false;
+        }
+    }
+
+    private async Task WatchBackupsAsync(CancellationToken cancellationToken)
+    {
+        (ulong Chain, BackupCatalog? Catalog, long At) listed = default;
+        using var timer = new PeriodicTimer(StatusInterval, time);
+        while (await timer.WaitForNextTickAsync(cancellationToken))
+        {
+            if (_tracker.Current is not ({ } chain, var hasBase)
+                || (chain == listed.Chain && time.GetElapsedTime(listed.At) < (hasBase ? ListingInterval : RetryDelay)))
+            {
+                continue;
+            }
+
+            var previous = chain == listed.Chain ? listed.Catalog : null;
+            var catalog = await RetryAsync(ArchiveActivity.Listing, () => ListAsync(chain, previous, cancellationToken), cancellationToken);
+            listed = (chain, catalog, time.GetTimestamp());
+        }
+    }
+
+    /// <returns>The catalog that the status reflects, or null if the listing does not contain the chain yet.</returns>
+    private async Task<BackupCatalog?> ListAsync(ulong start, BackupCatalog? previous, CancellationToken cancellationToken)
+    {
+        // A week of log has tens of thousands of objects, so it is listed only when the backups have changed.
+        var catalog = await BackupCatalog.ReadAsync(repository, task.Cluster, previous, cancellationToken);
+        if (ReferenceEquals(catalog, previous))
+            return catalog;
+
+        var archive = await LogArchive.ReadAsync(repository, task.Cluster, cancellationToken);
+        if (archive.Chains.FirstOrDefault(chain => chain.Start == start) is not { } current)
+            return null;
+
+        _tracker.HandleListed(catalog, archive, current);
+        return catalog;
+    }
+
+    private async Task PublishStatusAsync(CancellationToken cancellationToken)
+    {
+        using var timer = new PeriodicTimer(StatusInterval, time);
+        do
+        {
+            _tracker.Publish();
+        }
+        while (await timer.WaitForNextTickAsync(cancellationToken));
+    }
+
+    private async Task<T> RetryAsync<T>(ArchiveActivity activity, Func<Task<T>> request, CancellationToken cancellationToken)
+    {
+        while (true)
+        {
+            try
+            {
+                var result = await request();
+                _tracker.SetFailure(activity, null);
+                return result;
+            }
+            catch (ObjectStoreException error)
+            {
+                logger.LogWarning("{Activity} failed; retrying in {Delay}: {Problem}", activity, RetryDelay, error.Message);
+                _tracker.SetFailure(activity, error.ToFailure());
+                await Task.Delay(RetryDelay, cancellationToken);
+            }
+        }
+    }
+
+    /// <summary>Stops all loops as soon as one of them ends, so that a failure cannot leave a process that only appears to work.</summary>
+    private static async Task RunTogetherAsync(Func<CancellationToken, Task>[] loops, CancellationToken cancellationToken)
+    {
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        var running = loops.Select(loop => loop(stop.Token)).ToList();
+        await Task.WhenAny(running);
+        await stop.CancelAsync();
+        await Task.WhenAll(running);
+    }
+
+    private sealed record ArchiveEnd(ChainPosition Position, SegmentName Segment, DateTimeOffset? CompleteAt);
+}

@@ -1,0 +1,148 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using System.Threading.Channels;
+using Grpc.Core;
+using Raft.Agent.Layout;
+using Raft.Agent.Members;
+using Raft.AgentApi;
+using Raft.Protocol.V1;
+
+namespace Raft.Agent.Archiving;
+
+/// <summary>Reads the committed log from any member, divides it into batches, and starts a new chain after a gap.</summary>
+/// <param name="resumeAt">The end of the archive, or null to start a new chain.</param>
+internal sealed class LogFollower(
+    ArchiveTask task, ChainPosition? resumeAt, ChannelWriter<ArchiveBatch> batches, ArchiveTracker tracker, TimeProvider time,
+    ILogger logger)
+{
+    /// <summary>A single endpoint can be a Service, which leads to another member with each connection.</summary>
+    private const int GapAttemptsMin = 3;
+
+    /// <summary>A member sends a message at least this often.</summary>
+    private static readonly TimeSpan MessageInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan SilenceTimeout = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
+
+    private readonly ArchiveSources _members = new(task.Members, task.Cluster, logger);
+
+    /// <summary>The position before the pending entries.</summary>
+    private ChainPosition? _position = resumeAt;
+    private List<RaftEntry> _pending = [];
+    private int _pendingBytes;
+    private DateTimeOffset? _completeAt;
+    private long? _flushedAt;
+
+    /// <summary>The number of attempts since the last message, and whether one of these members had compacted the next entry.</summary>
+    private (int Count, bool IsCompacted) _failures;
+
+    public async Task RunAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            for (var attempt = 0; ; attempt = (attempt + 1) % _members.Count)
+            {
+                try
+                {
+                    await FollowAsync(attempt, cancellationToken);
+                }
+                catch (Exception error) when (error.IsMemberFailure())
+                {
+                    cancellationToken.ThrowIfCancellationRequested();
+                    await HandleFailureAsync(_members[attempt], error, cancellationToken);
+                }
+            }
+        }
+        finally
+        {
+            if (_pending.Count > 0)
+                batches.TryWrite(CreateBatch());
+            batches.Complete();
+        }
+    }
+
+    private async Task FollowAsync(int attempt, CancellationToken cancellationToken)
+    {
+        using var channel = _members.Connect(attempt);
+        using var silence = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        silence.CancelAfter(SilenceTimeout);
+
+        // A new chain starts at the oldest available entry, so that it also continues recent backups and those that are still running.
+        var member = new Archive.ArchiveClient(channel);
+        var start = _position?.Index + 1 ?? (await member.PositionAsync(new(), cancellationToken: silence.Token)).FirstIndex;
+        using var call = member.Follow(new FollowRequest { StartIndex = start }, cancellationToken: silence.Token);
+        while (await call.ResponseStream.MoveNext(CancellationToken.None))
+        {
+            silence.CancelAfter(Timeout.InfiniteTimeSpan);
+            Append(call.ResponseStream.Current, start);
+            if (IsBatchDue())
+                await FlushAsync(cancellationToken);
+            silence.CancelAfter(SilenceTimeout);
+        }
+
+        throw new AgentException(AgentFailureReason.MemberUnavailable, "The member ended the stream.");
+    }
+
+    private void Append(FollowResponse message, ulong start)
+    {
+        _members.CheckClusterId(message.ClusterId);
+        _position ??= ChainPosition.Begin(task.Cluster, start, message.PreviousTerm);
+        var (index, term) = _pending is [.., var last] ? (last.Index, last.Term) : (_position.Index, _position.Term);
+        if (message.PreviousTerm != term || !ArchiveSegment.AreConsecutive(message.Entries, index + 1))
+        {
+            throw new AgentException(
+                AgentFailureReason.MemberRejected,
+                $"The log of the member does not continue the archive, which ends with index {index} in term {term}. "
+                + "If the cluster was reset to an earlier state without a new cluster ID, archive it under another prefix.");
+        }
+
+        _pending.AddRange(message.Entries);
+        _pendingBytes += message.CalculateSize();
+        if (message.CompleteUnixMs > 0)
+            _completeAt = DateTimeOffset.FromUnixTimeMilliseconds(message.CompleteUnixMs);
+        _failures = default;
+        tracker.SetFailure(ArchiveActivity.Following, null);
+    }
+
+    private bool IsBatchDue()
+    {
+        if (_pendingBytes >= ArchiveSegment.TargetBytes)
+            return true;
+        if (_flushedAt is not { } flushedAt)
+            return _completeAt is not null;
+
+        // Waiting for the next message must not exceed the maximum delay.
+        var elapsed = time.GetElapsedTime(flushedAt);
+        return elapsed >= task.DelayMax - MessageInterval && elapsed >= task.DelayMax / 2;
+    }
+
+    private async Task HandleFailureAsync(AgentEndpoint member, Exception error, CancellationToken cancellationToken)
+    {
+        // If the whole cluster has just been lost, the pending entries exist nowhere else.
+        if (_pending.Count > 0)
+            await FlushAsync(cancellationToken);
+
+        logger.LogWarning("Failed to read the log from {Member}; retrying: {Problem}", member.Name, error.ToFailure().Message);
+        _failures = (_failures.Count + 1, _failures.IsCompacted || error is RpcException { StatusCode: StatusCode.OutOfRange });
+        if (_failures.Count < Math.Max(GapAttemptsMin, _members.Count))
+            return;
+
+        if (_failures.IsCompacted && _position is not null)
+        {
+            logger.LogError(
+                "The entries after index {Index} were compacted before they were archived; starting a new chain", _position.Index);
+            (_position, _completeAt, _flushedAt, _failures) = (null, null, null, default);
+            return;
+        }
+
+        tracker.SetFailure(ArchiveActivity.Following, error.ToFailure());
+        await Task.Delay(RetryDelay, cancellationToken);
+    }
+
+    private async Task FlushAsync(CancellationToken cancellationToken)
+    {
+        await batches.WriteAsync(CreateBatch(), cancellationToken);
+        (_position, _pending, _pendingBytes, _flushedAt) = (_position!.Advance(_pending), [], 0, time.GetTimestamp());
+    }
+
+    private ArchiveBatch CreateBatch() => new(new ArchiveSegment(_position!, _pending), _completeAt);
+}

@@ -1,0 +1,115 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using Grpc.Core;
+using Raft.Agent.Layout;
+using Raft.Agent.Members;
+using Raft.AgentApi;
+using Raft.Protocol.V1;
+
+namespace Raft.Agent.Backups;
+
+/// <summary>Streams the snapshot of one member into the store, while a second member hashes the same revision.</summary>
+internal sealed class FullBackup(BackupTask task, BackupRepository repository, TimeProvider time, ILogger logger)
+{
+    private const int AttemptsPerMember = 2;
+
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
+
+    private readonly BackupFolder _folder = new(repository, task.Backup);
+    private readonly ArchiveSources _members = new(task.Members, task.Backup.Cluster, logger);
+
+    public async Task<BackupResult> RunAsync(CancellationToken cancellationToken)
+    {
+        var manifest = await _folder.FindManifestAsync(cancellationToken);
+        for (var attempt = 0; manifest is null; attempt++)
+        {
+            try
+            {
+                manifest = await _folder.PublishAsync(await UploadAsync(attempt, cancellationToken), cancellationToken);
+            }
+            catch (Exception error) when (error.IsMemberFailure() && attempt + 1 < AttemptsPerMember * _members.Count)
+            {
+                cancellationToken.ThrowIfCancellationRequested();
+                logger.LogWarning(
+                    "Failed to back up {Member}; retrying with {Next}: {Problem}",
+                    _members[attempt].Name, _members[attempt + 1].Name, error.ToFailure().Message);
+                await Task.Delay(RetryDelay, cancellationToken);
+            }
+        }
+
+        return _folder.Describe(manifest);
+    }
+
+    private async Task<BackupManifest> UploadAsync(int attempt, CancellationToken cancellationToken)
+    {
+        var startedAt = time.GetUtcNow();
+        using var channel = _members.Connect(attempt);
+        using var call = new Archive.ArchiveClient(channel).Snapshot(new ArchiveSnapshotRequest(), cancellationToken: cancellationToken);
+        var parts = call.ResponseStream;
+        if (!await parts.MoveNext(cancellationToken) || parts.Current.Description is not { Position: { } position } description)
+            throw Incomplete();
+        _members.CheckClusterId(description.ClusterId);
+        logger.LogInformation(
+            "Backing up {Bytes} bytes of {Member} at revision {Revision} to {Uri}",
+            description.SizeBytes, description.MemberName, position.Revision, _folder.Uri);
+
+        // The second member must start immediately, because the revision may be compacted during the upload.
+        using var abort = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        var confirmation = _members.TryHashAsync(Enumerable.Range(attempt + 1, _members.Count - 1), position.Revision, abort.Token);
+        List<ReportedHashes> hashes = [];
+        try
+        {
+            var data = await _folder.UploadAsync(ReadChunksAsync(), cancellationToken);
+            if (await confirmation is { Hashes: not null } second)
+                hashes.Add(CheckAgreement(hashes[0], ReportedHashes.From(second.MemberName, second.Hashes)));
+
+            return new BackupManifest
+            {
+                Schedule = task.Schedule,
+                StartedAt = startedAt,
+                CompletedAt = time.GetUtcNow(),
+                SoftwareVersion = description.SoftwareVersion,
+                Term = position.Term,
+                LogIndex = position.LogIndex,
+                Revision = position.Revision,
+                Clock = DateTimeOffset.FromUnixTimeMilliseconds(position.ClockUnixMs),
+                Data = data,
+                Hashes = hashes,
+            };
+        }
+        finally
+        {
+            await abort.CancelAsync();
+            await ((Task)confirmation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        async IAsyncEnumerable<ReadOnlyMemory<byte>> ReadChunksAsync()
+        {
+            var bytes = 0L;
+            await foreach (var part in parts.ReadAllAsync(cancellationToken))
+            {
+                if (part.Hashes is not null)
+                    hashes.Add(ReportedHashes.From(description.MemberName, part.Hashes));
+                bytes += part.Chunk.Length;
+                yield return part.Chunk.Memory;
+            }
+
+            if (bytes != description.SizeBytes || hashes.Count != 1)
+                throw Incomplete();
+        }
+
+        AgentException Incomplete() =>
+            new(AgentFailureReason.MemberUnavailable, $"Member {_members[attempt].Name} sent an incomplete snapshot.");
+    }
+
+    /// <remarks>
+    /// A backup with contradictory hashes could never be restored. The next attempts use other pairs, so one corrupt member does not
+    /// prevent a backup. Hashes with different compact revisions can only be compared during a restore.
+    /// </remarks>
+    private static ReportedHashes CheckAgreement(ReportedHashes first, ReportedHashes second) =>
+        first.CompactRevision != second.CompactRevision || first.HashKv == second.HashKv
+            ? second
+            : throw new AgentException(
+                AgentFailureReason.MemberUnavailable,
+                $"Members {first.Member} and {second.Member} have different data at revision {first.Revision}. Replace the corrupt one.");
+}

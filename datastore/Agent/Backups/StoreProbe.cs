@@ -1,0 +1,66 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using System.Security.Cryptography;
+using Raft.Agent.Layout;
+using Raft.AgentApi;
+
+namespace Raft.Agent.Backups;
+
+/// <summary>Detects missing permissions and missing encryption keys before a backup or a restore needs them.</summary>
+internal static class StoreProbe
+{
+    public static async Task RunAsync(BackupRepository repository, string @namespace, CancellationToken cancellationToken)
+    {
+        var prefix = ObjectNames.GetPrefix(@namespace);
+        await CheckAccessAsync(repository, $"{prefix}probe_{Guid.NewGuid():N}", cancellationToken);
+
+        // A manifest is sealed with the key of its data. In a chain, the oldest segment has the oldest key.
+        Dictionary<(ClusterLocation, ulong), SegmentName> oldestSegments = [];
+        await foreach (var stored in repository.Store.ListAsync(prefix, cancellationToken))
+        {
+            if (ObjectNames.IsManifest(stored.Name))
+            {
+                await CheckKeyAsync(repository.FindDocumentAsync<StoredDocument>(stored.Name, cancellationToken));
+            }
+            else if (SegmentName.TryParse(stored.Name) is { } segment
+                && (!oldestSegments.TryGetValue((segment.Cluster, segment.Chain), out var oldest) || segment.First < oldest.First))
+            {
+                oldestSegments[(segment.Cluster, segment.Chain)] = segment;
+            }
+        }
+
+        foreach (var segment in oldestSegments.Values)
+            await CheckKeyAsync(ArchiveSegment.ReadAsync(repository, segment, cancellationToken));
+    }
+
+    private static async Task CheckAccessAsync(BackupRepository repository, string name, CancellationToken cancellationToken)
+    {
+        var content = RandomNumberGenerator.GetBytes(64);
+        await repository.Store.PutAsync(name, await repository.EncryptAsync(name, content, cancellationToken), cancellationToken);
+        try
+        {
+            await using var stream = await repository.OpenAsync(name, cancellationToken);
+            if (!(await stream.ReadToEndAsync(name, content.Length, cancellationToken)).AsSpan().SequenceEqual(content))
+                throw ObjectFormat.Damaged(name, "its content has changed");
+        }
+        catch (Exception error) when (error.IsUnreadableObject())
+        {
+            throw new AgentException(
+                AgentFailureReason.StoreUnreachable, $"The store does not return an object as it was written: {error.Message}", error);
+        }
+
+        await repository.Store.DeleteAsync(name, cancellationToken);
+    }
+
+    private static async Task CheckKeyAsync(Task read)
+    {
+        try
+        {
+            await read;
+        }
+        catch (Exception error) when (error.IsUnreadableObject() && error.ToFailure().Reason != AgentFailureReason.KeyMissing)
+        {
+            // Verification reports damage. It must not make the store unavailable for new backups.
+        }
+    }
+}

@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using Raft.Agent.Stores;
+using Raft.AgentApi;
+
+namespace Raft.Agent.Layout;
+
+/// <summary>The full backups of one cluster in one store.</summary>
+/// <param name="Backups">The backups with a readable manifest, newest first.</param>
+/// <param name="Objects">All objects of full backups, including those of incomplete attempts.</param>
+internal sealed record BackupCatalog(
+    IReadOnlyList<StoredBackup> Backups, IReadOnlyList<UnreadableBackup> Unreadable, IReadOnlySet<StoredObject> Objects)
+{
+    /// <param name="previous">An earlier result. It is returned without reading the manifests if no object has changed.</param>
+    public static async Task<BackupCatalog> ReadAsync(
+        BackupRepository repository, ClusterLocation cluster, BackupCatalog? previous, CancellationToken cancellationToken)
+    {
+        var objects = await repository.Store.ListAsync(ObjectNames.GetBackupsPrefix(cluster), cancellationToken)
+            .ToHashSetAsync(cancellationToken: cancellationToken);
+        if (previous is not null && previous.Objects.SetEquals(objects) && !previous.HasInaccessibleBackups)
+            return previous;
+
+        List<StoredBackup> backups = [];
+        List<UnreadableBackup> unreadable = [];
+        foreach (var stored in objects.Where(static stored => ObjectNames.IsManifest(stored.Name)))
+        {
+            var location = ObjectNames.FindBackup(stored.Name)!;
+            var folder = new BackupFolder(repository, location);
+            try
+            {
+                if (await folder.FindManifestAsync(cancellationToken) is { } manifest)
+                    backups.Add(new StoredBackup(location, manifest, await folder.ReadIntegrityAsync(manifest.Data, cancellationToken)));
+            }
+            catch (Exception error) when (error.IsUnreadableObject())
+            {
+                unreadable.Add(new UnreadableBackup(location, stored.ModifiedAt, error.ToFailure()));
+            }
+        }
+
+        // The log index orders backups correctly even if the clocks of the agents differ.
+        return new BackupCatalog(
+            [.. backups.OrderByDescending(static backup => (backup.Manifest.LogIndex, backup.Manifest.StartedAt))],
+            [.. unreadable.OrderByDescending(static backup => backup.StoredAt)],
+            objects);
+    }
+
+    /// <summary>Whether a backup may be intact, but requires another key or a newer version.</summary>
+    public bool HasInaccessibleBackups => Unreadable.Any(static backup => !backup.Failure.IsDamage);
+}
+
+internal sealed record UnreadableBackup(BackupLocation Location, DateTimeOffset StoredAt, AgentFailure Failure);

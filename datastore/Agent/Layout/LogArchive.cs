@@ -1,0 +1,87 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using Raft.Agent.Stores;
+using Raft.AgentApi;
+
+namespace Raft.Agent.Layout;
+
+/// <summary>The archived log of one cluster, according to the names of the segments and the heads of the chains.</summary>
+internal sealed record LogArchive(ClusterLocation Cluster, IReadOnlyList<LogChain> Chains)
+{
+    private const int ListingsMax = 3;
+
+    private static readonly TimeSpan ListingInterval = TimeSpan.FromMilliseconds(250);
+
+    /// <summary>The chain that contains the last archived entry, or null if the archive is empty.</summary>
+    public LogChain? Newest => Chains.MaxBy(static chain => (chain.Last, chain.Head?.CompleteAt, chain.Start));
+
+    public static async Task<LogArchive> ReadAsync(
+        BackupRepository repository, ClusterLocation cluster, CancellationToken cancellationToken)
+    {
+        var prefix = ObjectNames.GetLogPrefix(cluster);
+        var objects = await repository.Store.ListAsync(prefix, cancellationToken).ToListAsync(cancellationToken);
+        List<LogChain> chains = [];
+        foreach (var folder in objects.GroupBy(stored => SegmentName.ParseIndex(stored.Name[prefix.Length..].Split('/')[0])))
+        {
+            if (folder.Key is { } start)
+                chains.Add(await ReadChainAsync(repository, cluster, start, ParseSegments(folder), cancellationToken));
+        }
+
+        return new LogArchive(cluster, chains);
+    }
+
+    /// <summary>Returns the chain that continues the state at an index the furthest, or null if the log was not archived there.</summary>
+    /// <param name="backups">All backups. Retention deletes the log only up to a backup, which distinguishes it from a loss.</param>
+    public LogChain? FindChain(ulong index, IEnumerable<StoredBackup> backups)
+    {
+        return Chains
+            .Where(chain => chain.Start <= index + 1 && index <= chain.Last && !HasExpired(chain))
+            .MaxBy(chain => (chain.GetReach(index), chain.Head?.CompleteAt));
+
+        bool HasExpired(LogChain chain) =>
+            chain.Segments is [{ Name.First: var first }, ..] && first > index + 1
+            && backups.Any(backup => first <= backup.Manifest.LogIndex + 1);
+    }
+
+    private static async Task<LogChain> ReadChainAsync(
+        BackupRepository repository, ClusterLocation cluster, ulong start, List<StoredSegment> segments,
+        CancellationToken cancellationToken)
+    {
+        ChainHead? head;
+        try
+        {
+            head = await repository.FindDocumentAsync<ChainHead>(ChainHead.GetName(cluster, start), cancellationToken);
+        }
+        catch (Exception error) when (error.IsUnreadableObject())
+        {
+            return new LogChain(start, segments, Head: null, error.ToFailure());
+        }
+
+        // The head can be newer than the listing, because the archiver keeps running and some stores update their listings late.
+        var last = SegmentName.TryParse(head?.LastSegment);
+        for (var listings = 1; last is not null && !segments.Exists(segment => segment.Name == last); listings++)
+        {
+            if (listings == ListingsMax)
+            {
+                // A reader that needs this segment either finds it by its name or reports its loss.
+                segments = [.. segments.Append(new StoredSegment(last, Bytes: 0)).OrderBy(static segment => segment.Name.First)];
+                break;
+            }
+
+            await Task.Delay(ListingInterval, cancellationToken);
+            var listing = repository.Store.ListAsync(ObjectNames.GetChainPrefix(cluster, start), cancellationToken);
+            segments = ParseSegments(await listing.ToListAsync(cancellationToken));
+        }
+
+        return new LogChain(start, segments, head, HeadFailure: null);
+    }
+
+    private static List<StoredSegment> ParseSegments(IEnumerable<StoredObject> objects) =>
+    [
+        .. from stored in objects
+           let name = SegmentName.TryParse(stored.Name)
+           where name is not null
+           orderby name.First
+           select new StoredSegment(name, stored.Bytes),
+    ];
+}

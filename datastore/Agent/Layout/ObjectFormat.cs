@@ -1,0 +1,30 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using Raft.AgentApi;
+
+namespace Raft.Agent.Layout;
+
+/// <summary>The version that manifests, markers, heads and segments share, and the errors of their readers.</summary>
+internal static class ObjectFormat
+{
+    public const int Version = 1;
+
+    /// <summary>The oldest release that can read <see cref="Version"/>.</summary>
+    public const string OldestReader = "0.1.0";
+
+    /// <summary>Most table files are already compressed, so higher levels cost CPU time for little gain.</summary>
+    public const int CompressionLevel = 1;
+
+    /// <remarks>Call this after the checksum has been verified. Otherwise, damage could be mistaken for a newer version.</remarks>
+    public static void CheckVersion(string name, int version, string oldestReader)
+    {
+        if (version > Version)
+        {
+            throw new AgentException(
+                AgentFailureReason.VersionTooNew, $"{name} has format {version}. Upgrade to version {oldestReader} or later to read it.");
+        }
+    }
+
+    public static AgentException Damaged(string name, string problem, Exception? cause = null) =>
+        new(AgentFailureReason.BackupDamaged, $"{name} is damaged: {problem.TrimEnd('.')}.", cause);
+}

@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using System.Globalization;
+using Grpc.Net.Client;
+using Raft.AgentApi;
+using Raft.Protocol.V1;
+
+namespace Raft.Agent.Members;
+
+/// <summary>The members from which the agent can read the state and the log of one cluster.</summary>
+internal sealed class ArchiveSources(MemberAccess access, ClusterLocation cluster, ILogger logger)
+{
+    public int Count { get; } = access.Endpoints.Count > 0
+        ? access.Endpoints.Count
+        : throw new AgentException(AgentFailureReason.InvalidTask, "The task must name at least one member.");
+
+    /// <summary>Returns the member for an attempt. Consecutive attempts rotate through the members.</summary>
+    public AgentEndpoint this[int attempt] => access.Endpoints[attempt % Count];
+
+    public GrpcChannel Connect(int attempt) => MemberChannel.Create(this[attempt], access.TlsDirectory);
+
+    /// <summary>Keeps histories apart: after a recovery, the same address leads to a cluster with another ID.</summary>
+    public void CheckClusterId(ulong clusterId)
+    {
+        if (clusterId.ToString("x", CultureInfo.InvariantCulture) != cluster.ClusterId)
+        {
+            throw new AgentException(
+                AgentFailureReason.MemberRejected, $"The member belongs to cluster {clusterId:x}, expected {cluster.ClusterId}.");
+        }
+    }
+
+    /// <summary>Returns the hashes of the first member that provides them, or null if all attempts fail.</summary>
+    /// <param name="revision">The revision to hash, or 0 for the complete current state.</param>
+    public async Task<PositionResponse?> TryHashAsync(IEnumerable<int> attempts, long revision, CancellationToken cancellationToken)
+    {
+        foreach (var attempt in attempts)
+        {
+            try
+            {
+                using var channel = Connect(attempt);
+                var position = await new Archive.ArchiveClient(channel).PositionAsync(
+                    new PositionRequest { Hash = true, Revision = revision }, cancellationToken: cancellationToken);
+                CheckClusterId(position.ClusterId);
+                return position;
+            }
+            catch (Exception error) when (error.IsMemberFailure() && !cancellationToken.IsCancellationRequested)
+            {
+                logger.LogWarning("Member {Member} did not report its hashes: {Problem}", this[attempt].Name, error.ToFailure().Message);
+            }
+        }
+
+        return null;
+    }
+}

@@ -1,0 +1,105 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using System.Net.Security;
+using System.Net.Sockets;
+using System.Security.Cryptography.X509Certificates;
+using Grpc.Net.Client;
+using Raft.AgentApi;
+
+namespace Raft.Agent.Members;
+
+/// <summary>Creates channels that read the TLS files for each new connection, so that renewed certificates need no restart.</summary>
+internal static class MemberChannel
+{
+    /// <summary>Exceeds the highest value that a member accepts for <c>--max-request-bytes</c>.</summary>
+    private const int MessageBytesMax = 136 * 1024 * 1024;
+
+    /// <param name="tlsDirectory">
+    /// Without <c>ca.crt</c>, the channel trusts the authorities of the system. Without <c>tls.crt</c>, it presents no certificate.
+    /// </param>
+    public static GrpcChannel Create(AgentEndpoint endpoint, string? tlsDirectory)
+    {
+        if (!Uri.TryCreate(endpoint.Url, UriKind.Absolute, out var url) || url.Scheme is not ("http" or "https"))
+        {
+            throw new AgentException(
+                AgentFailureReason.InvalidTask, $"Invalid URL '{endpoint.Url}': expected http://host:port or https://host:port.");
+        }
+
+        var handler = new SocketsHttpHandler
+        {
+            ConnectCallback = (_, token) => ConnectAsync(url, endpoint.Address, tlsDirectory, token),
+            ConnectTimeout = TimeSpan.FromSeconds(10),
+            // Snapshots have no deadline, so only pings detect the loss of a node.
+            KeepAlivePingDelay = TimeSpan.FromSeconds(10),
+            KeepAlivePingTimeout = TimeSpan.FromSeconds(20),
+            KeepAlivePingPolicy = HttpKeepAlivePingPolicy.WithActiveRequests,
+            InitialHttp2StreamWindowSize = 4 * 1024 * 1024,
+            UseProxy = false,
+        };
+        return GrpcChannel.ForAddress(url, new GrpcChannelOptions
+        {
+            HttpHandler = handler,
+            DisposeHttpClient = true,
+            MaxReceiveMessageSize = MessageBytesMax,
+        });
+    }
+
+    private static async ValueTask<Stream> ConnectAsync(Uri url, string? address, string? tlsDirectory, CancellationToken cancellationToken)
+    {
+        var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+        SslStream? secured = null;
+        try
+        {
+            await socket.ConnectAsync(address ?? url.IdnHost, url.Port, cancellationToken);
+            var stream = new NetworkStream(socket, ownsSocket: true);
+            if (url.Scheme == Uri.UriSchemeHttp)
+                return stream;
+
+            // The handler skips its own handshake if it receives an SslStream.
+            secured = new SslStream(stream);
+            await secured.AuthenticateAsClientAsync(ReadTlsOptions(url.IdnHost, tlsDirectory), cancellationToken);
+            return secured;
+        }
+        catch
+        {
+            secured?.Dispose();
+            socket.Dispose();
+            throw;
+        }
+    }
+
+    private static SslClientAuthenticationOptions ReadTlsOptions(string host, string? directory)
+    {
+        var options = new SslClientAuthenticationOptions
+        {
+            TargetHost = host,
+            ApplicationProtocols = [SslApplicationProtocol.Http2],
+            AllowTlsResume = false,
+        };
+        if (directory is null)
+            return options;
+
+        var authorities = Path.Combine(directory, "ca.crt");
+        if (File.Exists(authorities))
+        {
+            options.CertificateChainPolicy = new X509ChainPolicy
+            {
+                TrustMode = X509ChainTrustMode.CustomRootTrust,
+                RevocationMode = X509RevocationMode.NoCheck,
+                DisableCertificateDownloads = true,
+            };
+            options.CertificateChainPolicy.CustomTrustStore.ImportFromPemFile(authorities);
+        }
+
+        var certificate = Path.Combine(directory, "tls.crt");
+        if (File.Exists(certificate))
+        {
+            var chain = new X509Certificate2Collection();
+            chain.ImportFromPemFile(certificate);
+            options.ClientCertificateContext = SslStreamCertificateContext.Create(
+                X509Certificate2.CreateFromPemFile(certificate, Path.Combine(directory, "tls.key")), chain, offline: true);
+        }
+
+        return options;
+    }
+}

@@ -1,0 +1,67 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using System.Runtime.InteropServices;
+using Raft.AgentApi;
+
+namespace Raft.Agent;
+
+internal static class Program
+{
+    private static async Task<int> Main(string[] arguments)
+    {
+        if (arguments is ["--version"])
+        {
+            Console.WriteLine($"raft-agent {typeof(Program).Assembly.GetName().Version!.ToString(3)}");
+            return 0;
+        }
+
+        if (ReadTask(arguments) is not { } task)
+            return AgentExitCodes.InvalidTask;
+
+        using var logging = LoggerFactory.Create(builder => builder.AddSimpleConsole(
+            line => (line.SingleLine, line.UseUtcTimestamp, line.TimestampFormat) = (true, true, "yyyy-MM-ddTHH:mm:ss.fffZ ")));
+        using var stopping = new CancellationTokenSource();
+        using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, Stop);
+        using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, Stop);
+
+        var logger = logging.CreateLogger("Raft.Agent");
+        var runner = new TaskRunner(logger);
+        await using var endpoint = task.StatusUrl is { } url ? await StatusEndpoint.StartAsync(url, () => runner.Status) : null;
+        var result = await runner.RunAsync(task, stopping.Token);
+        try
+        {
+            await File.WriteAllTextAsync(task.ResultPath, AgentProtocol.Encode(result));
+            return result.Failure?.ExitCode ?? 0;
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        {
+            logger.LogError("Failed to write the result: {Problem}", error.Message);
+            return AgentExitCodes.TemporaryFailure;
+        }
+
+        void Stop(PosixSignalContext signal)
+        {
+            signal.Cancel = true;
+            stopping.Cancel();
+        }
+    }
+
+    private static AgentTask? ReadTask(string[] arguments)
+    {
+        if (arguments.Length > 0 || Environment.GetEnvironmentVariable(AgentProtocol.TaskVariable) is not { } json)
+        {
+            Console.Error.WriteLine($"The agent runs the task in {AgentProtocol.TaskVariable}. Its only option is --version.");
+            return null;
+        }
+
+        try
+        {
+            return AgentProtocol.DecodeTask(json);
+        }
+        catch (FormatException error)
+        {
+            Console.Error.WriteLine($"{AgentProtocol.TaskVariable} is invalid: {error.Message}");
+            return null;
+        }
+    }
+}

@@ -1,0 +1,146 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using Raft.Agent.Layout;
+using Raft.Agent.Members;
+using Raft.AgentApi;
+using Raft.Protocol.V1;
+
+namespace Raft.Agent.Restoring;
+
+/// <summary>Initializes the first member of a new cluster from a store. It only reads from the store.</summary>
+internal sealed class ClusterRestorer(
+    RestoreTask task, BackupRepository repository, BackupSafeguards safeguards, Action<AgentStatus> report, ILogger logger)
+{
+    private const int WarningLengthMax = 400;
+
+    private static readonly TimeSpan IdentityTimeout = TimeSpan.FromSeconds(30);
+
+    /// <returns>Null if an earlier attempt has already initialized the member.</returns>
+    public async Task<RestoreResult?> RunAsync(CancellationToken cancellationToken)
+    {
+        if (task.Member.Endpoints is not [var endpoint])
+            throw new AgentException(AgentFailureReason.InvalidTask, "A restore must name exactly one member.");
+
+        using var channel = MemberChannel.Create(endpoint, task.Member.TlsDirectory);
+        var member = new Bootstrap.BootstrapClient(channel);
+        var identity = await member.IdentityAsync(new(), deadline: DateTime.UtcNow + IdentityTimeout, cancellationToken: cancellationToken);
+        if (identity.State == IdentityResponse.Types.State.Initialized
+            && (identity.ClusterId, identity.MemberId) == (task.ClusterId, task.MemberId))
+        {
+            return null;
+        }
+
+        return task.Origin switch
+        {
+            RestoreOrigin.NamedBackup named => await RestoreNamedAsync(member, named, cancellationToken),
+            RestoreOrigin.NewestBackup newest => await RestoreNewestAsync(member, newest, cancellationToken),
+            RestoreOrigin.EtcdSnapshot snapshot => await ImportAsync(member, snapshot.Key, cancellationToken),
+            _ => throw new AgentException(AgentFailureReason.InvalidTask, "A restore must have an origin."),
+        };
+    }
+
+    private async Task<RestoreResult?> RestoreNamedAsync(
+        Bootstrap.BootstrapClient member, RestoreOrigin.NamedBackup origin, CancellationToken cancellationToken)
+    {
+        var manifest = await new BackupFolder(repository, origin.Backup).ReadManifestAsync(cancellationToken);
+        var named = new StoredBackup(origin.Backup, manifest, BackupIntegrity.Unverified);
+        var catalog = await BackupCatalog.ReadAsync(repository, origin.Backup.Cluster, previous: null, cancellationToken);
+        var archive = await LogArchive.ReadAsync(repository, origin.Backup.Cluster, cancellationToken);
+
+        // A recent backup can be absent from the listing.
+        var backups = catalog.Backups.Prepend(named).DistinctBy(static backup => backup.Location);
+        var planner = new ReplayPlanner([.. backups.OrderByDescending(static backup => backup.Manifest.LogIndex)], archive);
+        return await TryPlansAsync(member, planner.Plan(named, origin.Target), unreadable: [], cancellationToken);
+    }
+
+    private async Task<RestoreResult?> RestoreNewestAsync(
+        Bootstrap.BootstrapClient member, RestoreOrigin.NewestBackup origin, CancellationToken cancellationToken)
+    {
+        var cluster = await ClusterSearch.FindAsync(repository, origin, cancellationToken);
+        var catalog = await BackupCatalog.ReadAsync(repository, cluster, previous: null, cancellationToken);
+        var archive = await LogArchive.ReadAsync(repository, cluster, cancellationToken);
+        var plans = new ReplayPlanner(catalog.Backups, archive).Plan(named: null, origin.Target).ToList();
+
+        // With an explicit target, all backups lead to the same state, so unreadable ones matter only if no other is left.
+        var isLatest = origin.Target is { Time: null, Revision: null, LogIndex: null };
+        return await TryPlansAsync(member, plans, isLatest || plans.Count == 0 ? catalog.Unreadable : [], cancellationToken);
+    }
+
+    private async Task<RestoreResult?> TryPlansAsync(
+        Bootstrap.BootstrapClient member,
+        IEnumerable<ReplayPlan> plans,
+        IReadOnlyList<UnreadableBackup> unreadable,
+        CancellationToken cancellationToken)
+    {
+        AgentFailure? damage = null;
+        foreach (var plan in plans)
+        {
+            damage = FindSkippedDamage(plan.Backup, unreadable) ?? damage;
+            var log = new LogTransfer(repository, safeguards, plan);
+            try
+            {
+                var result = await RestoreAsync(member, plan, log, cancellationToken);
+                return result is null || damage is null ? result : result with { Warning = DescribeFallback(damage) };
+            }
+            catch (Exception error) when (error.ToFailure().IsDamage && error != log.ReadFailure)
+            {
+                logger.LogWarning("Skipping the backup {Backup}: {Problem}", plan.Backup.Location, error.Message);
+                damage ??= error.ToFailure();
+            }
+            catch (AgentException error) when (error.Reason == AgentFailureReason.TargetUnreachable && damage is not null)
+            {
+                throw new AgentException(damage.Reason, $"{damage.Message} An older backup cannot replace it: {error.Message}", error);
+            }
+        }
+
+        var failure = damage ?? (unreadable is [var newest, ..] ? newest.Failure : null);
+        throw failure is null
+            ? new AgentException(AgentFailureReason.TargetUnreachable, "The target precedes the oldest backup; choose a later target.")
+            : new AgentException(failure.Reason, failure.Message);
+    }
+
+    private async Task<RestoreResult?> RestoreAsync(
+        Bootstrap.BootstrapClient member, ReplayPlan plan, LogTransfer log, CancellationToken cancellationToken)
+    {
+        if (plan.Target.LogIndex > plan.End)
+            throw plan.Unreachable();
+
+        var (folder, manifest) = (new BackupFolder(repository, plan.Backup.Location), plan.Backup.Manifest);
+        logger.LogInformation("Restoring {Uri} with the target {Target}", folder.Uri, plan.Target);
+        await using var snapshot = await folder.OpenSnapshotAsync(manifest.Data, cancellationToken);
+        using var call = new RestoreCall(member, task, folder.GetName(manifest.Data), report, cancellationToken);
+        var start = new RestoreStart
+        {
+            SnapshotBytes = manifest.Data.Bytes,
+            SnapshotHashes = { safeguards.GetExpectedHashes(manifest) },
+            Target = plan.Target,
+        };
+        await call.SendSnapshotAsync(start, snapshot);
+        return ToResult(folder.Uri, await log.RunAsync(call, cancellationToken));
+    }
+
+    private async Task<RestoreResult?> ImportAsync(Bootstrap.BootstrapClient member, string name, CancellationToken cancellationToken)
+    {
+        await using var snapshot = await repository.Store.OpenReadAsync(name, cancellationToken);
+        using var call = new RestoreCall(member, task, name, report, cancellationToken);
+        await call.SendSnapshotAsync(new() { Format = RestoreStart.Types.Format.Etcd, SnapshotBytes = snapshot.Length }, snapshot);
+        return ToResult(repository.Store.GetUri(name), await call.CompleteAsync());
+    }
+
+    /// <exception cref="AgentException">A newer backup only requires another key or version, so it must not be skipped.</exception>
+    private static AgentFailure? FindSkippedDamage(StoredBackup selected, IEnumerable<UnreadableBackup> unreadable)
+    {
+        // Many stores truncate modification times to seconds.
+        var skipped = unreadable
+            .Where(backup => backup.StoredAt.ToUnixTimeSeconds() >= selected.Manifest.StartedAt.ToUnixTimeSeconds())
+            .Select(static backup => backup.Failure)
+            .MinBy(static failure => failure.IsDamage);
+        return skipped is { IsDamage: false } ? throw new AgentException(skipped.Reason, skipped.Message) : skipped;
+    }
+
+    private static string DescribeFallback(AgentFailure damage) =>
+        $"The restore started from an older backup. {damage.Message[..Math.Min(damage.Message.Length, WarningLengthMax)]}";
+
+    private static RestoreResult? ToResult(string uri, InitializeFromResponse response) =>
+        response.Restored is { } position ? new RestoreResult(uri, (long)position.LogIndex, response.Revision) : null;
+}

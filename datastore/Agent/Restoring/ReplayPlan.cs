@@ -1,0 +1,25 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using Raft.Agent.Layout;
+using Raft.AgentApi;
+using Raft.Protocol.V1;
+
+namespace Raft.Agent.Restoring;
+
+/// <summary>One way to reach the target of a restore: a full backup and the log that follows it.</summary>
+/// <param name="Chain">Null if no archived log continues the backup.</param>
+/// <param name="LastIndex">No entry after this index is needed.</param>
+internal sealed record ReplayPlan(StoredBackup Backup, LogChain? Chain, ReplayTarget Target, ulong LastIndex)
+{
+    /// <summary>The last index that was archived after the backup without a gap.</summary>
+    public ulong End => Chain?.Last ?? Backup.Manifest.LogIndex;
+
+    /// <summary>The backup and the chain contain every write that was acknowledged before this time.</summary>
+    public DateTimeOffset CompleteAt =>
+        Chain?.Head?.CompleteAt is { } archived && archived > Backup.Manifest.StartedAt ? archived : Backup.Manifest.StartedAt;
+
+    public AgentException Unreachable() => new(
+        AgentFailureReason.TargetUnreachable,
+        $"The archive does not contain all entries up to the target. From {Backup.Location}, it reaches log index {End} and the time "
+        + $"{CompleteAt.UtcDateTime:yyyy-MM-ddTHH:mm:ss.fffZ}; choose a target that does not exceed them.");
+}

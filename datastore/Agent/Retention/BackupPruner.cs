@@ -1,0 +1,115 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using Raft.Agent.Layout;
+using Raft.Agent.Stores;
+using Raft.AgentApi;
+
+namespace Raft.Agent.Retention;
+
+/// <summary>Deletes the objects that retention selects. After an interruption, all remaining backups can still be restored.</summary>
+internal sealed class BackupPruner(RetentionTask task, BackupRepository repository, BackupSafeguards safeguards, ILogger logger)
+{
+    /// <summary>Younger objects without a manifest may belong to a backup that is still running.</summary>
+    private static readonly TimeSpan AbandonedAfter = TimeSpan.FromDays(1);
+
+    public async Task<RetentionResult> RunAsync(DateTimeOffset now, CancellationToken cancellationToken)
+    {
+        var catalog = await BackupCatalog.ReadAsync(repository, task.Cluster, previous: null, cancellationToken);
+        foreach (var backup in catalog.Unreadable)
+            logger.LogWarning("Keeping the unreadable backup {Backup}: {Problem}", backup.Location, backup.Failure.Message);
+
+        var scheduled = catalog.Backups.Where(backup => backup.Manifest.Schedule == task.Schedule).ToList();
+        var selection = RetentionSelection.Create(scheduled, task.Policy, now, safeguards);
+        List<StoredBackup> deleted = [];
+        foreach (var backup in selection.Expired)
+        {
+            if (!await new BackupFolder(repository, backup.Location).TryDeleteAsync(cancellationToken))
+                continue;
+            logger.LogInformation("Deleted the backup {Backup}", backup.Location);
+            deleted.Add(backup);
+        }
+
+        // An inaccessible backup could need any part of the log.
+        var segments = catalog.HasInaccessibleBackups ? 0 : await DeleteLogAsync(selection.FirstNeededIndex, cancellationToken);
+        await DeleteAbandonedAsync(catalog, now - AbandonedAfter, cancellationToken);
+
+        var remaining = catalog.Backups.Except(deleted).ToList();
+        var pending = selection.Expired.Union(PredictExpired(scheduled, now)).Except(deleted);
+        var archive = await LogArchive.ReadAsync(repository, task.Cluster, cancellationToken);
+        return new RetentionResult(
+            deleted.Count,
+            segments,
+            await FindAbsentAsync(remaining, cancellationToken),
+            [.. pending.Select(static backup => backup.Location.BackupId).Take(RetentionResult.IdsMax)],
+            archive.Newest?.SelectBases(remaining).LastOrDefault()?.RecoverableFrom);
+    }
+
+    /// <summary>Returns the backups that would expire if another backup were completed now.</summary>
+    private IReadOnlyList<StoredBackup> PredictExpired(List<StoredBackup> backups, DateTimeOffset now)
+    {
+        if (backups is not [var newest, ..])
+            return [];
+
+        var next = new StoredBackup(
+            newest.Location, newest.Manifest with { StartedAt = now, CompletedAt = now }, BackupIntegrity.Unverified);
+        return RetentionSelection.Create([next, .. backups], task.Policy, now, safeguards).Expired;
+    }
+
+    private async Task<int> DeleteLogAsync(ulong firstNeededIndex, CancellationToken cancellationToken)
+    {
+        var archive = await LogArchive.ReadAsync(repository, task.Cluster, cancellationToken);
+        var deleted = 0;
+        foreach (var chain in archive.Chains.Where(chain => (chain.Head?.Schedule ?? task.Schedule) == task.Schedule))
+        {
+            // Deleting in order leaves no hole, which a reader would report as damage.
+            var count = 0;
+            foreach (var segment in chain.Segments.TakeWhile(segment => segment.Name.Last < firstNeededIndex))
+            {
+                if (await repository.Store.DeleteAsync(segment.Name.ToString(), cancellationToken) == DeleteOutcome.Locked)
+                    break;
+                count++;
+            }
+
+            if (count == chain.Segments.Count && chain.Last < firstNeededIndex)
+                await repository.Store.DeleteAsync(ChainHead.GetName(task.Cluster, chain.Start), cancellationToken);
+            deleted += count;
+        }
+
+        return deleted;
+    }
+
+    private async Task DeleteAbandonedAsync(BackupCatalog catalog, DateTimeOffset before, CancellationToken cancellationToken)
+    {
+        var manifests = catalog.Backups.ToDictionary(static backup => backup.Location, static backup => backup.Manifest);
+        foreach (var stored in catalog.Objects.Where(stored => stored.ModifiedAt < before))
+        {
+            if (ObjectNames.FindBackup(stored.Name) is not { } location)
+                continue;
+
+            var name = Path.GetFileName(stored.Name);
+            var isData = name.StartsWith(ObjectNames.DataPrefix, StringComparison.Ordinal);
+            var isAbandoned = manifests.TryGetValue(location, out var manifest)
+                ? isData && name != manifest.Data.Name
+                : (isData || name == ObjectNames.Marker) && await IsAbsentAsync(location, cancellationToken);
+            if (isAbandoned)
+                await repository.Store.DeleteAsync(stored.Name, cancellationToken);
+        }
+
+        await repository.Store.AbortAbandonedUploadsAsync(ObjectNames.GetBackupsPrefix(task.Cluster), before, cancellationToken);
+    }
+
+    private async Task<List<string>> FindAbsentAsync(List<StoredBackup> remaining, CancellationToken cancellationToken) =>
+        await task.KnownBackupIds.Except(remaining.Select(static backup => backup.Location.BackupId))
+            .ToAsyncEnumerable()
+            .Where((string id, CancellationToken token) => IsAbsentAsync(new BackupLocation(task.Cluster, id), token))
+            .Take(RetentionResult.IdsMax)
+            .ToListAsync(cancellationToken);
+
+    /// <summary>Requests the manifest by its name, because a listing can be outdated.</summary>
+    private async ValueTask<bool> IsAbsentAsync(BackupLocation backup, CancellationToken cancellationToken)
+    {
+        var name = new BackupFolder(repository, backup).ManifestName;
+        await using var manifest = await repository.TryOpenStoredAsync(name, cancellationToken);
+        return manifest is null;
+    }
+}

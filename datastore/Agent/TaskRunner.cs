@@ -1,0 +1,117 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using Raft.Agent.Archiving;
+using Raft.Agent.Backups;
+using Raft.Agent.Layout;
+using Raft.Agent.Restoring;
+using Raft.Agent.Retention;
+using Raft.Agent.Stores;
+using Raft.Agent.Stores.Providers;
+using Raft.AgentApi;
+
+namespace Raft.Agent;
+
+/// <summary>Runs one task and converts every outcome into a result.</summary>
+internal sealed class TaskRunner(ILogger logger)
+{
+    /// <summary>Uploads wait longer for an unavailable store, because a new attempt starts from the beginning.</summary>
+    private static readonly StoreLimits TransferLimits = new() { RetryPeriod = TimeSpan.FromMinutes(15) };
+
+    private volatile AgentStatus _status = new();
+
+    public AgentStatus Status => _status;
+
+    public TimeProvider Time { get; init; } = TimeProvider.System;
+
+    public BackupSafeguards Safeguards { get; init; } = new();
+
+    public Func<StoreSettings, ILogger, StoreLimits?, IObjectStore> CreateStore { get; init; } = ObjectStoreFactory.Create;
+
+    public async Task<AgentResult> RunAsync(AgentTask task, CancellationToken cancellationToken)
+    {
+        var name = task.GetType().Name;
+        logger.LogInformation("Starting {Task}", name);
+        try
+        {
+            var result = await DispatchAsync(task, cancellationToken);
+            logger.LogInformation("Completed {Task}: {Result}", name, AgentProtocol.Encode(result));
+            return result;
+        }
+        catch (Exception) when (cancellationToken.IsCancellationRequested)
+        {
+            logger.LogInformation("Stopped {Task} on request", name);
+            return task is ArchiveTask or MirrorTask
+                ? new()
+                : new() { Failure = new(AgentFailureReason.Interrupted, "The agent was stopped before it completed its task.") };
+        }
+        catch (Exception error)
+        {
+            var failure = error.ToFailure();
+            var unexpected = failure.Reason == AgentFailureReason.InternalError ? error : null;
+            logger.LogError(unexpected, "{Task} failed with {Reason}: {Problem}", name, failure.Reason, failure.Message);
+            return new() { Failure = failure };
+        }
+    }
+
+    private async Task<AgentResult> DispatchAsync(AgentTask task, CancellationToken cancellationToken)
+    {
+        switch (task)
+        {
+            case ProbeTask probe:
+                using (var repository = Open(probe.Store))
+                    await StoreProbe.RunAsync(repository, probe.Namespace, cancellationToken);
+                return new();
+
+            case BackupTask backup:
+                using (var repository = Open(backup.Store, TransferLimits))
+                    return new() { Backup = await new FullBackup(backup, repository, Time, logger).RunAsync(cancellationToken) };
+
+            case CopyTask copy:
+                using (var source = Open(copy.Store, TransferLimits))
+                using (var destination = Open(copy.Destination, TransferLimits))
+                    return new() { Backup = await BackupCopy.RunAsync(source, destination, copy.Backup, cancellationToken) };
+
+            case VerifyTask verify:
+                using (var repository = Open(verify.Store))
+                {
+                    var verifier = new BackupVerifier(verify, repository, Safeguards, Time, logger);
+                    return new() { Verification = await verifier.RunAsync(cancellationToken) };
+                }
+
+            case RetentionTask retention:
+                using (var repository = Open(retention.Store))
+                {
+                    var pruner = new BackupPruner(retention, repository, Safeguards, logger);
+                    return new() { Retention = await pruner.RunAsync(Time.GetUtcNow(), cancellationToken) };
+                }
+
+            case DeleteTask delete:
+                using (var repository = Open(delete.Store))
+                {
+                    return await new BackupFolder(repository, delete.Backup).TryDeleteAsync(cancellationToken)
+                        ? new()
+                        : throw new AgentException(AgentFailureReason.ObjectLocked, $"An object lock protects {delete.Backup}.");
+                }
+
+            case RestoreTask restore:
+                using (var repository = Open(restore.Store))
+                {
+                    var restorer = new ClusterRestorer(restore, repository, Safeguards, Report, logger);
+                    return new() { Restore = await restorer.RunAsync(cancellationToken) };
+                }
+
+            case ArchiveTask archive:
+                using (var repository = Open(archive.Store))
+                    await new LogArchiver(archive, repository, Report, Time, logger).RunAsync(cancellationToken);
+                return new();
+
+            default:
+                throw new AgentException(AgentFailureReason.InvalidTask, $"This agent cannot run a {task.GetType().Name}.");
+        }
+    }
+
+    private BackupRepository Open(StoreSettings settings, StoreLimits? limits = null) =>
+        new(CreateStore(settings, logger, limits), settings.Encryption);
+
+    private void Report(AgentStatus status) => _status = status;
+}
