@@ -3,6 +3,7 @@
 using Raft.Agent.Archiving;
 using Raft.Agent.Backups;
 using Raft.Agent.Layout;
+using Raft.Agent.Mirroring;
 using Raft.Agent.Restoring;
 using Raft.Agent.Retention;
 using Raft.Agent.Stores;
@@ -103,6 +104,10 @@ internal sealed class TaskRunner(ILogger logger)
             case ArchiveTask archive:
                 using (var repository = Open(archive.Store))
                     await new LogArchiver(archive, repository, Report, Time, logger).RunAsync(cancellationToken);
+                return new();
+
+            case MirrorTask mirror:
+                await new Mirror(mirror, Report, logger).RunAsync(cancellationToken);
                 return new();
 
             default:

@@ -1,0 +1,67 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using System.Security.Cryptography;
+using Grpc.Core;
+using Raft.KeyValue.Auth;
+using Raft.Protocol.Etcd;
+
+namespace Raft.Agent.Mirroring;
+
+/// <summary>
+/// Copies users, roles and permissions. Idempotent. It does not enable authentication, because etcd does not expose password hashes, so
+/// no user could log in with a password.
+/// </summary>
+internal sealed class AuthCopy(MirrorConnection source, MirrorConnection target)
+{
+    /// <returns>The names of the users, or null if the mirror lacks the root role in one of the clusters.</returns>
+    public async Task<IReadOnlyList<string>?> TryRunAsync()
+    {
+        try
+        {
+            foreach (var role in (await source.Auth.RoleListAsync(new(), await source.GetOptionsAsync())).Roles)
+                await CopyRoleAsync(role);
+            var users = (await source.Auth.UserListAsync(new(), await source.GetOptionsAsync())).Users;
+            foreach (var user in users)
+                await CopyUserAsync(user);
+            return users;
+        }
+        catch (RpcException error) when (error.StatusCode == StatusCode.PermissionDenied)
+        {
+            return null;
+        }
+    }
+
+    private async Task CopyRoleAsync(string role)
+    {
+        await IgnoreExistingAsync(target.Auth.RoleAddAsync(new() { Name = role }, await target.GetOptionsAsync()));
+        foreach (var permission in (await source.Auth.RoleGetAsync(new() { Role = role }, await source.GetOptionsAsync())).Perm)
+        {
+            // Some versions of etcd start the range of all keys at the empty key, which a grant rejects.
+            if (permission.Key.IsEmpty)
+                permission.Key = MirroredRange.All.Start;
+            await target.Auth.RoleGrantPermissionAsync(new() { Name = role, Perm = permission }, await target.GetOptionsAsync());
+        }
+    }
+
+    private async Task CopyUserAsync(string user)
+    {
+        // A user that is created without a password can never get one, so set a password that nobody knows.
+        var request = new AuthUserAddRequest { Name = user, Password = RandomNumberGenerator.GetHexString(64) };
+        await IgnoreExistingAsync(target.Auth.UserAddAsync(request, await target.GetOptionsAsync()));
+        foreach (var role in (await source.Auth.UserGetAsync(new() { Name = user }, await source.GetOptionsAsync())).Roles)
+            await target.Auth.UserGrantRoleAsync(new() { User = user, Role = role }, await target.GetOptionsAsync());
+    }
+
+    private static async Task IgnoreExistingAsync<T>(AsyncUnaryCall<T> add)
+    {
+        try
+        {
+            await add;
+        }
+        catch (RpcException error) when (
+            error.Status.Detail == AuthError.UserExists.Message || error.Status.Detail == AuthError.RoleExists.Message)
+        {
+            // An interrupted cutover or an administrator has created it.
+        }
+    }
+}

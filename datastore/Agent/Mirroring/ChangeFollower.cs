@@ -1,0 +1,86 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using Grpc.Core;
+using Raft.AgentApi;
+using Raft.Protocol.Etcd;
+
+namespace Raft.Agent.Mirroring;
+
+/// <summary>Watches the source from the checkpoint and passes complete revisions to the writer.</summary>
+/// <param name="report">Receives the source's revision about once per second.</param>
+internal sealed class ChangeFollower(MirrorConnection source, MirroredRange range, MirrorWriter writer, Action<long> report)
+{
+    private static readonly TimeSpan ProgressInterval = TimeSpan.FromSeconds(1);
+
+    /// <summary>The changes of <see cref="_revision"/> that have arrived. A fragmented response can end within a revision.</summary>
+    private readonly List<RequestOp> _writes = [];
+    private long _revision;
+
+    /// <summary>Applies changes until the checkpoint reaches a revision. Returns false if the source has compacted them.</summary>
+    public async Task<bool> FollowAsync(long until, CancellationToken cancellationToken)
+    {
+        var token = (await source.GetOptionsAsync()).Headers;
+        using var watch = new Watch.WatchClient(source.Invoker).Watch(token, cancellationToken: cancellationToken);
+
+        // The watch starts at a revision that has already been applied. Older versions of etcd omit the deletions of the first revision
+        // if the store is compacted exactly there.
+        var applied = writer.Checkpoint.Revision;
+        await watch.RequestStream.WriteAsync(
+            new() { CreateRequest = new() { Key = range.Start, RangeEnd = range.End, StartRevision = applied, Fragment = true } },
+            cancellationToken);
+        var (next, tick) = (watch.ResponseStream.MoveNext(cancellationToken), Task.CompletedTask);
+        while (writer.Checkpoint.Revision < until)
+        {
+            if (await Task.WhenAny(tick, next) == tick)
+            {
+                // The read also detects a lost connection, and a member that is partitioned from its cluster.
+                report((await source.ReadHeaderAsync(range)).Revision);
+                await watch.RequestStream.WriteAsync(new() { ProgressRequest = new() }, cancellationToken);
+                tick = Task.Delay(ProgressInterval, cancellationToken);
+                continue;
+            }
+
+            var response = await next
+                ? watch.ResponseStream.Current
+                : throw new RpcException(new Status(StatusCode.Unavailable, "the source closed the watch"));
+            if (response.CompactRevision > 0)
+                return false;
+            if (response.Canceled)
+                throw new AgentException(AgentFailureReason.MemberRejected, $"The source canceled the watch: {response.CancelReason}");
+            await AddAsync(response, applied);
+
+            // Responses that arrive during a commit share the next transaction.
+            next = watch.ResponseStream.MoveNext(cancellationToken);
+            if (!next.IsCompleted)
+                await writer.CommitAsync();
+        }
+
+        await writer.CommitAsync();
+        return true;
+    }
+
+    private async Task AddAsync(WatchResponse response, long applied)
+    {
+        foreach (var change in response.Events.Where(change => change.Kv.ModRevision > applied && change.Kv.Key != MirrorCheckpoint.Key))
+        {
+            if (change.Kv.ModRevision != _revision)
+                await EndRevisionAsync();
+            _revision = change.Kv.ModRevision;
+            _writes.Add(change.Type == Event.Types.EventType.Delete
+                ? MirrorWriter.Delete(change.Kv.Key)
+                : MirrorWriter.Put(change.Kv.Key, change.Kv.Value));
+        }
+
+        // A progress notification covers the revisions that changed only keys outside the range.
+        if (response is { Created: false, Events.Count: 0 })
+            _revision = response.Header.Revision;
+        if (!response.Fragment)
+            await EndRevisionAsync();
+    }
+
+    private async Task EndRevisionAsync()
+    {
+        await writer.AddRevisionAsync(_revision, _writes);
+        _writes.Clear();
+    }
+}

@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using Google.Protobuf;
+using Grpc.Core;
+using Raft.Protocol.Etcd;
+using Pair = Raft.Protocol.Etcd.KeyValue;
+
+namespace Raft.Agent.Mirroring;
+
+/// <summary>Grants the source's leases in the target, with the same IDs, and attaches their keys.</summary>
+/// <remarks>
+/// Leases are copied at the end of the cutover. Until then, clients renew them only in the source, so copies would expire and delete
+/// keys whenever the mirror is down. Each lease starts with its full TTL, because the granted TTL also determines all later renewals.
+/// </remarks>
+internal sealed class LeaseCopy(MirrorConnection source, MirrorConnection target)
+{
+    private const int ConcurrentLeases = 64;
+
+    private readonly Dictionary<long, List<ByteString>> _keys = [];
+
+    public void AddKey(Pair pair)
+    {
+        if (pair.Lease == 0)
+            return;
+        _keys.TryAdd(pair.Lease, []);
+        _keys[pair.Lease].Add(pair.Key);
+    }
+
+    public async Task AddLeasesWithoutKeysAsync()
+    {
+        foreach (var lease in (await source.Leases.LeaseLeasesAsync(new(), await source.GetOptionsAsync())).Leases)
+            _keys.TryAdd(lease.ID, []);
+    }
+
+    public async Task RunAsync(MirrorWriter writer)
+    {
+        foreach (var ids in _keys.Keys.Chunk(ConcurrentLeases))
+        {
+            var (sourceOptions, targetOptions) = (await source.GetOptionsAsync(), await target.GetOptionsAsync());
+            var granted = await Task.WhenAll(ids.Select(id => TryGrantAsync(id, sourceOptions, targetOptions)));
+            foreach (var (id, isGranted) in ids.Zip(granted))
+            {
+                foreach (var key in _keys[id])
+                {
+                    await writer.AddAsync(isGranted
+                        ? new RequestOp { RequestPut = new() { Key = key, Lease = id, IgnoreValue = true } }
+                        : MirrorWriter.Delete(key));
+                }
+            }
+
+            await writer.CommitAsync();
+        }
+    }
+
+    /// <returns>False if the lease has ended in the source since its keys were read.</returns>
+    private async Task<bool> TryGrantAsync(long id, CallOptions sourceOptions, CallOptions targetOptions)
+    {
+        var lease = await source.Leases.LeaseTimeToLiveAsync(new() { ID = id }, sourceOptions);
+        if (lease.GrantedTTL <= 0)
+            return false;
+        try
+        {
+            await target.Leases.LeaseGrantAsync(new() { ID = id, TTL = lease.GrantedTTL }, targetOptions);
+        }
+        catch (RpcException error) when (error.StatusCode == StatusCode.FailedPrecondition)
+        {
+            // An interrupted cutover has already granted the lease.
+            using var renewal = target.Leases.LeaseKeepAlive(targetOptions);
+            await renewal.RequestStream.WriteAsync(new() { ID = id });
+            await renewal.ResponseStream.MoveNext();
+        }
+
+        return true;
+    }
+}

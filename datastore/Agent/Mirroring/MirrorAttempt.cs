@@ -1,0 +1,90 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using Raft.AgentApi;
+
+namespace Raft.Agent.Mirroring;
+
+/// <summary>Runs the mirror from the target's checkpoint until the cutover is complete or a call fails.</summary>
+internal sealed class MirrorAttempt(
+    MirrorTask task, MirrorConnection source, MirrorConnection target, Action<MirrorProgress> report, ILogger logger)
+{
+    private readonly string _prefix = task.Prefix ?? "";
+    private readonly MirroredRange _range = MirroredRange.FromPrefix(task.Prefix ?? "");
+
+    public async Task<MirrorProgress> RunAsync(CancellationToken cancellationToken)
+    {
+        // The source is contacted only if necessary, because it may have been shut down after the cutover.
+        if (await MirrorWriter.OpenAsync(target, CreateCheckpointAsync) is not { } writer)
+            return new(MirrorState.Completed);
+
+        var needsCopy = !writer.Checkpoint.IsCopied || writer.Checkpoint.Prefix != _prefix;
+        while (true)
+        {
+            var revision = await ReadSourceRevisionAsync(writer.Checkpoint);
+            if (needsCopy)
+                await CopyAsync(writer, revision);
+            var follower = new ChangeFollower(source, _range, writer, current => report(GetProgress(writer.Checkpoint, current)));
+            if (await follower.FollowAsync(task.Cutover ? revision : long.MaxValue, cancellationToken))
+                return await CutOverAsync(writer);
+            logger.LogWarning("The source has compacted revision {Revision}; comparing all keys again", writer.Checkpoint.Revision);
+            needsCopy = true;
+        }
+    }
+
+    private static MirrorProgress GetProgress(MirrorCheckpoint checkpoint, long sourceRevision) => new(MirrorState.Following)
+    {
+        SourceRevision = sourceRevision,
+        AppliedRevision = checkpoint.Revision,
+        SplitRevisions = checkpoint.SplitRevisions,
+    };
+
+    private async Task<MirrorCheckpoint> CreateCheckpointAsync() =>
+        new(MirrorCheckpoint.CurrentVersion, (await source.ReadHeaderAsync(_range)).ClusterId, _prefix);
+
+    /// <summary>Rejects a source that has been replaced or reset, because the target may then hold the only copy of the data.</summary>
+    private async Task<long> ReadSourceRevisionAsync(MirrorCheckpoint checkpoint)
+    {
+        var header = await source.ReadHeaderAsync(_range);
+        return header.ClusterId == checkpoint.SourceClusterId && header.Revision >= checkpoint.Revision
+            ? header.Revision
+            : throw new AgentException(
+                AgentFailureReason.MemberRejected,
+                $"The source is cluster {header.ClusterId:x} at revision {header.Revision}, but the target mirrors cluster "
+                + $"{checkpoint.SourceClusterId:x} at revision {checkpoint.Revision}. Correct the endpoints, or delete all keys of the "
+                + "target to start again.");
+    }
+
+    private async Task CopyAsync(MirrorWriter writer, long revision)
+    {
+        logger.LogInformation("Copying the keys at revision {Revision}", revision);
+        report(GetProgress(writer.Checkpoint, revision) with { State = MirrorState.Copying, AppliedRevision = 0 });
+        await KeyCopy.RunAsync(source.ReadRangeAsync(_range, revision), target, writer, onPair: null);
+        await writer.CommitAsync(writer.Checkpoint with { Prefix = _prefix, Revision = revision, IsCopied = true });
+    }
+
+    /// <remarks>
+    /// Compares all keys once more, so that the result does not depend on the watch. In older versions of etcd, a progress notification
+    /// can overtake events.
+    /// </remarks>
+    private async Task<MirrorProgress> CutOverAsync(MirrorWriter writer)
+    {
+        var revision = writer.Checkpoint.Revision;
+        logger.LogInformation("Cutting over at revision {Revision}", revision);
+        report(GetProgress(writer.Checkpoint, revision));
+        var leases = new LeaseCopy(source, target);
+        await KeyCopy.RunAsync(source.ReadRangeAsync(_range, revision), target, writer, leases.AddKey);
+        var users = await new AuthCopy(source, target).TryRunAsync();
+        if (_prefix.Length == 0 && users is not null)
+            await leases.AddLeasesWithoutKeysAsync();
+        await leases.RunAsync(writer);
+        await writer.CompleteAsync();
+        return GetProgress(writer.Checkpoint, revision) with
+        {
+            State = MirrorState.Completed,
+            UsersWithoutPassword = [.. (users ?? []).Take(MirrorProgress.UsersMax)],
+            Warning = users is null
+                ? "Users and roles were not copied, because the mirror lacks the root role. Create them, then enable authentication."
+                : null,
+        };
+    }
+}

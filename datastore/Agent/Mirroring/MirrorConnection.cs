@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using Google.Protobuf;
+using Grpc.Core;
+using Raft.Protocol.Etcd;
+using Pair = Raft.Protocol.Etcd.KeyValue;
+
+namespace Raft.Agent.Mirroring;
+
+/// <summary>A connection to one member of the source or the target, for the duration of one attempt.</summary>
+/// <param name="userDirectory">A directory with the files <c>username</c> and <c>password</c>, or null to send no token.</param>
+/// <param name="cancellationToken">Cancels all calls.</param>
+internal sealed class MirrorConnection(CallInvoker invoker, string? userDirectory, CancellationToken cancellationToken)
+{
+    private const int PageKeysInitial = 16;
+    private const int PageKeysMax = 8192;
+    private const int PageBytes = 1024 * 1024;
+
+    private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(30);
+
+    /// <summary>Shorter than the default lifetime of etcd's tokens, five minutes, which a copy can exceed.</summary>
+    private static readonly TimeSpan LoginInterval = TimeSpan.FromMinutes(1);
+
+    private Metadata? _token;
+    private DateTime _nextLogin;
+
+    public KV.KVClient Keys { get; } = new(invoker);
+
+    public Lease.LeaseClient Leases { get; } = new(invoker);
+
+    public Auth.AuthClient Auth { get; } = new(invoker);
+
+    public CallInvoker Invoker => invoker;
+
+    /// <summary>Returns the deadline and the token for a call. Not thread-safe.</summary>
+    public async ValueTask<CallOptions> GetOptionsAsync()
+    {
+        var options = new CallOptions(deadline: DateTime.UtcNow + CallTimeout, cancellationToken: cancellationToken);
+        if (userDirectory is not null && DateTime.UtcNow >= _nextLogin)
+        {
+            var user = new AuthenticateRequest { Name = await ReadAsync("username"), Password = await ReadAsync("password") };
+            _token = new() { { "token", (await Auth.AuthenticateAsync(user, options)).Token } };
+            _nextLogin = DateTime.UtcNow + LoginInterval;
+        }
+
+        return _token is null ? options : options.WithHeaders(_token);
+
+        async Task<string> ReadAsync(string name) =>
+            (await File.ReadAllTextAsync(Path.Combine(userDirectory, name), cancellationToken)).TrimEnd('\r', '\n');
+    }
+
+    /// <summary>Returns the cluster ID and the current revision from a linearizable read. It needs permission for the range only.</summary>
+    public async Task<ResponseHeader> ReadHeaderAsync(MirroredRange range) =>
+        (await Keys.RangeAsync(new() { Key = range.Start, CountOnly = true }, await GetOptionsAsync())).Header;
+
+    /// <summary>Reads a range without the checkpoint key. The page size adapts, because the API limits keys rather than bytes.</summary>
+    /// <param name="revision">The revision to read, or 0 to read each page at the current revision.</param>
+    public async IAsyncEnumerable<Pair> ReadRangeAsync(MirroredRange range, long revision)
+    {
+        var request = new RangeRequest { Key = range.Start, RangeEnd = range.End, Revision = revision, Limit = PageKeysInitial };
+        while (true)
+        {
+            RangeResponse page;
+            try
+            {
+                page = await Keys.RangeAsync(request, await GetOptionsAsync());
+            }
+            catch (RpcException error) when (error.StatusCode == StatusCode.ResourceExhausted && request.Limit > 1)
+            {
+                request.Limit = 1;
+                continue;
+            }
+
+            foreach (var pair in page.Kvs.Where(static pair => pair.Key != MirrorCheckpoint.Key))
+                yield return pair;
+            if (!page.More)
+                yield break;
+            request.Key = ByteString.CopyFrom([.. page.Kvs[^1].Key.Span, 0]);
+            request.Limit = Math.Clamp(request.Limit * PageBytes / page.CalculateSize(), 1, Math.Min(2 * request.Limit, PageKeysMax));
+        }
+    }
+}

@@ -1,0 +1,147 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using Google.Protobuf;
+using Grpc.Core;
+using Raft.AgentApi;
+using Raft.KeyValue.Requests;
+using Raft.Protocol.Etcd;
+using Raft.Protocol.V1;
+
+namespace Raft.Agent.Mirroring;
+
+/// <summary>
+/// Collects writes to the target and commits them together with the checkpoint. Each transaction requires that the checkpoint is
+/// unchanged, which fences delayed requests and other instances of the mirror.
+/// </summary>
+internal sealed class MirrorWriter
+{
+    /// <summary>
+    /// The cutover raises the target's revision this far above the source's. The margin covers late writes to the source, and it
+    /// distinguishes a migrated cluster from a new one after the checkpoint has been deleted.
+    /// </summary>
+    public const long RevisionMargin = 1_000_000_000;
+
+    /// <summary>
+    /// Writes are grouped into nested transactions, for which the default limits permit more operations. A source transaction of the
+    /// maximum size would otherwise not fit together with the checkpoint.
+    /// </summary>
+    private const int GroupWrites = 100;
+    private const int WritesMax = 10 * GroupWrites;
+
+    /// <summary>Leaves space for the checkpoint and the framing of the writes.</summary>
+    private const int BytesMax = RequestValidator.DefaultMaxRequestBytes - (8 * 1024);
+
+    private readonly MirrorConnection _target;
+    private readonly OrderedDictionary<ByteString, RequestOp> _writes = [];
+    private long _bytes;
+    private MirrorCheckpoint _pending;
+
+    /// <summary>The target revision at which the checkpoint was last written.</summary>
+    private long _fence;
+
+    private MirrorWriter(MirrorConnection target, MirrorCheckpoint checkpoint, long fence) =>
+        (_target, _pending, Checkpoint, _fence) = (target, checkpoint, checkpoint, fence);
+
+    /// <summary>The last committed checkpoint.</summary>
+    public MirrorCheckpoint Checkpoint { get; private set; }
+
+    /// <summary>Resumes from the target's checkpoint, or creates one in an empty target. Returns null after the cutover.</summary>
+    public static async Task<MirrorWriter?> OpenAsync(MirrorConnection target, Func<Task<MirrorCheckpoint>> createAsync)
+    {
+        var found = await target.Keys.RangeAsync(new() { Key = MirrorCheckpoint.Key }, await target.GetOptionsAsync());
+        if (found.Kvs is [var stored])
+            return new(target, MirrorCheckpoint.Decode(stored.Value), stored.ModRevision);
+        if (found.Header.Revision > RevisionMargin)
+            return null;
+
+        var checkpoint = await createAsync();
+        var isEmpty = new Compare { Key = MirroredRange.All.Start, RangeEnd = MirroredRange.All.End, Version = 0 };
+        var created = await target.Keys.TxnAsync(
+            new() { Compare = { isEmpty }, Success = { Put(MirrorCheckpoint.Key, checkpoint.Encode()) } }, await target.GetOptionsAsync());
+        return created.Succeeded
+            ? new(target, checkpoint, created.Header.Revision)
+            : throw new AgentException(
+                AgentFailureReason.InvalidTask, "The target is not empty. Delete its keys, and do not write to it before the cutover.");
+    }
+
+    public static RequestOp Put(ByteString key, ByteString value) => new() { RequestPut = new() { Key = key, Value = value } };
+
+    public static RequestOp Delete(ByteString key) => new() { RequestDeleteRange = new() { Key = key } };
+
+    /// <summary>Adds a write, after committing the earlier ones if the transaction is full. The last write to a key wins.</summary>
+    public async Task AddAsync(RequestOp write)
+    {
+        if (!Fits([write]))
+            await CommitAsync();
+        _writes[GetKey(write)] = write;
+        _bytes += write.CalculateSize();
+    }
+
+    /// <summary>
+    /// Adds the changes of a source revision. Revisions share a transaction unless they change the same key. If a revision needs several
+    /// transactions, only the last one advances the checkpoint; repeating the others is harmless.
+    /// </summary>
+    public async Task AddRevisionAsync(long revision, IReadOnlyList<RequestOp> writes)
+    {
+        if (!Fits(writes) || writes.Any(write => _writes.ContainsKey(GetKey(write))))
+            await CommitAsync();
+        var isSplit = writes.Count > 1 && !Fits(writes);
+        foreach (var write in writes)
+            await AddAsync(write);
+        _pending = _pending with
+        {
+            Revision = Math.Max(revision, _pending.Revision),
+            SplitRevisions = _pending.SplitRevisions + (isSplit ? 1 : 0),
+        };
+    }
+
+    public Task CommitAsync() => CommitAsync(_pending);
+
+    public async Task CommitAsync(MirrorCheckpoint checkpoint)
+    {
+        if (_writes.Count > 0 || checkpoint != Checkpoint)
+            await ExecuteAsync(Put(MirrorCheckpoint.Key, checkpoint.Encode()));
+        Checkpoint = _pending = checkpoint;
+    }
+
+    /// <summary>Raises the revision, then deletes the checkpoint. The deletion is the commit point of the cutover.</summary>
+    public async Task CompleteAsync()
+    {
+        await new Migration.MigrationClient(_target.Invoker).RaiseRevisionAsync(
+            new() { Revision = Checkpoint.Revision + RevisionMargin }, await _target.GetOptionsAsync());
+        await ExecuteAsync(Delete(MirrorCheckpoint.Key));
+    }
+
+    private static ByteString GetKey(RequestOp write) => write.RequestPut?.Key ?? write.RequestDeleteRange.Key;
+
+    private bool Fits(IReadOnlyList<RequestOp> writes) =>
+        _writes.Count + writes.Count <= WritesMax && _bytes + writes.Sum(static write => (long)write.CalculateSize()) <= BytesMax;
+
+    private async Task ExecuteAsync(RequestOp checkpointWrite)
+    {
+        var groups = _writes.Values.Chunk(GroupWrites).Select(static group => new RequestOp { RequestTxn = new() { Success = { group } } });
+        var request = new TxnRequest
+        {
+            Compare = { new Compare { Key = MirrorCheckpoint.Key, Target = Compare.Types.CompareTarget.Mod, ModRevision = _fence } },
+            Success = { groups, checkpointWrite },
+        };
+        TxnResponse response;
+        try
+        {
+            response = await _target.Keys.TxnAsync(request, await _target.GetOptionsAsync());
+        }
+        catch (RpcException error) when (error.StatusCode is StatusCode.InvalidArgument or StatusCode.ResourceExhausted)
+        {
+            throw new AgentException(
+                AgentFailureReason.MemberRejected,
+                $"The target rejected {_writes.Count} writes with {request.CalculateSize()} bytes: {error.Status.Detail}. Check its "
+                + "--max-request-bytes, --max-txn-ops and --quota-backend-bytes.",
+                error);
+        }
+
+        if (!response.Succeeded)
+            throw new AgentException(AgentFailureReason.MemberRejected, "Another mirror has changed the target. Run only one at a time.");
+        _writes.Clear();
+        (_fence, _bytes) = (response.Header.Revision, 0);
+    }
+}
