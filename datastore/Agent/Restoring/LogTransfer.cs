@@ -3,6 +3,7 @@
 using Raft.Agent.Layout;
 using Raft.AgentApi;
 using Raft.Consensus;
+using Raft.Node;
 using Raft.Protocol.V1;
 
 namespace Raft.Agent.Restoring;
@@ -58,16 +59,6 @@ internal sealed class LogTransfer(BackupRepository repository, BackupSafeguards 
         }
     }
 
-    private static long GetTimeUnixMs(RaftEntry entry)
-    {
-        try
-        {
-            return entry.Kind == (uint)EntryKind.Command ? Command.Parser.ParseFrom(entry.Data).TimeUnixMs : 0;
-        }
-        catch (Google.Protobuf.InvalidProtocolBufferException)
-        {
-            // The member decides whether it can apply the entry.
-            return 0;
-        }
-    }
+    private static long GetTimeUnixMs(RaftEntry entry) => OfflineStateMachine.GetTimeUnixMs(
+        new LogEntry(new EntryId(new Term(entry.Term), new LogIndex(entry.Index)), (EntryKind)entry.Kind, entry.Data.Memory));
 }

@@ -1,0 +1,127 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using Google.Protobuf;
+using Raft.Agent.Layout;
+using Raft.Agent.Tests.Harness;
+using Raft.AgentApi;
+using Raft.Protocol.Etcd;
+using Raft.Protocol.V1;
+
+namespace Raft.Agent.Tests.Restoring;
+
+public sealed class PointInTimeTests
+{
+    [Fact]
+    [Trait("Scenario", "B2")]
+    public async Task Restores_each_moment_before_a_deletion_by_index_revision_and_time()
+    {
+        await using var scenario = await BackupScenario.StartAsync();
+        await using var archiver = scenario.StartArchiver();
+        var first = await scenario.BackUpAsync("first");
+        List<StatePosition> moments = [];
+        for (var number = 0; number < ScenarioSize.Select(1, 10); number++)
+        {
+            await scenario.Writers.WaitForWritesAsync(20);
+            moments.Add((await scenario.GetPositionAsync()).Applied);
+            await scenario.Writers.WaitForWritesAsync(20);
+            if (number % 4 == 0)
+                await scenario.BackUpAsync($"after-{number}");
+        }
+
+        await scenario.Keys.DeleteRangeAsync(new() { Key = ByteString.CopyFrom(0), RangeEnd = ByteString.CopyFrom(0) });
+        await scenario.Writers.StopAsync();
+        var times = await ReadCommandTimesAsync(scenario, first.LogIndex, await scenario.WaitUntilArchivedAsync(archiver));
+
+        foreach (var moment in moments)
+        {
+            var (index, time) = ((long)moment.LogIndex, DateTimeOffset.FromUnixTimeMilliseconds(moment.ClockUnixMs));
+            await ExpectAsync(new(LogIndex: index), index);
+            await ExpectAsync(new(LogIndex: index, Exclusive: true), index - 1);
+            await ExpectAsync(new(Revision: moment.Revision), index);
+            await ExpectAsync(new(Revision: moment.Revision, Exclusive: true), index - 1);
+
+            // Concurrent writes can have the same time.
+            await ExpectAsync(new(time), first.LogIndex + times.FindIndex(other => other > moment.ClockUnixMs));
+            await ExpectAsync(new(time, Exclusive: true), first.LogIndex + times.FindIndex(other => other >= moment.ClockUnixMs));
+        }
+
+        async Task ExpectAsync(RecoveryPoint target, long index)
+        {
+            var restored = await scenario.RestoreAsync(BackupScenario.Newest(target));
+            Assert.Equal((index, first.Revision + index - first.LogIndex), (restored.LogIndex, restored.Revision));
+        }
+    }
+
+    [Fact]
+    public async Task Rejects_targets_outside_the_archive_but_accepts_a_time_at_which_the_cluster_was_idle()
+    {
+        await using var scenario = await BackupScenario.StartAsync();
+        await using var destination = await RestoreDestination.StartAsync();
+        await using var archiver = scenario.StartArchiver();
+        var backup = await scenario.BackUpAsync("first");
+        await scenario.Writers.WaitForWritesAsync();
+        await scenario.Writers.StopAsync();
+        var last = await scenario.WaitUntilArchivedAsync(archiver);
+        var idle = DateTimeOffset.UtcNow;
+        await archiver.WaitUntilAsync("the idle time is recoverable", progress => progress.RecoverableTo >= idle);
+
+        RecoveryPoint[] outside =
+        [
+            new(LogIndex: (long)last.LogIndex + 1), new(Revision: last.Revision + 1), new(Revision: last.Revision + 1, Exclusive: true),
+            new(idle.AddHours(1)), new(LogIndex: backup.LogIndex - 1), new(Revision: backup.Revision - 1), new(idle.AddHours(-1)),
+        ];
+        foreach (var origin in outside.Select(BackupScenario.Newest))
+            await scenario.FailAsync(destination.CreateTask(scenario.Store, origin), AgentFailureReason.TargetUnreachable);
+
+        await destination.AssertUninitializedAsync();
+        Assert.Equal(last.Revision, (await scenario.RestoreAsync(scenario.Named("first", new(idle)), destination)).Revision);
+    }
+
+    [Fact]
+    [Trait("Scenario", "B6")]
+    public async Task A_restore_revokes_no_lease_even_if_an_hour_passes_in_the_log()
+    {
+        await using var scenario = await BackupScenario.StartAsync();
+        await using var destination = await RestoreDestination.StartAsync();
+        var leases = new Lease.LeaseClient(scenario.Channel);
+        var lease = await leases.LeaseGrantAsync(new() { TTL = 2 });
+        await scenario.PutAsync("leased/before", lease: lease.ID);
+        var running = scenario.BackUpAsync("first");
+        using (var renewals = leases.LeaseKeepAlive())
+        {
+            await Until.TrueAsync("the backup is complete", async () =>
+            {
+                await renewals.RequestStream.WriteAsync(new() { ID = lease.ID });
+                return running.IsCompleted;
+            });
+        }
+
+        // Renewals are not part of the log, so this is the log of a client that has renewed its lease for an hour.
+        var backup = await running;
+        var put = new PutRequest { Key = ByteString.CopyFromUtf8("leased/after"), Lease = lease.ID };
+        var command = new Command { TimeUnixMs = backup.CompletedAt.AddHours(1).ToUnixTimeMilliseconds(), Put = put };
+        var entry = new RaftEntry { Index = (ulong)backup.LogIndex + 1, Term = (ulong)backup.Term, Data = command.ToByteString() };
+        using var repository = scenario.OpenRepository();
+        await new ArchiveSegment(ChainPosition.Begin(scenario.Location, entry.Index, entry.Term), [entry])
+            .WriteAsync(repository, scenario.Location, default);
+        await Until.TrueAsync("the original lease expires", async () => (await leases.LeaseLeasesAsync(new())).Leases.Count == 0);
+
+        var restored = (await scenario.SucceedAsync(destination.CreateTask(scenario.Store, BackupScenario.Newest()))).Restore!;
+
+        await destination.WaitUntilReadyAsync();
+        var range = new RangeRequest { Key = put.Key, RangeEnd = ByteString.CopyFromUtf8("leased0"), Revision = backup.Revision + 1 };
+        Assert.Equal((long)entry.Index, restored.LogIndex);
+        Assert.Equal([lease.ID, lease.ID], (await new KV.KVClient(destination.Channel).RangeAsync(range)).Kvs.Select(pair => pair.Lease));
+        await scenario.Writers.AssertContainedAsync(destination.Channel, backup.Revision);
+    }
+
+    /// <summary>Reads the times from the member's log, so that the expected results do not depend on the archive.</summary>
+    private static async Task<List<long>> ReadCommandTimesAsync(BackupScenario scenario, long after, StatePosition last)
+    {
+        using var call = new Archive.ArchiveClient(scenario.Channel).Follow(new() { StartIndex = (ulong)after + 1 });
+        List<long> times = [];
+        while (after + times.Count < (long)last.LogIndex && await call.ResponseStream.MoveNext(default))
+            times.AddRange(call.ResponseStream.Current.Entries.Select(entry => Command.Parser.ParseFrom(entry.Data).TimeUnixMs));
+        return times;
+    }
+}
