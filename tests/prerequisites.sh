@@ -3,6 +3,7 @@
 # Installs or finds the tools that the scripts need in addition to the .NET SDK. Source this file, then call the functions you need:
 #   need_packages etcd-client jq   Debian packages; installs missing ones as root
 #   unpack_packages SUITE FOLDER PACKAGE...   packages from another Debian release, without installing them
+#   unpack_source SUITE FOLDER PACKAGE        the upstream files of a Debian source package
 #   need_kubernetes_tools          kubectl and helm on PATH
 #   need_tools actionlint          programs on PATH; installs missing ones from conda-forge into the cache, with micromamba
 #   need_linker                    the linker for compiling the server ahead of time
@@ -50,9 +51,10 @@ install_packages() (
 )
 
 # Uses the machine's package sources with separate package lists, so that the system is not modified. Does not require root.
-unpack_packages() {
-  local suite=$1 folder=$2 work own apt file code=0
-  shift 2
+unpack_from_debian() {
+  local type=$1 suite=$2 folder=$3 work own apt file fetch=(download) code=0
+  shift 3
+  [ "$type" = deb ] || fetch=(source --tar-only)
   work=$(mktemp -d)
   mkdir -p "$folder" "$work"/{sources.d,lists/partial,archives/partial}
   # shellcheck source=/dev/null
@@ -60,15 +62,25 @@ unpack_packages() {
   touch "$work/sources.list"
   [ ! -f /etc/apt/sources.list ] || sed "s/\b$own\b/$suite/g" /etc/apt/sources.list > "$work/sources.list"
   [ ! -f /etc/apt/sources.list.d/debian.sources ] || sed "s/\b$own\b/$suite/g" /etc/apt/sources.list.d/debian.sources > "$work/sources.d/debian.sources"
+  find "$work" -type f -exec sed -Ei "s/^deb /$type /; s/^Types:.*/Types: $type/" {} +
   apt=(
     -o "Dir::Etc::SourceList=$work/sources.list" -o "Dir::Etc::SourceParts=$work/sources.d"
     -o "Dir::State::Lists=$work/lists" -o "Dir::Cache=$work" -o "Dir::Cache::Archives=$work/archives" -o APT::Sandbox::User=
   )
-  (apt-get "${apt[@]}" update -q && cd "$work" && apt-get "${apt[@]}" download -q "$@") > "$work/log" || { cat "$work/log" >&2; code=1; }
-  for file in "$work"/*.deb; do [ $code -ne 0 ] || dpkg -x "$file" "$folder" || code=1; done
+  (apt-get "${apt[@]}" update -q && cd "$work" && apt-get "${apt[@]}" "${fetch[@]}" -q "$@") > "$work/log" || { cat "$work/log" >&2; code=1; }
+  for file in "$work"/*; do
+    case $file in
+      *.deb) dpkg -x "$file" "$folder" || code=1 ;;
+      *.orig.tar.?z) tar -xf "$file" -C "$folder" --strip-components=1 || code=1 ;;
+    esac
+  done
   rm -rf "$work"
   return $code
 }
+
+unpack_packages() { unpack_from_debian deb "$@"; }
+
+unpack_source() { unpack_from_debian deb-src "$@"; }
 
 # Runs kubectl to check that it works, because version managers put a wrapper on PATH even if the tool is not installed.
 usable_kubectl() { kubectl version --client > /dev/null 2>&1; }

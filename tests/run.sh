@@ -92,7 +92,11 @@ install_prerequisites() {
       Operator) need_packages jq openssl prometheus; need_kubernetes_tools; need_current_kubectl; need_api_servers ;;
       Robustness) [ "$(id -u)" != 0 ] || need_packages iproute2 iptables gcc libc6-dev ;;
       Scripts) [ "$(id -u)" != 0 ] || need_packages iproute2 iptables ;;
-      Server) need_packages etcd-client curl jq openssl python3-grpcio prometheus; tests/etcd.sh > /dev/null ;;
+      Server)
+        need_packages etcd-client curl jq openssl python3-grpcio prometheus
+        tests/etcd.sh > /dev/null
+        tests/Integration/Server/Clients/python-etcd3.sh
+        ;;
       Timeline) need_packages chromium fonts-dejavu-core ;;
     esac
   done

@@ -19,6 +19,7 @@ internal sealed class FuzzCommand
     [
         new LogTarget(), new SnapshotTarget(), new PeerTarget(), new RequestTarget(), new RecordTarget(), new GatewayTarget(),
         new RestoreTarget(),
+        new BoltTarget(),
         new TokenTarget(), new MetadataTarget(),
     ];
 

@@ -16,6 +16,7 @@ public sealed class FuzzTests
     [InlineData("record", 4000)]
     [InlineData("gateway", 1500)]
     [InlineData("restore", 300)]
+    [InlineData("bolt", 2000)]
     [InlineData("token", 2000)]
     [InlineData("metadata", 4000)]
     public void Each_target_handles_mutated_inputs_without_failures(string name, int inputs)

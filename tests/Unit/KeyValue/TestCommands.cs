@@ -23,6 +23,7 @@ internal static class TestCommands
         TxnRequest txn => new() { Txn = txn },
         CompactionRequest compact => new() { Compact = compact },
         AlarmRequest alarm => new() { Alarm = alarm },
+        RaiseRevisionRequest raise => new() { RaiseRevision = raise },
         DowngradeRequest downgrade => new() { Downgrade = downgrade },
         OpenSessionRequest open => new() { OpenSession = open },
         KeepAliveSessionRequest keepAlive => new() { KeepAliveSession = keepAlive },

@@ -34,4 +34,22 @@ public sealed class PythonClientTests : IDisposable
 
         Assert.Equal("hello", await process.StandardOutput.ReadToEndAsync(Stop) + await error);
     }
+
+    /// <summary>Runs the client's own test, which <c>python-etcd3.sh</c> has unpacked.</summary>
+    [Fact]
+    public async Task Python_etcd3_passes_its_snapshot_test()
+    {
+        await using var cluster = await LocalCluster.StartAsync(1);
+        await Etcdctl.RunAsync(cluster.Endpoints, "put", "key", "value");
+        var home = Path.GetFullPath("../../python-etcd3", ServerProgram.Etcd.Path);
+        await using var pytest = ChildProcess.Start(
+            "env",
+            [
+                $"--chdir={cluster.Folder}", $"PYTHONPATH={home}/usr/lib/python3/dist-packages",
+                $"PYTHON_ETCD_HTTP_URL={cluster.Endpoints}",
+                "/usr/bin/python3", "-m", "pytest", "-p", "no:cacheprovider", $"{home}/tests/test_etcd3.py::TestEtcd3::test_snapshot",
+            ]);
+
+        Assert.True(await pytest.WaitForExitAsync() == 0 && pytest.Output.Contains("1 passed", StringComparison.Ordinal), pytest.Output);
+    }
 }

@@ -230,6 +230,22 @@ public sealed class RestoreTests : IDisposable
     }
 
     [Fact]
+    public async Task Also_restores_the_format_of_backups()
+    {
+        await using (var source = await LocalCluster.StartAsync(1))
+        {
+            await Etcdctl.RunAsync(source.Endpoints, "put", "a", "1");
+            using var call = new Archive.ArchiveClient(source.GetChannel(source.Members[0])).Snapshot(new());
+            await foreach (var part in call.ResponseStream.ReadAllAsync(Stop))
+                await File.AppendAllBytesAsync(Snapshot, part.Chunk.Memory, Stop);
+        }
+
+        await using var cluster = await StartRestoredAsync(1);
+
+        Assert.Equal("a\n1\n", await Etcdctl.RunAsync(cluster.Endpoints, "get", "a"));
+    }
+
+    [Fact]
     public async Task The_help_names_the_program() =>
         Assert.Contains("Raft.Server snapshot [", (await ServerCommand.RunAsync("snapshot", "--help")).Output, StringComparison.Ordinal);
 

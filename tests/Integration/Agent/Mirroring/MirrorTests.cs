@@ -1,0 +1,235 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using System.Diagnostics;
+using Grpc.Core;
+using Grpc.Core.Interceptors;
+using Microsoft.Extensions.Logging.Abstractions;
+using Raft.Agent.Mirroring;
+using Raft.Protocol.Etcd;
+using static Raft.Agent.Tests.Mirroring.MirroredClusters;
+
+namespace Raft.Agent.Tests.Mirroring;
+
+public sealed class MirrorTests
+{
+    private const int TransactionKeys = 2;
+
+    private static CancellationToken Stop => TestContext.Current.CancellationToken;
+
+    [Fact]
+    [Trait("Scenario", "R3")]
+    public async Task Follows_etcd_under_load_in_whole_transactions_and_cuts_over()
+    {
+        var (members, keys, seconds) = Environment.GetEnvironmentVariable("LONG") == "1" ? (3, 10_000, 30) : (1, 1_500, 3);
+        await using var clusters = new MirroredClusters(members);
+        await clusters.StartAsync();
+        await clusters.FillAsync(keys);
+        var load = WriteAsync(clusters, keys, seconds);
+
+        long copied;
+        await using (var first = new RunningMirror(clusters.Follow))
+        {
+            await first.WaitForRevisionAsync(1);
+            copied = (await clusters.TargetKeys.RangeAsync(new() { Key = Bytes("a") })).Header.Revision;
+        }
+
+        long revision;
+        await using (var second = new RunningMirror(clusters.Follow))
+        {
+            await load;
+            revision = await clusters.PutAsync(["key/0", "key/1"], "last");
+            var lag = Stopwatch.StartNew();
+            await second.WaitForRevisionAsync(revision);
+            TestContext.Current.TestOutputHelper!.WriteLine($"The lag reached 0 after {lag.Elapsed.TotalSeconds:0.0} s.");
+        }
+
+        await clusters.AssertEqualAsync(end: "r");
+        var events = await ReadEventsAsync(clusters.TargetCalls, copied + 1);
+        var original = await ReadEventsAsync(clusters.SourceCalls, 1);
+        Assert.Equal(original.TakeLast(events.Count).Select(e => (e.Kv.Key, e.Kv.Value)), events.Select(e => (e.Kv.Key, e.Kv.Value)));
+        Assert.All(events.CountBy(e => (e.Kv.Value, e.Kv.ModRevision)), transaction => Assert.Equal(TransactionKeys, transaction.Value));
+
+        await RunningMirror.CompleteAsync(clusters.Cutover);
+        await clusters.AssertEqualAsync();
+        var stale = clusters.TargetKeys.RangeAsync(new() { Key = Bytes("a"), Revision = revision + 1 }).ResponseAsync;
+        Assert.Contains("compacted", (await Assert.ThrowsAsync<RpcException>(() => stale)).Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Splits_only_oversized_revisions_and_recovers_from_a_compaction()
+    {
+        await using var clusters = new MirroredClusters();
+        await clusters.StartAsync();
+        await using (var mirror = new RunningMirror(clusters.Follow))
+        {
+            await mirror.WaitForRevisionAsync(1);
+            await clusters.FillAsync(1_200);
+            await clusters.SourceKeys.DeleteRangeAsync(new() { Key = Bytes("key/"), RangeEnd = Bytes("key0") });
+            Assert.Equal(1, (await mirror.WaitForRevisionAsync(await clusters.PutAsync(["a", "b", "c", "p"]))).SplitRevisions);
+        }
+
+        // etcd sends this backlog in fragments, one of which ends within a revision.
+        await clusters.PutAsync(["large/1", "large/2"], new string('x', 700_000));
+        var revision = await clusters.PutAsync(["large/3", "large/4", "large/5"], new string('y', 400_000));
+        await using (var mirror = new RunningMirror(clusters.Follow))
+            await mirror.WaitForRevisionAsync(revision);
+        await clusters.AssertEqualAsync(end: "r");
+        var large = await clusters.TargetKeys.RangeAsync(new() { Key = Bytes("large/3"), RangeEnd = Bytes("m"), KeysOnly = true });
+        Assert.Single(large.Kvs.DistinctBy(pair => pair.ModRevision));
+
+        await clusters.SourceKeys.DeleteRangeAsync(new() { Key = Bytes("c"), RangeEnd = Bytes("q") });
+        revision = await clusters.PutAsync(["a", "d"], "2");
+        await clusters.SourceKeys.CompactAsync(new() { Revision = revision });
+        await using (var mirror = new RunningMirror(clusters.Follow))
+            await mirror.WaitForRevisionAsync(revision);
+        await clusters.AssertEqualAsync(end: "r");
+    }
+
+    [Fact]
+    public async Task Copies_leases_and_users_despite_lost_responses_and_never_writes_after_the_cutover()
+    {
+        await using var clusters = new MirroredClusters();
+        await clusters.StartAsync();
+        await clusters.FillAsync(1_100);
+        await new Lease.LeaseClient(clusters.SourceCalls).LeaseGrantAsync(new() { ID = 7, TTL = 3600 });
+        await new Lease.LeaseClient(clusters.SourceCalls).LeaseGrantAsync(new() { ID = 8, TTL = 1800 });
+        await clusters.PutAsync(["leased"], lease: 7);
+        await AddUsersAsync(clusters);
+
+        var lost = new HashSet<(string Method, int Number)>();
+        await Until.TrueAsync("an attempt loses no response", TimeSpan.FromMinutes(3), async () =>
+        {
+            var target = new MirrorConnection(clusters.TargetCalls.Intercept(new ResponseLoss(lost)), null, Stop);
+            var attempt = new MirrorAttempt(clusters.Cutover, new(clusters.SourceCalls, null, Stop), target, _ => { }, NullLogger.Instance);
+            var error = await Record.ExceptionAsync(() => attempt.RunAsync(Stop));
+            Assert.True(error is null or TimeoutException, error?.ToString());
+            return error is null;
+        });
+
+        await clusters.AssertEqualAsync();
+        Assert.Equal(1800, (await new Lease.LeaseClient(clusters.TargetCalls).LeaseTimeToLiveAsync(new() { ID = 8 })).GrantedTTL);
+        var auth = new Auth.AuthClient(clusters.TargetCalls);
+        Assert.Equal("app", Assert.Single((await auth.UserGetAsync(new() { Name = "app" })).Roles));
+        Assert.Equal(Bytes("app0"), Assert.Single((await auth.RoleGetAsync(new() { Role = "app" })).Perm).RangeEnd);
+
+        var revision = (await clusters.TargetKeys.PutAsync(new() { Key = Bytes("new") })).Header.Revision;
+        await clusters.Source.Members[0].Process!.KillAsync();
+        await RunningMirror.CompleteAsync(clusters.Follow);
+        Assert.Equal(revision, (await clusters.TargetKeys.RangeAsync(new() { Key = Bytes("new") })).Header.Revision);
+    }
+
+    [Theory]
+    [InlineData("app")]
+    [InlineData("root")]
+    public async Task Copies_a_prefix_with_a_password_and_reports_the_users(string user)
+    {
+        await using var clusters = new MirroredClusters();
+        await clusters.StartAsync();
+        var revision = await clusters.PutAsync(["app/a", "other"]);
+        await using (var mirror = new RunningMirror(clusters.Follow with { Prefix = "app/" }))
+            await mirror.WaitForRevisionAsync(revision);
+        await clusters.PutAsync(["app/b"]);
+        revision = await clusters.PutAsync(["other"]);
+        await AddUsersAsync(clusters);
+        await new Auth.AuthClient(clusters.SourceCalls).AuthEnableAsync(new());
+        await File.WriteAllTextAsync(Path.Combine(clusters.Source.Folder, "username"), user);
+        await File.WriteAllTextAsync(Path.Combine(clusters.Source.Folder, "password"), "secret\n");
+
+        var result = await RunningMirror.CompleteAsync(
+            clusters.Cutover with { Prefix = "app/", SourceUserDirectory = clusters.Source.Folder });
+
+        Assert.Equal(["app/a=1 0", "app/b=1 0"], await ListAsync(clusters.TargetKeys));
+        Assert.Equal(
+            (revision, user == "root" ? "app root" : "", user == "root"),
+            (result.AppliedRevision, string.Join(' ', result.UsersWithoutPassword), result.Warning is null));
+    }
+
+    [Fact]
+    public async Task Rejects_a_used_target_a_replaced_source_and_a_superseded_mirror()
+    {
+        await using var clusters = new MirroredClusters();
+        await clusters.StartAsync();
+        await clusters.TargetKeys.PutAsync(new() { Key = Bytes("used") });
+        await RunningMirror.ExpectFailureAsync(clusters.Follow, "The target is not empty");
+        await clusters.TargetKeys.DeleteRangeAsync(new() { Key = Bytes("used") });
+
+        var (old, current) = (await OpenAsync(), await OpenAsync());
+        await current!.AddAsync(MirrorWriter.Put(Bytes("a"), Bytes("1")));
+        await current.CommitAsync();
+        await old!.AddAsync(MirrorWriter.Delete(Bytes("a")));
+        await Assert.ThrowsAsync<AgentException>(old.CommitAsync);
+
+        await RunningMirror.ExpectFailureAsync(clusters.Follow, "but the target mirrors cluster 5");
+        Assert.Equal(["a=1 0"], await ListAsync(clusters.TargetKeys, end: "r"));
+
+        Task<MirrorWriter?> OpenAsync() => MirrorWriter.OpenAsync(
+            new(clusters.TargetCalls, null, Stop), () => Task.FromResult(new MirrorCheckpoint(MirrorCheckpoint.CurrentVersion, 5, "")));
+    }
+
+    /// <summary>Writes 500 puts per second. Each transaction has a unique value.</summary>
+    private static async Task WriteAsync(MirroredClusters clusters, int keys, int seconds)
+    {
+        const int TransactionsPerSecond = 500 / TransactionKeys;
+        var (writes, elapsed, random) = (new List<Task>(), Stopwatch.StartNew(), new Random(1));
+        using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(10));
+        while (writes.Count < seconds * TransactionsPerSecond && await timer.WaitForNextTickAsync(Stop))
+        {
+            while (writes.Count < Math.Min(seconds, elapsed.Elapsed.TotalSeconds) * TransactionsPerSecond)
+            {
+                var changed = Enumerable.Range(random.Next(keys), TransactionKeys).Select(number => $"key/{number}");
+                writes.Add(clusters.PutAsync(changed, $"write {writes.Count}"));
+            }
+        }
+
+        await Task.WhenAll(writes);
+    }
+
+    private static async Task<List<Event>> ReadEventsAsync(CallInvoker cluster, long start)
+    {
+        using var watch = new Watch.WatchClient(cluster).Watch(deadline: DateTime.UtcNow.AddMinutes(2));
+        await watch.RequestStream.WriteAsync(
+            new() { CreateRequest = new() { Key = Bytes("key/"), RangeEnd = Bytes("key0"), StartRevision = start } });
+        var events = new List<Event>();
+        while (events.LastOrDefault()?.Kv.Value != Bytes("last") && await watch.ResponseStream.MoveNext())
+            events.AddRange(watch.ResponseStream.Current.Events);
+        return events;
+    }
+
+    private static async Task AddUsersAsync(MirroredClusters clusters)
+    {
+        var auth = new Auth.AuthClient(clusters.SourceCalls);
+        foreach (var name in new[] { "root", "app" })
+        {
+            await auth.RoleAddAsync(new() { Name = name });
+            await auth.UserAddAsync(new() { Name = name, Password = "secret" });
+            await auth.UserGrantRoleAsync(new() { User = name, Role = name });
+        }
+
+        await auth.RoleGrantPermissionAsync(new() { Name = "app", Perm = new() { Key = Bytes("app/"), RangeEnd = Bytes("app0") } });
+    }
+
+    /// <summary>Loses the response to the n-th call of a method within an attempt, once for each method and each n.</summary>
+    private sealed class ResponseLoss(HashSet<(string Method, int Number)> lost) : Interceptor
+    {
+        private readonly Dictionary<string, int> _calls = [];
+
+        public override AsyncUnaryCall<TResponse> AsyncUnaryCall<TRequest, TResponse>(
+            TRequest request, ClientInterceptorContext<TRequest, TResponse> context,
+            AsyncUnaryCallContinuation<TRequest, TResponse> continuation)
+        {
+            var (call, method) = (continuation(request, context), context.Method.Name);
+            lock (lost)
+            {
+                return lost.Add((method, _calls[method] = _calls.GetValueOrDefault(method) + 1))
+                    ? new(LoseAsync(), call.ResponseHeadersAsync, call.GetStatus, call.GetTrailers, call.Dispose)
+                    : call;
+            }
+
+            async Task<TResponse> LoseAsync()
+            {
+                await call;
+                throw new TimeoutException();
+            }
+        }
+    }
+}

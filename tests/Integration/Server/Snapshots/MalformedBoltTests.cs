@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using Google.Protobuf;
+using Raft.Backup.Bolt;
+using Raft.InMemory;
+using Raft.KeyValue;
+
+namespace Raft.Server.Tests.Snapshots;
+
+/// <summary>Covers damage that the SHA-256 checksum cannot reveal, because the author of the file has computed it afterwards.</summary>
+public sealed class MalformedBoltTests
+{
+    private const int PageBytes = 4096;
+
+    // Two meta pages, the freelist and five small buckets precede the bucket of the keys, which has two leaves with two entries each.
+    private const int Leaf = 8;
+    private const int Branch = 10;
+
+    [Theory]
+    [InlineData(1, 32, 3, "meta page is damaged")] // the root page
+    [InlineData(Branch, 24, Branch, "referenced twice")] // the first child, which forms a cycle
+    [InlineData(Branch, 40, Leaf, "referenced twice")] // the second child
+    [InlineData(Branch, 31, 0x80, "out of range")] // the sign of the first child
+    [InlineData(Leaf, 12, 1, "referenced twice")] // the overflow count
+    [InlineData(Leaf, 15, 0xFF, "are supported")] // the overflow count
+    [InlineData(Leaf, 11, 0xFF, "Page 8 is damaged")] // the element count
+    [InlineData(Leaf, 31, 0xFF, "Page 8 is damaged")] // the length of the first value
+    [InlineData(Leaf, 55, 3, "invalid key-value pair")] // the first revision
+    [InlineData(Leaf + 1, 55, 2, "not sorted")] // the third revision
+    public void Rejects_a_changed_byte(int page, int offset, byte value, string expected)
+    {
+        var store = new KeyValueStore(new InMemoryOrderedStore());
+        var transaction = store.Begin();
+        for (var i = 0; i < 4; i++)
+            transaction.Apply(new() { Put = new() { Key = ByteString.CopyFromUtf8("a"), Value = ByteString.CopyFrom(new byte[1500]) } });
+        store.Commit(transaction);
+        using var view = store.OpenView();
+        var file = EtcdSnapshotExport.ReadChunks(view, CancellationToken.None).SelectMany(chunk => chunk.Blob).ToArray();
+
+        file[(page * PageBytes) + offset] = value;
+
+        var error = Assert.Throws<InvalidDataException>(
+            () => EtcdSnapshotImport.Run(new MemoryStream(file), new InMemoryOrderedStore(), CancellationToken.None));
+        Assert.Contains(expected, error.Message, StringComparison.Ordinal);
+    }
+}
