@@ -280,7 +280,6 @@ spec:
               x-kubernetes-validations:
                 - rule: '(has(self.s3) ? 1 : 0) + (has(self.gcs) ? 1 : 0) + (has(self.azure) ? 1 : 0) + (has(self.volume) ? 1 : 0) == 1'
                   message: set exactly one of s3, gcs, azure and volume
-              default: {}
             status:
               type: object
               properties:
@@ -391,6 +390,8 @@ spec:
                   type: string
                   description: Generation and value of the annotation raft.io/probe at the last successful probe.
               description: Observed state of the store, with the condition Reachable. The operator writes it.
+          required:
+            - spec
           description: A RaftBackupStore is a bucket or volume that holds the backups of RaftClusters in the same namespace.
       subresources:
         status: {}

@@ -35,9 +35,13 @@ internal static class StructuralSchema
             if (!properties.ContainsKey(name))
                 properties[name] = OfProperty(property);
         var schema = new JsonObject { ["type"] = "object", ["properties"] = properties };
-        // A spec with a required field is itself required.
-        if (properties["spec"]?["required"] is not null)
+        // A spec with a required field or a validation rule is itself required, because an empty default could be invalid.
+        if (properties["spec"] is JsonObject spec && (spec["required"] ?? spec["x-kubernetes-validations"]) is not null)
+        {
+            spec.Remove("default");
             schema["required"] = Json.Strings(["spec"]);
+        }
+
         SchemaConstraints.AddTo(schema, entity);
         RuleCheck.Verify(schema, entity.Name);
         return schema;

@@ -277,7 +277,6 @@ spec:
                       description: Tolerations of the pods.
                   description: Settings for the pods that access the store.
               description: Location of the store and the credentials for it. Set exactly one of s3, gcs, azure and volume.
-              default: {}
             status:
               type: object
               properties:
@@ -388,6 +387,8 @@ spec:
                   type: string
                   description: Generation and value of the annotation raft.io/probe at the last successful probe.
               description: Observed state of the store, with the condition Reachable. The operator writes it.
+          required:
+            - spec
           description: A RaftBackupStore is a bucket or volume that holds the backups of RaftClusters in the same namespace.
       subresources:
         status: {}
