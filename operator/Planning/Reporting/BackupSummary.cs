@@ -25,14 +25,12 @@ internal sealed record BackupSummary(ClusterBackupStatus Status)
             return null;
         // The backups of an earlier cluster ID do not protect the current data.
         var usable = resources.Backups.Where(backup => backup.IsUsable() && backup.Status.Position?.ClusterId == clusterId).ToList();
-        var archives = resources.Schedules
-            .Where(schedule => schedule.Spec.Archiving.Enabled && schedule.Status.ClusterId == clusterId)
-            .Select(schedule => schedule.Status).ToList();
+        var archives = resources.Schedules.Where(schedule => schedule.Spec.Archiving.Enabled).Select(schedule => schedule.Status).ToList();
         return new BackupSummary(new ClusterBackupStatus
         {
             LastCompletedAt = usable.Max(backup => backup.Status.CompletedAt),
             LastVerifiedAt = usable.Max(backup => backup.VerifiedAt()),
-            Recoverable = archives.Select(status => status.Recoverable).MaxBy(range => range?.To),
+            Recoverable = archives.Where(status => status.ClusterId == clusterId).MaxBy(status => status.Recoverable?.To)?.Recoverable,
         })
         {
             IntervalSeconds = resources.Schedules is [] ? null : resources.Schedules.Min(schedule => schedule.Status.IntervalSeconds) ?? 0,

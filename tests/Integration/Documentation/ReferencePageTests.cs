@@ -19,14 +19,18 @@ public sealed partial class ReferencePageTests
         new[] { setting.Default.Length > 0 ? $"`{setting.Default}`" : "", setting.Description.Replace(
             "|", "\\|", StringComparison.Ordinal) })));
 
-    [Fact]
-    public void The_RaftCluster_reference_matches_the_CRD()
+    [Theory]
+    [InlineData("raftcluster")]
+    [InlineData("raftbackupstore")]
+    [InlineData("raftbackup")]
+    [InlineData("raftbackupschedule")]
+    public void The_reference_of_a_resource_matches_its_CRD(string resource)
     {
         var yaml = new YamlStream();
-        using var file = File.OpenText(Path.Combine(ReferencePage.Root, "crds", "raftclusters.raft.io.yaml"));
+        using var file = File.OpenText(Path.Combine(ReferencePage.Root, "crds", $"{resource}s.raft.io.yaml"));
         yaml.Load(file);
         var schema = yaml.Documents[0].RootNode["spec"]["versions"][0]["schema"]["openAPIV3Schema"]["properties"];
-        new ReferencePage("raftcluster.md").Verify([.. FieldsOf(schema["spec"], "spec"), .. FieldsOf(schema["status"], "status")]);
+        new ReferencePage($"{resource}.md").Verify([.. FieldsOf(schema["spec"], "spec"), .. FieldsOf(schema["status"], "status")]);
     }
 
     [Fact]

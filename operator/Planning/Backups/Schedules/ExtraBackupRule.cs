@@ -45,7 +45,12 @@ internal static class ExtraBackupRule
     private static string? FindArchiveCause(ScheduleView view, LogArchiveStatus archive, RaftBackupStatus newest)
     {
         if (archive.State is nameof(ArchiverState.Gap) or nameof(ArchiverState.AwaitingBackup))
-            return newest.StartedAt < archive.Since && archive.ObservedAt >= newest.CompletedAt + ArchiverPause ? Gap : null;
+        {
+            // A backup that started after the gap should close it, so another one is only a last resort.
+            var pause = newest.StartedAt < archive.Since ? ArchiverPause : DefectPause;
+            return archive.ObservedAt >= newest.CompletedAt + pause ? Gap : null;
+        }
+
         var isLarge = archive.BytesSinceBackup >= view.Spec.Archiving.FullBackupAfterMiB * 1024L * 1024;
         // The size refers to an older backup until the archiver has found the newest one.
         var isCurrent = archive.BackupIndex >= newest.Position?.LogIndex;

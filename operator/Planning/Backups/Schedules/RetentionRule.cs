@@ -23,6 +23,9 @@ internal sealed class RetentionRule() : JobRule<ScheduleView, RaftBackupSchedule
 
     private static readonly TimeSpan Interval = TimeSpan.FromDays(1);
 
+    /// <summary>A damaged RaftBackup outlives its objects. Otherwise, its alert could end before Prometheus has evaluated it.</summary>
+    private static readonly TimeSpan DamageRecordLifetime = TimeSpan.FromDays(1);
+
     public override IEnumerable<DueJob> FindDue(ScheduleView view)
     {
         // While the cluster is down, a restore may need any backup. A backup that disappears during its verification would look damaged.
@@ -87,7 +90,8 @@ internal sealed class RetentionRule() : JobRule<ScheduleView, RaftBackupSchedule
         var keep = view.Spec.Retention;
         var hasArchive = view.Spec.Archiving.Enabled && store.Name() == view.Spec.StoreRef.Name;
         var policy = new RetentionSettings(keep.Last, keep.Daily, keep.Weekly, keep.Monthly, hasArchive ? keep.RecoveryWindowDays : 0);
-        var known = view.Current.Where(backup => backup.Status.CompletedAt is not null && backup.Status.Store == store.Name());
+        var known = view.Current.Where(backup => backup.Status.CompletedAt is not null && backup.Status.Store == store.Name())
+            .Where(backup => !backup.IsDamaged() || view.Now >= backup.Status.Verification!.At + DamageRecordLifetime);
         return new RetentionTask(AgentMounts.Store(store), view.Location!, view.Owner.Name(), policy)
         {
             KnownBackupIds = [.. known.Select(IdOf).OfType<string>().Take(KnownBackupsMax)],

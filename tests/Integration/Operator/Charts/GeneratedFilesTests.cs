@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using System.Text.Json.Nodes;
-using Raft.Operator.Api;
 using Raft.Operator.Extensions.CustomResources;
 using Raft.Operator.Host.Generation;
 
@@ -23,19 +22,18 @@ public sealed class GeneratedFilesTests
     [Fact]
     public void The_crds_folder_contains_only_generated_files() =>
         Assert.Equal(
-            GeneratedFiles.All().Select(file => file.Path).Where(path => path.StartsWith("crds/", StringComparison.Ordinal)),
-            Directory.GetFiles(Repository.Find("crds")).Select(path => $"crds/{Path.GetFileName(path)}"));
+            GeneratedFiles.All().Select(file => file.Path).Where(path => path.StartsWith("crds/", StringComparison.Ordinal)).Order(),
+            Directory.GetFiles(Repository.Find("crds")).Select(path => $"crds/{Path.GetFileName(path)}").Order());
 
     /// <summary><c>kubectl explain</c> shows these descriptions. The fields of embedded Kubernetes types are exempt.</summary>
     [Fact]
     public void Every_field_has_a_description()
     {
-        var schema = CustomResourceDefinition.Of(typeof(RaftCluster))["spec"]!["versions"]![0]!["schema"]!["openAPIV3Schema"]!.AsObject();
-        Assert.Empty(WithoutDescription(schema, "raftcluster"));
+        Assert.Empty(GeneratedFiles.Resources.SelectMany(type => WithoutDescription(StructuralSchema.OfEntity(type), type.Name)));
 
         static IEnumerable<string> WithoutDescription(JsonObject schema, string path)
         {
-            if (schema["description"] is null && path != "raftcluster.metadata")
+            if (schema["description"] is null && path.Split('.') is not [_, "metadata"])
                 yield return path;
             if (path.Split('.')[^1] is "affinity" or "tolerations" or "topologySpreadConstraints" or "imagePullSecrets")
                 yield break;

@@ -5,6 +5,7 @@ using k8s;
 using k8s.Models;
 using KubeOps.Abstractions.Rbac;
 using Raft.Operator.Api;
+using Raft.Operator.Host.Backups;
 using Raft.Operator.Host.Controllers;
 using Raft.Operator.Host.Tests.Kubernetes;
 using Raft.Operator.Planning;
@@ -16,9 +17,10 @@ public sealed class OperatorChartTests(ApiServer server)
     private const string Definition = "raftclusters.raft.io";
 
     [Theory]
-    [InlineData("")]
-    [InlineData("watchNamespaces={only}")]
-    public async Task Grants_exactly_the_permissions_that_the_controller_declares(string setting)
+    [InlineData("", true)]
+    [InlineData("watchNamespaces={only}", true)]
+    [InlineData("backups.enabled=false", false)]
+    public async Task Grants_exactly_the_permissions_that_the_controllers_declare(string setting, bool hasBackups)
     {
         var objects = await RenderAsync(setting);
         var granted = objects.OfType<V1ClusterRole>().SelectMany(role => role.Rules)
@@ -27,7 +29,9 @@ public sealed class OperatorChartTests(ApiServer server)
                     .Where(role => !role.Metadata.Name.EndsWith("-lease", StringComparison.Ordinal))
                     .SelectMany(role => role.Rules))
             .SelectMany(Permissions);
-        Assert.Equal(RequiredPermissions().Order(StringComparer.Ordinal), granted.Order(StringComparer.Ordinal));
+        Type[] controllers = hasBackups ? [typeof(RaftClusterController), typeof(BackupReconciler)] : [typeof(RaftClusterController)];
+        Assert.Equal(controllers.SelectMany(RequiredPermissions).Order(StringComparer.Ordinal), granted.Order(StringComparer.Ordinal));
+        Assert.Equal(hasBackups, Pod(objects).Containers[0].Args.Any(flag => flag.StartsWith("--agent-image=", StringComparison.Ordinal)));
     }
 
     [Fact]
@@ -61,13 +65,17 @@ public sealed class OperatorChartTests(ApiServer server)
     }
 
     [Fact]
-    public async Task Contains_the_generated_CRD_and_retains_it_when_the_release_is_uninstalled()
+    public async Task Contains_the_generated_CRDs_and_retains_them_when_the_release_is_uninstalled()
     {
-        var rendered = Assert.Single((await RenderAsync(string.Empty)).OfType<V1CustomResourceDefinition>());
-        Assert.Equal("keep", rendered.GetAnnotation("helm.sh/resource-policy"));
-        var generated = KubernetesYaml.Deserialize<V1CustomResourceDefinition>(
-            await File.ReadAllTextAsync(Repository.Find("crds/raftclusters.raft.io.yaml"), TestContext.Current.CancellationToken));
-        Assert.Equal(KubernetesJson.Serialize((object)generated), KubernetesJson.Serialize((object)rendered));
+        var definitions = (await RenderAsync(string.Empty)).OfType<V1CustomResourceDefinition>().ToList();
+        Assert.Equal(Directory.GetFiles(Repository.Find("crds")).Length, definitions.Count);
+        Assert.All(definitions, rendered =>
+        {
+            Assert.Equal("keep", rendered.GetAnnotation("helm.sh/resource-policy"));
+            var generated = KubernetesYaml.Deserialize<V1CustomResourceDefinition>(
+                File.ReadAllText(Repository.Find($"crds/{rendered.Name()}.yaml")));
+            Assert.Equal(KubernetesJson.Serialize((object)generated), KubernetesJson.Serialize((object)rendered));
+        });
         Assert.Empty((await RenderAsync("crds.install=false")).OfType<V1CustomResourceDefinition>());
     }
 
@@ -221,9 +229,8 @@ public sealed class OperatorChartTests(ApiServer server)
     private static IEnumerable<string> Permissions(V1PolicyRule rule) =>
         from @group in rule.ApiGroups from resource in rule.Resources from verb in rule.Verbs select Permission(@group, resource, verb);
 
-    private static IEnumerable<string> RequiredPermissions()
+    private static IEnumerable<string> RequiredPermissions(Type controller)
     {
-        var controller = typeof(RaftClusterController);
         var typed =
             from attribute in controller.GetCustomAttributes<EntityRbacAttribute>()
             from type in attribute.Entities

@@ -15,6 +15,8 @@ public sealed partial class AlertTests
     private const string OfOtherMember = "namespace=\"x\",cluster=\"db\",pod=\"db-1\"";
     private const string OfCluster = "namespace=\"x\",cluster=\"db\"";
     private const string OfOperator = "namespace=\"raft-system\"";
+    private const string LastBackup = $"raft_backup_last_completed_timestamp_seconds{{{OfCluster}}}";
+    private const string BackupInterval = $"raft_backup_interval_seconds{{{OfCluster}}}";
     private const string Bucket = "etcd_disk_wal_fsync_duration_seconds_bucket";
 
     /// <summary>
@@ -64,6 +66,11 @@ public sealed partial class AlertTests
             [$"raft_certificate_expiry_timestamp_seconds{{{OfCluster},secret=\"db-server-tls\"}} 268200x200"], // three days after the evaluation
             [$"raft_certificate_expiry_timestamp_seconds{{{OfCluster},secret=\"db-server-tls\"}} 2592000x200"],
             "3d 0h 0m 0s", ("secret", "db-server-tls")),
+        new("RaftBackupStale",
+            [$"{LastBackup} 60x200", $"{BackupInterval} 1800x200"], [$"{LastBackup} 60x200", $"{BackupInterval} 3600x200"]),
+        new("RaftBackupDamaged", [$"raft_backup_damaged{{{OfCluster}}} 1x200"], [$"raft_backup_damaged{{{OfCluster}}} 0x200"]),
+        new("RaftArchiveLagging",
+            [$"raft_archive_lag_seconds{{{OfCluster}}} 600x200"], [$"raft_archive_lag_seconds{{{OfCluster}}} 10x200"], "10m 0s"),
         new("RaftOperatorDown",
             [$"raft_operator_leading{{{OfOperator},pod=\"a\"}} 0x200"],
             [$"raft_operator_leading{{{OfOperator},pod=\"a\"}} 0x200", $"raft_operator_leading{{{OfOperator},pod=\"b\"}} 1x200"]),
@@ -96,6 +103,20 @@ public sealed partial class AlertTests
 
         await VerifyAsync(
             rules, Test(name, each.Firing, [new { exp_labels = labels, exp_annotations = annotations }]), Test(name, each.Quiet, []));
+    }
+
+    [Fact]
+    [Trait("Scenario", "B12")]
+    public async Task A_cluster_that_was_never_backed_up_is_stale_if_it_has_a_schedule()
+    {
+        var rules = await AlertRules.RenderAllAsync();
+        var alert = rules.Alerts.Single(each => each.Name == "RaftBackupStale");
+        var labels = new { severity = "critical", @namespace = AlertRules.Namespace, cluster = AlertRules.Cluster };
+        var firing = new { exp_labels = labels, exp_annotations = alert.Annotations };
+
+        await VerifyAsync(
+            rules, Test(alert.Name, [$"{LastBackup} 0x200", $"{BackupInterval} 86400x200"], [firing]),
+            Test(alert.Name, [$"{LastBackup} 0x200"], []));
     }
 
     [Fact]

@@ -4,6 +4,8 @@ using System.Text.Json;
 using System.Text.RegularExpressions;
 using Google.Protobuf;
 using Grpc.Core;
+using Raft.Operator.Api;
+using Raft.Operator.Host.Tests.Backups;
 using Raft.Operator.Host.Tests.Kubernetes;
 using Raft.Processes;
 using Raft.Protocol.Etcd;
@@ -33,6 +35,17 @@ public sealed partial class PrometheusTests(ApiServer server) : IAsyncLifetime
         var starting = LocalCluster.StartAsync(ServerProgram.Raft.With("--quota-backend-bytes=4194304", "--snapshot-count=100"), size: 3);
         _operator = await RunningOperator.StartAsync(server, _namespace);
         await new Clusters(server, _namespace).CreateAsync(AlertRules.Cluster);
+        await new BackupNamespace(server.Admin, _namespace).CreateAsync(new RaftBackupSchedule
+        {
+            Metadata = { Name = "never-succeeds" },
+            Spec =
+            {
+                ClusterRef = { Name = AlertRules.Cluster },
+                StoreRef = { Name = "missing" },
+                Schedule = "@daily",
+                Archiving = { Enabled = true },
+            },
+        });
         _cluster = await starting;
         _rules = await AlertRules.RenderAllAsync(_namespace);
         foreach (var alert in _rules.Alerts)
@@ -58,6 +71,7 @@ public sealed partial class PrometheusTests(ApiServer server) : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Scenario", "B12")]
     public async Task Every_query_returns_data_and_the_alerts_fire_during_an_outage_and_when_the_quota_is_exceeded()
     {
         using (var enough = CancellationTokenSource.CreateLinkedTokenSource(Stop))
@@ -68,6 +82,8 @@ public sealed partial class PrometheusTests(ApiServer server) : IAsyncLifetime
             await load;
             Assert.Empty(empty);
         }
+
+        await UntilAsync("RaftBackupStale", isFiring: true);
 
         var leader = await _cluster.WaitForLeaderAsync();
         var follower = _cluster.Members.First(member => member != leader);

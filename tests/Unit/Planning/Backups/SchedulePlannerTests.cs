@@ -1,0 +1,231 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using k8s.Models;
+using Raft.AgentApi;
+using Raft.Operator.Api;
+using Raft.Operator.Planning.Backups;
+using Raft.Operator.Planning.Backups.Schedules;
+using Raft.Operator.Planning.Observation;
+using static Raft.Operator.Api.BackupConditionTypes;
+using static Raft.Operator.Planning.Tests.Backups.BackupWorld;
+
+namespace Raft.Operator.Planning.Tests.Backups;
+
+public sealed class SchedulePlannerTests
+{
+    private readonly BackupWorld _world = new();
+
+    /// <summary>The cause or the due time of each backup.</summary>
+    private string History =>
+        string.Join(' ', _world.All<RaftBackup>().Select(backup => backup.GetAnnotation(BackupAnnotations.Cause) ?? backup.Name()[^4..]));
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(0.5)]
+    public void Takes_each_backup_once_and_removes_the_expired_ones(double crashProbability)
+    {
+        var random = new Random(1);
+        _world.Crashes = () => random.NextDouble() < crashProbability;
+        var schedule = _world.AddSchedule(spec => spec.Retention.Last = 2);
+        _world.AddBackup();
+        _world.Run(minutes: 190);
+
+        Assert.Equal(["manual", "hourly-20260101-0200", "hourly-20260101-0300"], _world.All<RaftBackup>().Select(backup => backup.Name()));
+        Assert.Equal(4, _world.Tasks.Count(task => task is BackupTask { Schedule: "hourly" }));
+        Assert.Equal(("hourly-20260101-0300", 4), (schedule.Status.LastCompleted, schedule.Status.NextAt?.Hour));
+        Assert.Equal(["True", "True", "True"], schedule.Status.Conditions!.Select(condition => condition.Status));
+        Assert.Equal(2, _world.Events.Count(reason => reason == "RetentionDeleted"));
+    }
+
+    [Theory]
+    [InlineData(3600, "0500")]
+    [InlineData(86400, "0500")]
+    [InlineData(600, "")]
+    public void Takes_only_the_latest_missed_backup_within_the_starting_deadline(int deadline, string expected)
+    {
+        _world.AddSchedule(spec => (spec.Immediate, spec.StartingDeadlineSeconds) = (false, deadline));
+        _world.Now = _world.Now.AddHours(5.5);
+        _world.Run(minutes: 1);
+        Assert.Equal(expected, History);
+    }
+
+    [Theory]
+    [InlineData(RaftBackupScheduleSpec.Forbid, "initial")]
+    [InlineData(RaftBackupScheduleSpec.Allow, "initial 0100")]
+    [InlineData(RaftBackupScheduleSpec.Replace, "0100")]
+    public void Applies_the_concurrency_policy(string policy, string expected)
+    {
+        _world.Hangs = task => task is BackupTask;
+        _world.AddSchedule(spec => (spec.ConcurrencyPolicy, spec.DeadlineSeconds) = (policy, 7200));
+        _world.Run(minutes: 61);
+        Assert.Equal(expected, History);
+    }
+
+    [Theory]
+    [InlineData("often", "Etc/UTC", false, "InvalidSpec")]
+    [InlineData("0 0 30 2 *", "Etc/UTC", false, "InvalidSpec")]
+    [InlineData("H * * * *", "Etc/UTC", false, "InvalidSpec")]
+    [InlineData("@every_second", "Etc/UTC", false, "InvalidSpec")]
+    [InlineData("@hourly", "Mars/Olympus", false, "InvalidSpec")]
+    [InlineData("@hourly", "Etc/UTC", true, "Suspended")]
+    public void Reports_why_it_takes_no_backups(string expression, string zone, bool suspend, string reason)
+    {
+        var schedule = _world.AddSchedule(spec => (spec.Schedule, spec.TimeZone, spec.Suspend) = (expression, zone, suspend));
+        _world.Run(minutes: 61);
+        Assert.Equal((false, reason), Condition(schedule.Status, Scheduled));
+        Assert.Empty(History);
+    }
+
+    [Theory]
+    [InlineData("0 */6 * * *", 4, 6)]
+    [InlineData("0 9-17 * * 1-5", 7, 64)]
+    [InlineData("@monthly", 22, 31 * 24)]
+    public void Evaluates_the_expression_in_its_time_zone(string expression, int nextHourUtc, int longestIntervalHours)
+    {
+        var times = Timetable.TryParse(expression, TimeZoneInfo.CreateCustomTimeZone("+2", TimeSpan.FromHours(2), null, null), _world.Now)!;
+        Assert.Equal((nextHourUtc, longestIntervalHours), (times.Next(_world.Now)?.Hour, times.LongestInterval(_world.Now).TotalHours));
+    }
+
+    [Theory]
+    [InlineData("@hourly", "168h", 1)]
+    [InlineData("@hourly", "50m", 3)]
+    [InlineData("@daily", "50m", 3)]
+    public void Verifies_once_per_interval(string expression, string interval, int expected)
+    {
+        _world.AddSchedule(spec => (spec.Schedule, spec.Verification.Interval) = (expression, interval));
+        _world.Run(minutes: 130);
+        Assert.Equal(expected, _world.Tasks.Count(task => task is VerifyTask));
+    }
+
+    [Fact]
+    public void Replaces_a_damaged_backup_at_once_pauses_if_the_damage_repeats_and_keeps_the_evidence()
+    {
+        _world.Fails = task => task is VerifyTask ? AgentFailureReason.BackupDamaged : null;
+        var schedule = _world.AddSchedule(spec => spec.Retention.Last = 1);
+        _world.Run(minutes: 10);
+        Assert.Equal("initial damage", History);
+        Assert.Equal((false, "BackupDamaged"), Condition(schedule.Status, Verified));
+
+        _world.Fails = _ => null;
+        _world.Run(minutes: 40);
+        Assert.Equal("initial damage damage", History);
+        Assert.Equal((true, "Verified"), Condition(schedule.Status, Verified));
+    }
+
+    [Fact]
+    public void Retries_after_an_outage_of_the_store_and_keeps_three_failed_backups()
+    {
+        _world.Fails = _ => AgentFailureReason.AccessDenied;
+        var schedule = _world.AddSchedule(spec => spec.Schedule = "@daily");
+        _world.Run(minutes: 120);
+        Assert.Equal("retry retry retry", History);
+        Assert.Equal((false, "AccessDenied"), Condition(schedule.Status, RetentionApplied));
+
+        _world.Fails = _ => null;
+        _world.Run(minutes: 16);
+        Assert.NotNull(schedule.Status.LastVerified);
+    }
+
+    [Fact]
+    public void Applies_retention_before_it_retries_in_a_full_store()
+    {
+        _world.Fails = task => task is BackupTask && !_world.Tasks.OfType<RetentionTask>().Any() ? AgentFailureReason.StoreFull : null;
+        _world.AddSchedule();
+        _world.Run(minutes: 2);
+        Assert.True(_world.All<RaftBackup>() is [{ Status: { Phase: BackupPhases.Completed, Attempts: 2 } }]);
+    }
+
+    [Fact]
+    public void Deletes_nothing_while_the_cluster_is_down_and_starts_a_new_history_after_a_recovery()
+    {
+        var schedule = _world.AddSchedule();
+        _world.Run(minutes: 61);
+        (_world.Cluster!.Status.Leader, schedule.Spec.Retention.Last, schedule.Metadata.Generation) = (null, 1, 2);
+        _world.Run(minutes: 10);
+        (_world.Cluster.Status.Leader, _world.Cluster.Status.ClusterId) = ("store-0", "c2");
+        Assert.Equal("NoBackup", ClusterStatus().Condition(BackedUp).Reason);
+
+        _world.Run(minutes: 10);
+        Assert.Equal("initial 0100 initial", History);
+        Assert.Equal("c2", _world.Tasks.OfType<RetentionTask>().Last().Cluster.ClusterId);
+    }
+
+    [Fact]
+    public void A_cluster_is_backed_up_for_two_intervals()
+    {
+        Assert.DoesNotContain(ClusterStatus().Conditions!, condition => condition.Type is BackedUp or Archiving);
+        var schedule = _world.AddSchedule();
+        _world.Run();
+        schedule.Spec.Suspend = true;
+        _world.Run(minutes: 119);
+        Assert.Equal("BackupRecent", ClusterStatus().Condition(BackedUp).Reason);
+        _world.Run(minutes: 2);
+        Assert.Equal("BackupStale", ClusterStatus().Condition(BackedUp).Reason);
+    }
+
+    [Fact]
+    [Trait("Scenario", "B5")]
+    public void A_gap_causes_one_event_and_one_full_backup()
+    {
+        var schedule = StartArchiving();
+        _world.ArchiverStatus = new() { Archive = new(ArchiverState.Gap) { Since = _world.Now } };
+        _world.Run(minutes: 2);
+        Assert.Equal("initial gap", History);
+        Assert.Single(_world.Events, "ArchiveGap");
+        Assert.Equal((false, "ArchiveGap"), Condition(schedule.Status, Archiving));
+    }
+
+    [Fact]
+    public void A_large_log_causes_one_full_backup()
+    {
+        StartArchiving();
+        var index = _world.All<RaftBackup>()[0].Status.Position!.LogIndex;
+        _world.ArchiverStatus = new() { Archive = new(ArchiverState.Archiving) { BackupIndex = index, BytesSinceBackup = 4096L << 20 } };
+        _world.Run(minutes: 2);
+        Assert.Equal("initial log-size", History);
+    }
+
+    [Fact]
+    public void The_lag_grows_while_the_archiver_is_down_or_restarting()
+    {
+        var schedule = StartArchiving();
+        _world.ArchiverStatus = null;
+        _world.Run(minutes: 3);
+        Assert.Equal("ArchiverNotRunning", ClusterStatus().Condition(Archiving).Reason);
+        _world.ArchiverStatus = new() { Archive = new(ArchiverState.Starting) };
+        _world.Run(minutes: 3);
+        Assert.InRange(schedule.Status.Archive!.LagSeconds, 350, 370);
+        Assert.Single(_world.Events, "ArchiveLagging");
+    }
+
+    [Fact]
+    public void The_recoverable_range_outlives_the_cluster_but_does_not_apply_to_its_successor()
+    {
+        var (schedule, cluster) = (StartArchiving(), _world.Cluster!);
+        Assert.NotNull(ClusterStatus().Backup!.Recoverable);
+        (_world.Cluster, _world.ArchiverStatus) = (null, null);
+        _world.Run(minutes: 1);
+        Assert.Empty(_world.All<V1Deployment>());
+        Assert.NotNull(schedule.Status.Recoverable);
+
+        (_world.Cluster, cluster.Status.ClusterId) = (cluster, "c2");
+        _world.Run();
+        Assert.Null(schedule.Status.Recoverable);
+        Assert.True(TaskOf(_world.All<V1Deployment>().Single().Spec.Template) is ArchiveTask { Cluster.ClusterId: "c2" });
+    }
+
+    private RaftBackupSchedule StartArchiving()
+    {
+        var schedule = _world.AddSchedule(spec => spec.Archiving.Enabled = true);
+        _world.ArchiverStatus = new() { Archive = new(ArchiverState.Archiving) { RecoverableTo = _world.Now } };
+        _world.Run(minutes: 1);
+        Assert.Equal((true, "Archiving"), Condition(schedule.Status, Archiving));
+        return schedule;
+    }
+
+    private RaftClusterStatus ClusterStatus()
+    {
+        var observation = new ClusterObservation { Backups = new(_world.All<RaftBackup>(), _world.All<RaftBackupSchedule>()) };
+        return Planner.Plan(new DesiredState(_world.Cluster!), observation, _world.Now).Status;
+    }
+}
