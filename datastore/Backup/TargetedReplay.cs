@@ -21,7 +21,7 @@ internal sealed class TargetedReplay
     public TargetedReplay(OfflineStateMachine machine, ReplayTarget target)
     {
         (_machine, Target) = (machine, target);
-        _limit = Select(target.Revision, target.LogIndex, target.TimeUnixMs) - (target.Exclusive ? 1 : 0);
+        _limit = TargetValue - (target.Exclusive ? 1 : 0);
         using var view = machine.OpenView();
         if (target.PointCase != Point.None && Select(view.Revision, machine.Applied.Index.Value, view.ClockUnixMs) > _limit)
             throw Unreachable("the snapshot is", "Restore an older backup, or choose a later target.");
@@ -36,6 +36,8 @@ internal sealed class TargetedReplay
         Point.Revision => !Target.Exclusive && _machine.Revision == _limit,
         _ => false,
     };
+
+    private Int128 TargetValue => Select(Target.Revision, Target.LogIndex, Target.TimeUnixMs);
 
     public void Apply(RaftEntry archived)
     {
@@ -61,7 +63,7 @@ internal sealed class TargetedReplay
 
     public void EnsureReached()
     {
-        if (!IsReached && (Target.PointCase == Point.LogIndex || (Target.PointCase == Point.Revision && _machine.Revision < _limit)))
+        if (!IsReached && Target.PointCase is Point.LogIndex or Point.Revision)
             throw Unreachable("the log ends", "Choose an earlier target.");
     }
 
@@ -78,7 +80,7 @@ internal sealed class TargetedReplay
         var unit = Target.PointCase switch { Point.Revision => "revision", Point.LogIndex => "log index", _ => "time" };
         return new(
             SnapshotProblem.TargetUnreachable,
-            $"Cannot restore to {unit} {_limit}: {subject} at revision {view.Revision}, log index {_machine.Applied.Index.Value} and time "
-            + $"{view.ClockUnixMs} (Unix milliseconds). {advice}");
+            $"Cannot restore the state {(Target.Exclusive ? "before" : "at")} {unit} {TargetValue}: {subject} at revision {view.Revision}, "
+            + $"log index {_machine.Applied.Index.Value} and time {view.ClockUnixMs} (Unix milliseconds). {advice}");
     }
 }

@@ -292,4 +292,20 @@ public class ElectionTests
 
     private static Message VoteRequest(ulong from, ulong to, Term term, EntryId last) =>
         new() { Kind = MessageKind.VoteRequest, From = ModuleCluster.Id(from), To = ModuleCluster.Id(to), Term = term, Log = last };
+
+    [Fact]
+    public void Ticks_without_a_leader_accumulate_only_while_a_member_is_isolated()
+    {
+        var cluster = new ModuleCluster(voters: 3, learners: 1);
+        cluster.Elect(1);
+        cluster.Isolate(3);
+        cluster.Isolate(4);
+
+        cluster.Tick(200);
+        Assert.Equal([false, false, true, true], cluster.Members.Select(member => member.Status.TicksWithoutLeader >= 100));
+
+        cluster.Heal();
+        cluster.Tick(10);
+        Assert.All(cluster.Members, member => Assert.InRange(member.Status.TicksWithoutLeader, 0, 10));
+    }
 }

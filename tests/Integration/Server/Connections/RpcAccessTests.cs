@@ -118,8 +118,13 @@ public sealed class RpcAccessTests : IAsyncLifetime
         ("grpc.reflection.v1alpha.ServerReflection/ServerReflectionInfo", Callers.Clients, new Grpc.Reflection.V1Alpha.ServerReflectionRequest()),
         ("grpc.reflection.v1.ServerReflection/ServerReflectionInfo", Callers.Clients, new Grpc.Reflection.V1Alpha.ServerReflectionRequest()),
         ("raft.v1.MemberStatus/Watch", Callers.Clients, new WatchStatusRequest()),
+        ("raft.v1.Archive/Snapshot", Callers.Root, new ArchiveSnapshotRequest()),
+        ("raft.v1.Archive/Position", Callers.Root, new PositionRequest { Hash = true }),
+        ("raft.v1.Archive/Follow", Callers.Root, new FollowRequest { StartIndex = 2 }),
         ("raft.v1.Bootstrap/Identity", Callers.Peer, new IdentityRequest()),
         ("raft.v1.Bootstrap/Initialize", Callers.Peer, new InitializeRequest { ClusterId = 5, MemberId = 5, FormNewCluster = true }),
+        ("raft.v1.Bootstrap/InitializeFrom", Callers.Peer, new InitializeFromRequest { Start = new() { ClusterId = 5, MemberId = 5 } }),
+        ("raft.v1.Bootstrap/ForceNewCluster", Callers.Peer, new ForceNewClusterRequest { NewClusterId = 5, NewMemberId = 5 }),
         ("etcdserverpb.Auth/AuthEnable", Callers.Root, new AuthEnableRequest()),
         ("etcdserverpb.Auth/AuthDisable", Callers.Root, new AuthDisableRequest()),
     ];
