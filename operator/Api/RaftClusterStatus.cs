@@ -72,7 +72,8 @@ public sealed class RaftClusterStatus
     public DateTime? QuorumMissingSince { get; set; }
 
     [Description(
-        "Conditions of the cluster: Available, Progressing, Degraded, QuorumLost, NoSpace, SpecValid, ObjectsOwned, StorageResized and UpToDate.")]
+        "Conditions of the cluster: Available, Progressing, Degraded, QuorumLost, NoSpace, SpecValid, ObjectsOwned, StorageResized "
+        + "and UpToDate, and where they apply, BackedUp, Archiving, Restoring, BootstrapFailed and RecoveryProposed.")]
     [XListType(XListType.Map)]
     [XListMapKeys("type")]
     public IList<ClusterCondition>? Conditions { get; set; }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using Grpc.Core;
+using Grpc.Net.Client;
 using k8s.Models;
 using Raft.Operator.Api;
 using Raft.Operator.Effects.Certificates;
@@ -9,6 +10,7 @@ using Raft.Operator.Effects.Members;
 using Raft.Operator.Effects.Observation;
 using Raft.Operator.Planning;
 using Raft.Operator.Planning.Observation;
+using Raft.Operator.Planning.Recovery;
 using Raft.Protocol.Etcd;
 
 namespace Raft.Operator.Effects.Tests;
@@ -161,6 +163,58 @@ public sealed class MemberTests
 
         IssuedSecrets Secrets(CertificateFactory.Pair signing, params CertificateFactory.Pair[] trusted) =>
             new(cluster, clients, signing, trusted);
+    }
+
+    [Fact]
+    public async Task Forces_a_new_cluster_only_from_the_approved_position_and_detects_a_missing_role()
+    {
+        const string Address = "127.0.0.83";
+        var cluster = NewCluster(tls: false);
+        cluster.Spec.ServerOptions = new() { HeartbeatIntervalMilliseconds = 20, ElectionTimeoutMilliseconds = 100 };
+        await using var process = new MemberProcess(cluster, "store-0", Address, mounted: null);
+        var kubernetes = KnownObjects.Create(Pod(Address));
+        using var clients = new MemberClients(new SecretStore(kubernetes, []));
+        using var watches = new LeaderWatches(TimeProvider.System);
+        using var channel = GrpcChannel.ForAddress(
+            $"http://{Address}:2379", new() { HttpHandler = new SocketsHttpHandler { UseProxy = false }, DisposeHttpClient = true });
+        var observer = new MemberObserver(clients, watches);
+        var objects = new LiveObjects(kubernetes, new KubernetesFeatureReader(kubernetes));
+        var membership = new MembershipExecutor(clients, observer, new PodReader(kubernetes), objects);
+        var observation = new ClusterObservation { Pods = [PodView.From(Pod(Address), ClusterNames.Of(cluster), null)!] };
+
+        await ObserveUntil(probe => probe is MemberProbe.Uninitialized);
+        await membership.InitializeAsync(cluster, new("test", "store-0", "", "", "", Id, First, FormNewCluster: true), Address, default);
+        await ObserveUntil(_ => observation.Members is MemberList.Known { Members: [{ Started: true }] });
+        // A second voter that never starts takes the quorum away.
+        using var addition = new Cluster.ClusterClient(channel).MemberAddAsync(new() { PeerURLs = { "http://127.0.0.84:2380" } });
+        await ObserveUntil(probe => probe is MemberProbe.Initialized { Status.Leader: null });
+        var survivor = QuorumAssessment.Describe(new() { Ordinal = 0, Name = "store-0", Probe = observation.Probes["store-0"] })!;
+
+        await Until.TrueAsync("the member forms a new cluster", async () =>
+        {
+            await Assert.ThrowsAsync<RpcException>(() => Force(survivor with { LastLogIndex = survivor.LastLogIndex - 1 }, 0xbad));
+            return await Record.ExceptionAsync(() => Force(survivor, 0xc2)) is null;
+        });
+        await Force(survivor, 0xc2);
+        await ObserveUntil(probe => probe is MemberProbe.Initialized { ClusterId.Value: 0xc2, Status.Leader.Value: 2 });
+
+        Assert.False(await observer.IsAccessDeniedAsync(cluster, observation, default));
+        var auth = new Auth.AuthClient(channel);
+        await auth.UserAddAsync(new() { Name = "root", Password = "secret" });
+        await auth.UserGrantRoleAsync(new() { User = "root", Role = "root" });
+        await auth.AuthEnableAsync(new());
+        await ObserveUntil(probe => probe is MemberProbe.Initialized);
+        await Until.TrueAsync("access is denied", () => observer.IsAccessDeniedAsync(cluster, observation, default));
+
+        Task Force(RecoverySurvivor approved, ulong id) =>
+            membership.ForceNewClusterAsync(cluster, approved, Address, new ClusterId(id), new MemberId(2), default);
+
+        Task ObserveUntil(Func<MemberProbe, bool> condition) => Until.TrueAsync("the member reaches the expected state", async () =>
+        {
+            var (members, probes) = await observer.ObserveAsync(cluster, observation.Pods, default);
+            observation = observation with { Members = members, Probes = probes };
+            return condition(probes["store-0"]);
+        });
     }
 
     private static RaftCluster NewCluster(bool tls) => new()

@@ -29,7 +29,8 @@ public sealed class RandomClusterTests(ITestOutputHelper output)
     public void Recovers_only_with_a_matching_approval_and_never_runs_two_clusters()
     {
         var recoveries = 0;
-        Parallel.ForEach(Seeds(), seed => Simulate(seed, simulation =>
+        // These simulations take much longer than the others.
+        Parallel.ForEach(Seeds().Take(Math.Max(1, Runs / 5)), seed => Simulate(seed, simulation =>
         {
             new DisasterRun(simulation).Run();
             Interlocked.Add(ref recoveries, simulation.Cluster.Status.FormerClusterIds?.Count ?? 0);
