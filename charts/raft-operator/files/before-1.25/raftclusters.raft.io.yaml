@@ -1141,7 +1141,7 @@ spec:
                     required:
                       - type
                       - status
-                  description: 'Conditions of the cluster: Available, Progressing, Degraded, QuorumLost, NoSpace, SpecValid, ObjectsOwned, StorageResized and UpToDate.'
+                  description: 'Conditions of the cluster: Available, Progressing, Degraded, QuorumLost, NoSpace, SpecValid, ObjectsOwned, StorageResized and UpToDate, and where they apply, BackedUp, Archiving, Restoring, BootstrapFailed and RecoveryProposed.'
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - type
