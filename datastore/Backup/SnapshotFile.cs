@@ -70,9 +70,7 @@ public sealed class SnapshotFile : IDisposable
 
         try
         {
-            await Task.Factory.StartNew(
-                () => EtcdSnapshotImport.Run(_file, store, cancellationToken), cancellationToken, TaskCreationOptions.LongRunning,
-                TaskScheduler.Default);
+            EtcdSnapshotImport.Run(_file, store, cancellationToken);
         }
         catch (InvalidDataException error)
         {
