@@ -11,7 +11,8 @@ internal sealed class ArchiveCall : IDisposable
 {
     private const int BytesBetweenPauses = 512 * 1024;
 
-    private static readonly TimeSpan StallTimeout = TimeSpan.FromMinutes(1);
+    /// <summary>Exceeds the time for which the agent retries an unavailable object store without reading.</summary>
+    private static readonly TimeSpan StallTimeout = TimeSpan.FromMinutes(20);
 
     private readonly TimeProvider _time;
     private readonly BackupPacer _pacer;

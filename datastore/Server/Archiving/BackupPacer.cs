@@ -21,7 +21,10 @@ internal sealed class BackupPacer(Func<(long Requests, bool IsQueuing)> getLoad,
     /// <summary>Prevents a single slow read from stalling the call.</summary>
     private static readonly TimeSpan PauseMax = TimeSpan.FromSeconds(1);
 
-    /// <summary>The lower bound lets a busy member back up 8 GiB within an hour.</summary>
+    /// <summary>A call continues at full speed after this time, so that the backup of a large store still meets its deadline.</summary>
+    private static readonly TimeSpan PacingDurationMax = TimeSpan.FromMinutes(20);
+
+    private readonly long _started = time.GetTimestamp();
     private readonly int _processors = Math.Clamp(processors, 2, 20);
 
     private long _windowStart = time.GetTimestamp();
@@ -41,6 +44,7 @@ internal sealed class BackupPacer(Func<(long Requests, bool IsQueuing)> getLoad,
             (_windowStart, _requestsBefore) = (time.GetTimestamp(), requests);
         }
 
-        return !_hasHighRate && !isQueuing ? TimeSpan.Zero : whileBusy < PauseMax ? whileBusy : PauseMax;
+        var isPaced = (_hasHighRate || isQueuing) && time.GetElapsedTime(_started) < PacingDurationMax;
+        return !isPaced ? TimeSpan.Zero : whileBusy < PauseMax ? whileBusy : PauseMax;
     }
 }

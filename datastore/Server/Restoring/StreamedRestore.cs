@@ -116,11 +116,12 @@ internal sealed class StreamedRestore(MemberHost host, ServerOptions options, IL
     private static void CheckSpace(string directory, RestoreStart start)
     {
         var free = new DriveInfo(directory).AvailableFreeSpace;
-        if (start.SnapshotBytes > free)
+        var needed = (Int128)start.SnapshotBytes * (start.Format == Format.Etcd ? 2 : 1); // an import also stores the file itself
+        if (needed > free)
         {
             throw new SnapshotException(
                 SnapshotProblem.InsufficientSpace,
-                $"The snapshot has {start.SnapshotBytes} bytes, but the volume has only {free} bytes of free space. Use a larger volume.");
+                $"The restore needs {needed} bytes, but the volume has only {free} bytes of free space. Use a larger volume.");
         }
     }
 }

@@ -2,7 +2,11 @@
 
 using System.Globalization;
 using Grpc.Core;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Time.Testing;
 using Raft.Backup;
+using Raft.Server.Archiving;
+using Raft.Server.Lifecycle;
 using static Raft.Server.Tests.Backups.BackupClient;
 
 namespace Raft.Server.Tests.Backups;
@@ -104,14 +108,35 @@ public sealed class ArchiveServiceTests
         var gap = await AssertFailsAsync(StatusCode.OutOfRange, follow.ResponseStream.ReadAllAsync().CountAsync().AsTask());
         Assert.True(ulong.Parse(gap.Trailers.GetValue("raft-first-index")!, CultureInfo.InvariantCulture) > start + 20);
 
-        // At full size, the member has to end the second call itself, which takes a minute.
         Assert.Equal(2, Directory.GetDirectories(staging).Length);
         first.Dispose();
-        if (!IsFullSize)
-            second.Dispose();
-        await Until.TrueAsync("the snapshots are deleted", TimeSpan.FromMinutes(3), () =>
-            Task.FromResult(Directory.GetDirectories(staging).Length == 0));
+        second.Dispose();
+        await Until.TrueAsync("the snapshots are deleted", () => Directory.GetDirectories(staging).Length == 0);
         await LocalCluster.WaitUntilAsync(
             "a new snapshot is accepted", cluster.Members[0], async () => (await client.SnapshotAsync()).Hashes.Keys == 9);
+    }
+
+    [Fact]
+    public async Task A_call_ends_when_its_client_has_read_nothing_for_twenty_minutes()
+    {
+        await using var server = await InProcessServer.StartAsync();
+        var time = new FakeTimeProvider();
+        using var call = new ArchiveCall(server.Application.Services.GetRequiredService<MemberHost>().Require(), time, default, default);
+        var sending = call.SendAsync(new UnreadResponses(), "chunk");
+
+        time.Advance(TimeSpan.FromMinutes(19));
+        Assert.False(call.HasTimedOut);
+        time.Advance(TimeSpan.FromMinutes(1));
+        Assert.True(call.HasTimedOut);
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => sending);
+    }
+
+    private sealed class UnreadResponses : IServerStreamWriter<string>
+    {
+        public WriteOptions? WriteOptions { get; set; }
+
+        public Task WriteAsync(string message) => WriteAsync(message, default);
+
+        public Task WriteAsync(string message, CancellationToken cancellationToken) => Task.Delay(Timeout.Infinite, cancellationToken);
     }
 }

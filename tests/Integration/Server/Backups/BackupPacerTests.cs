@@ -26,4 +26,15 @@ public sealed class BackupPacerTests
         time.Advance(TimeSpan.FromSeconds(1));
         Assert.Equal(TimeSpan.Zero, pacer.GetPauseAfterSending(1 << 20));
     }
+
+    [Fact]
+    public void Pacing_ends_after_twenty_minutes()
+    {
+        var time = new FakeTimeProvider();
+        var pacer = new BackupPacer(() => (0, IsQueuing: true), processors: 2, time);
+
+        time.Advance(TimeSpan.FromMinutes(20));
+
+        Assert.Equal(TimeSpan.Zero, pacer.GetPauseAfterSending(1 << 20));
+    }
 }

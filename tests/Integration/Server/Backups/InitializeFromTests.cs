@@ -89,6 +89,11 @@ public sealed class InitializeFromTests : IAsyncLifetime
             (StatusCode.DataLoss, requests => requests[0].Start.Format = RestoreStart.Types.Format.Etcd),
             (StatusCode.Unimplemented, requests => requests[1].Snapshot = ByteString.CopyFrom(newer)),
             (StatusCode.ResourceExhausted, requests => requests[0].Start.SnapshotBytes = long.MaxValue),
+            (StatusCode.ResourceExhausted, requests => requests[0].Start.MergeFrom(new RestoreStart
+            {
+                Format = RestoreStart.Types.Format.Etcd,
+                SnapshotBytes = new DriveInfo(_cluster.Folder).AvailableFreeSpace / 4 * 3,
+            })),
             (StatusCode.OutOfRange, requests => requests[0].Start.Target = new() { Revision = 2 }),
             (StatusCode.InvalidArgument, requests => requests[0].Start.MemberId = 0),
             (StatusCode.InvalidArgument, requests => requests[^1].End.RevisionBump = -1),
