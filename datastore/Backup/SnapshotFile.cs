@@ -8,7 +8,7 @@ using Raft.Storage.Ordered;
 namespace Raft.Backup;
 
 /// <summary>
-/// A snapshot in etcd's format (see <see cref="EtcdSnapshotExport"/>) or in the format of backups (see <see cref="SnapshotStream"/>). Both
+/// A snapshot in etcd's format (see <see cref="EtcdSnapshotExport"/>) or in the format of backups (see <see cref="SnapshotWriter"/>). Both
 /// consist of 512-byte blocks and their SHA-256 checksum, which has been verified unless the user skipped the check.
 /// </summary>
 public sealed class SnapshotFile : IDisposable

@@ -30,7 +30,7 @@ internal sealed class SnapshotReader : IDisposable
     private SnapshotReader(Stream source, CancellationToken cancellationToken) =>
         (_source, _cancellationToken) = (source, cancellationToken);
 
-    /// <summary>Extracts the output of <see cref="SnapshotStream"/>.</summary>
+    /// <summary>Extracts the output of <see cref="SnapshotWriter"/>.</summary>
     /// <exception cref="SnapshotException">The archive is damaged.</exception>
     public static async Task UnpackAsync(Stream source, IReceivedSnapshot received, bool skipHashCheck, CancellationToken cancellationToken)
     {

@@ -88,11 +88,11 @@ internal sealed class ArchiveService(MemberHost host, ServerOptions options, Cal
             MemberName = options.Name,
             SoftwareVersion = ProductVersion.Own,
             Position = position,
-            SizeBytes = SnapshotStream.ArchiveBytes(files) + SHA256.HashSizeInBytes,
+            SizeBytes = SnapshotWriter.ArchiveBytes(files) + SHA256.HashSizeInBytes,
         };
         call.ExpireAfter(TimeSpan.FromHours(1) + TimeSpan.FromSeconds(description.SizeBytes / SnapshotBytesPerSecondMin));
         await call.SendAsync(responses, new() { Description = description });
-        await SnapshotStream.WriteAsync(files, async (chunk, _) =>
+        await SnapshotWriter.WriteAsync(files, async (chunk, _) =>
         {
             await call.SendAsync(responses, new() { Chunk = UnsafeByteOperations.UnsafeWrap(chunk) });
             await call.PauseAfterSendingAsync(chunk.Length);

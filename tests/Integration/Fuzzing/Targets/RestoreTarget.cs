@@ -77,7 +77,7 @@ internal sealed class RestoreTarget : IFuzzTarget
     private static byte[] Write(params (string Path, long LengthBytes)[] files)
     {
         using var written = new MemoryStream();
-        SnapshotStream.WriteAsync(new Files(files), (chunk, _) => written.WriteAsync(chunk).AsTask()).GetAwaiter().GetResult();
+        SnapshotWriter.WriteAsync(new Files(files), (chunk, _) => written.WriteAsync(chunk).AsTask()).GetAwaiter().GetResult();
         return written.ToArray();
     }
 

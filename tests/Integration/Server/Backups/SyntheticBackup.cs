@@ -28,7 +28,7 @@ internal static class SyntheticBackup
 
         using var files = store.TakeSnapshot();
         using var content = new MemoryStream();
-        await SnapshotStream.WriteAsync(files, (chunk, _) => content.WriteAsync(chunk).AsTask());
+        await SnapshotWriter.WriteAsync(files, (chunk, _) => content.WriteAsync(chunk).AsTask());
         return content.ToArray();
     }
 

@@ -7,7 +7,7 @@ using Raft.Node.Ports;
 namespace Raft.Backup;
 
 /// <summary>Writes a snapshot as a stream: a tar archive (ustar) of its files, followed by the SHA-256 checksum of the archive.</summary>
-public static class SnapshotStream
+public static class SnapshotWriter
 {
     public const int ChunkBytes = 32 * 1024;
     private const int TarBlockBytes = 512;
