@@ -15,8 +15,13 @@ internal static class ObjectStoreFactory
         if (prefix.Length > 0 && !RetryingObjectStore.IsValidName(prefix))
             throw new ObjectStoreException(StoreFailure.InvalidSettings, $"invalid prefix '{prefix}': expected a path such as 'a/b'");
 
+        return new RetryingObjectStore(CreateProvider(settings), prefix.Length > 0 ? prefix + "/" : "", limits ?? new(), logger);
+    }
+
+    public static IStoreProvider CreateProvider(StoreSettings settings)
+    {
         var secret = settings.CredentialsDirectory is { } directory ? new CredentialFiles(directory) : null;
-        IStoreProvider provider = (settings.S3, settings.Gcs, settings.Azure, settings.Volume) switch
+        return (settings.S3, settings.Gcs, settings.Azure, settings.Volume) switch
         {
             ({ } s3, null, null, null) => new S3Provider(s3, secret, StoreHttp.CreateClient(settings.CaFile)),
             (null, { } gcs, null, null) => new GcsProvider(gcs, new GcsClient(secret, StoreHttp.CreateClient(settings.CaFile))),
@@ -24,6 +29,5 @@ internal static class ObjectStoreFactory
             (null, null, null, { } volume) => new VolumeProvider(volume),
             _ => throw new ObjectStoreException(StoreFailure.InvalidSettings, "set exactly one of s3, gcs, azure and volume"),
         };
-        return new RetryingObjectStore(provider, prefix.Length > 0 ? prefix + "/" : "", limits ?? new StoreLimits(), logger);
     }
 }

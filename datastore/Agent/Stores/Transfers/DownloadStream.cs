@@ -55,7 +55,15 @@ internal sealed class DownloadStream(IStoreProvider provider, StoreRequests requ
 
     private void Disconnect()
     {
-        _content?.Dispose();
+        try
+        {
+            _content?.Dispose();
+        }
+        catch (Exception exception) when (provider.Classify(exception) is not null)
+        {
+            // The AWS SDK compares the ETag on disposal. Its exception would replace the more specific error of the reader.
+        }
+
         _content = null;
     }
 }

@@ -2,6 +2,8 @@
 
 using System.Security.Cryptography;
 using Raft.Agent.Stores;
+using Raft.Agent.Stores.Providers;
+using Raft.Agent.Stores.Transfers;
 using Raft.ObjectStores;
 
 namespace Raft.Agent.Tests.Stores;
@@ -89,6 +91,44 @@ public sealed class StoreRetryTests
 
         var exception = await StoreAssert.FailsAsync(StoreFailure.Unavailable, () => download.CopyToAsync(Stream.Null));
         Assert.Contains("replaced", exception.Message, StringComparison.Ordinal);
+    }
+
+    /// <summary>The checksum of a backup detects the corruption. The SDKs must not turn it into an unexpected exception.</summary>
+    [Theory]
+    [MemberData(nameof(Kinds))]
+    public async Task A_download_that_is_corrupted_in_transit_ends_normally(StoreKind kind)
+    {
+        await using var bucket = await TestBucket.CreateAsync(kind);
+        var proxy = await bucket.StartProxyAsync();
+        using var store = bucket.Open();
+        await store.PutAsync("a", new byte[3], default);
+
+        proxy.Inject(StoreFault.CorruptedDownload);
+
+        await StoreAssert.ContainsAsync(store, "a", [0, 1, 0]);
+    }
+
+    /// <summary>If an SDK buffered the body, the timeout would end uploads that are slow but make progress.</summary>
+    [Theory]
+    [MemberData(nameof(Kinds))]
+    public async Task An_upload_reports_progress_while_the_store_receives_it(StoreKind kind)
+    {
+        await using var bucket = await TestBucket.CreateAsync(kind);
+        var proxy = await bucket.StartProxyAsync();
+        using var provider = ObjectStoreFactory.CreateProvider(bucket.Settings);
+        var reads = 0;
+        var body = new UploadBody(new byte[32 * 1024 * 1024], () => Interlocked.Increment(ref reads));
+        Task upload;
+
+        using (var hold = proxy.HoldUploads(afterBytes: 0))
+        {
+            upload = provider.PutAsync("a", body, overwrite: true, default);
+            await await Task.WhenAny(hold.Reached, upload);
+            Interlocked.Exchange(ref reads, 0);
+        }
+
+        await upload;
+        Assert.InRange(reads, 10, int.MaxValue);
     }
 
     [Fact]
