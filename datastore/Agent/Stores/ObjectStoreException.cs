@@ -24,12 +24,12 @@ internal enum StoreFailure
     /// <summary>The store has no space left, or a quota is exhausted.</summary>
     Full,
 
-    /// <summary>A setting or a mounted file is invalid, the certificate of the store is not trusted, or the region is wrong.</summary>
+    /// <summary>A setting, an object name or a mounted file is invalid, or the certificate of the store is not trusted.</summary>
     InvalidSettings,
 
     ObjectMissing,
 
-    /// <summary>An encrypted object was modified, truncated or renamed, or a stored object refers to an invalid name.</summary>
+    /// <summary>An encrypted object was modified, truncated or renamed.</summary>
     Damaged,
 
     /// <summary>The key that an object requires is not in the key ring, or the file of the current key does not exist.</summary>

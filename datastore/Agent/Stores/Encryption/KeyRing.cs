@@ -11,8 +11,6 @@ namespace Raft.Agent.Stores.Encryption;
 /// <remarks>A key ID is derived from the key, so it does not change when the key moves to another Secret.</remarks>
 internal sealed class KeyRing
 {
-    public const int HeaderBytes = EncryptionHeader.Bytes;
-
     private readonly Dictionary<string, byte[]> _keys = [];
 
     private KeyRing(IEnumerable<byte[]> keys)
@@ -31,11 +29,6 @@ internal sealed class KeyRing
     /// <exception cref="ObjectStoreException">The current key is missing, or a key is invalid.</exception>
     public static KeyRing Load(EncryptionSettings? settings) =>
         new(settings is null ? [] : settings.PreviousKeyFiles.Where(File.Exists).Prepend(settings.KeyFile).Select(ReadKey));
-
-    /// <summary>Returns the key ID in the first <see cref="HeaderBytes"/> of an object, or null if it has no intact header.</summary>
-    public static string? ReadKeyId(ReadOnlySpan<byte> header) => EncryptionHeader.ReadKeyId(header);
-
-    public bool Contains(string keyId) => _keys.ContainsKey(keyId);
 
     /// <summary>Encrypts the output of <paramref name="write"/>, or passes it through if encryption is disabled.</summary>
     /// <param name="name">The object name. The object cannot be decrypted under another name.</param>
@@ -61,7 +54,7 @@ internal sealed class KeyRing
     {
         try
         {
-            var header = new byte[HeaderBytes];
+            var header = new byte[EncryptionHeader.Bytes];
             var length = await source.ReadAtLeastAsync(header, header.Length, throwOnEndOfStream: false, cancellationToken);
             return new DecryptingStream(new ChunkCipher(GetKey(name, header.AsSpan(0, length)), header, name), source, name);
         }
@@ -74,7 +67,8 @@ internal sealed class KeyRing
 
     private byte[] GetKey(string name, ReadOnlySpan<byte> header)
     {
-        var id = ReadKeyId(header) ?? throw new ObjectStoreException(StoreFailure.Damaged, $"{name} has no intact encryption header");
+        var id = EncryptionHeader.ReadKeyId(header)
+            ?? throw new ObjectStoreException(StoreFailure.Damaged, $"{name} has no intact encryption header");
         if (EncryptionHeader.IsTooNew(header))
             throw new ObjectStoreException(StoreFailure.VersionTooNew, $"{name} has a newer encryption format; upgrade the agent");
         return _keys.GetValueOrDefault(id) ?? throw new ObjectStoreException(

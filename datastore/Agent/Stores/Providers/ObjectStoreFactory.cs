@@ -7,6 +7,11 @@ namespace Raft.Agent.Stores.Providers;
 
 internal static class ObjectStoreFactory
 {
+    private static readonly string[] GoogleDomains = [".googleapis.com"];
+
+    private static readonly string[] AzureDomains =
+        [".blob.core.windows.net", ".blob.storage.azure.net", ".blob.core.usgovcloudapi.net", ".blob.core.chinacloudapi.cn"];
+
     /// <summary>Creates a client without sending a request.</summary>
     /// <exception cref="ObjectStoreException">The settings are invalid.</exception>
     public static IObjectStore Create(StoreSettings settings, ILogger logger, StoreLimits? limits = null)
@@ -21,6 +26,12 @@ internal static class ObjectStoreFactory
     public static IStoreProvider CreateProvider(StoreSettings settings)
     {
         var secret = settings.CredentialsDirectory is { } directory ? new CredentialFiles(directory) : null;
+        if (secret is null)
+        {
+            CheckTokenRecipient(settings.Gcs?.Endpoint, "gcs.endpoint", GoogleDomains);
+            CheckTokenRecipient(settings.Azure?.AccountUrl, "azure.accountUrl", AzureDomains);
+        }
+
         return (settings.S3, settings.Gcs, settings.Azure, settings.Volume) switch
         {
             ({ } s3, null, null, null) => new S3Provider(s3, secret, StoreHttp.CreateClient(settings.CaFile)),
@@ -29,5 +40,19 @@ internal static class ObjectStoreFactory
             (null, null, null, { } volume) => new VolumeProvider(volume),
             _ => throw new ObjectStoreException(StoreFailure.InvalidSettings, "set exactly one of s3, gcs, azure and volume"),
         };
+    }
+
+    /// <summary>Any host that receives a bearer token can act as the pod. S3 needs no check, because it only receives signatures.</summary>
+    private static void CheckTokenRecipient(string? url, string setting, string[] domains)
+    {
+        if (url is null)
+            return;
+        var uri = new Uri(StoreHttp.CheckUrl(url, setting));
+        if (uri.Scheme != Uri.UriSchemeHttps || !domains.Any(domain => uri.Host.EndsWith(domain, StringComparison.Ordinal)))
+        {
+            throw new ObjectStoreException(
+                StoreFailure.InvalidSettings,
+                $"with a cloud identity, {setting} must use https and a host in {string.Join(", ", domains)}; set credentialsSecretRef");
+        }
     }
 }

@@ -110,7 +110,7 @@ internal sealed class VolumeProvider(VolumeSettings settings) : IStoreProvider
             throw new ObjectStoreException(StoreFailure.BucketMissing, $"the directory {_root} does not exist");
         var path = Path.Join(_root, key);
         return GetParents(path).Prepend(path).FirstOrDefault(static entry => new FileInfo(entry).LinkTarget is not null) is { } link
-            ? throw new ObjectStoreException(StoreFailure.Damaged, $"{link} is a symbolic link; replace it with its target")
+            ? throw new ObjectStoreException(StoreFailure.InvalidSettings, $"{link} is a symbolic link; replace it with its target")
             : path;
     }
 

@@ -97,6 +97,6 @@ internal sealed class RetryingObjectStore(IStoreProvider provider, string keyPre
     private string GetKey(string name) => IsValidName(keyPrefix + name) ? keyPrefix + name : throw InvalidName(name);
 
     private static ObjectStoreException InvalidName(string name) => new(
-        StoreFailure.Damaged,
+        StoreFailure.InvalidSettings,
         $"invalid object name {JsonSerializer.Serialize(name[..Math.Min(name.Length, 200)])}: expected a relative path without '..'");
 }

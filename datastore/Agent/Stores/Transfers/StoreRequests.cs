@@ -53,6 +53,7 @@ internal sealed class StoreRequests(IStoreProvider provider, StoreLimits limits,
         string verb, string key, TimeSpan timeout, Func<CancellationTokenSource, Task> send, CancellationToken cancellationToken)
     {
         var startedAt = Stopwatch.GetTimestamp();
+        TimeSpan? deadline = null;
         for (var backoff = BackoffMin; ; backoff = backoff * 2 < BackoffMax ? backoff * 2 : BackoffMax)
         {
             cancellationToken.ThrowIfCancellationRequested();
@@ -71,7 +72,11 @@ internal sealed class StoreRequests(IStoreProvider provider, StoreLimits limits,
                 var problem = timedOut ? $"the store did not respond for {timeout.TotalSeconds:0.#} s" : Describe(exception);
                 var delay = backoff * (0.5 + (Random.Shared.NextDouble() / 2));
                 var isPermanent = reason != StoreFailure.Unavailable || exception is ObjectStoreException;
-                if (isPermanent || Stopwatch.GetElapsedTime(startedAt) + delay > limits.RetryPeriod)
+
+                // The time during which a long first attempt made progress does not count against the retry period.
+                var elapsed = Stopwatch.GetElapsedTime(startedAt);
+                deadline ??= limits.RetryPeriod + (elapsed > limits.SilenceTimeout ? elapsed - limits.SilenceTimeout : TimeSpan.Zero);
+                if (isPermanent || elapsed + delay > deadline)
                     throw new ObjectStoreException(reason, $"cannot {verb} {uri}: {problem}{GetRemedy(reason)}", exception);
 
                 logger.LogWarning("Failed to {Verb} {Uri}; retrying in {Delay:0.0} s: {Problem}", verb, uri, delay.TotalSeconds, problem);

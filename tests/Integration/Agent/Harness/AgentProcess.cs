@@ -11,10 +11,10 @@ internal sealed class AgentProcess : IAsyncDisposable
     private readonly string _resultPath = Path.GetTempFileName();
     private readonly string _statusUrl = $"http://127.0.0.1:{FreePort.Take()}";
 
-    public AgentProcess(AgentTask task)
+    public AgentProcess(AgentTask task, params KeyValuePair<string, string>[] environment)
     {
         var json = AgentProtocol.Encode(task with { ResultPath = _resultPath, StatusUrl = _statusUrl });
-        Process = ChildProcess.Start(ProgramPath, [], [new(AgentProtocol.TaskVariable, json)]);
+        Process = ChildProcess.Start(ProgramPath, [], [new(AgentProtocol.TaskVariable, json), .. environment]);
     }
 
     public static string ProgramPath => Path.Combine(AppContext.BaseDirectory, "Raft.Agent");

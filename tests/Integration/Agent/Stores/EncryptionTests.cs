@@ -11,7 +11,7 @@ public sealed class EncryptionTests : IDisposable
 {
     private const string Name = "a/data";
     private const int Chunk = ChunkCipher.ChunkBytes;
-    private const int FirstEnd = KeyRing.HeaderBytes + Chunk + ChunkCipher.TagBytes;
+    private const int FirstEnd = EncryptionHeader.Bytes + Chunk + ChunkCipher.TagBytes;
     private const int SecondEnd = FirstEnd + Chunk + ChunkCipher.TagBytes;
 
     private static readonly byte[] Key = [.. Enumerable.Range(0, 32).Select(static value => (byte)value)];
@@ -61,7 +61,7 @@ public sealed class EncryptionTests : IDisposable
     {
         var stored = await EncryptAsync(_keys, new byte[2 * Chunk]);
         var other = await EncryptAsync(_keys, new byte[2 * Chunk]);
-        var (header, first) = (stored[..KeyRing.HeaderBytes], stored[KeyRing.HeaderBytes..FirstEnd]);
+        var (header, first) = (stored[..EncryptionHeader.Bytes], stored[EncryptionHeader.Bytes..FirstEnd]);
         var (second, last) = (stored[FirstEnd..SecondEnd], stored[SecondEnd..]);
 
         await AssertDamagedAsync([.. header, .. first, .. second]);

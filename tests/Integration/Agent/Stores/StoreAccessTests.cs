@@ -103,6 +103,10 @@ public sealed class StoreAccessTests
             bucket.Settings with { CaFile = bucket.WriteSecret("empty.crt", "") },
             bucket.Settings with { Gcs = new("a") { Endpoint = "localhost:9000" } },
             bucket.Settings with { Gcs = null, Azure = new("https://localhost/?sig=secret", "a") },
+
+            // These hosts would receive the access token of the pod.
+            new() { Gcs = new("a") { Endpoint = "https://localhost/.googleapis.com" } },
+            new() { Azure = new("https://a.blob.core.windows.net.localhost", "a") },
         ];
 
         foreach (var settings in invalid)
@@ -125,10 +129,10 @@ public sealed class StoreAccessTests
         File.CreateSymbolicLink($"{bucket.Settings.Volume!.Path}/file-link", outside);
         Directory.CreateSymbolicLink($"{bucket.Settings.Volume.Path}/directory-link", "..");
 
-        await StoreAssert.FailsAsync(StoreFailure.Damaged, () => store.OpenReadAsync(name, default));
-        await StoreAssert.FailsAsync(StoreFailure.Damaged, () => store.PutAsync(name, Content, default));
-        await StoreAssert.FailsAsync(StoreFailure.Damaged, () => store.DeleteAsync(name, default));
-        await StoreAssert.FailsAsync(StoreFailure.Damaged, () => StoreAssert.ListsAsync(store, name + "/"));
+        await StoreAssert.FailsAsync(StoreFailure.InvalidSettings, () => store.OpenReadAsync(name, default));
+        await StoreAssert.FailsAsync(StoreFailure.InvalidSettings, () => store.PutAsync(name, Content, default));
+        await StoreAssert.FailsAsync(StoreFailure.InvalidSettings, () => store.DeleteAsync(name, default));
+        await StoreAssert.FailsAsync(StoreFailure.InvalidSettings, () => StoreAssert.ListsAsync(store, name + "/"));
 
         await StoreAssert.ListsAsync(store, "");
         Assert.Equal("secret", await File.ReadAllTextAsync(outside));

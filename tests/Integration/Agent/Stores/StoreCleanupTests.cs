@@ -30,6 +30,27 @@ public sealed class StoreCleanupTests
         await StoreAssert.ListsAsync(store, "");
     }
 
+    [Theory]
+    [InlineData(1)]
+    [InlineData(-1)]
+    public async Task An_object_is_locked_until_its_retention_period_ends(int remainingHours)
+    {
+        await using var bucket = await TestBucket.CreateAsync(StoreKind.Moto, objectLock: true);
+        using var store = bucket.Open();
+        await (await SharedStoreServers.GetAsync<S3Server>(StoreKind.Moto)).Client.PutObjectAsync(new()
+        {
+            BucketName = bucket.Name,
+            Key = "a",
+            ContentBody = "",
+            MD5Digest = "1B2M2Y8AsgTpgAmY7PhCfg==",
+            UseChunkEncoding = false,
+            ObjectLockMode = ObjectLockMode.Compliance,
+            ObjectLockRetainUntilDate = DateTime.UtcNow.AddHours(remainingHours),
+        });
+
+        Assert.Equal(remainingHours > 0 ? DeleteOutcome.Locked : DeleteOutcome.Deleted, await store.DeleteAsync("a", default));
+    }
+
     [Fact]
     public async Task Only_old_uploads_within_the_prefix_are_aborted()
     {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using System.Security.Cryptography;
+using Microsoft.Extensions.Logging.Abstractions;
 using Raft.Agent.Stores;
 using Raft.Agent.Stores.Providers;
 using Raft.Agent.Stores.Transfers;
@@ -129,6 +130,24 @@ public sealed class StoreRetryTests
 
         await upload;
         Assert.InRange(reads, 10, int.MaxValue);
+    }
+
+    [Fact]
+    public async Task A_transfer_that_takes_longer_than_the_retry_period_is_still_retried()
+    {
+        var limits = new StoreLimits { SilenceTimeout = TimeSpan.FromSeconds(0.05), RetryPeriod = TimeSpan.FromSeconds(0.2) };
+        using var provider = new VolumeProvider(new("/unused"));
+        var attempts = 0;
+
+        await new StoreRequests(provider, limits, NullLogger.Instance).SendAsync("write", "a", async _ =>
+        {
+            if (++attempts > 1)
+                return;
+            await Task.Delay(limits.RetryPeriod, CancellationToken.None);
+            throw new IOException();
+        }, default);
+
+        Assert.Equal(2, attempts);
     }
 
     [Fact]
