@@ -22,7 +22,7 @@ internal interface IObjectStore : IDisposable
     Task PutAsync(string name, ReadOnlyMemory<byte> content, CancellationToken cancellationToken);
 
     /// <summary>Creates a small object. Returns false if it exists, which can be the result of an earlier attempt of this call.</summary>
-    /// <remarks>Stores without conditional writes replace the object and return true, so this is no basis for mutual exclusion.</remarks>
+    /// <remarks>Stores without conditional writes replace the object and return true, so do not use this method as a lock.</remarks>
     Task<bool> TryCreateAsync(string name, ReadOnlyMemory<byte> content, CancellationToken cancellationToken);
 
     /// <summary>Starts a download that resumes after interruptions. The stream cannot seek, but reports its length and position.</summary>

@@ -24,7 +24,7 @@ internal static class StoreHttp
             : throw new ObjectStoreException(
                 StoreFailure.InvalidSettings, $"invalid {setting}: expected an https:// or http:// URL without credentials or a query");
 
-    /// <summary>Classifies a response without a known error code. A 404 alone is no proof that an object is missing.</summary>
+    /// <summary>Classifies a response without a known error code. A 404 alone does not prove that an object is missing.</summary>
     public static StoreFailure Classify(int status) => status switch
     {
         401 or 403 => StoreFailure.AccessDenied,

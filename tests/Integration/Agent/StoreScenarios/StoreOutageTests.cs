@@ -38,7 +38,8 @@ public sealed class StoreOutageTests(ITestOutputHelper output)
         await scenario.BackUpAsync("base");
         await scenario.WaitUntilArchivedAsync(archiver);
 
-        foreach (var (fault, reason) in Outages)
+        // Only the last fault reaches the server behind the proxy, so the small size does not repeat the others for each server.
+        foreach (var (fault, reason) in ScenarioSize.Select(kind == StoreKind.Swift ? Outages : Outages[^1..], Outages))
         {
             // The truncated upload consists of several parts.
             if (fault == StoreFault.TruncatedUpload)
