@@ -9,7 +9,7 @@ public enum MirrorState
     Completed,
 }
 
-/// <remarks>An agent that starts after the cutover reports only the state.</remarks>
+/// <remarks>An agent that starts after the cutover reports no revisions, and warns only about authentication.</remarks>
 public sealed record MirrorProgress(MirrorState State)
 {
     public const int UsersMax = 20;
@@ -25,6 +25,6 @@ public sealed record MirrorProgress(MirrorState State)
     /// <summary>The first <see cref="UsersMax"/> users that the cutover has copied. Their passwords must be set again.</summary>
     public IReadOnlyList<string> UsersWithoutPassword { get; init; } = [];
 
-    /// <summary>Set if the cutover was not permitted to copy the users and roles.</summary>
+    /// <summary>Describes data that the cutover did not copy, and the need to enable authentication.</summary>
     public string? Warning { get; init; }
 }

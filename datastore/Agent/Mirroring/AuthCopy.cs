@@ -13,17 +13,31 @@ namespace Raft.Agent.Mirroring;
 /// </summary>
 internal sealed class AuthCopy(MirrorConnection source, MirrorConnection target)
 {
-    /// <returns>The names of the users, or null if the mirror lacks the root role in one of the clusters.</returns>
-    public async Task<IReadOnlyList<string>?> TryRunAsync()
+    /// <returns>False if the mirror lacks the root role in one of the clusters.</returns>
+    public async Task<bool> TryRunAsync()
     {
         try
         {
             foreach (var role in (await source.Auth.RoleListAsync(new(), await source.GetOptionsAsync())).Roles)
                 await CopyRoleAsync(role);
-            var users = (await source.Auth.UserListAsync(new(), await source.GetOptionsAsync())).Users;
-            foreach (var user in users)
+            foreach (var user in (await source.Auth.UserListAsync(new(), await source.GetOptionsAsync())).Users)
                 await CopyUserAsync(user);
-            return users;
+            return true;
+        }
+        catch (RpcException error) when (error.StatusCode == StatusCode.PermissionDenied)
+        {
+            return false;
+        }
+    }
+
+    /// <summary>Returns the target's users, or null if an administrator has already enabled authentication.</summary>
+    public async Task<IReadOnlyList<string>?> ListUnprotectedUsersAsync()
+    {
+        try
+        {
+            var options = await target.GetOptionsAsync();
+            var status = await target.Auth.AuthStatusAsync(new(), options);
+            return status.Enabled ? null : (await target.Auth.UserListAsync(new(), options)).Users;
         }
         catch (RpcException error) when (error.StatusCode == StatusCode.PermissionDenied)
         {
@@ -45,7 +59,7 @@ internal sealed class AuthCopy(MirrorConnection source, MirrorConnection target)
 
     private async Task CopyUserAsync(string user)
     {
-        // A user that is created without a password can never get one, so set a password that nobody knows.
+        // A user that is created without a password can never get one, so set a random password.
         var request = new AuthUserAddRequest { Name = user, Password = RandomNumberGenerator.GetHexString(64) };
         await IgnoreExistingAsync(target.Auth.UserAddAsync(request, await target.GetOptionsAsync()));
         foreach (var role in (await source.Auth.UserGetAsync(new() { Name = user }, await source.GetOptionsAsync())).Roles)

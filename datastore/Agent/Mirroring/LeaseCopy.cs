@@ -32,14 +32,17 @@ internal sealed class LeaseCopy(MirrorConnection source, MirrorConnection target
             _keys.TryAdd(lease.ID, []);
     }
 
-    public async Task RunAsync(MirrorWriter writer)
+    /// <returns>The number of keys that were deleted because their lease has ended in the source.</returns>
+    public async Task<int> RunAsync(MirrorWriter writer)
     {
+        var deleted = 0;
         foreach (var ids in _keys.Keys.Chunk(ConcurrentLeases))
         {
             var (sourceOptions, targetOptions) = (await source.GetOptionsAsync(), await target.GetOptionsAsync());
             var granted = await Task.WhenAll(ids.Select(id => TryGrantAsync(id, sourceOptions, targetOptions)));
             foreach (var (id, isGranted) in ids.Zip(granted))
             {
+                deleted += isGranted ? 0 : _keys[id].Count;
                 foreach (var key in _keys[id])
                 {
                     await writer.AddAsync(isGranted
@@ -50,6 +53,8 @@ internal sealed class LeaseCopy(MirrorConnection source, MirrorConnection target
 
             await writer.CommitAsync();
         }
+
+        return deleted;
     }
 
     /// <returns>False if the lease has ended in the source since its keys were read.</returns>

@@ -15,7 +15,7 @@ internal sealed class MirrorAttempt(
     {
         // The source is contacted only if necessary, because it may have been shut down after the cutover.
         if (await MirrorWriter.OpenAsync(target, CreateCheckpointAsync) is not { } writer)
-            return new(MirrorState.Completed);
+            return await DescribeResultAsync(new(MirrorState.Completed), []);
 
         var needsCopy = !writer.Checkpoint.IsCopied || writer.Checkpoint.Prefix != _prefix;
         while (true)
@@ -50,8 +50,8 @@ internal sealed class MirrorAttempt(
             : throw new AgentException(
                 AgentFailureReason.MemberRejected,
                 $"The source is cluster {header.ClusterId:x} at revision {header.Revision}, but the target mirrors cluster "
-                + $"{checkpoint.SourceClusterId:x} at revision {checkpoint.Revision}. Correct the endpoints, or delete all keys of the "
-                + "target to start again.");
+                + $"{checkpoint.SourceClusterId:x} at revision {checkpoint.Revision}. Correct the endpoints, or start again with a "
+                + "new cluster.");
     }
 
     private async Task CopyAsync(MirrorWriter writer, long revision)
@@ -73,18 +73,36 @@ internal sealed class MirrorAttempt(
         report(GetProgress(writer.Checkpoint, revision));
         var leases = new LeaseCopy(source, target);
         await KeyCopy.RunAsync(source.ReadRangeAsync(_range, revision), target, writer, leases.AddKey);
-        var users = await new AuthCopy(source, target).TryRunAsync();
-        if (_prefix.Length == 0 && users is not null)
+        var warnings = new List<string>();
+        if (!await new AuthCopy(source, target).TryRunAsync())
+            warnings.Add("Users and roles were not copied, because the mirror lacks the root role. Create them and enable authentication.");
+        else if (_prefix.Length == 0)
             await leases.AddLeasesWithoutKeysAsync();
-        await leases.RunAsync(writer);
+
+        await writer.CommitAsync(writer.Checkpoint with { IsFinishing = true });
+        if (await leases.RunAsync(writer) is > 0 and var deleted)
+            warnings.Add($"Leases ended in the source during the cutover; number of deleted keys: {deleted}.");
+        var latest = await ReadSourceRevisionAsync(writer.Checkpoint);
+        if (latest > revision)
+            warnings.Add($"The source changed during the cutover; its revisions {revision + 1} to {latest} were not copied.");
+
+        var result = await DescribeResultAsync(GetProgress(writer.Checkpoint, latest), warnings);
+        if (result.Warning is { } warning)
+            logger.LogWarning("Completing the cutover with a warning: {Warning}", warning);
         await writer.CompleteAsync();
-        return GetProgress(writer.Checkpoint, revision) with
+        return result;
+    }
+
+    private async Task<MirrorProgress> DescribeResultAsync(MirrorProgress progress, List<string> warnings)
+    {
+        var users = await new AuthCopy(source, target).ListUnprotectedUsersAsync();
+        if (users is not null && (users.Count > 0 || task.SourceUserDirectory is not null))
+            warnings.Add("Authentication is disabled in the new cluster, so every client has full access until you enable it.");
+        return progress with
         {
             State = MirrorState.Completed,
             UsersWithoutPassword = [.. (users ?? []).Take(MirrorProgress.UsersMax)],
-            Warning = users is null
-                ? "Users and roles were not copied, because the mirror lacks the root role. Create them, then enable authentication."
-                : null,
+            Warning = warnings.Count > 0 ? string.Join(' ', warnings) : null,
         };
     }
 }

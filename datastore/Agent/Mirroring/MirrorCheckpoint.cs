@@ -17,6 +17,12 @@ internal sealed record MirrorCheckpoint(
 
     public static ByteString Key { get; } = ByteString.CopyFromUtf8("raft.io/mirror");
 
+    /// <summary>The target revision at which this checkpoint is written, unless another client has written to the target first.</summary>
+    public long TargetRevision { get; init; }
+
+    /// <summary>Whether the last steps of the cutover have begun. Expiring leases and the raise then also advance the target.</summary>
+    public bool IsFinishing { get; init; }
+
     public static MirrorCheckpoint Decode(ByteString value)
     {
         try

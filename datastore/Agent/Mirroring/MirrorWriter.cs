@@ -50,11 +50,16 @@ internal sealed class MirrorWriter
     {
         var found = await target.Keys.RangeAsync(new() { Key = MirrorCheckpoint.Key }, await target.GetOptionsAsync());
         if (found.Kvs is [var stored])
-            return new(target, MirrorCheckpoint.Decode(stored.Value), stored.ModRevision);
+        {
+            var resumed = new MirrorWriter(target, MirrorCheckpoint.Decode(stored.Value), stored.ModRevision);
+            resumed.RequireNoForeignWrites(found.Header.Revision);
+            return resumed;
+        }
+
         if (found.Header.Revision > RevisionMargin)
             return null;
 
-        var checkpoint = await createAsync();
+        var checkpoint = await createAsync() with { TargetRevision = found.Header.Revision + 1 };
         var isEmpty = new Compare { Key = MirroredRange.All.Start, RangeEnd = MirroredRange.All.End, Version = 0 };
         var created = await target.Keys.TxnAsync(
             new() { Compare = { isEmpty }, Success = { Put(MirrorCheckpoint.Key, checkpoint.Encode()) } }, await target.GetOptionsAsync());
@@ -99,9 +104,12 @@ internal sealed class MirrorWriter
 
     public async Task CommitAsync(MirrorCheckpoint checkpoint)
     {
-        if (_writes.Count > 0 || checkpoint != Checkpoint)
-            await ExecuteAsync(Put(MirrorCheckpoint.Key, checkpoint.Encode()));
+        if (_writes.Count == 0 && checkpoint == Checkpoint)
+            return;
+        checkpoint = checkpoint with { TargetRevision = _fence + 1 };
+        await ExecuteAsync(Put(MirrorCheckpoint.Key, checkpoint.Encode()));
         Checkpoint = _pending = checkpoint;
+        RequireNoForeignWrites(_fence);
     }
 
     /// <summary>Raises the revision, then deletes the checkpoint. The deletion is the commit point of the cutover.</summary>
@@ -116,6 +124,17 @@ internal sealed class MirrorWriter
 
     private bool Fits(IReadOnlyList<RequestOp> writes) =>
         _writes.Count + writes.Count <= WritesMax && _bytes + writes.Sum(static write => (long)write.CalculateSize()) <= BytesMax;
+
+    /// <summary>Stops the mirror permanently, because its next comparison would revert the writes of other clients.</summary>
+    private void RequireNoForeignWrites(long targetRevision)
+    {
+        if (Checkpoint.IsFinishing || targetRevision == Checkpoint.TargetRevision)
+            return;
+        throw new AgentException(
+            AgentFailureReason.InvalidTask,
+            $"Another client has written to the target before the end of the cutover, at revision {Checkpoint.TargetRevision} or later. "
+            + "Save these writes if you need them, then start again with a new cluster.");
+    }
 
     private async Task ExecuteAsync(RequestOp checkpointWrite)
     {

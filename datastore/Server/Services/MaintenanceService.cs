@@ -107,10 +107,10 @@ internal sealed class MaintenanceService(
         var member = await RequireRootAsync(context);
         await exports.SendAsync(
             member.Node.Store,
-            chunk =>
+            (chunk, ended) =>
             {
                 (chunk.Header, chunk.Version) = (member.CompleteHeader(chunk.Header), ProductVersion.EtcdCluster);
-                return responseStream.WriteAsync(chunk, context.CancellationToken);
+                return responseStream.WriteAsync(chunk, ended);
             },
             context.CancellationToken);
     }

@@ -15,10 +15,10 @@ internal static class ServerReflection
 {
     private static readonly Google.Protobuf.Reflection.ServiceDescriptor[] Described =
     [
-        KV.Descriptor, Watch.Descriptor, Lease.Descriptor, Cluster.Descriptor, Maintenance.Descriptor, Auth.Descriptor, Migration.Descriptor,
+        KV.Descriptor, Watch.Descriptor, Lease.Descriptor, Cluster.Descriptor, Maintenance.Descriptor, Auth.Descriptor,
         Protocol.Etcd.Locks.Lock.Descriptor, Election.Descriptor, Sessions.Descriptor, MemberStatus.Descriptor,
         Grpc.Health.V1.Health.Descriptor, Grpc.Reflection.V1Alpha.ServerReflection.Descriptor,
-        Grpc.Reflection.V1.ServerReflection.Descriptor, Archive.Descriptor,
+        Grpc.Reflection.V1.ServerReflection.Descriptor, Archive.Descriptor, Migration.Descriptor,
     ];
 
     public static void AddReflection(this IServiceCollection services)

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using Grpc.Core;
 using Raft.Backup.Bolt;
 using Raft.Protocol.Etcd;
 using Raft.Server.Admission;
@@ -7,19 +8,29 @@ using Raft.Serving;
 
 namespace Raft.Server.Snapshots;
 
-/// <summary>Streams snapshots in etcd's format. Each export needs memory for sorting, so only a few run at a time; the rest wait.</summary>
-internal sealed class SnapshotExports(ReadScheduler reads) : IDisposable
+/// <summary>Streams snapshots in etcd's format. Each export needs memory for sorting, so only a few run at a time.</summary>
+internal sealed class SnapshotExports(ReadScheduler reads, TimeProvider time) : IDisposable
 {
     private const int ExportsMax = 2;
 
     /// <summary>Reading alternates with sending, so that a slow client does not occupy a thread.</summary>
     private const int ChunksPerRead = 64;
 
+    /// <summary>Ends the call of a client that stops reading, because it holds a slot and keeps replaced data on disk.</summary>
+    private static readonly TimeSpan StallTimeout = TimeSpan.FromMinutes(5);
+
     private readonly SemaphoreSlim _slots = new(ExportsMax);
 
-    public async Task SendAsync(ConcurrentStore store, Func<SnapshotResponse, Task> sendAsync, CancellationToken cancellationToken)
+    public async Task SendAsync(
+        ConcurrentStore store, Func<SnapshotResponse, CancellationToken, Task> sendAsync, CancellationToken cancellationToken)
     {
-        await _slots.WaitAsync(cancellationToken);
+        using var stalled = new CancellationTokenSource(Timeout.InfiniteTimeSpan, time);
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, stalled.Token);
+        if (!await _slots.WaitAsync(TimeSpan.Zero, cancellationToken))
+        {
+            throw new RpcException(AdmissionErrors.TooManyCalls);
+        }
+
         try
         {
             using var view = store.OpenView();
@@ -29,7 +40,9 @@ internal sealed class SnapshotExports(ReadScheduler reads) : IDisposable
                 foreach (var chunk in batches.Current)
                 {
                     chunk.Header = new ResponseHeader { Revision = view.Revision };
-                    await sendAsync(chunk);
+                    stalled.CancelAfter(StallTimeout);
+                    await sendAsync(chunk, ended.Token);
+                    stalled.CancelAfter(Timeout.InfiniteTimeSpan);
                 }
             }
         }

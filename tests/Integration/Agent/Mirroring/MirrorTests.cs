@@ -5,6 +5,7 @@ using Grpc.Core;
 using Grpc.Core.Interceptors;
 using Microsoft.Extensions.Logging.Abstractions;
 using Raft.Agent.Mirroring;
+using Raft.Agent.Tests.Harness;
 using Raft.Protocol.Etcd;
 using static Raft.Agent.Tests.Mirroring.MirroredClusters;
 
@@ -20,7 +21,7 @@ public sealed class MirrorTests
     [Trait("Scenario", "R3")]
     public async Task Follows_etcd_under_load_in_whole_transactions_and_cuts_over()
     {
-        var (members, keys, seconds) = Environment.GetEnvironmentVariable("LONG") == "1" ? (3, 10_000, 30) : (1, 1_500, 3);
+        var (members, keys, seconds) = ScenarioSize.Select(small: (1, 1_500, 3), full: (3, 10_000, 30));
         await using var clusters = new MirroredClusters(members);
         await clusters.StartAsync();
         await clusters.FillAsync(keys);
@@ -114,7 +115,7 @@ public sealed class MirrorTests
 
         var revision = (await clusters.TargetKeys.PutAsync(new() { Key = Bytes("new") })).Header.Revision;
         await clusters.Source.Members[0].Process!.KillAsync();
-        await RunningMirror.CompleteAsync(clusters.Follow);
+        Assert.Equal(["app", "root"], (await RunningMirror.CompleteAsync(clusters.Follow)).UsersWithoutPassword);
         Assert.Equal(revision, (await clusters.TargetKeys.RangeAsync(new() { Key = Bytes("new") })).Header.Revision);
     }
 
@@ -139,13 +140,12 @@ public sealed class MirrorTests
             clusters.Cutover with { Prefix = "app/", SourceUserDirectory = clusters.Source.Folder });
 
         Assert.Equal(["app/a=1 0", "app/b=1 0"], await ListAsync(clusters.TargetKeys));
-        Assert.Equal(
-            (revision, user == "root" ? "app root" : "", user == "root"),
-            (result.AppliedRevision, string.Join(' ', result.UsersWithoutPassword), result.Warning is null));
+        Assert.Equal((revision, user == "root" ? "app root" : ""), (result.AppliedRevision, string.Join(' ', result.UsersWithoutPassword)));
+        Assert.Matches(user == "root" ? "^Authentication is disabled" : "^Users and roles were not copied", result.Warning);
     }
 
     [Fact]
-    public async Task Rejects_a_used_target_a_replaced_source_and_a_superseded_mirror()
+    public async Task Rejects_a_used_target_a_superseded_mirror_a_replaced_source_and_foreign_writes()
     {
         await using var clusters = new MirroredClusters();
         await clusters.StartAsync();
@@ -160,10 +160,40 @@ public sealed class MirrorTests
         await Assert.ThrowsAsync<AgentException>(old.CommitAsync);
 
         await RunningMirror.ExpectFailureAsync(clusters.Follow, "but the target mirrors cluster 5");
-        Assert.Equal(["a=1 0"], await ListAsync(clusters.TargetKeys, end: "r"));
+
+        // A foreign write is detected at startup, by a running mirror, and again after that mirror has moved the checkpoint.
+        await clusters.TargetKeys.PutAsync(new() { Key = Bytes("b") });
+        await RunningMirror.ExpectFailureAsync(clusters.Cutover, "Another client has written");
+        await Assert.ThrowsAsync<AgentException>(() => current.CommitAsync(current.Checkpoint with { Revision = 1 }));
+        await RunningMirror.ExpectFailureAsync(clusters.Cutover, "Another client has written");
+        Assert.Equal(["a=1 0", "b= 0"], await ListAsync(clusters.TargetKeys, end: "r"));
 
         Task<MirrorWriter?> OpenAsync() => MirrorWriter.OpenAsync(
             new(clusters.TargetCalls, null, Stop), () => Task.FromResult(new MirrorCheckpoint(MirrorCheckpoint.CurrentVersion, 5, "")));
+    }
+
+    [Fact]
+    public async Task Reports_changes_of_the_source_during_the_cutover()
+    {
+        await using var clusters = new MirroredClusters();
+        await clusters.StartAsync();
+        var leases = new Lease.LeaseClient(clusters.SourceCalls);
+        await leases.LeaseGrantAsync(new() { ID = 7, TTL = 3600 });
+        await clusters.PutAsync(["leased"], lease: 7);
+        var attempt = new MirrorAttempt(
+            clusters.Cutover, new(clusters.SourceCalls, null, Stop), new(clusters.TargetCalls, null, Stop),
+            progress =>
+            {
+                if (progress.AppliedRevision > 0)
+                    leases.LeaseRevoke(new() { ID = 7 });
+            },
+            NullLogger.Instance);
+
+        var result = await attempt.RunAsync(Stop);
+
+        Assert.Equal((2, 3), (result.AppliedRevision, result.SourceRevision));
+        Assert.Matches("deleted keys: 1.*revisions 3 to 3 were not copied", result.Warning);
+        await clusters.AssertEqualAsync();
     }
 
     /// <summary>Writes 500 puts per second. Each transaction has a unique value.</summary>

@@ -19,7 +19,7 @@ public sealed class EtcdSnapshotTests : IAsyncDisposable
     private readonly EtcdInstance _etcd = new();
     private RocksStore? _imported;
 
-    public static TheoryData<int> Seeds => [.. Enumerable.Range(0, Environment.GetEnvironmentVariable("LONG") == "1" ? 200 : 6)];
+    public static TheoryData<int> Seeds => [.. Enumerable.Range(0, Backups.BackupClient.IsFullSize ? 200 : 6)];
 
     private static CancellationToken Stop => TestContext.Current.CancellationToken;
 

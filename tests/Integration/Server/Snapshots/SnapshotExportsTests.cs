@@ -1,0 +1,33 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using Grpc.Core;
+using Microsoft.Extensions.Time.Testing;
+using Raft.InMemory;
+using Raft.Server.Admission;
+using Raft.Server.Snapshots;
+using Raft.Serving;
+
+namespace Raft.Server.Tests.Snapshots;
+
+public sealed class SnapshotExportsTests
+{
+    [Fact]
+    public async Task Clients_that_stop_reading_block_further_snapshots_only_until_a_timeout()
+    {
+        var time = new FakeTimeProvider();
+        using var store = new ConcurrentStore(new InMemoryOrderedStore());
+        using var reads = new ReadScheduler(new ResponseBudget(time, bytesMax: 1 << 20), time);
+        using var exports = new SnapshotExports(reads, time);
+        var stalled = Task.WhenAll(ExportAsync(Timeout.Infinite), ExportAsync(Timeout.Infinite));
+
+        Assert.Equal(StatusCode.ResourceExhausted, (await Assert.ThrowsAsync<RpcException>(() => ExportAsync(0))).StatusCode);
+        await Until.TrueAsync("the stalled exports are canceled", () =>
+        {
+            time.Advance(TimeSpan.FromMinutes(1));
+            return stalled.IsCanceled;
+        });
+        await ExportAsync(0);
+
+        Task ExportAsync(int delayMs) => exports.SendAsync(store, (_, ended) => Task.Delay(delayMs, ended), CancellationToken.None);
+    }
+}
