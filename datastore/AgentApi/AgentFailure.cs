@@ -37,6 +37,9 @@ public enum AgentFailureReason
 /// <param name="Message">States the cause and the remedy, and names the affected object.</param>
 public sealed record AgentFailure(AgentFailureReason Reason, string Message)
 {
+    /// <summary>The last log index that a failed restore could have reached, or null if unknown.</summary>
+    public long? ReachableIndex { get; init; }
+
     /// <summary>Whether stored content is missing or differs from the original.</summary>
     [JsonIgnore]
     public bool IsDamage => Reason is AgentFailureReason.BackupDamaged or AgentFailureReason.BackupMissing;

@@ -52,7 +52,11 @@ public sealed record BackupResult
 /// <param name="Seconds">Duration of the restore, which is an estimate of the recovery time.</param>
 /// <param name="LogIndex">Index of the last verified entry.</param>
 /// <param name="ReplayCompared">Whether the result of the log replay was compared with the state of a running member.</param>
-public sealed record VerifyResult(DateTimeOffset At, double Seconds, long LogIndex, bool ReplayCompared = false);
+public sealed record VerifyResult(DateTimeOffset At, double Seconds, long LogIndex, bool ReplayCompared = false)
+{
+    /// <summary>Set if the backup is intact, but the archived log is not. Verifications of later backups do not repeat it.</summary>
+    public string? LogDamage { get; init; }
+}
 
 /// <summary>The outcome of a <see cref="RetentionTask"/>. Each list is limited to <see cref="IdsMax"/> IDs.</summary>
 /// <param name="AbsentBackupIds">The known backups of the task that no longer exist, even if an earlier run deleted them.</param>

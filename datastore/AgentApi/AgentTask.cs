@@ -51,6 +51,9 @@ public sealed record RetentionTask(StoreSettings Store, ClusterLocation Cluster,
 {
     /// <summary>IDs of completed backups for which the caller has resources; see <see cref="RetentionResult.AbsentBackupIds"/>.</summary>
     public IReadOnlyList<string> KnownBackupIds { get; init; } = [];
+
+    /// <summary>Backups to keep regardless of the policy, for example because another task is reading them.</summary>
+    public IReadOnlyList<string> ProtectedBackupIds { get; init; } = [];
 }
 
 /// <summary>Deletes all objects of a backup, even an incomplete one. Succeeds if none exist.</summary>
