@@ -939,6 +939,9 @@ spec:
                       type: integer
                       format: int64
                       description: Revision of this cluster after the restore.
+                    warning:
+                      type: string
+                      description: Set if the restore skipped a damaged backup. The cluster may then lack writes that this backup contained.
                     mirror:
                       type: object
                       properties:
@@ -1017,7 +1020,11 @@ spec:
                         logIndex:
                           type: integer
                           format: int64
-                          description: Index of the last log entry in the backup. The restore continues to the latest intact state in the store.
+                          description: Index of the last log entry in the backup.
+                        targetIndex:
+                          type: integer
+                          format: int64
+                          description: Index at which the restore stops, because later data is unusable. If unset, it replays the entire archived log.
                       description: Backup from which the cluster is restored if no member has survived.
                   description: State of the latest recovery from quorum loss. Unset if the operator has never proposed one.
                 fencedVolumes:
@@ -1059,6 +1066,10 @@ spec:
                       learner:
                         type: boolean
                         description: True if the member was a learner when a quorum last responded.
+                      laggingSince:
+                        type: string
+                        format: date-time
+                        description: Time since which the member has not kept up with the leader.
                       health:
                         type: string
                         description: Healthy, Lagging, Unhealthy, Waiting (uninitialized) or Unknown (no response).

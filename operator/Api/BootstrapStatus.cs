@@ -19,6 +19,9 @@ public sealed record BootstrapStatus
     [Description("Revision of this cluster after the restore.")]
     public long? Revision { get; set; }
 
+    [Description("Set if the restore skipped a damaged backup. The cluster may then lack writes that this backup contained.")]
+    public string? Warning { get; set; }
+
     [Description("Progress of the migration from a running etcd cluster.")]
     public BootstrapMirrorStatus? Mirror { get; set; }
 }

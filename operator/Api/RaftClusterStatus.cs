@@ -98,6 +98,9 @@ public sealed class MemberStatus
     [Description("True if the member was a learner when a quorum last responded.")]
     public bool? Learner { get; set; }
 
+    [Description("Time since which the member has not kept up with the leader.")]
+    public DateTime? LaggingSince { get; set; }
+
     [Description("Healthy, Lagging, Unhealthy, Waiting (uninitialized) or Unknown (no response).")]
     public string? Health { get; set; }
 

@@ -39,7 +39,7 @@ public sealed record RecoverySurvivor
     public long LastLogIndex { get; init; }
 }
 
-/// <summary>A verified backup. The restore does not depend on the RaftBackup, which may expire during the recovery.</summary>
+/// <summary>A completed backup. The restore does not depend on the RaftBackup, which may expire during the recovery.</summary>
 public sealed record RecoveryBackup
 {
     [Description("Name of the RaftBackup.")]
@@ -51,8 +51,11 @@ public sealed record RecoveryBackup
     [Description("Path of the backup in the store.")]
     public string Path { get; init; } = string.Empty;
 
-    [Description("Index of the last log entry in the backup. The restore continues to the latest intact state in the store.")]
+    [Description("Index of the last log entry in the backup.")]
     public long LogIndex { get; init; }
+
+    [Description("Index at which the restore stops, because later data is unusable. If unset, it replays the entire archived log.")]
+    public long? TargetIndex { get; init; }
 }
 
 /// <summary>A persistent volume that the operator retained when it fenced a member.</summary>

@@ -23,11 +23,10 @@ internal sealed record RestoreSource(string Store, RestoreOrigin Origin, long Bu
     {
         if (cluster.Status?.Recovery?.Backup is { } approved)
         {
-            // A later backup can exist that has not been verified yet. It loses fewer writes, and the restore checks its hashes.
-            return BackupLocation.TryParse(approved.Path)?.Cluster is { } former
-                ? new(
-                    approved.Store, new RestoreOrigin.NewestBackup(RecoveryPoint.Latest, former.Namespace, former.Name, former.ClusterId),
-                    BootstrapSpec.DefaultBumpRevision)
+            // Each earlier recovery has also raised the revision, and clients may have seen those revisions.
+            var bump = BootstrapSpec.DefaultBumpRevision * CountRecoveriesSince(approved, cluster.Status);
+            return BackupLocation.TryParse(approved.Path) is { } path
+                ? new(approved.Store, new RestoreOrigin.NamedBackup(path, new RecoveryPoint(LogIndex: approved.TargetIndex)), bump)
                 : null;
         }
 
@@ -44,6 +43,13 @@ internal sealed record RestoreSource(string Store, RestoreOrigin Origin, long Bu
                 new(store, new RestoreOrigin.NamedBackup(location, Target(spec)), spec.BumpRevision),
             _ => null,
         };
+    }
+
+    /// <summary>Returns how often the cluster ID has changed since a backup, or -1 if the backup belongs to another cluster.</summary>
+    public static int CountRecoveriesSince(RecoveryBackup backup, RaftClusterStatus status)
+    {
+        List<string?> newestFirst = [status.ClusterId, .. (status.FormerClusterIds ?? []).Reverse()];
+        return newestFirst.IndexOf(BackupLocation.TryParse(backup.Path)?.Cluster.ClusterId);
     }
 
     private static RecoveryPoint? Target(BackupBootstrapSpec spec) => spec.Target is { } target

@@ -62,7 +62,7 @@ internal abstract record Step(string Reason)
         /// <summary>Whether the ID was reported by the members but is not yet recorded in the status.</summary>
         public bool IsNewIdentity { get; init; }
 
-        /// <summary>Whether the new cluster is to be filled from <c>spec.bootstrap.etcd</c>.</summary>
+        /// <summary>Whether the new cluster copies its data from <c>spec.bootstrap.etcd</c>.</summary>
         public bool StartsMirror { get; init; }
 
         /// <summary>

@@ -63,12 +63,7 @@ internal sealed class QuorumAssessment(ClusterView view)
             };
         }
 
-        return Unreachable.Any() || FindVerifiedBackup() is not { } backup ? null : new RecoveryStatus
-        {
-            State = RecoveryStates.Proposed,
-            Proposal = string.Create(CultureInfo.InvariantCulture, $"restore/{backup.Name}/{backup.LogIndex}"),
-            Backup = backup,
-        };
+        return Unreachable.Any() ? null : RestoreProposal.Create(view);
     }
 
     /// <summary>Returns the identity and the last log entry of a member, or null if it has not reported them.</summary>
@@ -80,21 +75,6 @@ internal sealed class QuorumAssessment(ClusterView view)
         LastLogTerm = (long)report.LastLogTerm,
         LastLogIndex = (long)report.LastLogIndex,
     };
-
-    /// <summary>Ignores the backups of former cluster IDs, so that the approval of a completed restore can never match again.</summary>
-    private RecoveryBackup? FindVerifiedBackup() => (
-        from backup in view.Observation.Backups.Backups
-        let status = backup.Status
-        where backup.Metadata.DeletionTimestamp is null && status?.Verification?.Result == BackupVerificationStatus.Verified
-            && status.Position?.ClusterId == view.Status.ClusterId
-        orderby status.Position!.LogIndex descending, backup.Metadata.Name
-        select new RecoveryBackup
-        {
-            Name = backup.Metadata.Name,
-            Store = status.Store!,
-            Path = status.Path!,
-            LogIndex = status.Position!.LogIndex,
-        }).FirstOrDefault();
 
     /// <summary>Excludes a learner, which may have received only a small part of the data, and a member with a CORRUPT alarm.</summary>
     private static bool HasUsableData(AssessedMember member) =>

@@ -72,10 +72,12 @@ internal static class RestoreRule
     {
         if (job.Failure is not { } failure)
             return new Step.Wait($"Job {job.Name} is restoring the data", RequeueIntervals.Short);
+        if (job.Result?.Failure is { } reported && RestoreProposal.AfterFailure(view, reported) is { } next)
+            return new RecoveryStep.RecordRecovery($"{next.Proposal} awaits approval, because the restore failed: {failure.Message}", next);
         if (job.Result?.Failure?.ExitCode is AgentExitCodes.InvalidTask or AgentExitCodes.UnusableData)
         {
-            return new Step.Wait(
-                $"the restore failed ({failure.Reason}); to retry, correct the spec or delete Job {job.Name}", RequeueIntervals.Long);
+            var remedy = view.Bootstrapped ? "remove the cause and" : "correct the spec or";
+            return new Step.Wait($"the restore failed ({failure.Reason}); to retry, {remedy} delete Job {job.Name}", RequeueIntervals.Long);
         }
 
         return view.Now - (job.FinishedAt ?? job.CreatedAt) < RetryDelay

@@ -19,7 +19,15 @@ internal static class BootstrapReport
         if (view.Observation.Bootstrap.Progress?.Mirror is { } progress)
             return (previous ?? new()) with { Mirror = Mirror(view, previous?.Mirror, progress) };
         if (RestoreRule.FindJob(view)?.Result?.Restore is { } result)
-            return (previous ?? new()) with { Uri = result.Uri, LogIndex = result.LogIndex, Revision = result.Revision };
+        {
+            return (previous ?? new()) with
+            {
+                Uri = result.Uri,
+                LogIndex = result.LogIndex,
+                Revision = result.Revision,
+                Warning = result.Warning,
+            };
+        }
 
         var isRestoring = RestoreSource.IsRequired(view.Desired.Cluster) && view.ClusterId is not null
             && view.FindSlot(0) is { AwaitsIdentity: true };
@@ -51,6 +59,9 @@ internal static class BootstrapReport
         return view.Status switch
         {
             { Mirroring: true } => new(true, "Mirroring", MirrorRule.Describe(view)),
+            { Recovery: { Backup: not null, State: not (RecoveryStates.Rebuilding or RecoveryStates.Done) } } =>
+                new(false, "Pending", $"see the {ConditionTypes.RecoveryProposed} condition"),
+            { Bootstrap.Warning: { } warning } => new(false, "CompletedFromOlderBackup", warning),
             { Bootstrap.Uri: { } uri } => new(false, "Completed", $"the data was restored from {uri}"),
             { Bootstrap.StartedAt: not null } => new(false, "Completed", "the data was restored"),
             { Bootstrap.Mirror.Phase: nameof(MirrorState.Completed) } => new(false, "Completed", "the data was copied from etcd"),

@@ -36,21 +36,16 @@ internal static class RecoveryReport
         return missing.Length > 0
             ? new(false, "SurvivorsUnreachable", $"the quorum cannot return, and a recovery needs one of these members: {missing}")
             : new(
-                false, "NoVerifiedBackup",
-                $"no voter has usable data, and no RaftBackup of cluster {view.ClusterId} is verified; to restore another backup, create "
-                + "a RaftCluster with spec.bootstrap");
+                false, "NoBackup",
+                "no voter has usable data, and the cluster has no intact RaftBackup; to restore directly from a store, create a "
+                + "RaftCluster with spec.bootstrap");
     }
 
     private static IEnumerable<string> Describe(ClusterView view, RecoveryStatus recovery)
     {
         var (assessment, names) = (new QuorumAssessment(view), view.Desired.Names);
-        var since = view.Status.QuorumMissingSince?.ToString("u", CultureInfo.InvariantCulture);
-        yield return $"The quorum has been missing since {since} and cannot return. Lost members: {ListLost(assessment)}.";
-        yield return recovery.Survivor is { } survivor
-            ? $"The cluster can continue from {survivor.Name}. Writes that it had not received by then, after log index "
-                + $"{survivor.LastLogIndex}, will be lost."
-            : $"The cluster can be restored to the latest intact state in store {recovery.Backup?.Store}, whose newest verified backup is "
-                + $"{recovery.Backup?.Name}. Writes that were neither backed up nor archived will be lost.";
+        yield return $"The quorum cannot return. Lost members: {ListLost(assessment)}.";
+        yield return recovery.Survivor is { } survivor ? DescribeLoss(view, survivor) : DescribeLoss(recovery.Backup!);
 
         var unreachable = assessment.Unreachable.Where(member => member.Name != recovery.Survivor?.Name).ToList();
         if (unreachable.Count > 0)
@@ -62,6 +57,27 @@ internal static class RecoveryReport
         yield return $"To approve, run: kubectl annotate -n {names.Namespace} raftcluster {names.Cluster} "
             + $"{Labels.ApproveRecovery}={recovery.Proposal}";
     }
+
+    private static string DescribeLoss(ClusterView view, RecoverySurvivor survivor)
+    {
+        var since = view.Status.Members?.FirstOrDefault(member => member.Name == survivor.Name)?.LaggingSince
+            ?? view.Status.QuorumMissingSince;
+        var loss = $"The cluster can continue from {survivor.Name}, which was up to date until about "
+            + $"{since?.ToString("u", CultureInfo.InvariantCulture)}. Writes after its log index {survivor.LastLogIndex} will be lost.";
+
+        var (backups, schedules) = view.Observation.Backups;
+        var stored = backups.Select(backup => (backup.Status?.Position?.ClusterId, Index: backup.Status?.Position?.LogIndex))
+            .Concat(schedules.Select(schedule => (schedule.Status?.ClusterId, schedule.Status?.Archive?.Index)))
+            .Where(position => position.ClusterId == survivor.ClusterId)
+            .Max(position => position.Index);
+        return stored > survivor.LastLogIndex
+            ? $"{loss} Warning: the backup store has newer data, up to index {stored}. To keep it, restore a new RaftCluster instead."
+            : loss;
+    }
+
+    private static string DescribeLoss(RecoveryBackup backup) => backup.TargetIndex is { } target
+        ? $"The previous restore found unusable data. Backup {backup.Name} can be tried up to index {target}. Later writes will be lost."
+        : $"The cluster can be restored from backup {backup.Name} and the log archived after it. Later writes will be lost.";
 
     /// <summary>Returns the last node of a member, unless a pod that responds there shows that the node can stop its processes.</summary>
     private static string? FindUncertainNode(ClusterView view, AssessedMember member)

@@ -57,6 +57,7 @@ internal static class StatusReport
                     Role = Role(view, slot),
                     Learner = slot.Member is { IsLearner: true } ? true : previous.GetValueOrDefault(slot.Name)?.Learner,
                     Health = Health(slot),
+                    LaggingSince = LaggingSince(view, slot),
                     Version = slot.Probe switch
                     {
                         MemberProbe.Uninitialized { SoftwareVersion: { Length: > 0 } version } => version,
@@ -72,6 +73,14 @@ internal static class StatusReport
                     Failure = FailureHistory.Find(view, slot.Pod),
                 }),
         ];
+    }
+
+    private static DateTime? LaggingSince(ClusterView view, MemberSlot slot)
+    {
+        if (slot.CaughtUp || (view.MembersKnown && slot.Member is null))
+            return null;
+        return view.Status.Members?.FirstOrDefault(member => member.Name == slot.Name)?.LaggingSince
+            ?? (view.MembersKnown ? view.Now.UtcDateTime : null);
     }
 
     private static string Role(ClusterView view, MemberSlot slot) => slot switch

@@ -17,7 +17,6 @@ using Raft.Operator.Extensions.LeaderElection;
 using Raft.Operator.Host.Controllers;
 using Raft.Operator.Host.Tests.Kubernetes;
 using Raft.Operator.Planning;
-using Raft.Operator.Planning.Observation;
 
 namespace Raft.Operator.Host.Tests;
 

@@ -4,7 +4,6 @@ using k8s.Models;
 using Raft.Operator.Api;
 using Raft.Operator.Planning.Certificates;
 using Raft.Operator.Planning.Objects;
-using Raft.Operator.Planning.Observation;
 using Raft.Operator.Planning.Rules;
 
 namespace Raft.Operator.Planning.Tests;

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using Raft.AgentApi;
 using Raft.Operator.Api;
 using Raft.Operator.Planning.Tests.Simulated;
 using Xunit.Sdk;
@@ -231,7 +232,7 @@ public sealed class QuorumRecoveryTests
         _simulation.Run(10);
         _simulation.Inject(VolumeFault.NodeDeleted, 0, 1, 2);
         _simulation.Run(400);
-        Assert.Equal("NoVerifiedBackup", Proposed.Reason);
+        Assert.Equal("NoBackup", Proposed.Reason);
 
         _simulation.Agent.AddBackup("nightly", formerId, backedUp);
         _simulation.Agent.Stored = archived;
@@ -240,9 +241,63 @@ public sealed class QuorumRecoveryTests
         _simulation.Settle();
 
         Assert.Equal(
-            new AgentApi.RestoreOrigin.NewestBackup(AgentApi.RecoveryPoint.Latest, "space", "store", formerId),
+            new RestoreOrigin.NamedBackup(new(new("space", "store", formerId), "nightly"), RecoveryPoint.Latest),
             Assert.Single(_simulation.Agent.Attempts).Origin);
         Assert.Equal(10, _simulation.Raft.LostWrites.Count);
+    }
+
+    [Fact]
+    [Trait("Scenario", "Q7")]
+    public void Needs_a_new_approval_for_each_earlier_state_if_the_stored_data_is_damaged()
+    {
+        var agent = _simulation.Agent;
+        agent.AddBackup("older", Status.ClusterId!, [-1]);
+        agent.AddBackup("newer", Status.ClusterId!, [-1, -2], BackupVerificationStatus.Inconclusive);
+        (agent.Defect, agent.ReachableIndex) = (AgentFailureReason.BackupDamaged, 7);
+        _simulation.Inject(VolumeFault.NodeDeleted, 0, 1, 2);
+        RunUntil(RecoveryStates.Proposed);
+
+        foreach (var next in (string[])["newer/7", "newer/2", "older/1"])
+        {
+            _simulation.Approve(Status.Recovery!.Proposal!);
+            _simulation.Run(100);
+            Assert.Equal(RecoveryStates.Proposed, Status.Recovery.State);
+            Assert.Equal($"restore/{next}/{Status.ClusterId}", Status.Recovery.Proposal);
+        }
+
+        agent.Defect = null;
+        _simulation.Approve(Status.Recovery!.Proposal!);
+        _simulation.Settle();
+        Assert.Equal([null, 7, 2, 1], agent.Attempts.Select(task => ((RestoreOrigin.NamedBackup)task.Origin).Target!.LogIndex));
+    }
+
+    [Fact]
+    public void Restores_a_backup_of_the_former_ID_with_a_higher_revision_after_a_second_loss()
+    {
+        _simulation.Agent.AddBackup("nightly", Status.ClusterId!, [-1]);
+        _simulation.Approve(LoseQuorum());
+        RunUntil(RecoveryStates.Rebuilding);
+        _simulation.Inject(VolumeFault.NodeDeleted, 0);
+        RunUntil(RecoveryStates.Proposed);
+
+        _simulation.Approve($"restore/nightly/1/{Status.ClusterId}");
+        _simulation.Settle();
+
+        Assert.Equal(2 * BootstrapSpec.DefaultBumpRevision, Assert.Single(_simulation.Agent.Attempts).BumpRevision);
+    }
+
+    [Fact]
+    public void Reports_when_the_survivor_fell_behind_and_that_a_backup_is_newer()
+    {
+        _simulation.Kubernetes.Pods[0].StartsInTicks = 200;
+        var stopped = _simulation.Kubernetes.Now;
+        _simulation.Run(100);
+        _simulation.Agent.AddBackup("nightly", Status.ClusterId!, _simulation.Raft.Acknowledged);
+        LoseQuorum();
+        _simulation.Run(1);
+
+        Assert.Contains($"until about {stopped:u}", Proposed.Message, StringComparison.Ordinal);
+        Assert.Contains("the backup store has newer data", Proposed.Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -59,6 +59,17 @@ public sealed class RestoreRuleTests
     }
 
     [Fact]
+    public void Keeps_the_warning_about_a_skipped_backup_in_the_status()
+    {
+        var simulation = Create();
+        simulation.Agent.Warning = "skipped a backup";
+        simulation.Settle();
+
+        var condition = simulation.Cluster.Status.Condition(ConditionTypes.Restoring);
+        Assert.Equal(("CompletedFromOlderBackup", "skipped a backup"), (condition.Reason, condition.Message));
+    }
+
+    [Fact]
     public void Retries_after_a_temporary_failure()
     {
         var simulation = Create();

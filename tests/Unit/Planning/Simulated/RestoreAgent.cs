@@ -30,6 +30,10 @@ internal sealed class RestoreAgent(Kubernetes kubernetes, RaftGroup raft)
     /// <summary>The failure with which each attempt ends, or null if the stored data is usable.</summary>
     public AgentFailureReason? Defect { get; set; }
 
+    public long? ReachableIndex { get; set; }
+
+    public string? Warning { get; set; }
+
     public AgentJobView? Job { get; private set; }
 
     public List<RestoreTask> Attempts { get; } = [];
@@ -66,7 +70,7 @@ internal sealed class RestoreAgent(Kubernetes kubernetes, RaftGroup raft)
 
     public void Fail(AgentFailureReason reason)
     {
-        var failure = new AgentFailure(reason, "simulated failure");
+        var failure = new AgentFailure(reason, "simulated failure") { ReachableIndex = ReachableIndex };
         if (Job is { Result: null })
             Job = Job with { Result = new() { Failure = failure }, Failure = AgentProblem.Of(failure), FinishedAt = kubernetes.Now };
     }
@@ -81,7 +85,7 @@ internal sealed class RestoreAgent(Kubernetes kubernetes, RaftGroup raft)
         else if (kubernetes.Pods.GetValueOrDefault(0) is not { Running: true } pod)
             Fail(AgentFailureReason.MemberUnavailable);
         else if (pod.Claim!.Disk.Cluster?.Value == task.ClusterId)
-            Job = Job with { Result = new() { Restore = new("file:///backup", Stored.Count, task.BumpRevision) } };
+            Job = Job with { Result = new() { Restore = new("file:///backup", Stored.Count, task.BumpRevision, Warning) } };
         else if (pod.Claim.Disk.Cluster is not null)
             Fail(AgentFailureReason.MemberRejected);
         else if (++_sent == Messages)

@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using System.Globalization;
+using Raft.AgentApi;
+using Raft.Operator.Api;
+
+namespace Raft.Operator.Planning.Recovery;
+
+/// <summary>Selects the backup from which a cluster without survivors is restored.</summary>
+/// <remarks>
+/// The backup need not be verified: the last verification can be a week old, and the restore compares the same hashes. If the data turns
+/// out to be unusable, the next best state needs a new approval.
+/// </remarks>
+internal static class RestoreProposal
+{
+    /// <summary>Returns null if there is no backup.</summary>
+    public static RecoveryStatus? Create(ClusterView view) => Propose(
+        view,
+        view.Status.Recovery is { State: RecoveryStates.Proposed or RecoveryStates.Approved, Backup: { TargetIndex: not null } reduced }
+            ? reduced
+            : FindBackups(view).FirstOrDefault());
+
+    /// <summary>Proposes an earlier state than the one that could not be restored. Returns null if there is none.</summary>
+    public static RecoveryStatus? AfterFailure(ClusterView view, AgentFailure failure)
+    {
+        if (view.Status.Recovery?.Backup is not { } failed || !(failure.IsDamage || failure.Reason == AgentFailureReason.TargetUnreachable))
+            return null;
+        if (failure.ReachableIndex is { } reachable && reachable >= failed.LogIndex && reachable < (failed.TargetIndex ?? long.MaxValue))
+            return Propose(view, failed with { TargetIndex = reachable });
+
+        var next = failed.TargetIndex == failed.LogIndex
+            ? FindBackups(view).FirstOrDefault(backup => Rank(view, backup).CompareTo(Rank(view, failed)) < 0)
+            : failed;
+        return next is null ? null : Propose(view, next with { TargetIndex = next.LogIndex });
+    }
+
+    private static RecoveryStatus? Propose(ClusterView view, RecoveryBackup? backup)
+    {
+        if (backup is null)
+            return null;
+        // A backup of a former cluster ID may have been approved before. The suffix keeps that approval from matching again.
+        var suffix = RestoreSource.CountRecoveriesSince(backup, view.Status) == 0 ? "" : $"/{view.ClusterId}";
+        var index = backup.TargetIndex ?? backup.LogIndex;
+        return new RecoveryStatus
+        {
+            State = RecoveryStates.Proposed,
+            Proposal = string.Create(CultureInfo.InvariantCulture, $"restore/{backup.Name}/{index}{suffix}"),
+            Backup = backup,
+        };
+    }
+
+    /// <summary>Returns the backups of this cluster that are not known to be damaged, newest first.</summary>
+    private static IEnumerable<RecoveryBackup> FindBackups(ClusterView view) =>
+        from resource in view.Observation.Backups.Backups
+        where resource is { Metadata.DeletionTimestamp: null, Status: { Phase: BackupPhases.Completed, Position: not null } }
+            && resource.Status.Verification?.Result != BackupVerificationStatus.Damaged
+        let backup = new RecoveryBackup
+        {
+            Name = resource.Metadata.Name,
+            Store = resource.Status.Store!,
+            Path = resource.Status.Path!,
+            LogIndex = resource.Status.Position!.LogIndex,
+        }
+        where RestoreSource.CountRecoveriesSince(backup, view.Status) >= 0
+        orderby Rank(view, backup) descending, backup.Name
+        select backup;
+
+    /// <summary>Log indexes are comparable only within one cluster ID.</summary>
+    private static (int, long) Rank(ClusterView view, RecoveryBackup backup) =>
+        (-RestoreSource.CountRecoveriesSince(backup, view.Status), backup.LogIndex);
+}
