@@ -8,7 +8,7 @@ export DOTNET_CLI_TELEMETRY_OPTOUT := 1
 export DOTNET_NOLOGO := 1
 
 .DEFAULT_GOAL := help
-.PHONY: help build up down run test quick scenarios-update docs-update e2e scale scale-faults sim lab robustness differential bench bench-backup images charts crds lint
+.PHONY: help build up down run test quick scenarios-update docs-update e2e recovery-scenarios scale scale-faults sim lab robustness differential bench bench-backup images charts crds lint
 
 help: ## show this list
 	@awk 'BEGIN { FS = ":.*## " } /^[a-z0-9-]+:.*## / { printf "  make %-18s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -40,6 +40,10 @@ docs-update: ## update the tables in docs/reference after changing flags, fields
 e2e: ## run the end-to-end tests on Kubernetes (FILTER=Scaling selects tests, STORE=raft as for `make up`)
 	@STORE=$(STORE) tests/EndToEnd/run.sh $(FILTER)
 
+recovery-scenarios: ## run all backup and recovery scenarios at full size, with processes and on Kubernetes (more than an hour)
+	@LONG=1 tests/run.sh --scenarios
+	@LONG=1 tests/EndToEnd/run.sh Scenarios.Recovery
+
 scale: ## run one operator with 1,000 simulated clusters on a real API server, and print its API and memory usage (CLUSTERS=200)
 	@SCALE_CLUSTERS=$(or $(CLUSTERS),1000) tests/run.sh Operator -- -class Raft.Operator.Host.Tests.Scale.ScaleTests; \
 		code=$$?; cat artifacts/scale.txt; exit $$code
@@ -66,7 +70,7 @@ bench: ## compare performance with etcd (QUICK=1 takes three minutes, KEYS=10000
 bench-backup: ## measure a restore of 1 GiB, and the write throughput during backups
 	@tests/Benchmarks/run.sh backup
 
-images: ## build both images with the tag TAG, and push them if RAFT_REGISTRY is set
+images: ## build the three images with the tag TAG, and push them if RAFT_REGISTRY is set
 	@tests/EndToEnd/images/build.sh $(TAG)
 
 charts: ## package both charts with the version VERSION, and push them if CHART_REGISTRY is set

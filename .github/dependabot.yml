@@ -9,5 +9,5 @@ updates:
     directory: /
     schedule: {interval: monthly}
   - package-ecosystem: docker
-    directories: [/datastore/Server, /operator/Host]
+    directories: [/datastore/Agent, /datastore/Server, /operator/Host]
     schedule: {interval: weekly}

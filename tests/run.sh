@@ -5,6 +5,7 @@
 # `N passed, N failed`. The complete output is in artifacts/tests/.
 #   tests/run.sh [PROJECT ...] [-- OPTION ...]   runs only these projects, such as Consensus, with runner options such as -method '*Vote*'
 #   tests/run.sh --quick                         runs the unit, simulation and fuzz tests, with a tenth of the random cases
+#   tests/run.sh --scenarios                     runs the tests with the Scenario trait; LONG=1 selects their full size
 set -euo pipefail
 
 repository=$(CDPATH='' cd "$(dirname "$0")/.." && pwd)
@@ -106,6 +107,14 @@ if [ "${1:-}" = --run ]; then
   shift
   run_project "$@"
   exit
+fi
+
+if [ "${1:-}" = --scenarios ]; then
+  names=()
+  for folder in "${all_projects[@]}"; do
+    if grep -rqF --include='*.cs' 'Trait("Scenario"' "$folder"; then names+=("${folder##*/}"); fi
+  done
+  set -- "${names[@]}" -- -trait 'Scenario=*'
 fi
 
 folders=() quick=

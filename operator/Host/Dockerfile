@@ -11,7 +11,10 @@ RUN find /source -type f ! -name '*.csproj' ! -name '*.props' ! -name '*.json' -
 FROM ${SDK} AS build
 WORKDIR /source
 COPY --from=projects /source/ ./
+# Backup schedules need the time zone database, which the base image lacks.
+RUN mkdir -p /image/usr/share && cp -R /usr/share/zoneinfo /image/usr/share
 RUN dotnet restore operator/Host -p:ForImage=true
+COPY datastore/AgentApi/ datastore/AgentApi/
 COPY datastore/Consensus/ datastore/Consensus/
 COPY datastore/Metrics/ datastore/Metrics/
 COPY datastore/Protocol/ datastore/Protocol/

@@ -39,7 +39,7 @@ public sealed class EndToEndEnvironment : IAsyncLifetime
     public async ValueTask InitializeAsync()
     {
         Kubernetes = new KubernetesAccess(_repository, await new Machine(_repository).GetImplementationAsync());
-        Operator = new OperatorRelease(Kubernetes, Registry, Variable("RAFT_E2E_OPERATOR_TAG"));
+        Operator = new OperatorRelease(Kubernetes, Registry, Variable("RAFT_E2E_OPERATOR_TAG"), Variable("RAFT_E2E_AGENT_TAG"));
         Table = new ScenarioTable(Artifacts);
         if (!(await Kubernetes.KubectlAsync("get", "namespaces", "-o", "name")).Split('\n').Contains($"namespace/{Namespace}"))
             await Kubernetes.KubectlAsync("create", "namespace", Namespace);

@@ -5,6 +5,7 @@
 # together with the logs of each failed scenario.
 #   run.sh [FILTER]     only the test classes or methods whose name contains FILTER
 # STORE=raft stores Kubernetes objects in three members of this datastore, and kills their leader every 150 seconds.
+# LONG=1 adds the slow backup and recovery scenarios, and runs the others at full size.
 # KEEP=1 leaves the cluster running. A cluster that was already running is always left running.
 set -euo pipefail
 
@@ -37,10 +38,11 @@ trap at_end EXIT
 images=$("$here/images/build.sh" dev-% dev-%-next)
 datastore=$(grep -m 1 /raft-datastore: <<< "$images")
 operator=$(grep -m 1 /raft-operator: <<< "$images")
+agent=$(grep -m 1 /raft-agent: <<< "$images")
 "$cluster" up
 KUBECONFIG=$("$cluster" kubeconfig)
 export KUBECONFIG
-"$cluster" load "$operator" "$datastore" "$datastore-next"
+"$cluster" load "$operator" "$agent" "$datastore" "$datastore-next"
 
 rm -rf "$results"
 mkdir -p "$results"
@@ -52,7 +54,7 @@ if [ "${STORE:-etcd}" = raft ]; then
   killer=$!
 fi
 code=0
-RAFT_E2E_REPOSITORY=$repository RAFT_E2E_REGISTRY=${RAFT_REGISTRY:-localhost} \
+RAFT_E2E_REPOSITORY=$repository RAFT_E2E_REGISTRY=${RAFT_REGISTRY:-localhost} RAFT_E2E_AGENT_TAG=${agent##*:} \
   RAFT_E2E_OPERATOR_TAG=${operator##*:} RAFT_E2E_TAG=${datastore##*:} RAFT_E2E_SECOND_TAG=${datastore##*:}-next \
   "$here/bin/Release/net10.0/Raft.EndToEnd.Tests" -noColor -noLogo -longRunning 120 ${filter[@]+"${filter[@]}"} 2>&1 | tee "$results/tests.log" || code=$?
 

@@ -25,9 +25,11 @@ require_same_target() {
     { echo "the context of kubectl has changed from $first_target to $(target)" >&2; return 1; }
 }
 
+# install_operator OPERATOR_IMAGE AGENT_IMAGE
 install_operator() {
   helm upgrade --install raft-operator "$repository/charts/raft-operator" --namespace raft-system --create-namespace \
-    --set "image.repository=${1%:*},image.tag=${1##*:}" --wait --timeout 5m
+    --set "image.repository=${1%:*},image.tag=${1##*:}" \
+    --set "backups.enabled=true,backups.agentImage.repository=${2%:*},backups.agentImage.tag=${2##*:}" --wait --timeout 5m
 }
 
 # If the sample cluster already exists, only its image is updated, so that the user's changes are preserved.
@@ -69,6 +71,7 @@ save_access() {
   done
   cat > "$access/env" <<ENV
 export KUBECONFIG='$KUBECONFIG'
+export RAFT_IMAGE='${datastore%:*}' RAFT_VERSION='${datastore##*:}'
 export ETCDCTL_API=3 ETCDCTL_ENDPOINTS=https://localhost:$local_port
 export ETCDCTL_CACERT='$access/ca.crt' ETCDCTL_CERT='$access/tls.crt' ETCDCTL_KEY='$access/tls.key'
 ENV
@@ -116,10 +119,11 @@ export KUBECONFIG
 images=$("$here/images/build.sh" dev-%)
 datastore=$(grep /raft-datastore: <<< "$images")
 operator=$(grep /raft-operator: <<< "$images")
-"$cluster" load "$datastore" "$operator"
+agent=$(grep /raft-agent: <<< "$images")
+"$cluster" load "$datastore" "$operator" "$agent"
 
 require_same_target
-with_progress 'installing the operator' install_operator "$operator"
+with_progress 'installing the operator' install_operator "$operator" "$agent"
 require_same_target
 progress 'applying docs/examples/raftcluster.yaml'
 apply_sample "$datastore"
@@ -147,4 +151,6 @@ The datastore is available. To use it with etcdctl (Debian: etcd-client, Homebre
   kubectl scale raftcluster $sample --replicas=5     add members, one at a time
   make down                                       stop it; \`make up\` continues with its data
   make down WIPE=1                                delete it
+
+To take a backup and restore it, see docs/how-to/back-up-and-restore.md.
 READY

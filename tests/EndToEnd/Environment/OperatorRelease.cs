@@ -3,7 +3,7 @@
 namespace Raft.EndToEnd.Tests.Environment;
 
 /// <summary>The operator's Helm release.</summary>
-internal sealed class OperatorRelease(KubernetesAccess kubernetes, string registry, string tag)
+internal sealed class OperatorRelease(KubernetesAccess kubernetes, string registry, string tag, string agentTag)
 {
     public const string Namespace = "raft-system";
     public const string Release = "raft-operator";
@@ -16,6 +16,7 @@ internal sealed class OperatorRelease(KubernetesAccess kubernetes, string regist
         [
             "upgrade", "--install", Release, Chart, "--namespace", Namespace, "--create-namespace", "--wait", "--timeout", "3m",
             "--set", $"image.repository={registry}/raft-operator,image.tag={tag}",
+            "--set", $"backups.enabled=true,backups.agentImage.repository={registry}/raft-agent,backups.agentImage.tag={agentTag}",
             .. settings.SelectMany(setting => new[] { "--set", setting }),
         ]);
 

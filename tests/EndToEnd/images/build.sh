@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 
-# Builds the raft-datastore and raft-operator images, and prints their full names.
+# Builds the raft-datastore, raft-operator and raft-agent images, and prints their full names.
 #   build.sh TAG ...   A % in a tag is replaced with a hash of the image's content, so that the name changes only with the content.
 #
 # With Docker, the binaries are compiled in containers for the Docker server's platform. Without Docker, they are compiled on this machine
@@ -40,6 +40,7 @@ build_with_buildah() {
   local published=$repository/artifacts/images/$2 base=${BASE:-localhost/raft-base}
   if [ -z "${BASE:-}" ] && ! buildah inspect --type image "$base" > /dev/null 2>&1; then import_base "$base" || return 1; fi
   dotnet publish "$repository/$2" -c Release -p:ForImage=true --output "$published/app" --nologo -v quiet || return 1
+  [ "$2" != operator/Host ] || { mkdir -p "$published/usr/share" && cp -R /usr/share/zoneinfo "$published/usr/share"; } || return 1
   # Restored package files may be readable only by their owner, but the image runs as a different user.
   chmod -R a+rX "$published"
   buildah bud --isolation chroot --timestamp 0 --build-context build="$published" --build-arg BASE="$base" --tag "$1" \
@@ -81,7 +82,7 @@ if docker_answers; then
   for image in "$SDK" "$BASE"; do pull_base_image "$image"; done
 elif works_without_docker; then
   builder=buildah
-  need_packages buildah
+  need_packages buildah tzdata
   need_linker
 else
   echo 'Docker does not respond: start it, or check your access to it with `docker info`' >&2
@@ -89,3 +90,4 @@ else
 fi
 build raft-datastore datastore/Server
 build raft-operator operator/Host
+build raft-agent datastore/Agent

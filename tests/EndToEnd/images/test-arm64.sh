@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 
-# Compiles the server and the operator for linux-arm64, runs them in an emulator, and checks that the server can store a value. Needs root
+# Compiles all three programs for linux-arm64, runs them in an emulator, and checks that the server can store a value. Needs root
 # on Debian 12 and the .NET SDK.
 set -euo pipefail
 
@@ -32,12 +32,14 @@ finish() {
 need_packages clang gcc-aarch64-linux-gnu libc6-dev-arm64-cross qemu-user-static curl
 with_progress 'compiling the operator for arm64' publish operator/Host
 with_progress 'compiling the server for arm64' publish datastore/Server
+with_progress 'compiling the agent for arm64' publish datastore/Agent
 
 trap finish EXIT
 mkdir "$work/root"
 tar -C "$work/root" --extract --file "$("$images/base.sh" arm64)"
 export QEMU_LD_PREFIX=$work/root
 qemu-aarch64-static "$published/operator/Host/Raft.Operator.Host" --version
+qemu-aarch64-static "$published/datastore/Agent/Raft.Agent" --version
 qemu-aarch64-static "$published/datastore/Server/Raft.Server" --data-dir="$work/data" --name=a --initial-cluster="a=$peer" \
   --listen-client-urls="$client" --advertise-client-urls="$client" --listen-peer-urls="$peer" --initial-advertise-peer-urls="$peer" \
   --listen-metrics-urls="$metrics" &

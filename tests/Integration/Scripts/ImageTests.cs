@@ -11,12 +11,14 @@ namespace Raft.Scripts.Tests;
 public sealed class ImageTests
 {
     [Theory]
+    [InlineData("datastore/Agent")]
     [InlineData("datastore/Server")]
     [InlineData("operator/Host")]
     public void Both_platforms_are_restored_with_the_same_packages(string project) =>
         Assert.Equal(Packages($"{project}/packages.linux-x64.lock.json"), Packages($"{project}/packages.linux-arm64.lock.json"));
 
     [Theory]
+    [InlineData("datastore/Agent")]
     [InlineData("datastore/Server")]
     [InlineData("operator/Host")]
     public void Images_use_the_same_package_versions_as_other_builds(string project)
@@ -30,6 +32,7 @@ public sealed class ImageTests
 
     /// <summary>The restore layer must stay cached, because a NuGet restore is slow and requires network access.</summary>
     [Theory]
+    [InlineData("datastore/Agent")]
     [InlineData("datastore/Server")]
     [InlineData("operator/Host")]
     public async Task A_new_source_folder_does_not_invalidate_the_restore_layer(string project)

@@ -28,6 +28,7 @@ internal sealed class SimulatedMachine : IDisposable
         CopyIntoRepository("datastore/Server/Dockerfile");
         ChangeContent("raft-datastore", "first");
         ChangeContent("raft-operator", "first");
+        ChangeContent("raft-agent", "first");
         HelmVersion = "v4.0.1+g12500dd";
         KubectlVersion = "Client Version: v1.35.0";
     }

@@ -23,6 +23,17 @@ public sealed class UpTests : IDisposable
     }
 
     [Fact]
+    public async Task Enables_backups_with_the_agent_image_that_it_loaded()
+    {
+        await _machine.UpAsync();
+
+        var saved = _machine.Calls.Single(call => call.Contains("docker save") && call.Contains("/raft-agent:"));
+        Assert.Contains(
+            $"backups.enabled=true,backups.agentImage.repository=localhost/raft-agent,backups.agentImage.tag={saved.Split(':')[^1]} ",
+            _machine.Calls.Single(call => call.Contains("helm upgrade")));
+    }
+
+    [Fact]
     public async Task Succeeds_without_curl()
     {
         _machine.Remove("curl");
