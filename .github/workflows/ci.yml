@@ -52,6 +52,7 @@ jobs:
         with: {global-json-file: global.json}
       - uses: helm/kind-action@v1
         with: {install_only: true}
+      - run: sudo apt-get update && sudo apt-get install --yes etcd-client
       - run: make e2e
       - uses: actions/upload-artifact@v4
         if: failure()

@@ -17,7 +17,8 @@ internal sealed class Diagnostics(EndToEndEnvironment environment)
         Directory.CreateDirectory(folder);
         await File.WriteAllTextAsync(Path.Combine(folder, "failure.txt"), failure.ToString());
         await SaveAsync(folder, "raftclusters.yaml", "get", "raftclusters", "-A", "-o", "yaml");
-        await SaveAsync(folder, "pods.txt", "get", "pods,pvc,statefulsets,nodes", "-A", "-o", "wide");
+        await SaveAsync(folder, "backups.yaml", "get", "raftbackupstores,raftbackups,raftbackupschedules", "-A", "-o", "yaml");
+        await SaveAsync(folder, "pods.txt", "get", "pods,jobs,pvc,statefulsets,nodes", "-A", "-o", "wide");
         await SaveAsync(folder, "describe-pods.txt", "describe", "pods", "-n", Clusters);
         await SaveAsync(folder, "events.txt", "get", "events", "-A", "--sort-by=.lastTimestamp");
         await SaveAsync(

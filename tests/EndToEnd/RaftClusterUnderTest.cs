@@ -19,9 +19,11 @@ internal sealed class RaftClusterUnderTest(EndToEndEnvironment environment, stri
     private const string Namespace = EndToEndEnvironment.Namespace;
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(4);
 
+    // Shared by all clusters, so that writes to a restored cluster never overwrite restored keys.
+    private static int _runs;
+
     private readonly KubernetesAccess _kubernetes = environment.Kubernetes;
     private readonly ConcurrentDictionary<string, string> _acknowledged = new();
-    private int _runs;
 
     public string Name => name;
 
@@ -116,6 +118,36 @@ internal sealed class RaftClusterUnderTest(EndToEndEnvironment environment, stri
         });
         Membership.Reset();
         _acknowledged.Clear();
+    }
+
+    public async Task DeleteWithRetainedVolumesAsync()
+    {
+        await KubectlAsync("delete", "raftcluster", name, "--ignore-not-found", "--timeout=180s");
+        await KubectlAsync("delete", "pvc", "--selector", $"raft.io/cluster={name}", "--wait=false");
+        await DeleteAsync();
+    }
+
+    /// <summary>Deletes pods one by one until each node runs a member. Pods do not move back to a drained node automatically.</summary>
+    public async Task DistributeMembersAsync()
+    {
+        for (var attempt = 0; attempt < 5; attempt++)
+        {
+            var pods = await Membership.PodsAsync();
+            if (pods.GroupBy(pod => pod.Spec.NodeName).FirstOrDefault(node => node.Count() > 1) is not { } crowded)
+                return;
+            await KubectlAsync("delete", "pod", crowded.Last().Metadata.Name);
+            await WaitUntilStableAsync(3);
+        }
+
+        Assert.Fail("several members remain on the same node");
+    }
+
+    /// <summary>Replaces the writes that the cluster must contain, for example with those of a restored backup.</summary>
+    public void Expect(IReadOnlyDictionary<string, string> writes)
+    {
+        _acknowledged.Clear();
+        foreach (var (key, value) in writes)
+            _acknowledged[key] = value;
     }
 
     private async Task<ScenarioOutcome> CompareAsync(string scenario, WriteRecord record, int leadershipChanges)

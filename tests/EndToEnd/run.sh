@@ -15,6 +15,9 @@ repository=$(cd "$here/../.." && pwd)
 source "$repository/tests/prerequisites.sh"
 export DOTNET_NOLOGO=1 MSBUILDDISABLENODEREUSE=1 UseSharedCompilation=false
 
+# The settings from `make up` would conflict with the etcdctl flags of the tests.
+unset "${!ETCDCTL_@}"
+
 cluster=$here/cluster/cluster
 results=$repository/artifacts/e2e
 
@@ -31,6 +34,8 @@ RAFT_CLUSTER=$("$cluster" which)
 export RAFT_CLUSTER
 "$cluster" check
 need_kubernetes_tools
+command -v etcdctl > /dev/null || need_packages etcd-client
+[ "$RAFT_CLUSTER" != plain ] || "$repository/tests/Shared/ObjectStores/install.sh" swift
 if ! "$cluster" running && [ -z "${KEEP:-}" ]; then stop=1; fi
 trap at_end EXIT
 
@@ -49,6 +54,7 @@ mkdir -p "$results"
 dotnet build "$here/Raft.EndToEnd.Tests.csproj" -c Release --nologo -v quiet
 filter=()
 if [ $# -gt 0 ]; then filter=(-method "*$1*"); fi
+[ "${LONG:-}" = 1 ] || filter+=(-trait- Duration=long)
 if [ "${STORE:-etcd}" = raft ]; then
   kill_store_leaders > "$results/store.log" 2>&1 &
   killer=$!

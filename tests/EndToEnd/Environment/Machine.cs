@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using System.Net;
+
 namespace Raft.EndToEnd.Tests.Environment;
 
 /// <summary>
@@ -17,6 +19,9 @@ internal sealed class Machine(string repository)
     /// <summary>Kills the kubelet and all containers of a node.</summary>
     public Task StopNodeAsync(string node) => RunAsync("stop-node", node);
 
+    /// <summary>Disconnects a node from the network until <see cref="StartNodeAsync"/> is called.</summary>
+    public Task IsolateNodeAsync(string node) => RunAsync("isolate-node", node);
+
     public Task StartNodeAsync(string node) => RunAsync("start-node", node);
 
     /// <summary>Sends SIGKILL to the processes in a pod's containers.</summary>
@@ -25,15 +30,18 @@ internal sealed class Machine(string repository)
     /// <summary>Overwrites part of a datastore pod's write-ahead log, then kills its process.</summary>
     public Task DamageAsync(string ns, string pod) => RunAsync("damage", ns, pod);
 
-    private async Task RunAsync(params string[] arguments)
+    /// <summary>Returns the address at which pods reach this machine.</summary>
+    public async Task<IPAddress> GetHostAddressAsync() => IPAddress.Parse((await RunAsync("host-address")).Trim());
+
+    private async Task<string> RunAsync(params string[] arguments)
     {
         try
         {
-            await Command.RunAsync(_script, arguments);
+            return await Command.RunAsync(_script, arguments);
         }
         catch (CommandFailedException failure) when (failure.Code == Unsupported)
         {
-            Assert.Skip($"this cluster does not support '{string.Join(' ', arguments)}'");
+            throw Xunit.Sdk.SkipException.ForSkip($"this cluster does not support '{string.Join(' ', arguments)}'");
         }
     }
 }

@@ -5,6 +5,7 @@ using System.Security.Cryptography.X509Certificates;
 using Grpc.Net.Client;
 using k8s.Models;
 using Raft.Protocol.Etcd;
+using Raft.Protocol.V1;
 
 namespace Raft.EndToEnd.Tests.Environment;
 
@@ -81,6 +82,14 @@ internal sealed class MemberConnection : IDisposable
     public Protocol.Etcd.Cluster.ClusterClient Members { get; }
 
     public Maintenance.MaintenanceClient Maintenance { get; }
+
+    public Auth.AuthClient Auth => new(_channel);
+
+    public Lease.LeaseClient Leases => new(_channel);
+
+    public Sessions.SessionsClient Sessions => new(_channel);
+
+    public Archive.ArchiveClient Archive => new(_channel);
 
     public void Dispose() => _channel.Dispose();
 }

@@ -77,6 +77,9 @@ internal sealed class MemberPods(KubernetesAccess kubernetes, string ns, string 
     public async Task<IList<V1Pod>> PodsAsync() =>
         (await kubernetes.Client.CoreV1.ListNamespacedPodAsync(ns, labelSelector: $"raft.io/cluster={cluster}")).Items;
 
+    /// <summary>Returns the connection to a pod, even if the pod is not ready.</summary>
+    public MemberConnection GetConnection(V1Pod pod) => _connections.GetOrAdd(GetIncarnation(pod), _ => Connect(pod));
+
     public async Task<string> NodeOfAsync(string pod) => (await kubernetes.Client.CoreV1.ReadNamespacedPodAsync(pod, ns)).Spec.NodeName;
 
     /// <summary>
@@ -101,7 +104,7 @@ internal sealed class MemberPods(KubernetesAccess kubernetes, string ns, string 
     {
         _identity ??= ClientIdentity.From(await kubernetes.Client.CoreV1.ReadNamespacedSecretAsync($"{cluster}-client-tls", ns));
         var ready = (await PodsAsync()).Where(IsReady).OrderBy(pod => pod.Name(), StringComparer.Ordinal).ToList();
-        _reachable = [.. ready.Select(pod => _connections.GetOrAdd(GetIncarnation(pod), _ => Connect(pod)))];
+        _reachable = [.. ready.Select(GetConnection)];
     }
 
     // Identifies a pod's network endpoint. The value changes when the pod or its sandbox is recreated, but not when a container restarts.

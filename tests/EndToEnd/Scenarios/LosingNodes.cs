@@ -37,7 +37,7 @@ public sealed class LosingNodes(RunningCluster running) : IClassFixture<RunningC
     [Fact]
     public async Task A_member_rejoins_after_its_node_restarts()
     {
-        await DistributeMembersAsync();
+        await _cluster.DistributeMembersAsync();
         var node = await LeadersNodeAsync();
         try
         {
@@ -59,21 +59,6 @@ public sealed class LosingNodes(RunningCluster running) : IClassFixture<RunningC
         {
             await _kubernetes.Machine.StartNodeAsync(node);
         }
-    }
-
-    /// <summary>Deletes pods one by one until each node runs a member. Pods do not move back to a drained node automatically.</summary>
-    private async Task DistributeMembersAsync()
-    {
-        for (var attempt = 0; attempt < 5; attempt++)
-        {
-            var pods = await _cluster.Membership.PodsAsync();
-            if (pods.GroupBy(pod => pod.Spec.NodeName).FirstOrDefault(node => node.Count() > 1) is not { } crowded)
-                return;
-            await _cluster.KubectlAsync("delete", "pod", crowded.Last().Metadata.Name);
-            await _cluster.WaitUntilStableAsync(3);
-        }
-
-        Assert.Fail("several members remain on the same node");
     }
 
     private async Task<string> LeadersNodeAsync() =>

@@ -11,6 +11,7 @@ namespace Raft.EndToEnd.Tests.Workload;
 internal sealed class WriteRecord
 {
     private readonly ConcurrentQueue<long> _acknowledgedAt = new();
+    private readonly ConcurrentQueue<(DateTime At, long Revision)> _revisions = new();
     private readonly ConcurrentQueue<string> _inconsistencies = new();
     private readonly ConcurrentDictionary<string, int> _failures = new();
     private long _started = Stopwatch.GetTimestamp();
@@ -61,6 +62,7 @@ internal sealed class WriteRecord
     public void Acknowledge(string key, long revision, long knownBefore)
     {
         _acknowledgedAt.Enqueue(Stopwatch.GetTimestamp());
+        _revisions.Enqueue((DateTime.UtcNow, revision));
         if (revision <= knownBefore)
             _inconsistencies.Enqueue($"{key} was written at revision {revision}, but revision {knownBefore} was known before");
         for (var known = LastRevision; known < revision;)
@@ -80,6 +82,9 @@ internal sealed class WriteRecord
         _failedRequests = 0;
         _started = Stopwatch.GetTimestamp();
     }
+
+    /// <summary>Returns the highest revision that was acknowledged before a time in UTC.</summary>
+    public long GetRevisionBefore(DateTime time) => _revisions.Where(write => write.At < time).Max(write => write.Revision);
 
     public void AddInconsistency(string description) => _inconsistencies.Enqueue(description);
 

@@ -92,7 +92,8 @@ internal sealed class WritingClient : IAsyncDisposable
     {
         cursor.Next++;
         var range = await SendAsync(cursor, (member, options) => member.KeyValue.RangeAsync(Get(key), options));
-        if (range is null)
+        // A scenario that restores an earlier state removes the writes that it expects to lose.
+        if (range is null || !_acknowledged.ContainsKey(key))
             return;
         var found = range.Kvs.Count == 1 ? range.Kvs[0].Value.ToStringUtf8() : "(none)";
         if (found != value)

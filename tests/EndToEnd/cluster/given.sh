@@ -25,3 +25,5 @@ cluster_start_node() { progress 'cannot start the nodes of a given cluster'; ret
 cluster_kill() { progress 'cannot access the nodes of a given cluster'; return "$unsupported"; }
 cluster_damage() { progress 'cannot access the nodes of a given cluster'; return "$unsupported"; }
 cluster_kill_store_leader() { echo 'cannot access the store of a given cluster' >&2; return "$unsupported"; }
+cluster_isolate_node() { echo 'cannot disconnect the nodes of a given cluster' >&2; return "$unsupported"; }
+cluster_host_address() { echo 'the pods of a given cluster may have no route to this machine' >&2; return "$unsupported"; }

@@ -52,6 +52,7 @@ cluster_down() {
 }
 
 cluster_running() { is_running api-server; }
+cluster_host_address() { echo "$control_address"; }
 cluster_kubeconfig() { echo "$admin_kubeconfig"; }
 
 cluster_nodes() { local number; for number in $(node_numbers); do echo "node$number"; done; }
@@ -63,6 +64,7 @@ import_image() {
 }
 
 cluster_stop_node() { node_halt "${1#node}"; }
+cluster_isolate_node() { ip link set "$(namespace "${1#node}")" nomaster; }
 cluster_start_node() { node_up "${1#node}"; }
 
 cluster_kill_store_leader() { kill_store_leader; }

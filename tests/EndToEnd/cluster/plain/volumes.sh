@@ -37,7 +37,7 @@ program='
       | "pvc-\(.metadata.uid)" as $name | .spec.resources.requests.storage as $size
       | "\(.metadata.uid) \(.metadata.namespace) \(.metadata.name) \($size)" as $claim
       | if .metadata.deletionTimestamp then empty
-        elif $volumes[$name] == null and .status.phase == "Pending" then "create \($claim)"
+        elif $volumes[$name] == null and .status.phase == "Pending" and .spec.volumeName == null then "create \($claim)"
         elif .status.phase == "Bound" and .status.capacity.storage != $size then "grow \($claim)"
         else empty end
     else

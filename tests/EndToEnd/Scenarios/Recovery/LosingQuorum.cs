@@ -1,0 +1,231 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using k8s;
+using k8s.Models;
+using Raft.EndToEnd.Tests.Backups;
+using Raft.EndToEnd.Tests.Environment;
+
+namespace Raft.EndToEnd.Tests.Scenarios.Recovery;
+
+/// <summary>Loses a majority of the members. The survivor is the last leader, so it must have every acknowledged write.</summary>
+public sealed class LosingQuorum(SampleCluster shared) : RecoveryScenario(shared)
+{
+    private const string Survivor = "sample-1";
+    private const string Approval = "raft.io/approve-recovery";
+    private static readonly string[] Majority = ["sample-0", "sample-2"];
+
+    private CustomResource Cluster => Resource(Sample);
+
+    private Guide QuorumGuide => new(Environment, "recover-quorum");
+
+    [Fact]
+    [Trait("Scenario", "Q3")]
+    public Task The_quorum_guide_recovers_a_cluster_and_stale_approvals_do_not() => UnderLoadAsync("Q3, guide: recover quorum", async _ =>
+    {
+        var clusterId = await GetClusterIdAsync();
+        await LoseVolumesAsync(Majority);
+        var proposal = await ReadProposalAsync();
+        Assert.StartsWith($"{clusterId}/{Survivor}/", proposal);
+
+        await AssertStaleAsync($"{proposal}0", "Proposed");
+        await AssertStaleAsync(proposal.Replace(Survivor, Majority[0]), "Proposed");
+        await FollowGuideAsync();
+
+        Assert.NotEqual(clusterId, await GetClusterIdAsync());
+        await AssertStaleAsync(proposal, "Done");
+    });
+
+    [Fact]
+    [Trait("Duration", "long")]
+    [Trait("Scenario", "Q1")]
+    public Task A_cluster_recovers_from_the_loss_of_two_nodes() => UnderLoadAsync("Q1 destroy two nodes and their volumes", async _ =>
+    {
+        var clusterId = await GetClusterIdAsync();
+        var nodes = await GetNodesOfMajorityAsync();
+        await using var outage = new NodeOutage(Kubernetes, nodes);
+        await outage.EvacuateOperatorAsync();
+        await MoveLeaderToSurvivorAsync();
+        await outage.StopAsync();
+        await Kubernetes.KubectlAsync(["delete", "node", .. nodes]);
+        await Sample.KubectlAsync(["delete", "pvc", "--wait=false", .. Majority.Select(pod => $"data-{pod}")]);
+
+        Assert.StartsWith($"{clusterId}/{Survivor}/", await ReadProposalAsync());
+        Assert.Equal(clusterId, await GetClusterIdAsync());
+        await FollowGuideAsync();
+    });
+
+    [Fact]
+    [Trait("Duration", "long")]
+    [Trait("Scenario", "Q2")]
+    public Task A_partition_causes_no_proposal() => UnderLoadAsync("Q2 partition two nodes for ten minutes", async _ =>
+    {
+        await Sample.PatchAsync("""{"recovery": {"proposeAfterSeconds": 10}}""");
+        var nodes = await GetNodesOfMajorityAsync();
+        var before = await GetIdentitiesAsync();
+        await using (var outage = new NodeOutage(Kubernetes, nodes))
+        {
+            await outage.EvacuateOperatorAsync();
+            await outage.IsolateAsync();
+            var end = DateTime.UtcNow.AddMinutes(10);
+            await Cluster.WaitForConditionAsync("QuorumLost");
+            for (; DateTime.UtcNow < end; await Task.Delay(TimeSpan.FromSeconds(1)))
+                Assert.NotEqual("Proposed", (string?)(await Cluster.GetStatusAsync())["recovery"]?["state"]);
+        }
+
+        await Sample.WaitUntilStableAsync(3);
+        Assert.Equal(before, await GetIdentitiesAsync());
+
+        Task<string> GetIdentitiesAsync() => Sample.KubectlAsync(
+            "get", "raftcluster", "sample", "-o", "jsonpath={.status.clusterId} {.status.members[*].id} {.status.members[*].volumeUid}");
+    });
+
+    [Fact]
+    [Trait("Duration", "long")]
+    [Trait("Scenario", "Q4")]
+    public Task A_member_that_returns_with_its_old_disk_is_rejected() => UnderLoadAsync("Q4 return an old disk", async client =>
+    {
+        var clusterId = await GetClusterIdAsync();
+        var claim = await Kubernetes.Client.CoreV1.ReadNamespacedPersistentVolumeClaimAsync("data-sample-2", Namespace);
+        await PatchVolumeAsync(claim, "persistentVolumeReclaimPolicy: Retain");
+        await LoseVolumesAsync(Majority);
+        await FollowGuideAsync();
+
+        await SetPausedAsync(true);
+        var returned = await StartWithOldVolumeAsync(claim);
+        for (var writing = client.WaitForWritesAsync(1000, Timeout); !writing.IsCompleted; await Task.Delay(100))
+        {
+            var status = await returned.Maintenance.StatusAsync(new());
+            Assert.Equal((clusterId, 0UL), ($"{status.Header.ClusterId:x}", status.Leader));
+        }
+
+        await SetPausedAsync(false);
+        await Sample.WaitUntilStableAsync(3);
+        var kept = await Kubernetes.Client.CoreV1.ReadPersistentVolumeAsync(claim.Spec.VolumeName);
+        Assert.Equal(("Released", "Retain"), (kept.Status.Phase, kept.Spec.PersistentVolumeReclaimPolicy));
+    });
+
+    /// <summary>A short state can end before the operator is killed. The planner simulation interrupts every step.</summary>
+    [Fact]
+    [Trait("Duration", "long")]
+    [Trait("Scenario", "Q5")]
+    public Task A_recovery_survives_crashes() => UnderLoadAsync("Q5 kill the operator and the survivor", async _ =>
+    {
+        var formerIds = await GetFormerIdsAsync();
+        var clusterId = await GetClusterIdAsync();
+        await LoseVolumesAsync(Majority);
+        var proposal = await ReadProposalAsync();
+        await Environment.Operator.KillAsync();
+        await Cluster.AnnotateAsync($"{Approval}={proposal}");
+
+        string[] states = ["Approved", "Fencing", "Reforming", "Rebuilding", "Done"];
+        foreach (var (index, state) in states[..^1].Index())
+        {
+            await Until.TrueAsync($"the recovery has reached {state}", Timeout, async () =>
+                Array.IndexOf(states, (string?)(await Sample.ResourceAsync())["status"]!["recovery"]!["state"]) >= index);
+            await Task.WhenAll(
+                Environment.Operator.KillAsync(),
+                state == "Reforming" ? Kubernetes.Machine.KillAsync(Namespace, Survivor) : Task.CompletedTask);
+        }
+
+        await QuorumGuide.RunAsync("Check the result");
+        Assert.Equal([clusterId], (await GetFormerIdsAsync()).Except(formerIds));
+
+        async Task<IEnumerable<string>> GetFormerIdsAsync() =>
+            (await Cluster.GetStatusAsync())["formerClusterIds"]?.AsArray().GetValues<string>() ?? [];
+    });
+
+    [Fact]
+    [Trait("Duration", "long")]
+    [Trait("Scenario", "Q7")]
+    public Task A_cluster_without_survivors_is_restored_in_place() => UnderLoadAsync("Q7 lose all members", async _ =>
+    {
+        await CreateSwiftStoreAsync();
+        await Schedule.ApplyAsync($"{References}, schedule: '@yearly', archiving: {{enabled: true}}");
+        await Schedule.WaitForConditionAsync("Verified");
+        var archived = await WaitUntilArchivedAsync();
+
+        await LoseVolumesAsync([Survivor, .. Majority]);
+        Assert.StartsWith("restore/", await ReadProposalAsync());
+        Sample.Expect(archived);
+        await FollowGuideAsync();
+
+        var clusterId = await GetClusterIdAsync();
+        await Schedule.WaitAsync("the new cluster ID", status => (string?)status["clusterId"] == clusterId);
+        await WaitUntilArchivedAsync();
+    });
+
+    private Task<string> FollowGuideAsync() => QuorumGuide.RunAsync("Read the proposal", "Approve it", "Check the result");
+
+    private async Task<string> GetClusterIdAsync() => (string)(await Cluster.GetStatusAsync())["clusterId"]!;
+
+    private async Task<string> ReadProposalAsync()
+    {
+        await QuorumGuide.RunAsync("Read the proposal");
+        return (string)(await Cluster.GetStatusAsync())["recovery"]!["proposal"]!;
+    }
+
+    private async Task AssertStaleAsync(string approval, string state)
+    {
+        var clusterId = await GetClusterIdAsync();
+        await Cluster.AnnotateAsync($"{Approval}={approval}");
+        var after = await Cluster.WaitAsync("no approval", status => status.Root["metadata"]!["annotations"]?[Approval] is null);
+        await Cluster.WaitForEventAsync("ApprovalStale");
+        Assert.Equal((clusterId, state), ((string)after["clusterId"]!, (string)after["recovery"]!["state"]!));
+    }
+
+    private async Task<string[]> GetNodesOfMajorityAsync()
+    {
+        await Sample.DistributeMembersAsync();
+        return await Task.WhenAll(Majority.Select(Sample.Membership.NodeOfAsync));
+    }
+
+    private async Task MoveLeaderToSurvivorAsync()
+    {
+        var leader = await Sample.Membership.LeaderAsync();
+        var members = (await leader.Members.MemberListAsync(new())).Members;
+        await leader.Maintenance.MoveLeaderAsync(new() { TargetID = members.Single(member => member.Name == Survivor).ID });
+    }
+
+    /// <summary>Pauses the operator in the meantime, so that it cannot replace one member before the next one is lost.</summary>
+    private async Task LoseVolumesAsync(string[] pods)
+    {
+        await SetPausedAsync(true);
+        await Sample.KubectlAsync(["delete", "pvc", "--wait=false", .. pods.Select(pod => $"data-{pod}")]);
+        await MoveLeaderToSurvivorAsync();
+        await Sample.KubectlAsync(["delete", "pod", "--now", .. pods]);
+        await SetPausedAsync(false);
+    }
+
+    private async Task SetPausedAsync(bool paused)
+    {
+        await Sample.PatchAsync(paused ? """{"paused": true}""" : """{"paused": false}""");
+        await Cluster.GetStatusAsync();
+    }
+
+    private Task<string> PatchVolumeAsync(V1PersistentVolumeClaim claim, string field) =>
+        Kubernetes.KubectlAsync("patch", "pv", claim.Spec.VolumeName, "--patch", $"spec: {{{field}}}");
+
+    /// <summary>Restarts the last pod with the retained volume of a deleted claim. The operator must be paused.</summary>
+    private async Task<MemberConnection> StartWithOldVolumeAsync(V1PersistentVolumeClaim claim)
+    {
+        await Sample.KubectlAsync("scale", "statefulset", "sample", "--replicas=2");
+        await Sample.KubectlAsync("delete", "pvc", claim.Name());
+        await PatchVolumeAsync(claim, "claimRef: null");
+        await Kubernetes.Client.CoreV1.CreateNamespacedPersistentVolumeClaimAsync(
+            new() { Metadata = new() { Name = claim.Name(), Labels = claim.Labels() }, Spec = claim.Spec }, Namespace);
+        await Sample.KubectlAsync("scale", "statefulset", "sample", "--replicas=3");
+
+        MemberConnection member = null!;
+        await Until.NoProblemAsync("the old member", Timeout, async cancellationToken =>
+        {
+            member = Sample.Membership.GetConnection(await Kubernetes.Client.CoreV1.ReadNamespacedPodAsync(
+                "sample-2", Namespace, cancellationToken: cancellationToken));
+            await member.Maintenance.StatusAsync(new(), cancellationToken: cancellationToken);
+            return null;
+        });
+
+        // From now on, only the operator can prevent the deletion of the volume.
+        await PatchVolumeAsync(claim, "persistentVolumeReclaimPolicy: Delete");
+        return member;
+    }
+}
