@@ -7,7 +7,7 @@ using Microsoft.AspNetCore.Http.Features;
 namespace Raft.ObjectStores;
 
 /// <summary>Forwards one request and its response, with at most one fault.</summary>
-internal sealed class ProxiedRequest(HttpContext context, StoreFault? fault, Task healed, UploadHold? hold)
+internal sealed class ProxiedRequest(HttpContext context, StoreFault? fault, Task healed, TransferHold? hold)
 {
     private static readonly HashSet<string> HopHeaders =
         new(["Connection", "Expect", "Keep-Alive", "Transfer-Encoding"], StringComparer.OrdinalIgnoreCase);
@@ -98,7 +98,7 @@ internal sealed class ProxiedRequest(HttpContext context, StoreFault? fault, Tas
                 return;
             if (untilMiddle == 0)
                 await InjectAsync(buffer, isUpload);
-            if (isUpload && hold is not null)
+            if (hold?.IsUpload == isUpload)
                 await hold.PassAsync(count, _aborted);
             await destination.WriteAsync(buffer.AsMemory(0, count), _aborted);
             untilMiddle -= count;

@@ -19,7 +19,7 @@ public sealed class StoreFaultProxy : IAsyncDisposable
     private int _skip;
     private int _remaining;
     private volatile int _faultCount;
-    private volatile UploadHold? _hold;
+    private volatile TransferHold? _hold;
 
     private StoreFaultProxy()
     {
@@ -64,7 +64,10 @@ public sealed class StoreFaultProxy : IAsyncDisposable
     }
 
     /// <summary>Counts the bytes in the bodies of all requests that start from now on.</summary>
-    public UploadHold HoldUploads(long afterBytes) => _hold = new UploadHold(afterBytes);
+    public TransferHold HoldUploads(long afterBytes) => _hold = new TransferHold(afterBytes, isUpload: true);
+
+    /// <summary>Counts the bytes in the responses to all requests that start from now on.</summary>
+    public TransferHold HoldDownloads(long afterBytes) => _hold = new TransferHold(afterBytes, isUpload: false);
 
     public async ValueTask DisposeAsync()
     {

@@ -53,16 +53,19 @@ public sealed class BackingUp(SampleCluster shared) : RecoveryScenario(shared)
         var restored = Track("restored");
         var older = await BackUpAsync("older");
         var path = (string)(await BackUpAsync("newer"))["path"]!;
+        var manifestName = $"{path}/manifest.json";
+        var manifest = JsonNode.Parse(await bucket.ReadAsync(manifestName))!;
+        var dataName = $"{path}/{manifest["content"]!["data"]!["name"]}";
 
-        var data = await bucket.ReadAsync($"{path}/data");
+        var data = await bucket.ReadAsync(dataName);
         data[data.Length / 2] ^= 1;
-        await bucket.WriteAsync($"{path}/data", data);
+        await bucket.WriteAsync(dataName, data);
         await Backup("newer").AnnotateAsync("raft.io/verify=1");
-        await AssertRejectedAsync("name: newer", "BackupDamaged", $"{path}/data");
-        await Backup("newer").WaitForConditionAsync("Verified", "False", message: $"{path}/data");
+        await AssertRejectedAsync("name: newer", "BackupDamaged", dataName);
+        await Backup("newer").WaitForConditionAsync("Verified", "False", message: dataName);
         await Backup("newer").WaitForEventAsync("BackupDamaged");
 
-        await bucket.WriteAsync($"{path}/manifest.json", WithNewerFormat(await bucket.ReadAsync($"{path}/manifest.json")));
+        await bucket.WriteAsync(manifestName, WithNewerFormat(manifestName, manifest));
         await AssertRejectedAsync("storeRef: {name: backups}", "VersionTooNew", "99.0.0");
 
         await StartRestoreAsync(restored, "name: older");
@@ -97,9 +100,12 @@ public sealed class BackingUp(SampleCluster shared) : RecoveryScenario(shared)
         await Backup("encrypted").WaitForConditionAsync("Verified");
     });
 
-    private static byte[] WithNewerFormat(byte[] content)
+    private static byte[] WithNewerFormat(string name, JsonNode manifest)
     {
-        TODO
+        var content = manifest["content"]!;
+        (content["formatVersion"], content["oldestReader"]) = (99, "99.0.0");
+        manifest["sha256"] = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes($"{name}\n{content.ToJsonString()}")));
+        return Encoding.UTF8.GetBytes(manifest.ToJsonString());
     }
 
     private async Task<List<string>> GetContainersAsync() =>

@@ -2,18 +2,20 @@
 
 namespace Raft.ObjectStores;
 
-/// <summary>Stops all uploads through a proxy after a number of bytes, until it is disposed.</summary>
-public sealed class UploadHold : IDisposable
+/// <summary>Stops all uploads or all downloads through a proxy after a number of bytes, until it is disposed.</summary>
+public sealed class TransferHold : IDisposable
 {
     private readonly TaskCompletionSource _reached = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _released = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     private long _remainingBytes;
 
-    internal UploadHold(long afterBytes) => _remainingBytes = afterBytes;
+    internal TransferHold(long afterBytes, bool isUpload) => (_remainingBytes, IsUpload) = (afterBytes, isUpload);
 
-    /// <summary>Completes when the proxy first withholds data. The store has then received at most the given number of bytes.</summary>
+    /// <summary>Completes when the proxy first withholds data. The receiver then has at most the given number of bytes.</summary>
     public Task Reached => _reached.Task;
+
+    internal bool IsUpload { get; }
 
     public void Dispose() => _released.TrySetResult();
 
