@@ -9,4 +9,7 @@ internal sealed class AgentException(AgentFailureReason reason, string message, 
     : Exception(message, innerException)
 {
     public AgentFailureReason Reason => reason;
+
+    /// <summary>The last log index that a replay can reach, if the failure concerns the archive.</summary>
+    public ulong? ReachableIndex { get; init; }
 }

@@ -10,9 +10,11 @@ namespace Raft.Agent;
 /// <summary>Translates the exceptions of stores, members and restores into the failures that the operator understands.</summary>
 internal static class AgentFailures
 {
+    private const int WarningLengthMax = 500;
+
     public static AgentFailure ToFailure(this Exception error) => error switch
     {
-        AgentException agent => new(agent.Reason, error.Message),
+        AgentException agent => new(agent.Reason, error.Message) { ReachableIndex = (long?)agent.ReachableIndex },
         ObjectStoreException store => new(GetReason(store.Reason), error.Message),
         SnapshotException snapshot => new(GetReason(snapshot.Problem), error.Message),
         RpcException rpc => new(GetReason(rpc.StatusCode), $"A request to a member failed with {rpc.StatusCode}: {rpc.Status.Detail}"),
@@ -22,6 +24,9 @@ internal static class AgentFailures
     /// <summary>Whether one object cannot be read, although the store is available and other objects may be readable.</summary>
     public static bool IsUnreadableObject(this Exception error) =>
         error.ToFailure() is { IsDamage: true } or { Reason: AgentFailureReason.KeyMissing or AgentFailureReason.VersionTooNew };
+
+    /// <summary>Limits a message that becomes part of a successful result, which must fit into a termination message.</summary>
+    public static string ToWarning(this AgentFailure failure) => failure.Message[..Math.Min(failure.Message.Length, WarningLengthMax)];
 
     public static bool IsMemberFailure(this Exception error) =>
         error.ToFailure().Reason is AgentFailureReason.MemberUnavailable or AgentFailureReason.MemberRejected;

@@ -23,6 +23,9 @@ internal sealed class LogFollower(
     private static readonly TimeSpan SilenceTimeout = TimeSpan.FromSeconds(15);
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
 
+    /// <summary>How long to wait for unavailable members, which may still have the entries that another member has compacted.</summary>
+    private static readonly TimeSpan GapTimeout = TimeSpan.FromSeconds(30);
+
     private readonly ArchiveSources _members = new(task.Members, task.Cluster, logger);
 
     /// <summary>The position before the pending entries.</summary>
@@ -32,8 +35,8 @@ internal sealed class LogFollower(
     private DateTimeOffset? _completeAt;
     private long? _flushedAt;
 
-    /// <summary>The number of attempts since the last message, and whether one of these members had compacted the next entry.</summary>
-    private (int Count, bool IsCompacted) _failures;
+    /// <summary>The number of attempts since the last message, and how many of them found the next entry compacted.</summary>
+    private (int Count, int Compacted, long? StartedAt) _failures;
 
     public async Task RunAsync(CancellationToken cancellationToken)
     {
@@ -122,11 +125,13 @@ internal sealed class LogFollower(
             await FlushAsync(cancellationToken);
 
         logger.LogWarning("Failed to read the log from {Member}; retrying: {Problem}", member.Name, error.ToFailure().Message);
-        _failures = (_failures.Count + 1, _failures.IsCompacted || error is RpcException { StatusCode: StatusCode.OutOfRange });
+        var compacted = _failures.Compacted + (error is RpcException { StatusCode: StatusCode.OutOfRange } ? 1 : 0);
+        var startedAt = _failures.StartedAt ?? time.GetTimestamp();
+        _failures = (_failures.Count + 1, compacted, startedAt);
         if (_failures.Count < Math.Max(GapAttemptsMin, _members.Count))
             return;
 
-        if (_failures.IsCompacted && _position is not null)
+        if (_position is not null && (compacted == _failures.Count || (compacted > 0 && time.GetElapsedTime(startedAt) > GapTimeout)))
         {
             logger.LogError(
                 "The entries after index {Index} were compacted before they were archived; starting a new chain", _position.Index);

@@ -22,11 +22,20 @@ internal sealed record ArchiveSegment(ChainPosition Previous, IReadOnlyList<Raft
     /// <summary>The checksum in the name is public. The salt prevents its use for guessing the content of an encrypted segment.</summary>
     private const int SaltBytes = 16;
 
-    public static async Task<ArchiveSegment> ReadAsync(BackupRepository repository, SegmentName name, CancellationToken cancellationToken)
+    public static async Task<ArchiveSegment> ReadAsync(
+        BackupRepository repository, SegmentName name, CancellationToken cancellationToken) =>
+        Parse(name, await DownloadAsync(repository, name, cancellationToken));
+
+    public static async Task<ArraySegment<byte>> DownloadAsync(
+        BackupRepository repository, SegmentName name, CancellationToken cancellationToken)
+    {
+        await using var stream = await repository.OpenAsync(name.ToString(), cancellationToken);
+        return await stream.ReadToEndAsync(name.ToString(), BytesMax, cancellationToken);
+    }
+
+    public static ArchiveSegment Parse(SegmentName name, ArraySegment<byte> content)
     {
         var path = name.ToString();
-        await using var stream = await repository.OpenAsync(path, cancellationToken);
-        var content = await stream.ReadToEndAsync(path, BytesMax, cancellationToken);
         if (ComputeChecksum(name, content) != name.Checksum)
             throw ObjectFormat.Damaged(path, "its content does not match the checksum in its name");
 

@@ -17,7 +17,7 @@ internal sealed record BackupCatalog(
     {
         var objects = await repository.Store.ListAsync(ObjectNames.GetBackupsPrefix(cluster), cancellationToken)
             .ToHashSetAsync(cancellationToken: cancellationToken);
-        if (previous is not null && previous.Objects.SetEquals(objects) && !previous.HasInaccessibleBackups)
+        if (previous is not null && previous.Objects.SetEquals(objects))
             return previous;
 
         List<StoredBackup> backups = [];
@@ -29,7 +29,7 @@ internal sealed record BackupCatalog(
             try
             {
                 if (await folder.FindManifestAsync(cancellationToken) is { } manifest)
-                    backups.Add(new StoredBackup(location, manifest, await folder.ReadIntegrityAsync(manifest.Data, cancellationToken)));
+                    backups.Add(await folder.ReadMarkerAsync(manifest, cancellationToken));
             }
             catch (Exception error) when (error.IsUnreadableObject())
             {
@@ -43,9 +43,6 @@ internal sealed record BackupCatalog(
             [.. unreadable.OrderByDescending(static backup => backup.StoredAt)],
             objects);
     }
-
-    /// <summary>Whether a backup may be intact, but requires another key or a newer version.</summary>
-    public bool HasInaccessibleBackups => Unreadable.Any(static backup => !backup.Failure.IsDamage);
 }
 
 internal sealed record UnreadableBackup(BackupLocation Location, DateTimeOffset StoredAt, AgentFailure Failure);

@@ -77,27 +77,31 @@ internal sealed class BackupFolder(BackupRepository repository, BackupLocation l
             : await ReadManifestAsync(cancellationToken);
     }
 
-    public async Task MarkAsync(BackupData data, BackupIntegrity integrity, CancellationToken cancellationToken)
+    /// <summary>Records the result of a verification.</summary>
+    public async Task MarkAsync(StoredBackup backup, CancellationToken cancellationToken)
     {
         // Immutable buckets reject overwrites, so repeated verifications must not write the same result again.
-        if (await ReadIntegrityAsync(data, cancellationToken) == integrity)
+        if (await ReadMarkerAsync(backup.Manifest, cancellationToken) == backup)
             return;
 
-        var document = await repository.SealAsync(MarkerName, new Marker(data.Name, integrity), cancellationToken);
-        await repository.Store.PutAsync(MarkerName, document, cancellationToken);
+        var marker = new Marker(backup.Manifest.Data.Name, backup.Integrity, backup.DamagedLogIndex);
+        await repository.Store.PutAsync(MarkerName, await repository.SealAsync(MarkerName, marker, cancellationToken), cancellationToken);
     }
 
-    public async Task<BackupIntegrity> ReadIntegrityAsync(BackupData data, CancellationToken cancellationToken)
+    public async Task<StoredBackup> ReadMarkerAsync(BackupManifest manifest, CancellationToken cancellationToken)
     {
         try
         {
             var marker = await repository.FindDocumentAsync<Marker>(MarkerName, cancellationToken);
-            return marker?.Data == data.Name ? marker.Result : BackupIntegrity.Unverified;
+            if (marker?.Data == manifest.Data.Name)
+                return new StoredBackup(location, manifest, marker.Result, marker.DamagedLogIndex);
         }
         catch (Exception error) when (error.IsUnreadableObject())
         {
-            return BackupIntegrity.Unverified;
+            // The next verification replaces the marker.
         }
+
+        return new StoredBackup(location, manifest, BackupIntegrity.Unverified);
     }
 
     /// <summary>Deletes the backup and its unfinished uploads. Returns false if an object lock protects one of its objects.</summary>
@@ -130,5 +134,5 @@ internal sealed class BackupFolder(BackupRepository repository, BackupLocation l
         SoftwareVersion = manifest.SoftwareVersion,
     };
 
-    private sealed record Marker(string Data, BackupIntegrity Result) : StoredDocument;
+    private sealed record Marker(string Data, BackupIntegrity Result, ulong? DamagedLogIndex) : StoredDocument;
 }

@@ -6,7 +6,7 @@ using Raft.AgentApi;
 namespace Raft.Agent.Layout;
 
 /// <summary>The archived log of one cluster, according to the names of the segments and the heads of the chains.</summary>
-internal sealed record LogArchive(ClusterLocation Cluster, IReadOnlyList<LogChain> Chains)
+internal sealed record LogArchive(IReadOnlyList<LogChain> Chains)
 {
     private const int ListingsMax = 3;
 
@@ -27,8 +27,16 @@ internal sealed record LogArchive(ClusterLocation Cluster, IReadOnlyList<LogChai
                 chains.Add(await ReadChainAsync(repository, cluster, start, ParseSegments(folder), cancellationToken));
         }
 
-        return new LogArchive(cluster, chains);
+        return new LogArchive(chains);
     }
+
+    /// <summary>Returns the index of the last entry that is lost if a replay cannot continue after an index.</summary>
+    public ulong GetEndOfDamage(ulong reached) => Chains
+        .SelectMany(static chain => chain.Segments, static (_, segment) => segment.Name)
+        .Where(name => name.Last > reached)
+        .Select(name => name.First > reached + 1 ? name.First - 1 : name.Last)
+        .DefaultIfEmpty(reached)
+        .Min();
 
     /// <summary>Returns the chain that continues the state at an index the furthest, or null if the log was not archived there.</summary>
     /// <param name="backups">All backups. Retention deletes the log only up to a backup, which distinguishes it from a loss.</param>

@@ -17,8 +17,15 @@ internal sealed record LogChain(ulong Start, IReadOnlyList<StoredSegment> Segmen
         Segments.Aggregate(index, static (reach, segment) => segment.Name.First <= reach + 1 ? Math.Max(reach, segment.Name.Last) : reach);
 
     /// <summary>Returns the backups from which a replay reaches the end of the chain, and those that are newer than its end.</summary>
-    public IEnumerable<StoredBackup> SelectBases(IEnumerable<StoredBackup> backups) =>
-        backups.Where(backup => backup.Integrity != BackupIntegrity.Damaged && GetReach(backup.Manifest.LogIndex) >= Last);
+    public IEnumerable<StoredBackup> SelectBases(IReadOnlyList<StoredBackup> backups) => SelectAfterDamage(backups)
+        .Where(backup => backup.Integrity != BackupIntegrity.Damaged && GetReach(backup.Manifest.LogIndex) >= Last);
+
+    /// <summary>Returns the backups whose replay needs no entry that a verification has found to be damaged.</summary>
+    public static IEnumerable<StoredBackup> SelectAfterDamage(IReadOnlyList<StoredBackup> backups)
+    {
+        var damaged = backups.Max(static backup => backup.DamagedLogIndex) ?? 0;
+        return backups.Where(backup => backup.Manifest.LogIndex >= damaged);
+    }
 
     /// <summary>Throws if the head is unreadable, because the newest segments could then be missing unnoticed.</summary>
     public void CheckHead()
@@ -26,7 +33,10 @@ internal sealed record LogChain(ulong Start, IReadOnlyList<StoredSegment> Segmen
         if (HeadFailure is { } failure)
         {
             throw new AgentException(
-                failure.Reason, $"{failure.Message} To restore the segments that exist, set the target to log index {Last}.");
+                failure.Reason, $"{failure.Message} To restore the segments that exist, set the target to log index {Last}.")
+            {
+                ReachableIndex = Last,
+            };
         }
     }
 }

@@ -12,7 +12,9 @@ internal enum BackupIntegrity
 }
 
 /// <summary>A backup with a readable manifest, and the result of its last verification.</summary>
-internal sealed record StoredBackup(BackupLocation Location, BackupManifest Manifest, BackupIntegrity Integrity)
+/// <param name="DamagedLogIndex">The end of the damage that the verification found in the archive, before or after this backup.</param>
+internal sealed record StoredBackup(
+    BackupLocation Location, BackupManifest Manifest, BackupIntegrity Integrity, ulong? DamagedLogIndex = null)
 {
     /// <summary>A time for which this backup can serve as the base of a restore, as it can for all later times.</summary>
     public DateTimeOffset RecoverableFrom => Manifest.Clock > Manifest.CompletedAt ? Manifest.Clock : Manifest.CompletedAt;

@@ -21,18 +21,35 @@ internal sealed class BackupVerifier(
     public async Task<VerifyResult> RunAsync(CancellationToken cancellationToken)
     {
         var manifest = await _folder.ReadManifestAsync(cancellationToken);
+        var backup = new StoredBackup(task.Backup, manifest, BackupIntegrity.Verified);
         var live = await TryHashLiveStateAsync(cancellationToken);
-        var chain = await FindChainAsync(manifest, live?.Applied.LogIndex ?? 0, cancellationToken);
+        var archive = await WaitForArchiveAsync(live?.Applied.LogIndex ?? 0, cancellationToken);
+        var catalog = await BackupCatalog.ReadAsync(repository, task.Backup.Cluster, previous: null, cancellationToken);
         var directory = Directory.CreateDirectory(Path.Combine(task.ScratchDirectory, $"verification-{Guid.NewGuid():N}"));
         try
         {
             var started = time.GetTimestamp();
             using var state = await RestoreSnapshotAsync(manifest, directory.FullName, cancellationToken);
+            VerifyResult? result = null;
+            try
+            {
+                var chain = archive.FindChain(manifest.LogIndex, catalog.Backups);
+                result = CreateResult(chain is not null && await ReplayAsync(state, backup, chain, live, cancellationToken));
+                await new EarlierLogCheck(repository, safeguards, time, logger).RunAsync(backup, catalog, archive, cancellationToken);
+            }
+            catch (AgentException error) when (error.IsUnreadableObject())
+            {
+                // A wrong hash after the replay does not locate the damage, so all replayed entries count as damaged.
+                var damaged = error.ReachableIndex is { } reached ? archive.GetEndOfDamage(reached) : state.Position.LogIndex;
+                await MarkDamageAsync(backup with { DamagedLogIndex = damaged }, cancellationToken);
+                return (result ?? CreateResult(isCompared: false)) with { LogDamage = error.ToFailure().ToWarning() };
+            }
 
-            // The marker describes only the full backup, which remains usable even if the log after it is damaged.
-            await _folder.MarkAsync(manifest.Data, BackupIntegrity.Verified, cancellationToken);
-            var isCompared = chain is not null && await ReplayAsync(state, manifest, chain, live, cancellationToken);
-            return new VerifyResult(time.GetUtcNow(), time.GetElapsedTime(started).TotalSeconds, (long)state.Position.LogIndex, isCompared);
+            await _folder.MarkAsync(backup, cancellationToken);
+            return result;
+
+            VerifyResult CreateResult(bool isCompared) =>
+                new(time.GetUtcNow(), time.GetElapsedTime(started).TotalSeconds, (long)state.Position.LogIndex, isCompared);
         }
         finally
         {
@@ -49,16 +66,15 @@ internal sealed class BackupVerifier(
         return await members.TryHashAsync(Enumerable.Range(0, members.Count), revision: 0, cancellationToken);
     }
 
-    /// <summary>Returns the chain that continues the backup. If the chain is still growing, waits until it contains an index.</summary>
-    private async Task<LogChain?> FindChainAsync(BackupManifest manifest, ulong awaited, CancellationToken cancellationToken)
+    /// <summary>Lists the archive, and gives the archiver a limited time to reach an index.</summary>
+    private async Task<LogArchive> WaitForArchiveAsync(ulong awaited, CancellationToken cancellationToken)
     {
-        var catalog = await BackupCatalog.ReadAsync(repository, task.Backup.Cluster, previous: null, cancellationToken);
         var started = time.GetTimestamp();
         while (true)
         {
             var archive = await LogArchive.ReadAsync(repository, task.Backup.Cluster, cancellationToken);
             if (archive.Newest is not { } newest || newest.Last >= awaited || time.GetElapsedTime(started) > ArchiveTimeout)
-                return archive.FindChain(manifest.LogIndex, catalog.Backups);
+                return archive;
             await Task.Delay(ArchivePollInterval, cancellationToken);
         }
     }
@@ -77,7 +93,7 @@ internal sealed class BackupVerifier(
         {
             state?.Dispose();
             if (error.ToFailure().IsDamage)
-                await MarkDamagedAsync(manifest, cancellationToken);
+                await MarkDamageAsync(new StoredBackup(task.Backup, manifest, BackupIntegrity.Damaged), cancellationToken);
             if (error is SnapshotException)
                 throw Locate(error, _folder.GetName(manifest.Data));
             throw;
@@ -86,12 +102,12 @@ internal sealed class BackupVerifier(
 
     /// <returns>Whether the chain reached the state of the running member, so that the two could be compared.</returns>
     private async Task<bool> ReplayAsync(
-        RestoredState state, BackupManifest manifest, LogChain chain, PositionResponse? live, CancellationToken cancellationToken)
+        RestoredState state, StoredBackup backup, LogChain chain, PositionResponse? live, CancellationToken cancellationToken)
     {
         chain.CheckHead();
         try
         {
-            var reader = new ChainReader(repository, safeguards, new StoredBackup(task.Backup, manifest, BackupIntegrity.Verified), chain);
+            var reader = new ChainReader(repository, safeguards, backup, chain);
             await foreach (var entries in reader.ReadAsync(live?.Applied.LogIndex ?? chain.Last, cancellationToken))
                 state.Replay(entries, new ReplayTarget());
             if (live is null || live.Applied.LogIndex != state.Position.LogIndex)
@@ -106,16 +122,16 @@ internal sealed class BackupVerifier(
         }
     }
 
-    private async Task MarkDamagedAsync(BackupManifest manifest, CancellationToken cancellationToken)
+    private async Task MarkDamageAsync(StoredBackup backup, CancellationToken cancellationToken)
     {
         try
         {
-            await _folder.MarkAsync(manifest.Data, BackupIntegrity.Damaged, cancellationToken);
+            await _folder.MarkAsync(backup, cancellationToken);
         }
         catch (ObjectStoreException error)
         {
             // The result must report the damage, even if the store is full or rejects overwrites.
-            logger.LogWarning("Failed to mark the backup as damaged: {Problem}", error.Message);
+            logger.LogWarning("Failed to record the damage in the store: {Problem}", error.Message);
         }
     }
 

@@ -19,6 +19,8 @@ internal sealed class ChainReader(BackupRepository repository, BackupSafeguards 
     public async IAsyncEnumerable<IReadOnlyList<RaftEntry>> ReadAsync(
         ulong last, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
+        var needed = chain.Segments.Where(segment => segment.Name.Last > Index && segment.Name.First <= last);
+        await using var downloads = new SegmentDownloads(repository, needed, cancellationToken);
         var later = new Queue<SegmentName>(chain.Segments.Select(static segment => segment.Name));
         List<SegmentName> candidates = [];
         while (Index < Math.Min(last, chain.Last))
@@ -29,22 +31,22 @@ internal sealed class ChainReader(BackupRepository repository, BackupSafeguards 
             if (candidates.Count == 0)
             {
                 var missing = later.Peek() with { First = Index + 1, Last = later.Peek().First - 1, Checksum = "*" };
-                throw new AgentException(AgentFailureReason.BackupDamaged, $"{missing} is missing. {DescribeRemedy()}");
+                throw CannotContinue(new AgentFailure(AgentFailureReason.BackupDamaged, $"{missing} is missing."));
             }
 
-            yield return [.. (await ReadAnyAsync(candidates, cancellationToken)).TakeWhile(entry => entry.Index <= last)];
+            yield return [.. (await ReadAnyAsync(candidates, downloads)).TakeWhile(entry => entry.Index <= last)];
         }
     }
 
     /// <summary>Concurrent archivers write overlapping segments, so an intact segment can replace an unreadable one.</summary>
-    private async Task<IEnumerable<RaftEntry>> ReadAnyAsync(List<SegmentName> candidates, CancellationToken cancellationToken)
+    private async Task<IEnumerable<RaftEntry>> ReadAnyAsync(List<SegmentName> candidates, SegmentDownloads downloads)
     {
         AgentFailure? failure = null;
         foreach (var name in candidates.OrderByDescending(static name => name.Last))
         {
             try
             {
-                return Continue(name, await ArchiveSegment.ReadAsync(repository, name, cancellationToken));
+                return Continue(name, await downloads.ReadAsync(name));
             }
             catch (Exception error) when (error.IsUnreadableObject())
             {
@@ -52,7 +54,7 @@ internal sealed class ChainReader(BackupRepository repository, BackupSafeguards 
             }
         }
 
-        throw new AgentException(failure!.Reason, $"{failure.Message.TrimEnd('.')}. {DescribeRemedy()}");
+        throw CannotContinue(failure!);
     }
 
     private IEnumerable<RaftEntry> Continue(SegmentName name, ArchiveSegment segment)
@@ -66,5 +68,6 @@ internal sealed class ChainReader(BackupRepository repository, BackupSafeguards 
         return segment.Entries.Skip(overlap);
     }
 
-    private string DescribeRemedy() => $"The log is readable up to index {Index}; choose a target that does not exceed it.";
+    private AgentException CannotContinue(AgentFailure failure) =>
+        new(failure.Reason, $"{failure.Message.TrimEnd('.')}. Restore to log index {Index} or earlier.") { ReachableIndex = Index };
 }

@@ -11,8 +11,6 @@ namespace Raft.Agent.Restoring;
 internal sealed class ClusterRestorer(
     RestoreTask task, BackupRepository repository, BackupSafeguards safeguards, Action<AgentStatus> report, ILogger logger)
 {
-    private const int WarningLengthMax = 400;
-
     private static readonly TimeSpan IdentityTimeout = TimeSpan.FromSeconds(30);
 
     /// <returns>Null if an earlier attempt has already initialized the member.</returns>
@@ -138,8 +136,7 @@ internal sealed class ClusterRestorer(
         return skipped is { IsDamage: false } ? throw new AgentException(skipped.Reason, skipped.Message) : skipped;
     }
 
-    private static string DescribeFallback(AgentFailure damage) =>
-        $"The restore started from an older backup. {damage.Message[..Math.Min(damage.Message.Length, WarningLengthMax)]}";
+    private static string DescribeFallback(AgentFailure damage) => $"The restore started from an older backup. {damage.ToWarning()}";
 
     private static RestoreResult? ToResult(string uri, InitializeFromResponse response) =>
         response.Restored is { } position ? new RestoreResult(uri, (long)position.LogIndex, response.Revision) : null;

@@ -21,5 +21,8 @@ internal sealed record ReplayPlan(StoredBackup Backup, LogChain? Chain, ReplayTa
     public AgentException Unreachable() => new(
         AgentFailureReason.TargetUnreachable,
         $"The archive does not contain all entries up to the target. From {Backup.Location}, it reaches log index {End} and the time "
-        + $"{CompleteAt.UtcDateTime:yyyy-MM-ddTHH:mm:ss.fffZ}; choose a target that does not exceed them.");
+        + $"{CompleteAt.UtcDateTime:yyyy-MM-ddTHH:mm:ss.fffZ}; choose a target that does not exceed them.")
+    {
+        ReachableIndex = Chain?.GetReach(Backup.Manifest.LogIndex) ?? End,
+    };
 }

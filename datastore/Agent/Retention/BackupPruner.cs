@@ -19,9 +19,14 @@ internal sealed class BackupPruner(RetentionTask task, BackupRepository reposito
             logger.LogWarning("Keeping the unreadable backup {Backup}: {Problem}", backup.Location, backup.Failure.Message);
 
         var scheduled = catalog.Backups.Where(backup => backup.Manifest.Schedule == task.Schedule).ToList();
-        var selection = RetentionSelection.Create(scheduled, task.Policy, now, safeguards);
+        var archive = await LogArchive.ReadAsync(repository, task.Cluster, cancellationToken);
+
+        // Without an archive, no backup makes the window recoverable. If the window is the only rule, it still limits the backups.
+        var withoutWindow = task.Policy with { RecoveryWindowDays = 0 };
+        var policy = archive.Chains.Count == 0 && withoutWindow != new RetentionSettings() ? withoutWindow : task.Policy;
+        var selection = RetentionSelection.Create(scheduled, policy, now, safeguards);
         List<StoredBackup> deleted = [];
-        foreach (var backup in selection.Expired)
+        foreach (var backup in selection.Expired.Where(backup => !IsProtected(backup)))
         {
             if (!await new BackupFolder(repository, backup.Location).TryDeleteAsync(cancellationToken))
                 continue;
@@ -29,13 +34,15 @@ internal sealed class BackupPruner(RetentionTask task, BackupRepository reposito
             deleted.Add(backup);
         }
 
-        // An inaccessible backup could need any part of the log.
-        var segments = catalog.HasInaccessibleBackups ? 0 : await DeleteLogAsync(selection.FirstNeededIndex, cancellationToken);
+        var firstNeededIndex = catalog.Backups.Where(IsProtected).Select(static backup => backup.Manifest.LogIndex)
+            .Concat([selection.FirstNeededIndex, GetWindowStartIndex(catalog, now)])
+            .Min();
+        var segments = await DeleteLogAsync(archive, firstNeededIndex, cancellationToken);
         await DeleteAbandonedAsync(catalog, now - AbandonedAfter, cancellationToken);
 
         var remaining = catalog.Backups.Except(deleted).ToList();
-        var pending = selection.Expired.Union(PredictExpired(scheduled, now)).Except(deleted);
-        var archive = await LogArchive.ReadAsync(repository, task.Cluster, cancellationToken);
+        var pending = selection.Expired.Union(PredictExpired(scheduled, policy, now)).Except(deleted).Where(backup => !IsProtected(backup));
+        archive = await LogArchive.ReadAsync(repository, task.Cluster, cancellationToken);
         return new RetentionResult(
             deleted.Count,
             segments,
@@ -44,22 +51,35 @@ internal sealed class BackupPruner(RetentionTask task, BackupRepository reposito
             archive.Newest?.SelectBases(remaining).LastOrDefault()?.RecoverableFrom);
     }
 
+    private bool IsProtected(StoredBackup backup) => task.ProtectedBackupIds.Contains(backup.Location.BackupId);
+
+    /// <summary>Returns the index from which the recovery window needs the log.</summary>
+    /// <remarks>
+    /// The base of the window can belong to a replaced schedule, or be unreadable because the encryption settings have changed. The entire
+    /// log is therefore kept until a readable backup is older than the window.
+    /// </remarks>
+    private ulong GetWindowStartIndex(BackupCatalog catalog, DateTimeOffset now) => task.Policy.RecoveryWindowDays <= 0
+        ? ulong.MaxValue
+        : catalog.Backups.Where(static backup => backup.Integrity != BackupIntegrity.Damaged)
+            .FirstOrDefault(backup => (now - backup.RecoverableFrom).TotalDays >= task.Policy.RecoveryWindowDays)?.Manifest.LogIndex ?? 0;
+
     /// <summary>Returns the backups that would expire if another backup were completed now.</summary>
-    private IReadOnlyList<StoredBackup> PredictExpired(List<StoredBackup> backups, DateTimeOffset now)
+    private IReadOnlyList<StoredBackup> PredictExpired(List<StoredBackup> backups, RetentionSettings policy, DateTimeOffset now)
     {
         if (backups is not [var newest, ..])
             return [];
 
         var next = new StoredBackup(
             newest.Location, newest.Manifest with { StartedAt = now, CompletedAt = now }, BackupIntegrity.Unverified);
-        return RetentionSelection.Create([next, .. backups], task.Policy, now, safeguards).Expired;
+        return RetentionSelection.Create([next, .. backups], policy, now, safeguards).Expired;
     }
 
-    private async Task<int> DeleteLogAsync(ulong firstNeededIndex, CancellationToken cancellationToken)
+    private async Task<int> DeleteLogAsync(LogArchive archive, ulong firstNeededIndex, CancellationToken cancellationToken)
     {
-        var archive = await LogArchive.ReadAsync(repository, task.Cluster, cancellationToken);
+        // A chain with an unreadable head could belong to another schedule.
+        var owned = archive.Chains.Where(chain => chain.HeadFailure is null && (chain.Head?.Schedule ?? task.Schedule) == task.Schedule);
         var deleted = 0;
-        foreach (var chain in archive.Chains.Where(chain => (chain.Head?.Schedule ?? task.Schedule) == task.Schedule))
+        foreach (var chain in owned)
         {
             // Deleting in order leaves no hole, which a reader would report as damage.
             var count = 0;

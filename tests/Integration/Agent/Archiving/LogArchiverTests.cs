@@ -5,6 +5,7 @@ using Raft.Agent.Tests.Harness;
 using Raft.Agent.Tests.Stores;
 using Raft.AgentApi;
 using Raft.ObjectStores;
+using Raft.Processes;
 
 namespace Raft.Agent.Tests.Archiving;
 
@@ -64,9 +65,15 @@ public sealed class LogArchiverTests
             await Task.WhenAll(Enumerable.Range(0, 200).Select(number => scenario.PutAsync($"filler/{number}")));
             return (await scenario.GetPositionAsync()).FirstIndex > lost.LogIndex;
         });
+
+        // An unavailable member may still have the entries, so the archiver retries before it accepts a gap.
+        var withUnavailable = new MemberAccess([.. scenario.Members.Endpoints, new("down", $"http://127.0.0.1:{FreePort.Take()}")]);
+        await using (var retrying = scenario.StartArchiver(scenario.Archiving() with { Members = withUnavailable }))
+            await Until.TrueAsync("the archiver retries", () => retrying.Status.Failure?.Reason == AgentFailureReason.MemberUnavailable);
+
         await using var archiver = scenario.StartArchiver();
         await archiver.WaitForStateAsync(ArchiverState.Gap);
-        await ExpectUnreachableAsync(RecoveryPoint.Latest);
+        Assert.InRange((await ExpectUnreachableAsync(RecoveryPoint.Latest)).ReachableIndex ?? 0, 1, (long)lost.LogIndex - 1);
 
         var after = await scenario.BackUpAsync("after");
         await archiver.WaitForStateAsync(ArchiverState.Archiving);
@@ -76,10 +83,10 @@ public sealed class LogArchiverTests
         Assert.Equal(after.CompletedAt, archiver.Status.Archive!.RecoverableFrom);
         await ExpectUnreachableAsync(new(Revision: lost.Revision));
         await ExpectUnreachableAsync(new(DateTimeOffset.FromUnixTimeMilliseconds(lost.ClockUnixMs)));
-        await scenario.SucceedAsync(scenario.Verification("before"));
+        Assert.Null((await scenario.SucceedAsync(scenario.Verification("after"))).Verification!.LogDamage);
         Assert.Equal(last.Revision, (await scenario.RestoreAsync(BackupScenario.Newest(), destination)).Revision);
 
-        Task ExpectUnreachableAsync(RecoveryPoint target) =>
+        Task<AgentFailure> ExpectUnreachableAsync(RecoveryPoint target) =>
             scenario.FailAsync(destination.CreateTask(scenario.Store, BackupScenario.Newest(target)), AgentFailureReason.TargetUnreachable);
 
         static Task WaitForStateAsync(AgentProcess agent, ArchiverState state) =>

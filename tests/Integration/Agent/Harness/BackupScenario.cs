@@ -85,11 +85,12 @@ internal sealed class BackupScenario : IAsyncDisposable
         return result;
     }
 
-    public async Task FailAsync(AgentTask task, AgentFailureReason reason, string message = "")
+    public async Task<AgentFailure> FailAsync(AgentTask task, AgentFailureReason reason, string message = "")
     {
         var failure = (await RunAsync(task)).Failure;
         Assert.Equal(reason, failure?.Reason);
         Assert.Contains(message, failure!.Message, StringComparison.Ordinal);
+        return failure;
     }
 
     public async Task<BackupResult> BackUpAsync(string id)

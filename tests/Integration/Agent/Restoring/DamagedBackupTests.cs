@@ -62,7 +62,10 @@ public sealed class DamagedBackupTests
 
         async Task ExpectAsync(RestoreOrigin origin, AgentFailureReason reason, string name)
         {
-            await scenario.FailAsync(scenario.Verification("newer"), reason, name);
+            if (name.Contains("/log/", StringComparison.Ordinal))
+                Assert.Contains(name, await FindLogDamageAsync(scenario, scenario.Verification("newer")), StringComparison.Ordinal);
+            else
+                await scenario.FailAsync(scenario.Verification("newer"), reason, name);
             await scenario.FailAsync(destination.CreateTask(scenario.Store, origin), reason, name);
             await destination.AssertUninitializedAsync();
         }
@@ -80,7 +83,10 @@ public sealed class DamagedBackupTests
 
         RecoveryPoint[] later = [new(LogIndex: (long)missing.First), new(Revision: revision), new(DateTimeOffset.UtcNow)];
         foreach (var origin in later.Select(BackupScenario.Newest))
-            await scenario.FailAsync(destination.CreateTask(scenario.Store, origin), AgentFailureReason.BackupDamaged, missing.Stem);
+        {
+            var failure = await scenario.FailAsync(destination.CreateTask(scenario.Store, origin), AgentFailureReason.BackupDamaged);
+            Assert.Equal((long)missing.First - 1, failure.ReachableIndex);
+        }
 
         var restored = await scenario.RestoreAsync(BackupScenario.Newest(new(Revision: revision - 1)), destination);
         Assert.Equal(revision - 1, restored.Revision);
@@ -130,11 +136,28 @@ public sealed class DamagedBackupTests
 
         scenario.Safeguards = new WithoutHashChain();
         await Assert.ThrowsAsync<EqualException>(ExpectDamageAsync);
-        await scenario.FailAsync(scenario.Verification("first") with { Members = scenario.Members }, AgentFailureReason.BackupDamaged);
+        Assert.NotNull(await FindLogDamageAsync(scenario, scenario.Verification("first") with { Members = scenario.Members }));
 
         Task ExpectDamageAsync() => scenario.FailAsync(
             destination.CreateTask(scenario.Store, BackupScenario.Newest()), AgentFailureReason.BackupDamaged, "another history");
     }
+
+    [Fact]
+    public async Task Damage_before_the_verified_backup_is_reported_once_and_shortens_the_recoverable_range()
+    {
+        await using var scenario = await BackupScenario.StartAsync();
+        var damaged = $"{(await ArchiveAsync(scenario, await scenario.BackUpAsync("first")))[1]}";
+        var second = await scenario.BackUpAsync("second");
+        await scenario.BackUpAsync("third");
+        await File.AppendAllTextAsync(scenario.GetPath(damaged), "x");
+
+        Assert.Contains(damaged, await FindLogDamageAsync(scenario, scenario.Verification("second")), StringComparison.Ordinal);
+        Assert.Null(await FindLogDamageAsync(scenario, scenario.Verification("third")));
+        Assert.Equal(second.CompletedAt, (await scenario.SucceedAsync(scenario.Retention(new(Last: 3)))).Retention!.RecoverableFrom);
+    }
+
+    private static async Task<string?> FindLogDamageAsync(BackupScenario scenario, VerifyTask task) =>
+        (await scenario.SucceedAsync(task)).Verification!.LogDamage;
 
     /// <summary>Archives at least four segments after a backup, stops all writes, and returns these segments.</summary>
     private static async Task<List<SegmentName>> ArchiveAsync(BackupScenario scenario, BackupResult backup)

@@ -31,6 +31,7 @@ public sealed class BackupPrunerTests
         var task = scenario.Retention(new(Last: 1)) with { KnownBackupIds = ids };
 
         var other = (await scenario.SucceedAsync(task with { Schedule = "other" })).Retention!;
+        Assert.Equal(0, (await scenario.SucceedAsync(task with { ProtectedBackupIds = ids })).Retention!.DeletedBackups);
         var first = (await scenario.SucceedAsync(task)).Retention!;
         var repeated = (await scenario.SucceedAsync(task)).Retention!;
 
@@ -38,8 +39,28 @@ public sealed class BackupPrunerTests
         Assert.NotEqual(0, first.DeletedSegments);
         Assert.Equal(["oldest", "middle"], repeated.AbsentBackupIds);
         Assert.Equal(["newest"], repeated.PendingBackupIds);
-        await scenario.SucceedAsync(scenario.Verification("manual"));
+        Assert.Null((await scenario.SucceedAsync(scenario.Verification("newest"))).Verification!.LogDamage);
         await scenario.RestoreAsync(BackupScenario.Newest(new(first.RecoverableFrom!.Value)));
+    }
+
+    [Theory]
+    [InlineData("replaced", false)]
+    [InlineData(BackupScenario.Schedule, true)]
+    public async Task Keeps_the_log_of_the_window_after_a_change_of_the_schedule_or_the_encryption(string formerSchedule, bool encrypt)
+    {
+        await using var bucket = await TestBucket.CreateAsync(StoreKind.Volume);
+        var store = bucket.Settings with { Encryption = encrypt ? new(bucket.CreateKeyFile(), []) : null };
+        using BackupRepository before = new(bucket.Open(), encryption: null), after = new(bucket.Open(), store.Encryption);
+        var now = DateTimeOffset.UtcNow;
+        var (older, newer) = (SampleBackups.Create(1, now.AddDays(-8)), SampleBackups.Create(9, now));
+        await new BackupFolder(before, older.Location).PublishAsync(older.Manifest with { Schedule = formerSchedule }, default);
+        await new ArchiveSegment(ChainPosition.Begin(SampleBackups.Location, 2, 1), [new() { Index = 2, Term = 1 }])
+            .WriteAsync(before, SampleBackups.Location, default);
+        await new BackupFolder(after, newer.Location).PublishAsync(newer.Manifest, default);
+        var policy = new RetentionSettings(Last: 1, RecoveryWindowDays: 7);
+
+        Assert.Equal(0, (await PruneAsync(store, policy, now.AddDays(6))).DeletedSegments);
+        Assert.Equal(1, (await PruneAsync(store, policy, now.AddDays(7))).DeletedSegments);
     }
 
     [Fact]
@@ -87,9 +108,12 @@ public sealed class BackupPrunerTests
         return folder.ManifestName;
     }
 
-    private static async Task<RetentionResult> PruneAsync(TestBucket bucket, DateTimeOffset now)
+    private static Task<RetentionResult> PruneAsync(TestBucket bucket, DateTimeOffset now) =>
+        PruneAsync(bucket.Settings, new(Last: 1), now);
+
+    private static async Task<RetentionResult> PruneAsync(StoreSettings store, RetentionSettings policy, DateTimeOffset now)
     {
-        var task = new RetentionTask(bucket.Settings, SampleBackups.Location, BackupScenario.Schedule, new(Last: 1));
+        var task = new RetentionTask(store, SampleBackups.Location, BackupScenario.Schedule, policy);
         var result = await new TaskRunner(new ScenarioLogger()) { Time = new FakeTimeProvider(now) }.RunAsync(task, default);
         Assert.Null(result.Failure);
         return result.Retention!;

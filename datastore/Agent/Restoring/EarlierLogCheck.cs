@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using Raft.Agent.Layout;
+
+namespace Raft.Agent.Restoring;
+
+/// <summary>Checks the checksums and the hash chain of the log between older backups, without replaying it.</summary>
+/// <remarks>Verification usually selects the newest backup, so its replay covers only a small part of the recovery window.</remarks>
+internal sealed class EarlierLogCheck(BackupRepository repository, BackupSafeguards safeguards, TimeProvider time, ILogger logger)
+{
+    /// <summary>A very large archive must not make each verification exceed its deadline.</summary>
+    private static readonly TimeSpan DurationMax = TimeSpan.FromMinutes(15);
+
+    /// <summary>Proceeds from newer to older backups, and stops at damage that the verification of another backup has reported.</summary>
+    public async Task RunAsync(StoredBackup verified, BackupCatalog catalog, LogArchive archive, CancellationToken cancellationToken)
+    {
+        var started = time.GetTimestamp();
+        var end = verified.Manifest.LogIndex;
+        var others = LogChain.SelectAfterDamage([.. catalog.Backups.Where(backup => backup.Location != verified.Location)]);
+        foreach (var backup in others.Where(backup => backup.Manifest.LogIndex < verified.Manifest.LogIndex))
+        {
+            if (time.GetElapsedTime(started) > DurationMax)
+            {
+                logger.LogWarning("The log up to index {Index} was not checked, because the check exceeded {Limit}", end, DurationMax);
+                return;
+            }
+
+            // One more entry is read, so that the link between the two parts is checked too.
+            if (archive.FindChain(backup.Manifest.LogIndex, catalog.Backups) is { } chain)
+                await CheckAsync(backup, chain, end + 1, catalog, cancellationToken);
+            end = backup.Manifest.LogIndex;
+        }
+    }
+
+    private async Task CheckAsync(
+        StoredBackup backup, LogChain chain, ulong last, BackupCatalog catalog, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await new ChainReader(repository, safeguards, backup, chain).ReadAsync(last, cancellationToken).CountAsync(cancellationToken);
+        }
+        catch (AgentException)
+        {
+            // Retention may have deleted this part of the log since it was listed.
+            var current = await LogArchive.ReadAsync(repository, backup.Location.Cluster, cancellationToken);
+            if (current.FindChain(backup.Manifest.LogIndex, catalog.Backups) is not null)
+                throw;
+        }
+    }
+}
