@@ -34,6 +34,7 @@ public sealed class RaftClusterStatus
     public bool? Mirroring { get; set; }
 
     [Description("Progress and result of the restore or the migration.")]
+    [XMapType(XMapType.Atomic)]
     public BootstrapStatus? Bootstrap { get; set; }
 
     [Description("State of the latest recovery from quorum loss. Unset if the operator has never proposed one.")]
@@ -66,6 +67,7 @@ public sealed class RaftClusterStatus
     public string? CurrentVersion { get; set; }
 
     [Description("Backups of the cluster. With a RaftBackupSchedule, the cluster also has the conditions BackedUp and Archiving.")]
+    [XMapType(XMapType.Atomic)]
     public ClusterBackupStatus? Backup { get; set; }
 
     [Description("Time at which the cluster lost quorum. Unset while it has a quorum.")]
@@ -117,6 +119,7 @@ public sealed class MemberStatus
     public string? Node { get; set; }
 
     [Description("Recent exits of the server that may indicate damaged data.")]
+    [XMapType(XMapType.Atomic)]
     public MemberFailure? Failure { get; set; }
 }
 

@@ -12,6 +12,10 @@ namespace Raft.Operator.Effects.Status;
 /// Writes the derived status with server-side apply. The patch omits the write-once fields, which belong to the field manager of
 /// <see cref="IdentityRecorder"/>. Therefore, a status that was derived from a stale copy of the resource cannot remove them.
 /// </summary>
+/// <remarks>
+/// Optional objects in the derived status must be atomic. Otherwise, Kubernetes 1.20 replaces an omitted object with null, and then rejects
+/// the patch.
+/// </remarks>
 internal sealed class StatusWriter(IKubernetesClient kubernetes) : IStatusWriter
 {
     private const string FieldManager = "raft-operator-status";

@@ -66,6 +66,25 @@ public sealed class RecoveryStepTests(ApiServer server) : IAsyncLifetime
         Assert.Equal(["c2"], status.FormerClusterIds);
     }
 
+    /// <summary>Regression test: after the last RaftBackup was deleted, the API server rejected every status of its cluster.</summary>
+    [Fact]
+    public async Task Removes_optional_objects_from_the_status()
+    {
+        var writer = _operator.Services.GetRequiredService<IStatusWriter>();
+        var complete = new RaftClusterStatus
+        {
+            Backup = new() { Recoverable = new() { To = DateTime.UtcNow } },
+            Bootstrap = new() { Revision = 1 },
+            Members = [new() { Name = "db-0", Failure = new() { ExitCode = 74 } }],
+        };
+        await writer.WriteAsync(await _clusters.GetAsync("db"), complete, isTransient: false, default);
+
+        await writer.WriteAsync(await _clusters.GetAsync("db"), new() { Members = [new() { Name = "db-0" }] }, isTransient: false, default);
+
+        var status = (await _clusters.GetAsync("db")).Status;
+        Assert.Equal((null, null, null), (status.Backup, status.Bootstrap, status.Members![0].Failure));
+    }
+
     [Fact]
     public async Task Does_not_start_after_the_cluster_was_paused_or_the_approval_was_removed()
     {

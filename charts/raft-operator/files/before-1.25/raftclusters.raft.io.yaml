@@ -950,6 +950,7 @@ spec:
                           description: Time at which the operator last updated the progress.
                       description: Progress of the migration from a running etcd cluster.
                   description: Progress and result of the restore or the migration.
+                  x-kubernetes-map-type: atomic
                 recovery:
                   type: object
                   properties:
@@ -1072,6 +1073,7 @@ spec:
                             format: int32
                             description: Restart count of the container when the operator first observed this exit code.
                         description: Recent exits of the server that may indicate damaged data.
+                        x-kubernetes-map-type: atomic
                     required:
                       - name
                   description: Members and pods of the cluster.
@@ -1120,6 +1122,7 @@ spec:
                           description: Latest time to which the cluster can be restored.
                       description: Range for point-in-time recovery.
                   description: Backups of the cluster. With a RaftBackupSchedule, the cluster also has the conditions BackedUp and Archiving.
+                  x-kubernetes-map-type: atomic
                 quorumMissingSince:
                   type: string
                   format: date-time
