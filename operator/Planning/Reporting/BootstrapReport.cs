@@ -31,7 +31,10 @@ internal static class BootstrapReport
 
         var isRestoring = RestoreSource.IsRequired(view.Desired.Cluster) && view.ClusterId is not null
             && view.FindSlot(0) is { AwaitsIdentity: true };
-        return isRestoring && previous is not { StartedAt: not null, Uri: null } ? new() { StartedAt = view.Now.UtcDateTime } : previous;
+        // Keep the result of an earlier migration, because server-side apply cannot remove a nested object on Kubernetes 1.20.
+        return isRestoring && previous is not { StartedAt: not null, Uri: null }
+            ? new() { StartedAt = view.Now.UtcDateTime, Mirror = previous?.Mirror }
+            : previous;
     }
 
     public static IEnumerable<(string Type, Finding Finding)> CreateConditions(ClusterView view)
