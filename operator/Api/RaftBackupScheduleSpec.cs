@@ -89,7 +89,7 @@ public sealed class BackupRetentionSpec
     [DefaultValue(6)]
     public int Monthly { get; set; } = 6;
 
-    [Description("Number of days within which each point in time remains recoverable. It applies only with log archiving.")]
+    [Description("Number of days within which each point in time remains recoverable. It applies only if the store has an archived log.")]
     [RangeMinimum(0)]
     [RangeMaximum(36500)]
     [DefaultValue(7)]

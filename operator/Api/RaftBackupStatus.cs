@@ -120,6 +120,12 @@ public sealed record BackupVerificationStatus
     [Description("Explanation of a result other than Verified.")]
     public string? Message { get; set; }
 
+    [Description("Whether the archived log was replayed and the result compared with a running member.")]
+    public bool? LogCompared { get; set; }
+
+    [Description("Damage in the archived log. It limits point-in-time recovery, but the backup itself can be restored.")]
+    public string? LogDamage { get; set; }
+
     [Description("Value of the annotation raft.io/verify when the restore started.")]
     public string? Request { get; set; }
 }

@@ -58,12 +58,11 @@ internal sealed class BackupReconciler(
             var updated = await executor.WriteStatusAsync(resource, plan.Status, cancellationToken);
             foreach (var (isWarning, reason, message) in plan.Events)
                 await PublishAsync(resource, isWarning, reason, message, cancellationToken);
-            if (plan.Step is { } step)
-                await ExecuteAsync(updated, step, cancellationToken);
+            await Task.WhenAll(plan.Steps.Select(step => ExecuteAsync(updated, step, cancellationToken)));
 
             metrics.Reconciled("success");
             backoff.Reset(resource);
-            var hasChanged = plan.Step is not null || updated.ResourceVersion() != resource.ResourceVersion();
+            var hasChanged = plan.Steps.Count > 0 || updated.ResourceVersion() != resource.ResourceVersion();
             return ReconciliationResult<T>.Success(updated, hasChanged ? ChangeInterval : GetDelay(plan.RequeueAt));
         }
         catch (HttpOperationException error) when (IsStale(error))

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using System.Collections.Concurrent;
-using k8s;
 using k8s.Models;
 
 namespace Raft.Operator.Host.Controllers;

@@ -80,11 +80,14 @@ internal static class AgentBuilder
 
     private static V1PodTemplateSpec Template(AgentWorkload workload, AgentImage image, string restartPolicy)
     {
-        var settings = workload.Store?.Spec.Pod;
-        var labels = LabelsOf(workload);
-        foreach (var (key, value) in settings?.Labels?.Where(label => label.Key != Labels.Cluster) ?? [])
+        var (labels, annotations) = (LabelsOf(workload), new Dictionary<string, string>());
+        foreach (var claim in AgentMounts.Claims(workload))
+            labels[AgentNames.ClaimLabel(claim)] = "mounted";
+        foreach (var (key, value) in workload.StoreSpecs.SelectMany(store => store.Pod?.Labels?.ToList() ?? []))
             labels.TryAdd(key, value);
-        var annotations = settings?.Annotations?.ToDictionary() ?? [];
+        labels.Remove(Labels.Cluster);
+        foreach (var (key, value) in workload.StoreSpecs.SelectMany(store => store.Pod?.Annotations?.ToList() ?? []))
+            annotations.TryAdd(key, value);
         annotations[AgentNames.OwnerAnnotation] = AgentNames.OwnerKey(workload.Owner);
 
         var template = new V1PodTemplateSpec
@@ -103,11 +106,13 @@ internal static class AgentBuilder
         var ids = workload.Store is null ? cluster?.SecurityContext : settings?.SecurityContext;
         return new V1PodSpec
         {
-            ServiceAccountName = workload.Store?.Spec.ServiceAccountName ?? workload.Destination?.Spec.ServiceAccountName,
+            ServiceAccountName = (workload.StoreSpecs.FirstOrDefault(AgentMounts.UsesCloudIdentity) ?? workload.Store?.Spec)
+                ?.ServiceAccountName,
             // The agent never calls the Kubernetes API. Cloud identities use tokens that admission webhooks mount.
             AutomountServiceAccountToken = false,
             EnableServiceLinks = false,
             ImagePullSecrets = settings?.ImagePullSecrets ?? cluster?.ImagePullSecrets,
+            Affinity = ClaimAffinity(workload),
             NodeSelector = settings?.NodeSelector,
             Tolerations =
             [
@@ -119,6 +124,21 @@ internal static class AgentBuilder
             Containers = [Container(workload, image)],
             Volumes = [.. AgentMounts.Volumes(workload).Select(mount => mount.Volume)],
         };
+    }
+
+    /// <summary>Prefers the node on which another agent has mounted the same claim, as a ReadWriteOnce volume requires.</summary>
+    private static V1Affinity? ClaimAffinity(AgentWorkload workload)
+    {
+        var terms = AgentMounts.Claims(workload).Select(claim => new V1WeightedPodAffinityTerm
+        {
+            Weight = 100,
+            PodAffinityTerm = new V1PodAffinityTerm
+            {
+                TopologyKey = "kubernetes.io/hostname",
+                LabelSelector = new() { MatchExpressions = [new() { Key = AgentNames.ClaimLabel(claim), OperatorProperty = "Exists" }] },
+            },
+        }).ToList();
+        return terms is [] ? null : new V1Affinity { PodAffinity = new() { PreferredDuringSchedulingIgnoredDuringExecution = terms } };
     }
 
     private static V1Container Container(AgentWorkload workload, AgentImage image)

@@ -55,14 +55,18 @@ internal static class AgentMounts
     public static IReadOnlyList<string> ClientSecrets(RaftCluster cluster) =>
         cluster.Spec.Tls.Enabled ? [CertificateNames.Of(cluster).Client] : [];
 
+    public static bool UsesCloudIdentity(RaftBackupStoreSpec store) => store.Volume is null && Credentials(store) is null;
+
+    public static IEnumerable<string> Claims(AgentWorkload workload) =>
+        workload.StoreSpecs.Select(store => store.Volume?.ClaimName).OfType<string>().Distinct();
+
     /// <summary>Returns each volume once. A pod that lists the same claim twice does not start.</summary>
     public static IEnumerable<(V1Volume Volume, string Path)> Volumes(AgentWorkload workload)
     {
         var size = workload.Capacity?.VolumeSize is { } text ? new ResourceQuantity(text) : null;
         yield return (new V1Volume { Name = "scratch", EmptyDir = new V1EmptyDirVolumeSource { SizeLimit = size } }, Scratch);
 
-        var stores = new[] { workload.Store?.Spec, workload.Destination?.Spec }.OfType<RaftBackupStoreSpec>().ToList();
-        foreach (var (index, name) in workload.Secrets.Union(stores.SelectMany(Secrets)).Index())
+        foreach (var (index, name) in workload.Secrets.Union(workload.StoreSpecs.SelectMany(Secrets)).Index())
         {
             // With an optional mount, the agent starts and names the missing file. Otherwise, the pod would stay in ContainerCreating.
             var isOptional = !workload.Secrets.Contains(name);
@@ -70,7 +74,7 @@ internal static class AgentMounts
             yield return (new V1Volume { Name = $"secret-{index}", Secret = secret }, Secret(name));
         }
 
-        foreach (var (index, name) in stores.Select(store => store.Volume?.ClaimName).OfType<string>().Distinct().Index())
+        foreach (var (index, name) in Claims(workload).Index())
             yield return (new V1Volume { Name = $"store-{index}", PersistentVolumeClaim = new() { ClaimName = name } }, Claim(name));
     }
 

@@ -21,6 +21,9 @@ internal static class AgentNames
 
     private const int LabelLengthMax = 63;
 
+    /// <summary>Returns the label of all agent pods that mount a claim.</summary>
+    public static string ClaimLabel(string claim) => $"raft.io/claim-{Hash(claim)}";
+
     public static string OwnerKey(IKubernetesObject<V1ObjectMeta> owner) => $"{owner.Kind}/{owner.Metadata.Name}";
 
     /// <summary>Returns <c>NAME-SUFFIX</c> as a DNS label. If the name has to change, a hash keeps the result unique.</summary>

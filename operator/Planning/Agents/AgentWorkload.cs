@@ -22,8 +22,10 @@ internal sealed record AgentWorkload(IKubernetesObject<V1ObjectMeta> Owner, stri
     /// <summary>The store whose Secrets and volume are mounted, and whose pod settings apply.</summary>
     public RaftBackupStore? Store { get; init; }
 
-    /// <summary>A second store whose Secrets and volume are mounted.</summary>
+    /// <summary>A second store, which contributes its Secrets, volume, labels, annotations and cloud identity.</summary>
     public RaftBackupStore? Destination { get; init; }
+
+    public IEnumerable<RaftBackupStoreSpec> StoreSpecs => new[] { Store?.Spec, Destination?.Spec }.OfType<RaftBackupStoreSpec>();
 
     /// <summary>Further Secrets, each of which is mounted at <see cref="AgentMounts.Secret"/>.</summary>
     public IReadOnlyList<string> Secrets { get; init; } = [];

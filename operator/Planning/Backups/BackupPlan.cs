@@ -6,12 +6,12 @@ using Raft.Operator.Planning.Reporting;
 
 namespace Raft.Operator.Planning.Backups;
 
-/// <summary>The next status of a store, backup or schedule, and at most one step.</summary>
+/// <summary>The next status of a store, backup or schedule, and steps that do not depend on each other.</summary>
 /// <remarks>
-/// The status is written first, and only if the resource has not changed since it was read. It never assumes that the step succeeds, so the
-/// operator can stop between the two.
+/// The status is written first, and only if the resource has not changed since it was read. It never assumes that a step succeeds, so the
+/// operator can stop at any point.
 /// </remarks>
-internal sealed record BackupPlan<TStatus>(TStatus Status, BackupStep? Step = null)
+internal sealed record BackupPlan<TStatus>(TStatus Status, params IReadOnlyList<BackupStep> Steps)
     where TStatus : JobOwnerStatus
 {
     public IReadOnlyList<ClusterEvent> Events { get; init; } = [];

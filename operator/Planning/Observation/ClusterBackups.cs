@@ -16,6 +16,9 @@ internal static class BackupPredicates
 
     public static bool IsDamaged(this RaftBackup backup) => backup.Status.Verification?.Result == BackupVerificationStatus.Damaged;
 
+    /// <summary>Whether the last verification found damage in the backup or in the archived log.</summary>
+    public static bool HasFoundDamage(this RaftBackup backup) => backup.IsDamaged() || backup.Status.Verification?.LogDamage is not null;
+
     public static bool IsUsable(this RaftBackup backup) => backup.Status.CompletedAt is not null && !backup.IsDamaged();
 
     /// <summary>Returns null unless the last conclusive verification has succeeded.</summary>

@@ -24,7 +24,8 @@ internal sealed record BackupSummary(ClusterBackupStatus Status)
         if (resources is { Backups: [], Schedules: [] })
             return null;
         // The backups of an earlier cluster ID do not protect the current data.
-        var usable = resources.Backups.Where(backup => backup.IsUsable() && backup.Status.Position?.ClusterId == clusterId).ToList();
+        var current = resources.Backups.Where(backup => backup.Status.Position?.ClusterId == clusterId).ToList();
+        var usable = current.FindAll(backup => backup.IsUsable());
         var archives = resources.Schedules.Where(schedule => schedule.Spec.Archiving.Enabled).Select(schedule => schedule.Status).ToList();
         return new BackupSummary(new ClusterBackupStatus
         {
@@ -35,7 +36,7 @@ internal sealed record BackupSummary(ClusterBackupStatus Status)
         {
             IntervalSeconds = resources.Schedules is [] ? null : resources.Schedules.Min(schedule => schedule.Status.IntervalSeconds) ?? 0,
             LagSeconds = archives is [] ? null : archives.Max(status => status.Archive?.LagSeconds ?? 0),
-            Damaged = resources.Backups.Count(backup => backup.IsDamaged()),
+            Damaged = current.Count(backup => backup.HasFoundDamage()),
             Archiving = archives.Select(status => Finding.Read(status.Conditions, BackupConditionTypes.Archiving)).OfType<Finding>()
                 .MinBy(finding => finding.Status == true),
         };

@@ -53,8 +53,7 @@ internal static class BackupReport
             { Result: BackupVerificationStatus.Damaged } damage => new(false, "BackupDamaged", damage.Message ?? string.Empty),
             _ when VerifyRule.IsPending(view.Backup, status) =>
                 new(null, problem?.Reason ?? Verifying, problem?.Message ?? "waiting for the result of the test restore"),
-            { Result: BackupVerificationStatus.Verified } restore =>
-                new(true, "Verified", $"restored at {restore.At:u} in {restore.Seconds} s; all hashes match"),
+            { Result: BackupVerificationStatus.Verified } restore => VerifyRule.DescribeRestore(restore),
             _ => new(null, "NotRequested", $"set the annotation {BackupAnnotations.Verify} to verify this backup"),
         };
     }
@@ -65,7 +64,8 @@ internal static class BackupReport
             return new Finding(true, "Copied", "each store has a copy");
         if (status.Verification?.Result == BackupVerificationStatus.Damaged)
             return new Finding(false, "BackupDamaged", "a damaged backup is not copied");
-        return (view.FindStoreProblem(view.StoreName) ?? view.FindJobProblem(status, CopyRule.Name, store)) is { } problem
+        var obstacle = view.FindStoreProblem(view.StoreName) ?? CopyRule.FindIdentityConflict(view, store);
+        return (obstacle ?? view.FindJobProblem(status, CopyRule.Name, store)) is { } problem
             ? new Finding(false, problem.Reason, $"cannot copy to {store}: {problem.Message}")
             : new Finding(false, "Copying", $"waiting for the copy to {store}");
     }

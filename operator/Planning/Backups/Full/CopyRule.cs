@@ -13,13 +13,21 @@ internal sealed class CopyRule() : JobRule<BackupView, RaftBackupStatus>(Name)
 {
     public const string Name = "copy";
 
+    /// <summary>One pod accesses both stores, and it has only one service account.</summary>
+    public static AgentProblem? FindIdentityConflict(BackupView view, string destination) =>
+        (view.FindStore(view.StoreName)?.Spec, view.FindStore(destination)?.Spec) is ({ } source, { } target)
+        && AgentMounts.UsesCloudIdentity(source) && AgentMounts.UsesCloudIdentity(target)
+        && source.ServiceAccountName != target.ServiceAccountName
+            ? new AgentProblem("InvalidSpec", "both stores use a cloud identity, so they need the same serviceAccountName")
+            : null;
+
     public override IEnumerable<DueJob> FindDue(BackupView view)
     {
         if (!view.Backup.IsUsable() || view.FindStore(view.StoreName) is not { } store || view.Location is not { } location)
             yield break;
         foreach (var missing in view.CopyStoreNames.Except(view.Status.CopiedTo ?? []))
         {
-            if (view.FindStore(missing) is not { } destination)
+            if (view.FindStore(missing) is not { } destination || FindIdentityConflict(view, missing) is not null)
                 continue;
             var task = new CopyTask(AgentMounts.Store(store), location, AgentMounts.Store(destination));
             yield return new DueJob(missing, Trigger: null, name => view.Workload(name, store, task) with { Destination = destination });

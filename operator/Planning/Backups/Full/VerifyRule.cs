@@ -10,7 +10,7 @@ using Raft.Operator.Planning.Reporting;
 
 namespace Raft.Operator.Planning.Backups.Full;
 
-/// <summary>Restores a completed backup and compares its hashes. Retries until the result is either Verified or Damaged.</summary>
+/// <summary>Restores a completed backup and compares its hashes. Retries after an inconclusive result.</summary>
 internal sealed class VerifyRule() : JobRule<BackupView, RaftBackupStatus>(Name)
 {
     public const string Name = "verify";
@@ -29,11 +29,18 @@ internal sealed class VerifyRule() : JobRule<BackupView, RaftBackupStatus>(Name)
             ? new AgentProblem("InvalidSpec", problem)
             : null;
 
+    public static Finding DescribeRestore(BackupVerificationStatus restore) => restore switch
+    {
+        { LogDamage: { } damage } => new(false, "LogDamaged", $"the backup is intact, but the archived log is damaged: {damage}"),
+        { LogCompared: true } => new(true, "Verified", $"restored in {restore.Seconds} s; the hashes match before and after the replay"),
+        _ => new(true, "Verified", $"restored in {restore.Seconds} s; the hashes of the full backup match"),
+    };
+
     public override IEnumerable<DueJob> FindDue(BackupView view)
     {
         if (view.Status.CompletedAt is null || !IsPending(view.Backup, view.Status) || FindSpecProblem(view.Spec.Verification) is not null)
             yield break;
-        if (view.FindStore(view.StoreName) is not { } store || view.Location is not { } location)
+        if (IsSuperseded(view) || view.FindStore(view.StoreName) is not { } store || view.Location is not { } location)
             yield break;
         var members = FindMembersToCompare(view, location);
         var task = new VerifyTask(AgentMounts.Store(store), location, AgentMounts.Scratch) { Members = members };
@@ -53,10 +60,12 @@ internal sealed class VerifyRule() : JobRule<BackupView, RaftBackupStatus>(Name)
             Result = BackupVerificationStatus.Verified,
             At = view.Now,
             Seconds = (long)Math.Ceiling(restore.Seconds),
+            LogCompared = restore.ReplayCompared,
+            LogDamage = restore.LogDamage,
             Request = job.Trigger,
         };
-        return (status with { Verification = verification }).ToPlan()
-            .WithEvent("BackupVerified", $"restored up to log index {restore.LogIndex} in {verification.Seconds} s; all hashes match");
+        var (plan, message) = ((status with { Verification = verification }).ToPlan(), DescribeRestore(verification).Message);
+        return restore.LogDamage is null ? plan.WithEvent("BackupVerified", message) : plan.WithWarning("BackupDamaged", message);
     }
 
     public override BackupPlan<RaftBackupStatus> OnFailed(BackupView view, RaftBackupStatus status, FailedJobStatus failure)
@@ -72,6 +81,11 @@ internal sealed class VerifyRule() : JobRule<BackupView, RaftBackupStatus>(Name)
         return (isDamage || !IsConclusive(status) ? status with { Verification = verification } : status).ToPlan()
             .WithWarning(isDamage ? "BackupDamaged" : "VerificationInconclusive", failure.Message);
     }
+
+    /// <summary>Only the newest backup of a schedule retries. Otherwise, a lasting problem would cause ever more restores.</summary>
+    private static bool IsSuperseded(BackupView view) => view.Schedule?.Status.LastCompletedAt > view.Status.CompletedAt
+        && view.Status.FindFailure(Name, view.StoreName) is { } failure
+        && failure.Trigger == view.Backup.GetAnnotation(BackupAnnotations.Verify);
 
     private static bool IsConclusive(RaftBackupStatus status) =>
         status.Verification?.Result is BackupVerificationStatus.Verified or BackupVerificationStatus.Damaged;

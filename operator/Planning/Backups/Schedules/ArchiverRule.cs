@@ -2,7 +2,6 @@
 
 using k8s.Models;
 using Raft.AgentApi;
-using Raft.Operator.Api;
 using Raft.Operator.Planning.Agents;
 
 namespace Raft.Operator.Planning.Backups.Schedules;
@@ -10,10 +9,10 @@ namespace Raft.Operator.Planning.Backups.Schedules;
 /// <summary>Maintains the Deployment that archives the log. An invalid or missing store does not stop a running archiver.</summary>
 internal static class ArchiverRule
 {
-    public static BackupPlan<RaftBackupScheduleStatus>? Decide(ScheduleView view)
+    public static BackupStep? Decide(ScheduleView view)
     {
         if (!view.Spec.Archiving.Enabled || view is not { Cluster: { } cluster, Location: { } location })
-            return view.Archiver is { } unused ? view.Execute(new BackupStep.DeleteArchiver(unused.Name, unused.Uid)) : null;
+            return view.Archiver is { } unused ? new BackupStep.DeleteArchiver(unused.Name, unused.Uid) : null;
         if (view.FindStore(view.Spec.StoreRef.Name) is not { } store)
             return null;
 
@@ -29,6 +28,6 @@ internal static class ArchiverRule
             Secrets = AgentMounts.ClientSecrets(cluster),
         };
         var desired = AgentBuilder.Deployment(workload, view.Observed.Image);
-        return view.Archiver?.Matches(desired) == true ? null : view.Execute(new BackupStep.ApplyArchiver(desired));
+        return view.Archiver?.Matches(desired) == true ? null : new BackupStep.ApplyArchiver(desired);
     }
 }

@@ -14,7 +14,8 @@ internal static class BackupBuilder
 
     public static RaftBackup Extra(ScheduleView view, string cause)
     {
-        var history = AgentNames.Hash($"{view.Location}/{string.Join(',', view.Created.Select(backup => backup.Uid()))}");
+        var previous = view.Current is [.., var newest] ? newest.Uid() : null;
+        var history = AgentNames.Hash($"{view.Location}/{view.Spec.StoreRef.Name}/{previous}");
         return Build(view, $"{cause}-{history}", BackupAnnotations.Cause, cause);
     }
 

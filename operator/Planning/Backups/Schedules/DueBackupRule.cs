@@ -8,7 +8,7 @@ namespace Raft.Operator.Planning.Backups.Schedules;
 /// <summary>Creates the latest backup that is due, as the CronJob controller does for Jobs.</summary>
 internal static class DueBackupRule
 {
-    public static BackupPlan<RaftBackupScheduleStatus>? Decide(ScheduleView view)
+    public static BackupStep? Decide(ScheduleView view)
     {
         if (view.Obstacle is not null)
             return null;
@@ -19,10 +19,10 @@ internal static class DueBackupRule
         return (view.Spec.ConcurrencyPolicy, view.Unfinished) switch
         {
             (RaftBackupScheduleSpec.Forbid, not null) => null,
-            (RaftBackupScheduleSpec.Replace, { } running) => view.Execute(new BackupStep.DeleteBackup(running.Name(), running.Uid())),
+            (RaftBackupScheduleSpec.Replace, { } running) => new BackupStep.DeleteBackup(running.Name(), running.Uid()),
             // Backups that accumulated during an outage would all start when the cluster returns.
             _ when view.Current.Any(backup => backup.Status.Phase == BackupPhases.Pending) => null,
-            _ => view.Execute(new BackupStep.CreateBackup(BackupBuilder.Due(view, due))),
+            _ => new BackupStep.CreateBackup(BackupBuilder.Due(view, due)),
         };
     }
 }

@@ -12,6 +12,7 @@ namespace Raft.Operator.Planning.Backups.Schedules;
 internal static class ExtraBackupRule
 {
     private const string Initial = "initial", Retry = "retry", Damage = "damage", Gap = "gap", LogSize = "log-size";
+    private const int ArchiverStartSeconds = 60;
 
     /// <summary>Minimum pause after a failure or repeated damage, so that a defective store does not cause a stream of backups.</summary>
     private static readonly TimeSpan DefectPause = TimeSpan.FromMinutes(15);
@@ -19,25 +20,31 @@ internal static class ExtraBackupRule
     /// <summary>Time that the archiver needs to continue from a new backup.</summary>
     private static readonly TimeSpan ArchiverPause = TimeSpan.FromSeconds(30);
 
-    public static BackupPlan<RaftBackupScheduleStatus>? Decide(ScheduleView view) =>
+    public static BackupStep? Decide(ScheduleView view) =>
         view.Obstacle is null && view.Unfinished is null && FindCause(view) is { } cause
-            ? view.Execute(new BackupStep.CreateBackup(BackupBuilder.Extra(view, cause)))
+            ? new BackupStep.CreateBackup(BackupBuilder.Extra(view, cause))
             : null;
 
     private static string? FindCause(ScheduleView view)
     {
-        // The archive starts from a full backup.
         if (view.Current is not [.., var newest])
-            return view.Spec.Immediate || view.Spec.Archiving.Enabled ? Initial : null;
+            return (view.Spec.Archiving.Enabled ? HasWaitedForArchiver(view) : view.Spec.Immediate) ? Initial : null;
 
         var previousCause = newest.GetAnnotation(BackupAnnotations.Cause);
         var hasPaused = view.Now >= newest.FinishedAt() + DefectPause;
         if (newest.Status.FailedAt is { } failedAt)
             return hasPaused || (previousCause != Retry && HasStoreRecovered(view, failedAt)) ? Retry : null;
-        if (newest.IsDamaged() || view.Current.Any(each => each.IsDamaged() && each.Status.Verification!.At > newest.FinishedAt()))
+        if (view.Current.Any(each => each.HasFoundDamage() && (each == newest || each.Status.Verification!.At > newest.FinishedAt())))
             return hasPaused || previousCause != Damage ? Damage : null;
         return view.Spec.Archiving.Enabled && view.Status.Archive is { } archive ? FindArchiveCause(view, archive, newest.Status) : null;
     }
+
+    /// <summary>
+    /// The archive needs a full backup as its base. A busy cluster compacts its log within seconds, so the archiver must be following the
+    /// log before that backup starts. The lag measures the wait for an archiver that does not start.
+    /// </summary>
+    private static bool HasWaitedForArchiver(ScheduleView view) => view.Status.ClusterId == view.ClusterId
+        && view.Status.Archive is { Message: null, State: not nameof(ArchiverState.Starting) } or { LagSeconds: >= ArchiverStartSeconds };
 
     private static bool HasStoreRecovered(ScheduleView view, DateTime since) =>
         view.FindStore(view.Spec.StoreRef.Name) is { } store && SuspectStoreRule.IsReachable(store) && store.Status.ProbedAt > since;

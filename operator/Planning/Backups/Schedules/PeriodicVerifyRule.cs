@@ -17,18 +17,19 @@ internal static class PeriodicVerifyRule
         .MaxBy(backup => (backup.Status.Verification!.At, backup.Status.CompletedAt));
 
     public static bool IsDue(ScheduleView view) => view.Spec.Verification.Enabled
-        && (FindLastChecked(view)?.VerifiedAt() is not { } last || view.Now >= last + ParseInterval(view.Spec.Verification.Interval));
+        && (FindLastChecked(view) is not { } last || last.HasFoundDamage()
+            || view.Now >= last.VerifiedAt() + ParseInterval(view.Spec.Verification.Interval));
 
-    public static BackupPlan<RaftBackupScheduleStatus>? Decide(ScheduleView view)
+    public static BackupStep? Decide(ScheduleView view)
     {
         if (view.Obstacle is not null || !IsDue(view) || view.Unfinished is { Spec.Verify: true })
             return null;
         var newest = view.Current.LastOrDefault(backup => backup.Status.CompletedAt is not null);
-        if (newest is null || newest.IsDamaged() || VerifyRule.IsPending(newest, newest.Status))
+        if (newest is null || newest.HasFoundDamage() || VerifyRule.IsPending(newest, newest.Status))
             return null;
         // The value does not depend on the current time, so a repeated step requests no second restore.
         var request = $"after-{newest.VerifiedAt() ?? newest.Status.CompletedAt:s}Z";
-        return view.Execute(new BackupStep.RequestVerification(newest.Name(), request));
+        return new BackupStep.RequestVerification(newest.Name(), request);
     }
 
     private static TimeSpan ParseInterval(string text) => TimeSpan.FromSeconds(

@@ -28,8 +28,8 @@ internal sealed class RetentionRule() : JobRule<ScheduleView, RaftBackupSchedule
 
     public override IEnumerable<DueJob> FindDue(ScheduleView view)
     {
-        // While the cluster is down, a restore may need any backup. A backup that disappears during its verification would look damaged.
-        if (view.Obstacle is not null || SourceMembers.Select(view.Cluster) is [] || view.Current.Any(IsBeingVerified))
+        // While the cluster is down, a restore may need any backup.
+        if (view.Obstacle is not null || SourceMembers.Select(view.Cluster) is [])
             yield break;
         foreach (var store in view.StoreNames.Select(view.FindStore).OfType<RaftBackupStore>())
         {
@@ -69,8 +69,8 @@ internal sealed class RetentionRule() : JobRule<ScheduleView, RaftBackupSchedule
         ScheduleView view, RaftBackupScheduleStatus status, FailedJobStatus failure) =>
         status.ToPlan().WithWarning("RetentionFailed", $"failed to apply retention to {failure.Store}: {failure.Message}");
 
-    /// <summary>Includes a verification that is about to start, but not one that waits for a retry, which may never succeed.</summary>
-    private static bool IsBeingVerified(RaftBackup backup) => backup.Status.Jobs?.Active?.Purpose == VerifyRule.Name
+    /// <summary>A backup that disappears while a Job reads it would look damaged. Includes a verification that is about to start.</summary>
+    private static bool IsInUse(RaftBackup backup) => backup.Status.Jobs?.Active is not null
         || (backup.Status.Conditions ?? []).Any(condition => condition.Reason == BackupReport.Verifying);
 
     /// <summary>Returns null if this schedule has not tried to write to the store yet.</summary>
@@ -88,15 +88,18 @@ internal sealed class RetentionRule() : JobRule<ScheduleView, RaftBackupSchedule
     private static RetentionTask CreateTask(ScheduleView view, RaftBackupStore store)
     {
         var keep = view.Spec.Retention;
-        var hasArchive = view.Spec.Archiving.Enabled && store.Name() == view.Spec.StoreRef.Name;
+        // The window also applies while archiving is disabled, so that a short pause does not discard the archive.
+        var hasArchive = store.Name() == view.Spec.StoreRef.Name;
         var policy = new RetentionSettings(keep.Last, keep.Daily, keep.Weekly, keep.Monthly, hasArchive ? keep.RecoveryWindowDays : 0);
         var known = view.Current.Where(backup => backup.Status.CompletedAt is not null && backup.Status.Store == store.Name())
-            .Where(backup => !backup.IsDamaged() || view.Now >= backup.Status.Verification!.At + DamageRecordLifetime);
+            .Where(backup => !backup.HasFoundDamage() || view.Now >= backup.Status.Verification!.At + DamageRecordLifetime);
         return new RetentionTask(AgentMounts.Store(store), view.Location!, view.Owner.Name(), policy)
         {
             KnownBackupIds = [.. known.Select(IdOf).OfType<string>().Take(KnownBackupsMax)],
+            // Only the primary store has a record of verifications.
+            ProtectedBackupIds = [.. view.Current.Where(IsInUse).Append(view.LastVerified).Select(IdOf).OfType<string>()],
         };
     }
 
-    private static string? IdOf(RaftBackup backup) => BackupLocation.TryParse(backup.Status.Path)?.BackupId;
+    private static string? IdOf(RaftBackup? backup) => BackupLocation.TryParse(backup?.Status.Path)?.BackupId;
 }

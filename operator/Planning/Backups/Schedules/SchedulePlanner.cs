@@ -13,18 +13,15 @@ internal static class SchedulePlanner
 
     private static readonly JobSequence<ScheduleView, RaftBackupScheduleStatus> Sequence = new(new RetentionRule());
 
-    /// <summary>The first rule that returns a plan wins. Due backups come first, so that no failing step can delay them.</summary>
+    /// <summary>Archiving, backups and retention each contribute a step, so that a rejected step does not block the other two.</summary>
     public static BackupPlan<RaftBackupScheduleStatus> Plan(ScheduleView view)
     {
-        var plan = DueBackupRule.Decide(view)
-            ?? ExpiredBackupRule.Decide(view)
-            ?? ExtraBackupRule.Decide(view)
-            ?? PeriodicVerifyRule.Decide(view)
-            ?? Sequence.Decide(view)
-            ?? SuspectStoreRule.Decide(view)
-            ?? ArchiverRule.Decide(view)
-            ?? view.Status.ToPlan();
-        plan = ScheduleReport.Complete(view, plan);
+        var archiving = ArchiverRule.Decide(view);
+        var backups = DueBackupRule.Decide(view) ?? ExtraBackupRule.Decide(view) ?? PeriodicVerifyRule.Decide(view);
+        var retention = ExpiredBackupRule.Decide(view) ?? Sequence.Decide(view) ?? SuspectStoreRule.Decide(view) ?? view.Status.ToPlan();
+        BackupStep?[] steps = [archiving, backups, .. retention.Steps];
+
+        var plan = ScheduleReport.Complete(view, retention with { Steps = [.. steps.OfType<BackupStep>()] });
         var nextReport = plan.Status.Archive?.ObservedAt + ArchiveReport.Interval;
         return plan.RequeueAtEarliest(view.Now, view.Now + CheckInterval, plan.Status.NextAt, nextReport, Sequence.NextCheck(view));
     }

@@ -49,7 +49,7 @@ internal static class ScheduleReport
     private static Finding Verified(ScheduleView view)
     {
         var backup = PeriodicVerifyRule.FindLastChecked(view);
-        if (backup?.IsDamaged() != true && PeriodicVerifyRule.IsDue(view))
+        if (backup?.HasFoundDamage() != true && PeriodicVerifyRule.IsDue(view))
             backup = view.LastUsable;
         return backup is not null && Finding.Read(backup.Status.Conditions, BackupConditionTypes.Verified) is { } finding
             ? finding with { Message = $"RaftBackup {backup.Name()}: {finding.Message}" }

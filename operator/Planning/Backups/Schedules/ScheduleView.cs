@@ -33,7 +33,7 @@ internal sealed class ScheduleView(RaftBackupSchedule schedule, IEnumerable<Raft
     public IReadOnlyList<RaftBackup> Created => field ??=
     [
         .. backups.Where(backup => backup.GetAnnotation(BackupAnnotations.Schedule) == Owner.Name() && backup.DeletionTimestamp() is null)
-            .OrderBy(backup => backup.CreationTimestamp()).ThenBy(backup => backup.Name(), StringComparer.Ordinal),
+            .OrderBy(backup => backup.CreationTimestamp()).ThenBy(backup => backup.FinishedAt()),
     ];
 
     /// <summary>The backups for the current cluster ID and store, oldest first. Backups that have not started are included.</summary>

@@ -84,7 +84,7 @@ public sealed class BackupControllerTests(ApiServer server) : IAsyncLifetime
         await _space.CreateAsync(new RaftBackupSchedule
         {
             Metadata = { Name = LongName },
-            Spec = { ClusterRef = { Name = "db" }, StoreRef = { Name = LongName }, Schedule = "@yearly", Archiving = { Enabled = true } },
+            Spec = { ClusterRef = { Name = "db" }, StoreRef = { Name = LongName }, Schedule = "@yearly" },
         });
         await _space.UntilAsync<RaftBackupSchedule>(
             "retention has run", all => all[0].Status is { LastVerified: not null, PendingDeletions: ["next"] });
@@ -92,6 +92,7 @@ public sealed class BackupControllerTests(ApiServer server) : IAsyncLifetime
             line.StartsWith("raft_backup_last_verified", StringComparison.Ordinal) && !line.EndsWith(" 0", StringComparison.Ordinal)));
         Assert.Null(Assert.Single(await _space.ListAsync<RaftBackup>()).OwnerReferences());
 
+        await _space.PatchAsync<RaftBackupSchedule>(LongName, """{"spec":{"archiving":{"enabled":true}}}""");
         await _space.UntilAsync<V1Deployment>("the archiver exists", all => all is [{ Metadata.Generation: 1 }]);
         await _space.PatchAsync<RaftBackupSchedule>(LongName, """{"spec":{"archiving":{"maxDelaySeconds":1}}}""");
         await _space.UntilAsync<V1Deployment>("the archiver is updated", all => all is [{ Metadata.Generation: 2 }]);

@@ -117,6 +117,24 @@ public sealed class BackupPlannerTests
     }
 
     [Fact]
+    public void A_copy_runs_with_the_cloud_identity_of_its_destination_unless_the_source_needs_another_one()
+    {
+        var second = _world.AddStore("second").Spec;
+        (second.ServiceAccountName, second.Pod) = ("cloud", new() { Labels = new Dictionary<string, string> { ["identity"] = "on" } });
+        _world.Hangs = task => task is CopyTask;
+        var backup = _world.AddBackup(spec => spec.CopyTo = [new() { Name = "second" }]);
+        _world.Run();
+        Assert.Equal((false, "InvalidSpec"), Condition(backup.Status, Copied));
+
+        _world.Store.Spec = new() { Volume = new() { ClaimName = "backups" }, ServiceAccountName = "local" };
+        _world.Run();
+        var pod = _world.All<V1Job>().Single().Spec.Template;
+        Assert.Equal(("cloud", "on"), (pod.Spec.ServiceAccountName, pod.Metadata.Labels["identity"]));
+        var affinity = pod.Spec.Affinity.PodAffinity.PreferredDuringSchedulingIgnoredDuringExecution.Single().PodAffinityTerm;
+        Assert.Contains(affinity.LabelSelector.MatchExpressions.Single().Key, pod.Metadata.Labels.Keys);
+    }
+
+    [Fact]
     public void An_inconclusive_verification_on_request_keeps_the_earlier_result()
     {
         var backup = _world.AddBackup();

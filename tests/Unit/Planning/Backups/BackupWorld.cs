@@ -56,7 +56,12 @@ internal sealed class BackupWorld
     /// <summary>Whether the operator stops after it has written a status and before it executes the step.</summary>
     public Func<bool> Crashes { get; set; } = () => false;
 
+    /// <summary>Selects the steps that the API server rejects, for example because of a quota.</summary>
+    public Func<BackupStep, bool> Rejects { get; set; } = _ => false;
+
     public AgentProblem? StartProblem { get; set; }
+
+    public string? LogDamage { get; set; }
 
     public AgentStatus? ArchiverStatus { get; set; }
 
@@ -152,9 +157,10 @@ internal sealed class BackupWorld
         var hasChanged = KubernetesJson.Serialize((object)resource.Status) != KubernetesJson.Serialize((object)plan.Status);
         resource.Status = plan.Status;
         Events.AddRange(plan.Events.Select(each => each.Reason));
-        if (plan.Step is not null && !Crashes())
-            Execute(resource, plan.Step);
-        return hasChanged || plan.Step is not null ? Now : plan.RequeueAt;
+        var accepted = plan.Steps.Where(step => !Rejects(step)).ToList();
+        foreach (var step in accepted.Where(_ => !Crashes()))
+            Execute(resource, step);
+        return hasChanged || accepted.Count > 0 ? Now : plan.RequeueAt;
     }
 
     private void Execute(IKubernetesObject<V1ObjectMeta> resource, BackupStep step)
@@ -200,8 +206,8 @@ internal sealed class BackupWorld
                 SoftwareVersion = "1",
             },
         },
-        VerifyTask => new() { Verification = new(Now, Seconds: 1.5, LogIndex: 1) },
-        RetentionTask run when run.KnownBackupIds.SkipLast(run.Policy.Last).Take(RetentionResult.IdsMax).ToList() is var absent =>
+        VerifyTask => new() { Verification = new(Now, Seconds: 1.5, LogIndex: 1) { LogDamage = LogDamage } },
+        RetentionTask run when run.KnownBackupIds.SkipLast(run.Policy.Last).Except(run.ProtectedBackupIds).ToList() is var absent =>
             new() { Retention = new(absent.Count, DeletedSegments: 0, absent, PendingBackupIds: []) },
         _ => new(),
     };

@@ -6,6 +6,7 @@ using Raft.Operator.Api;
 using Raft.Operator.Planning.Backups;
 using Raft.Operator.Planning.Backups.Schedules;
 using Raft.Operator.Planning.Observation;
+using Raft.Operator.Planning.Reporting;
 using static Raft.Operator.Api.BackupConditionTypes;
 using static Raft.Operator.Planning.Tests.Backups.BackupWorld;
 
@@ -16,8 +17,8 @@ public sealed class SchedulePlannerTests
     private readonly BackupWorld _world = new();
 
     /// <summary>The cause or the due time of each backup.</summary>
-    private string History =>
-        string.Join(' ', _world.All<RaftBackup>().Select(backup => backup.GetAnnotation(BackupAnnotations.Cause) ?? backup.Name()[^4..]));
+    private string History => string.Join(
+        ' ', _world.All<RaftBackup>().Select(each => each.GetAnnotation(BackupAnnotations.Cause) ?? each.Name().Split('-')[^1]));
 
     [Theory]
     [InlineData(0)]
@@ -30,11 +31,11 @@ public sealed class SchedulePlannerTests
         _world.AddBackup();
         _world.Run(minutes: 190);
 
-        Assert.Equal(["manual", "hourly-20260101-0200", "hourly-20260101-0300"], _world.All<RaftBackup>().Select(backup => backup.Name()));
+        Assert.Equal("manual initial 0200 0300", History);
         Assert.Equal(4, _world.Tasks.Count(task => task is BackupTask { Schedule: "hourly" }));
         Assert.Equal(("hourly-20260101-0300", 4), (schedule.Status.LastCompleted, schedule.Status.NextAt?.Hour));
         Assert.Equal(["True", "True", "True"], schedule.Status.Conditions!.Select(condition => condition.Status));
-        Assert.Equal(2, _world.Events.Count(reason => reason == "RetentionDeleted"));
+        Assert.Single(_world.Events, "RetentionDeleted");
     }
 
     [Theory]
@@ -110,6 +111,18 @@ public sealed class SchedulePlannerTests
         _world.Run(minutes: 40);
         Assert.Equal("initial damage damage", History);
         Assert.Equal((true, "Verified"), Condition(schedule.Status, Verified));
+        Assert.Equal((2, 0), (CountDamaged("c1"), CountDamaged("c2")));
+    }
+
+    [Fact]
+    public void Damage_in_the_log_is_reported_and_causes_a_new_base_but_leaves_the_backup_usable()
+    {
+        _world.LogDamage = "a segment is missing";
+        var schedule = _world.AddSchedule();
+        _world.Run(minutes: 10);
+        Assert.Equal(("initial damage", 2), (History, CountDamaged("c1")));
+        Assert.Equal((false, "LogDamaged"), Condition(schedule.Status, Verified));
+        Assert.All(_world.All<RaftBackup>(), backup => Assert.True(backup.IsUsable()));
     }
 
     [Fact]
@@ -138,7 +151,7 @@ public sealed class SchedulePlannerTests
     [Fact]
     public void Deletes_nothing_while_the_cluster_is_down_and_starts_a_new_history_after_a_recovery()
     {
-        var schedule = _world.AddSchedule();
+        var schedule = _world.AddSchedule(spec => spec.Verification.Enabled = false);
         _world.Run(minutes: 61);
         (_world.Cluster!.Status.Leader, schedule.Spec.Retention.Last, schedule.Metadata.Generation) = (null, 1, 2);
         _world.Run(minutes: 10);
@@ -214,6 +227,48 @@ public sealed class SchedulePlannerTests
         Assert.True(TaskOf(_world.All<V1Deployment>().Single().Spec.Template) is ArchiveTask { Cluster.ClusterId: "c2" });
     }
 
+    [Fact]
+    public void The_first_backup_waits_for_the_archiver_for_at_most_a_minute()
+    {
+        _world.AddSchedule(spec => spec.Archiving.Enabled = true);
+        _world.Run(seconds: 50);
+        Assert.Empty(History);
+        _world.Run(seconds: 20);
+        Assert.Equal("initial", History);
+    }
+
+    [Fact]
+    public void A_rejected_backup_blocks_neither_retention_nor_the_archiver()
+    {
+        var schedule = _world.AddSchedule(spec => spec.Verification.Enabled = false);
+        _world.Run(minutes: 61);
+        _world.Rejects = step => step is BackupStep.CreateBackup;
+        _world.Run(minutes: 60);
+        (schedule.Spec.Archiving.Enabled, schedule.Spec.Retention.Last, schedule.Metadata.Generation) = (true, 1, 2);
+        _world.Run();
+        Assert.Equal("0100", History);
+        Assert.Single(_world.All<V1Deployment>());
+    }
+
+    [Fact]
+    public void Verifications_that_never_end_neither_accumulate_nor_block_retention()
+    {
+        _world.Hangs = task => task is VerifyTask;
+        _world.AddSchedule(spec => (spec.Schedule, spec.DeadlineSeconds, spec.Retention.Last) = ("*/10 * * * *", 900, 1));
+        _world.Run(minutes: 41);
+        Assert.Equal(5, _world.Tasks.Count(task => task is VerifyTask));
+        Assert.Equal("0030 0040", History);
+    }
+
+    [Fact]
+    public void Disabling_the_archiver_does_not_shorten_the_recovery_window()
+    {
+        var schedule = StartArchiving();
+        (schedule.Spec.Archiving.Enabled, schedule.Metadata.Generation) = (false, 2);
+        _world.Run(minutes: 1);
+        Assert.All(_world.Tasks.OfType<RetentionTask>(), task => Assert.Equal(7, task.Policy.RecoveryWindowDays));
+    }
+
     private RaftBackupSchedule StartArchiving()
     {
         var schedule = _world.AddSchedule(spec => spec.Archiving.Enabled = true);
@@ -222,6 +277,8 @@ public sealed class SchedulePlannerTests
         Assert.Equal((true, "Archiving"), Condition(schedule.Status, Archiving));
         return schedule;
     }
+
+    private int CountDamaged(string clusterId) => BackupSummary.Create(new(_world.All<RaftBackup>(), []), clusterId)!.Damaged;
 
     private RaftClusterStatus ClusterStatus()
     {
