@@ -141,7 +141,7 @@ spec:
                     recoveryWindowDays:
                       type: integer
                       format: int32
-                      description: Number of days within which each point in time remains recoverable. It applies only with log archiving.
+                      description: Number of days within which each point in time remains recoverable. It applies only if the store has an archived log.
                       minimum: 0
                       maximum: 36500
                       default: 7

@@ -320,6 +320,12 @@ spec:
                     message:
                       type: string
                       description: Explanation of a result other than Verified.
+                    logCompared:
+                      type: boolean
+                      description: Whether the archived log was replayed and the result compared with a running member.
+                    logDamage:
+                      type: string
+                      description: Damage in the archived log. It limits point-in-time recovery, but the backup itself can be restored.
                     request:
                       type: string
                       description: Value of the annotation raft.io/verify when the restore started.
