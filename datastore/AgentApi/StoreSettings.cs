@@ -19,7 +19,7 @@ public sealed record StoreSettings
     /// <summary>The mount path of a Secret with the keys in <see cref="StoreSecretKeys"/>. Null selects the pod's cloud identity.</summary>
     public string? CredentialsDirectory { get; init; }
 
-    /// <summary>A PEM file with the certificate authorities of the store. Null selects those of the system.</summary>
+    /// <summary>A PEM file with the certificate authorities of the store. Null selects the system's root certificates.</summary>
     public string? CaFile { get; init; }
 
     public EncryptionSettings? Encryption { get; init; }

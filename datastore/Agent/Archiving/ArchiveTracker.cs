@@ -23,7 +23,7 @@ internal sealed class ArchiveTracker(Action<AgentStatus> report, TimeProvider ti
     private DateTimeOffset _completeAt = time.GetUtcNow();
     private ulong? _chain;
 
-    /// <summary>The chain of the last upload, or null before the first one, and whether a full backup belongs to it.</summary>
+    /// <summary>The most recently written chain and whether it has a full backup. Null before the first upload.</summary>
     public (ulong? Chain, bool HasBase) Current
     {
         get
@@ -39,7 +39,7 @@ internal sealed class ArchiveTracker(Action<AgentStatus> report, TimeProvider ti
             _failures[(int)activity] = failure;
     }
 
-    /// <summary>Continues the lag of the previous process, so that restarts cannot hide it.</summary>
+    /// <summary>Restores the progress from the stored chain, so that a restart does not reset the reported lag.</summary>
     public void HandleResumed(LogChain chain)
     {
         lock (_lock)

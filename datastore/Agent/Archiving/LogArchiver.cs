@@ -66,7 +66,7 @@ internal sealed class LogArchiver(
             var stored = await RetryAsync(ArchiveActivity.Uploading, () => WriteSegmentAsync(batch.Segment, drain.Token), drain.Token);
             head = new ChainHead(stored?.Name.ToString() ?? head.LastSegment, batch.CompleteAt ?? head.CompleteAt, task.Schedule);
 
-            // A backlog writes only its last head, because some stores limit the rate of writes to one name.
+            // Write the head only after the last queued batch, because some stores limit the rate of writes to one name.
             var isHeadWritten = batches.Count == 0 && await TryWriteHeadAsync(batch.Segment.Previous.Chain, head, drain.Token);
             _tracker.HandleUploaded(batch, stored?.Bytes ?? 0, isHeadWritten);
         }

@@ -15,7 +15,7 @@ internal sealed class LogFollower(
     ArchiveTask task, ChainPosition? resumeAt, ChannelWriter<ArchiveBatch> batches, ArchiveTracker tracker, TimeProvider time,
     ILogger logger)
 {
-    /// <summary>A single endpoint can be a Service, which leads to another member with each connection.</summary>
+    /// <summary>Minimum attempts before accepting a gap. A Service can route each connection to a different member.</summary>
     private const int GapAttemptsMin = 3;
 
     /// <summary>A member sends a message at least this often.</summary>
@@ -113,14 +113,14 @@ internal sealed class LogFollower(
         if (_flushedAt is not { } flushedAt)
             return _completeAt is not null;
 
-        // Waiting for the next message must not exceed the maximum delay.
+        // Flush early if waiting for the next message could exceed the maximum delay.
         var elapsed = time.GetElapsedTime(flushedAt);
         return elapsed >= task.DelayMax - MessageInterval && elapsed >= task.DelayMax / 2;
     }
 
     private async Task HandleFailureAsync(AgentEndpoint member, Exception error, CancellationToken cancellationToken)
     {
-        // If the whole cluster has just been lost, the pending entries exist nowhere else.
+        // Flush the pending entries now. If the whole cluster has been lost, they are the only copy.
         if (_pending.Count > 0)
             await FlushAsync(cancellationToken);
 

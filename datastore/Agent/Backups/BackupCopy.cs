@@ -5,7 +5,9 @@ using Raft.AgentApi;
 
 namespace Raft.Agent.Backups;
 
-/// <summary>Copies a full backup. It checks the snapshot while it copies it, so damage does not spread to the destination.</summary>
+/// <summary>
+/// Copies a full backup and validates the snapshot during the transfer, so that damage does not spread to the destination.
+/// </summary>
 internal static class BackupCopy
 {
     public static async Task<BackupResult> RunAsync(

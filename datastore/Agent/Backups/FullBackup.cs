@@ -103,8 +103,8 @@ internal sealed class FullBackup(BackupTask task, BackupRepository repository, T
     }
 
     /// <remarks>
-    /// A backup with contradictory hashes could never be restored. The next attempts use other pairs, so one corrupt member does not
-    /// prevent a backup. Hashes with different compact revisions can only be compared during a restore.
+    /// Throws if the members report different hashes, because the backup could never be restored. Retries use other pairs of members, so
+    /// one corrupt member does not prevent a backup. Hashes with different compact revisions can only be compared during a restore.
     /// </remarks>
     private static ReportedHashes CheckAgreement(ReportedHashes first, ReportedHashes second) =>
         first.CompactRevision != second.CompactRevision || first.HashKv == second.HashKv

@@ -14,7 +14,7 @@ internal static class StoreProbe
         var prefix = ObjectNames.GetPrefix(@namespace);
         await CheckAccessAsync(repository, $"{prefix}probe_{Guid.NewGuid():N}", cancellationToken);
 
-        // A manifest is sealed with the key of its data. In a chain, the oldest segment has the oldest key.
+        // Check only the manifests, which use the same key as their data, and each chain's oldest segment, which uses its oldest key.
         Dictionary<(ClusterLocation, ulong), SegmentName> oldestSegments = [];
         await foreach (var stored in repository.Store.ListAsync(prefix, cancellationToken))
         {
@@ -60,7 +60,7 @@ internal static class StoreProbe
         }
         catch (Exception error) when (error.IsUnreadableObject() && error.ToFailure().Reason != AgentFailureReason.KeyMissing)
         {
-            // Verification reports damage. It must not make the store unavailable for new backups.
+            // Ignore damaged objects: verification reports them, and the store can still accept new backups.
         }
     }
 }

@@ -16,10 +16,10 @@ internal sealed record ArchiveSegment(ChainPosition Previous, IReadOnlyList<Raft
     /// <summary>The size of the entries at which the archiver completes a segment.</summary>
     public const int TargetBytes = 4 * 1024 * 1024;
 
-    /// <summary>A segment that is almost complete can still receive an entry with the largest possible request of 128 MiB.</summary>
+    /// <summary>Maximum segment size. It allows for a 128 MiB request that is added to an almost full segment.</summary>
     private const int BytesMax = 144 * 1024 * 1024;
 
-    /// <summary>The checksum in the name is public. The salt prevents its use for guessing the content of an encrypted segment.</summary>
+    /// <summary>The salt prevents attackers from guessing an encrypted segment's content from the checksum in its name.</summary>
     private const int SaltBytes = 16;
 
     public static async Task<ArchiveSegment> ReadAsync(

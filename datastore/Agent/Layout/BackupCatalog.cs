@@ -37,7 +37,7 @@ internal sealed record BackupCatalog(
             }
         }
 
-        // The log index orders backups correctly even if the clocks of the agents differ.
+        // Sort by log index first, because the agents' clocks can differ.
         return new BackupCatalog(
             [.. backups.OrderByDescending(static backup => (backup.Manifest.LogIndex, backup.Manifest.StartedAt))],
             [.. unreadable.OrderByDescending(static backup => backup.StoredAt)],

@@ -63,7 +63,8 @@ internal sealed class BackupFolder(BackupRepository repository, BackupLocation l
                 await compressed.WriteAsync(chunk, cancellationToken);
             }
 
-            // Disposal writes the end of the frame. After a failure, that write could hide the original exception.
+            // Dispose only on success, because disposal writes the end of the frame. After a failure, that write could hide the original
+            // exception.
             await compressed.DisposeAsync();
         }
     }
@@ -98,7 +99,7 @@ internal sealed class BackupFolder(BackupRepository repository, BackupLocation l
         }
         catch (Exception error) when (error.IsUnreadableObject())
         {
-            // The next verification replaces the marker.
+            // Treat the backup as unverified. The next verification replaces the unreadable marker.
         }
 
         return new StoredBackup(location, manifest, BackupIntegrity.Unverified);

@@ -5,7 +5,7 @@ using Raft.Protocol.V1;
 
 namespace Raft.Agent.Layout;
 
-/// <summary>Describes a complete full backup. A backup without a manifest does not exist.</summary>
+/// <summary>Describes a complete full backup. A backup without a manifest is incomplete and is never restored.</summary>
 internal sealed record BackupManifest : StoredDocument
 {
     /// <summary>The schedule whose retention policy applies, or null if retention must not delete the backup.</summary>

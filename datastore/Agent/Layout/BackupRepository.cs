@@ -20,7 +20,7 @@ internal sealed class BackupRepository(IObjectStore store, EncryptionSettings? e
     /// <summary>Lets a long-running task follow a key rotation.</summary>
     public void ReloadKeys() => _keys = KeyRing.Load(encryption);
 
-    /// <summary>Returns the plaintext of an object that another object or a listing refers to, so that its absence is damage.</summary>
+    /// <summary>Returns the plaintext of an object that is expected to exist. Reports a missing object as damage.</summary>
     public async Task<Stream> OpenAsync(string name, CancellationToken cancellationToken)
     {
         var stored = await TryOpenStoredAsync(name, cancellationToken) ?? throw ObjectFormat.Damaged(name, "the object does not exist");

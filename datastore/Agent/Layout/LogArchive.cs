@@ -38,8 +38,10 @@ internal sealed record LogArchive(IReadOnlyList<LogChain> Chains)
         .DefaultIfEmpty(reached)
         .Min();
 
-    /// <summary>Returns the chain that continues the state at an index the furthest, or null if the log was not archived there.</summary>
-    /// <param name="backups">All backups. Retention deletes the log only up to a backup, which distinguishes it from a loss.</param>
+    /// <summary>Returns the chain that extends furthest beyond an index, or null if the log was not archived there.</summary>
+    /// <param name="backups">
+    /// All backups. They distinguish expired segments from lost ones, because retention deletes the log only up to a backup.
+    /// </param>
     public LogChain? FindChain(ulong index, IEnumerable<StoredBackup> backups)
     {
         return Chains
@@ -65,13 +67,13 @@ internal sealed record LogArchive(IReadOnlyList<LogChain> Chains)
             return new LogChain(start, segments, Head: null, error.ToFailure());
         }
 
-        // The head can be newer than the listing, because the archiver keeps running and some stores update their listings late.
+        // List again if the head names an unlisted segment. The archiver keeps running, and some stores update their listings late.
         var last = SegmentName.TryParse(head?.LastSegment);
         for (var listings = 1; last is not null && !segments.Exists(segment => segment.Name == last); listings++)
         {
             if (listings == ListingsMax)
             {
-                // A reader that needs this segment either finds it by its name or reports its loss.
+                // Add the unlisted segment anyway. A reader either finds it by name or reports it as missing.
                 segments = [.. segments.Append(new StoredSegment(last, Bytes: 0)).OrderBy(static segment => segment.Name.First)];
                 break;
             }

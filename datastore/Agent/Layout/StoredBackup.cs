@@ -16,6 +16,6 @@ internal enum BackupIntegrity
 internal sealed record StoredBackup(
     BackupLocation Location, BackupManifest Manifest, BackupIntegrity Integrity, ulong? DamagedLogIndex = null)
 {
-    /// <summary>A time for which this backup can serve as the base of a restore, as it can for all later times.</summary>
+    /// <summary>This backup can serve as the base for a restore to this time or any later time.</summary>
     public DateTimeOffset RecoverableFrom => Manifest.Clock > Manifest.CompletedAt ? Manifest.Clock : Manifest.CompletedAt;
 }

@@ -19,7 +19,7 @@ internal sealed class ArchiveSources(MemberAccess access, ClusterLocation cluste
 
     public GrpcChannel Connect(int attempt) => MemberChannel.Create(this[attempt], access.TlsDirectory);
 
-    /// <summary>Keeps histories apart: after a recovery, the same address leads to a cluster with another ID.</summary>
+    /// <summary>Rejects a member of another cluster. After a recovery, the same address serves a new cluster ID.</summary>
     public void CheckClusterId(ulong clusterId)
     {
         if (clusterId.ToString("x", CultureInfo.InvariantCulture) != cluster.ClusterId)

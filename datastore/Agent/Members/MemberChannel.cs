@@ -15,7 +15,7 @@ internal static class MemberChannel
     private const int MessageBytesMax = 136 * 1024 * 1024;
 
     /// <param name="tlsDirectory">
-    /// Without <c>ca.crt</c>, the channel trusts the authorities of the system. Without <c>tls.crt</c>, it presents no certificate.
+    /// Without <c>ca.crt</c>, the channel trusts the system's root certificates. Without <c>tls.crt</c>, it presents no certificate.
     /// </param>
     public static GrpcChannel Create(AgentEndpoint endpoint, string? tlsDirectory)
     {

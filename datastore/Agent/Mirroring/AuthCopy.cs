@@ -75,7 +75,7 @@ internal sealed class AuthCopy(MirrorConnection source, MirrorConnection target)
         catch (RpcException error) when (
             error.Status.Detail == AuthError.UserExists.Message || error.Status.Detail == AuthError.RoleExists.Message)
         {
-            // An interrupted cutover or an administrator has created it.
+            // An interrupted cutover or an administrator has already created the user or role.
         }
     }
 }

@@ -22,7 +22,7 @@ internal sealed class Mirror(MirrorTask task, Action<AgentStatus> report, ILogge
 
         while (_progress.State != MirrorState.Completed)
         {
-            // A random choice reaches every combination of members.
+            // Choose the endpoints at random, so that retries eventually cover every pair of members.
             var (source, target) = (task.Source.Endpoints.Shuffle().First(), task.Target.Endpoints.Shuffle().First());
             try
             {

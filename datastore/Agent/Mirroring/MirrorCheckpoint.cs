@@ -20,7 +20,10 @@ internal sealed record MirrorCheckpoint(
     /// <summary>The target revision at which this checkpoint is written, unless another client has written to the target first.</summary>
     public long TargetRevision { get; init; }
 
-    /// <summary>Whether the last steps of the cutover have begun. Expiring leases and the raise then also advance the target.</summary>
+    /// <summary>
+    /// Whether the last steps of the cutover have begun. From then on, lease expiry and the revision bump also advance the target's
+    /// revision.
+    /// </summary>
     public bool IsFinishing { get; init; }
 
     public static MirrorCheckpoint Decode(ByteString value)

@@ -39,7 +39,7 @@ internal sealed class BackupVerifier(
             }
             catch (AgentException error) when (error.IsUnreadableObject())
             {
-                // A wrong hash after the replay does not locate the damage, so all replayed entries count as damaged.
+                // A hash mismatch does not show which entry is damaged, so all replayed entries count as damaged.
                 var damaged = error.ReachableIndex is { } reached ? archive.GetEndOfDamage(reached) : state.Position.LogIndex;
                 await MarkDamageAsync(backup with { DamagedLogIndex = damaged }, cancellationToken);
                 return (result ?? CreateResult(isCompared: false)) with { LogDamage = error.ToFailure().ToWarning() };
@@ -130,7 +130,7 @@ internal sealed class BackupVerifier(
         }
         catch (ObjectStoreException error)
         {
-            // The result must report the damage, even if the store is full or rejects overwrites.
+            // Do not rethrow: the result must report the damage even if the store is full or rejects overwrites.
             logger.LogWarning("Failed to record the damage in the store: {Problem}", error.Message);
         }
     }

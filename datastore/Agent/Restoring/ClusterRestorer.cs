@@ -45,7 +45,7 @@ internal sealed class ClusterRestorer(
         var catalog = await BackupCatalog.ReadAsync(repository, origin.Backup.Cluster, previous: null, cancellationToken);
         var archive = await LogArchive.ReadAsync(repository, origin.Backup.Cluster, cancellationToken);
 
-        // A recent backup can be absent from the listing.
+        // Add the named backup explicitly, because the listing may not include it yet.
         var backups = catalog.Backups.Prepend(named).DistinctBy(static backup => backup.Location);
         var planner = new ReplayPlanner([.. backups.OrderByDescending(static backup => backup.Manifest.LogIndex)], archive);
         return await TryPlansAsync(member, planner.Plan(named, origin.Target), unreadable: [], cancellationToken);
@@ -125,10 +125,12 @@ internal sealed class ClusterRestorer(
         return ToResult(repository.Store.GetUri(name), await call.CompleteAsync());
     }
 
-    /// <exception cref="AgentException">A newer backup only requires another key or version, so it must not be skipped.</exception>
+    /// <exception cref="AgentException">
+    /// A newer backup requires another key or agent version. Only damaged backups may be skipped.
+    /// </exception>
     private static AgentFailure? FindSkippedDamage(StoredBackup selected, IEnumerable<UnreadableBackup> unreadable)
     {
-        // Many stores truncate modification times to seconds.
+        // Compare whole seconds, because many stores truncate modification times.
         var skipped = unreadable
             .Where(backup => backup.StoredAt.ToUnixTimeSeconds() >= selected.Manifest.StartedAt.ToUnixTimeSeconds())
             .Select(static backup => backup.Failure)

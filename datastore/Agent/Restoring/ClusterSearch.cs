@@ -24,7 +24,7 @@ internal static class ClusterSearch
             .Take(ListedClustersMax)
             .ToListAsync(cancellationToken);
 
-        // Choosing the most recent cluster would be unsafe: it can be an empty cluster that was created by mistake after the disaster.
+        // Require a unique match. The most recent cluster could be an empty cluster that was created by mistake after the disaster.
         var pattern = repository.Store.GetUri(string.Join('/', filter.Select(static component => component ?? "*")));
         return clusters switch
         {

@@ -8,7 +8,7 @@ namespace Raft.Agent.Restoring;
 /// <remarks>Verification usually selects the newest backup, so its replay covers only a small part of the recovery window.</remarks>
 internal sealed class EarlierLogCheck(BackupRepository repository, BackupSafeguards safeguards, TimeProvider time, ILogger logger)
 {
-    /// <summary>A very large archive must not make each verification exceed its deadline.</summary>
+    /// <summary>Time limit for the check, so that verification meets its deadline even with a very large archive.</summary>
     private static readonly TimeSpan DurationMax = TimeSpan.FromMinutes(15);
 
     /// <summary>Proceeds from newer to older backups, and stops at damage that the verification of another backup has reported.</summary>

@@ -24,7 +24,8 @@ internal sealed class ReplayPlanner(IReadOnlyList<StoredBackup> backups, LogArch
     };
 
     /// <remarks>
-    /// Only the request for the newest backup permits plans with different results. Even then, each plan replays the entire archive.
+    /// Plans a restore of the latest state. Unless a backup is named, the plans can end at different indexes, but each one replays the
+    /// archive to its end.
     /// </remarks>
     private IEnumerable<ReplayPlan> ToLatest(StoredBackup? named)
     {

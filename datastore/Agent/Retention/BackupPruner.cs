@@ -9,7 +9,7 @@ namespace Raft.Agent.Retention;
 /// <summary>Deletes the objects that retention selects. After an interruption, all remaining backups can still be restored.</summary>
 internal sealed class BackupPruner(RetentionTask task, BackupRepository repository, BackupSafeguards safeguards, ILogger logger)
 {
-    /// <summary>Younger objects without a manifest may belong to a backup that is still running.</summary>
+    /// <summary>Minimum age for deleting objects without a manifest. Newer ones may belong to a running backup.</summary>
     private static readonly TimeSpan AbandonedAfter = TimeSpan.FromDays(1);
 
     public async Task<RetentionResult> RunAsync(DateTimeOffset now, CancellationToken cancellationToken)
@@ -21,7 +21,7 @@ internal sealed class BackupPruner(RetentionTask task, BackupRepository reposito
         var scheduled = catalog.Backups.Where(backup => backup.Manifest.Schedule == task.Schedule).ToList();
         var archive = await LogArchive.ReadAsync(repository, task.Cluster, cancellationToken);
 
-        // Without an archive, no backup makes the window recoverable. If the window is the only rule, it still limits the backups.
+        // Point-in-time recovery requires an archive. Without one, ignore the recovery window unless it is the only rule.
         var withoutWindow = task.Policy with { RecoveryWindowDays = 0 };
         var policy = archive.Chains.Count == 0 && withoutWindow != new RetentionSettings() ? withoutWindow : task.Policy;
         var selection = RetentionSelection.Create(scheduled, policy, now, safeguards);
@@ -76,12 +76,12 @@ internal sealed class BackupPruner(RetentionTask task, BackupRepository reposito
 
     private async Task<int> DeleteLogAsync(LogArchive archive, ulong firstNeededIndex, CancellationToken cancellationToken)
     {
-        // A chain with an unreadable head could belong to another schedule.
+        // Skip chains with an unreadable head, because they could belong to another schedule.
         var owned = archive.Chains.Where(chain => chain.HeadFailure is null && (chain.Head?.Schedule ?? task.Schedule) == task.Schedule);
         var deleted = 0;
         foreach (var chain in owned)
         {
-            // Deleting in order leaves no hole, which a reader would report as damage.
+            // Delete the oldest segments first, because a reader would report a hole in the chain as damage.
             var count = 0;
             foreach (var segment in chain.Segments.TakeWhile(segment => segment.Name.Last < firstNeededIndex))
             {

@@ -20,7 +20,7 @@ internal sealed record RetentionSelection(IReadOnlyList<StoredBackup> Expired, u
         if (usable.Count == 0 || policy == new RetentionSettings())
             return new RetentionSelection([], 0);
 
-        // The window needs all backups inside it, and the newest one before it as the base for its first moments.
+        // Keep all backups within the window, and the newest earlier one, which is needed to restore to the start of the window.
         var windowBase = usable.FindIndex(backup => (now - backup.RecoverableFrom).TotalDays >= policy.RecoveryWindowDays);
         var inWindow = policy.RecoveryWindowDays <= 0 ? 1 : windowBase < 0 ? usable.Count : windowBase + 1;
         var kept = usable.Take(Math.Max(policy.Last, inWindow)).ToHashSet<StoredBackup>(ReferenceEqualityComparer.Instance);

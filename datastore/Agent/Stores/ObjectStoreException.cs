@@ -11,7 +11,9 @@ internal sealed class ObjectStoreException(StoreFailure reason, string message, 
 
 internal enum StoreFailure
 {
-    /// <summary>The store is unreachable, silent or overloaded, or data was corrupted in transit. Only this failure is retried.</summary>
+    /// <summary>
+    /// The store is unreachable, unresponsive or overloaded, or data was corrupted in transit. Only this failure is retried.
+    /// </summary>
     Unavailable,
 
     AccessDenied,

@@ -4,7 +4,7 @@ namespace Raft.Agent.Stores;
 
 internal sealed record StoreLimits
 {
-    /// <summary>How long one request is retried. With the defaults, a probe reports a silent store within one minute.</summary>
+    /// <summary>How long one request is retried. With the defaults, a probe reports an unresponsive store within one minute.</summary>
     public TimeSpan RetryPeriod { get; init; } = TimeSpan.FromSeconds(30);
 
     /// <summary>How long a request may transfer no data. A slow transfer does not time out as long as it makes progress.</summary>

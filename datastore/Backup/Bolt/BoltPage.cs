@@ -79,7 +79,8 @@ internal sealed record BoltPage(long Id, BoltPageKind Kind, IReadOnlyList<BoltEl
             var keyEnd = keyStart + ReadUInt32LittleEndian(fields[4..]);
             var valueEnd = keyEnd + (isLeaf ? ReadUInt32LittleEndian(fields[8..]) : 0);
 
-            // bbolt leaves no gaps. Overlapping elements would let a small file expand to a large amount of data.
+            // Require contiguous elements, as bbolt writes them. Overlapping elements would let a small file expand to a large amount of
+            // data.
             if (keyStart != end || valueEnd > bytes.Length)
                 throw Damaged(id);
             elements[i] = new(

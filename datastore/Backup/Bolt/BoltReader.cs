@@ -24,7 +24,7 @@ internal sealed class BoltReader
     {
         (_file, _cancellationToken) = (file, cancellationToken);
 
-        // bbolt ignores one damaged meta page. Doing so here could silently import an earlier state.
+        // Unlike bbolt, require both meta pages to be intact. Ignoring a damaged one could silently import an earlier state.
         var first = BoltMeta.Decode(ReadBytes(0, BoltMeta.EncodedBytes));
         var second = BoltMeta.Decode(ReadBytes(first.PageBytes, BoltMeta.EncodedBytes));
         _meta = second.Transaction > first.Transaction ? second : first;

@@ -49,7 +49,7 @@ public static class EtcdSnapshotImport
         InitialState.MarkImported(store);
     }
 
-    /// <remarks>An unfinished compaction counts, because etcd may already have deleted some of the versions.</remarks>
+    /// <remarks>Treats an unfinished compaction as complete, because etcd may already have deleted some of the versions.</remarks>
     private static long ReadCompactedRevision(BoltReader reader)
     {
         return Math.Max(Read(FinishedCompaction), Read(ScheduledCompaction));

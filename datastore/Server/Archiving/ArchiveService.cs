@@ -23,7 +23,7 @@ internal sealed class ArchiveService(MemberHost host, ServerOptions options, Cal
     /// <summary>A snapshot may take one hour, plus the time that its transfer takes at this rate.</summary>
     private const long SnapshotBytesPerSecondMin = 1 << 20;
 
-    // Each snapshot and each hash keeps files on disk that the store has replaced in the meantime. Each log feed buffers one message.
+    // Limit concurrent calls: snapshots and hashes keep obsolete store files on disk. Each log feed buffers one message.
     private readonly SemaphoreSlim _snapshots = new(2);
     private readonly SemaphoreSlim _hashes = new(4);
     private readonly SemaphoreSlim _feeds = new(8);

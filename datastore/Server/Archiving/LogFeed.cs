@@ -18,7 +18,9 @@ internal sealed class LogFeed(
 {
     private const int MessageBytesMax = 1 << 20;
 
-    /// <summary>Under full load, the entries that a log compaction retains cover only about 100 ms.</summary>
+    /// <summary>
+    /// The interval is short because, under full load, the entries that a log compaction retains cover only about 100 ms.
+    /// </summary>
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(20);
 
     private static readonly TimeSpan ConfirmationInterval = TimeSpan.FromSeconds(1);

@@ -19,7 +19,7 @@ internal sealed class AgentObserver(IKubernetesClient kubernetes, IEnumerable<II
         var pod = AgentJobView.SelectPod(job, List<AgentPod>(owner));
         if (pod is null && job.Status?.Conditions is { Count: > 0 })
         {
-            // The Job has ended. Its result is lost only if the pod is really gone, and the pod cache can lag behind the Job cache.
+            // Query the API server before treating the result as lost, because the pod cache can lag behind the Job cache.
             pod = AgentJobView.SelectPod(job, await kubernetes.ListAsync<AgentPod>(
                 owner.Namespace(), $"{AgentNames.WorkloadLabel}={name}", cancellationToken: cancellationToken).ConfigureAwait(false));
         }

@@ -27,7 +27,7 @@ internal sealed class RecoveryObserver(
             : RestoreSource.IsRequired(cluster) ? await ReadRestoreAsync(cluster, cancellationToken).ConfigureAwait(false)
             : await ReadMirrorAsync(cluster, cancellationToken).ConfigureAwait(false);
 
-        // A second member proves that the operator was able to change the restored cluster.
+        // Check access only until a second member has joined, which proves that the operator is authorized.
         if (cluster.Status is { Bootstrapped: true, Bootstrap.StartedAt: not null }
             && observation.Members is not MemberList.Known { Members.Length: > 1 }
             && await members.IsAccessDeniedAsync(cluster, observation, cancellationToken).ConfigureAwait(false))

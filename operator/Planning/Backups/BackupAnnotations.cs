@@ -16,6 +16,6 @@ internal static class BackupAnnotations
     /// <summary>On a RaftBackup: the time at which it was due.</summary>
     public const string ScheduledAt = "raft.io/scheduled-at";
 
-    /// <summary>On a RaftBackup: the reason why its schedule took it although none was due.</summary>
+    /// <summary>On a RaftBackup: the reason why the schedule took this extra backup.</summary>
     public const string Cause = "raft.io/cause";
 }

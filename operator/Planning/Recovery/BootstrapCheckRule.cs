@@ -6,7 +6,7 @@ using Raft.Operator.Planning.Rules;
 
 namespace Raft.Operator.Planning.Recovery;
 
-/// <summary>Stops a bootstrap from existing data at the problems that only a user can resolve.</summary>
+/// <summary>Blocks a restore or a migration if it has a problem that only a user can resolve.</summary>
 internal static class BootstrapCheckRule
 {
     /// <summary>

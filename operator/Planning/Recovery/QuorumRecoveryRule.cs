@@ -84,7 +84,7 @@ internal static class QuorumRecoveryRule
         var slot = view.Slots.FirstOrDefault(slot => slot.Name == survivor.Name);
         if (slot is { Volume: { } volume } && volume.ClusterId == view.ClusterId)
         {
-            // If the survivor is lost now, this is a new loss, which the next state assesses.
+            // Losing the survivor at this point is a separate failure, which is handled in the next state.
             return view.HasQuorum || LossEvidence.Find(view, slot, view.ClusterId, member: null) is not null
                 ? Enter(recovery, RecoveryStates.Rebuilding, $"{survivor.Name} has formed cluster {view.ClusterId}")
                 : new Step.Wait($"waiting for {survivor.Name} to lead the new cluster", RequeueIntervals.Short);

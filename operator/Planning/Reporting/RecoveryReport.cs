@@ -79,7 +79,7 @@ internal static class RecoveryReport
         ? $"The previous restore found unusable data. Backup {backup.Name} can be tried up to index {target}. Later writes will be lost."
         : $"The cluster can be restored from backup {backup.Name} and the log archived after it. Later writes will be lost.";
 
-    /// <summary>Returns the last node of a member, unless a pod that responds there shows that the node can stop its processes.</summary>
+    /// <summary>Returns the node on which a member may still be running, unless another pod on that node responds.</summary>
     private static string? FindUncertainNode(ClusterView view, AssessedMember member)
     {
         var node = view.Status.Members?.FirstOrDefault(recorded => recorded.Name == member.Name)?.Node;

@@ -33,7 +33,7 @@ public enum StoreFault
     /// <summary>Closes the connection after half of the response to a GET request.</summary>
     TruncatedDownload,
 
-    /// <summary>Becomes silent after half of the response to a GET request.</summary>
+    /// <summary>Stalls after half of the response to a GET request.</summary>
     StalledDownload,
 
     /// <summary>Flips a bit in the middle of the response to a GET request.</summary>

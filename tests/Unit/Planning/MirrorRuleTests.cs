@@ -64,7 +64,7 @@ public sealed class MirrorRuleTests
     }
 
     [Fact]
-    public void Leaves_a_deployment_of_another_owner_unchanged()
+    public void Does_not_modify_a_Deployment_that_it_does_not_own()
     {
         _builder.Cluster.Status.Mirroring = true;
         _builder.Bootstrap = _builder.Bootstrap with { Mirror = new("store-mirror", "uid") };

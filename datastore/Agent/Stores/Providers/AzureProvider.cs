@@ -19,7 +19,7 @@ internal sealed class AzureProvider(AzureSettings settings, CredentialFiles? sec
 {
     private readonly HttpClient _http = http;
 
-    // New API versions reach the regions gradually, so the version must not change with each update of the SDK.
+    // Pins the API version, because the SDK's default version may not be available in every region yet.
     private readonly BlobClientOptions _options = new(BlobClientOptions.ServiceVersion.V2024_08_04)
     {
         Transport = new HttpClientTransport(http),

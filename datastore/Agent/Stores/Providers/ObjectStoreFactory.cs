@@ -42,7 +42,10 @@ internal static class ObjectStoreFactory
         };
     }
 
-    /// <summary>Any host that receives a bearer token can act as the pod. S3 needs no check, because it only receives signatures.</summary>
+    /// <summary>
+    /// Restricts the hosts that receive a bearer token, because a recipient can impersonate the pod. S3 needs no check, because it only
+    /// receives signatures.
+    /// </summary>
     private static void CheckTokenRecipient(string? url, string setting, string[] domains)
     {
         if (url is null)

@@ -14,7 +14,7 @@ internal static class S3Clients
     /// <param name="secret">Null selects the default chain of the SDK: web identity, EKS Pod Identity, or the role of the node.</param>
     public static AmazonS3Client Create(S3Settings settings, CredentialFiles? secret, HttpClient http)
     {
-        // Retention depends on the clock of the agent, so a wrong clock must be reported instead of compensated.
+        // Report clock skew instead of correcting for it, because retention depends on the agent's clock.
         AWSConfigs.CorrectForClockSkew = false;
 
         var region = string.IsNullOrEmpty(settings.Region) ? DefaultRegion : settings.Region;

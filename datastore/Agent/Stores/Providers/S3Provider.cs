@@ -82,7 +82,7 @@ internal sealed class S3Provider(S3Settings settings, CredentialFiles? secret, H
             new() { BucketName = _bucket, Prefix = query.Prefix, MaxKeys = query.PageSize, ContinuationToken = query.PageToken },
             cancellationToken);
 
-        // An incomplete listing would hide backups from a restore and from retention.
+        // Reject a listing that may be incomplete, because restores and retention would miss backups.
         if (page.IsTruncated is not { } isTruncated || (isTruncated && string.IsNullOrEmpty(page.NextContinuationToken)))
             throw new ObjectStoreException(StoreFailure.InvalidSettings, "the endpoint does not support ListObjectsV2");
         return new(

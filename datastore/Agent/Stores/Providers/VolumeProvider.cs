@@ -26,7 +26,7 @@ internal sealed class VolumeProvider(VolumeSettings settings) : IStoreProvider
         var path = GetPath(key);
         if (!overwrite && File.Exists(path))
         {
-            // The writer of the existing file might have failed before it made the name durable.
+            // Sync the directories anyway, because the previous writer may have failed before syncing them.
             SyncParents(path);
             return false;
         }
@@ -161,7 +161,7 @@ internal sealed class VolumeProvider(VolumeSettings settings) : IStoreProvider
         new RealDisk(Path.GetDirectoryName(path)!).SyncDirectory();
         try
         {
-            // A concurrent upload that loses its new directory in this way is retried.
+            // Remove empty parent directories. If a concurrent upload has just created one of them, that upload is retried.
             foreach (var directory in GetParents(path))
                 Directory.Delete(directory);
         }

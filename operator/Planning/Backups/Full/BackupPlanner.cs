@@ -11,7 +11,7 @@ internal static class BackupPlanner
     /// <summary>Verification precedes the copies, so that a damaged backup is not distributed.</summary>
     private static readonly JobSequence<BackupView, RaftBackupStatus> Regular = new(new UploadRule(), new VerifyRule(), new CopyRule());
 
-    /// <summary>A sequence cancels Jobs for which it has no rule, so a deletion stops an upload.</summary>
+    /// <summary>Has no upload rule, so switching to this sequence cancels a running upload.</summary>
     private static readonly JobSequence<BackupView, RaftBackupStatus> Deletion = new(new DeletionRule());
 
     public static BackupPlan<RaftBackupStatus> Plan(BackupView view)

@@ -82,7 +82,9 @@ internal sealed class VerifyRule() : JobRule<BackupView, RaftBackupStatus>(Name)
             .WithWarning(isDamage ? "BackupDamaged" : "VerificationInconclusive", failure.Message);
     }
 
-    /// <summary>Only the newest backup of a schedule retries. Otherwise, a lasting problem would cause ever more restores.</summary>
+    /// <summary>
+    /// Only the newest backup of a schedule retries. Otherwise, test restores would accumulate during a persistent failure.
+    /// </summary>
     private static bool IsSuperseded(BackupView view) => view.Schedule?.Status.LastCompletedAt > view.Status.CompletedAt
         && view.Status.FindFailure(Name, view.StoreName) is { } failure
         && failure.Trigger == view.Backup.GetAnnotation(BackupAnnotations.Verify);

@@ -9,7 +9,7 @@ namespace Raft.Operator.Planning.Backups.Jobs;
 /// <summary>Requests a probe when a Job suggests that its store is failing. Otherwise, the store would look reachable for a day.</summary>
 internal static class SuspectStoreRule
 {
-    /// <summary>A transfer outlasts an outage of a remote store for many minutes without a result, so a slow Job is also a sign.</summary>
+    /// <summary>A Job that runs this long also triggers a probe, because transfers retry for many minutes during an outage.</summary>
     private static readonly TimeSpan SlowJob = TimeSpan.FromSeconds(20);
 
     public static BackupPlan<TStatus>? Decide<TStatus>(JobOwnerView<TStatus> view)

@@ -14,7 +14,7 @@ internal static class ExtraBackupRule
     private const string Initial = "initial", Retry = "retry", Damage = "damage", Gap = "gap", LogSize = "log-size";
     private const int ArchiverStartSeconds = 60;
 
-    /// <summary>Minimum pause after a failure or repeated damage, so that a defective store does not cause a stream of backups.</summary>
+    /// <summary>Minimum delay after a failure or repeated damage, so that a defective store does not cause a stream of backups.</summary>
     private static readonly TimeSpan DefectPause = TimeSpan.FromMinutes(15);
 
     /// <summary>Time that the archiver needs to continue from a new backup.</summary>
@@ -41,7 +41,7 @@ internal static class ExtraBackupRule
 
     /// <summary>
     /// The archive needs a full backup as its base. A busy cluster compacts its log within seconds, so the archiver must be following the
-    /// log before that backup starts. The lag measures the wait for an archiver that does not start.
+    /// log before that backup starts. If the archiver does not start, its reported lag is used to limit the wait.
     /// </summary>
     private static bool HasWaitedForArchiver(ScheduleView view) => view.Status.ClusterId == view.ClusterId
         && view.Status.Archive is { Message: null, State: not nameof(ArchiverState.Starting) } or { LagSeconds: >= ArchiverStartSeconds };

@@ -54,7 +54,7 @@ internal sealed class ScheduleView(RaftBackupSchedule schedule, IEnumerable<Raft
         ? new ClusterLocation(Cluster.Namespace(), Cluster.Name(), id)
         : null;
 
-    /// <summary>Keeps its value while the cluster is missing, which is when users need the recoverable range.</summary>
+    /// <summary>The last known cluster ID. It outlives the cluster, so that users can still see the recoverable range.</summary>
     public string? ClusterId => Location?.ClusterId ?? Status.ClusterId;
 
     public IEnumerable<string> StoreNames { get; } = StoreReferences.Of(schedule);

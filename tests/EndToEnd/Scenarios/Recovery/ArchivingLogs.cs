@@ -44,7 +44,9 @@ public sealed class ArchivingLogs(SampleCluster shared) : RecoveryScenario(share
         await AssertContainsAsync("B5 use the state after the gap", restored, 1, writes);
     }
 
-    /// <summary>Waits until every member has discarded entries that were not archived, so the archive holds back no compaction.</summary>
+    /// <summary>
+    /// Waits until every member has discarded entries that were not archived. This shows that archiving does not delay compaction.
+    /// </summary>
     private async Task WriteUntilCompactedAsync()
     {
         var leader = await Sample.Membership.LeaderAsync();

@@ -30,7 +30,7 @@ public sealed class InterruptingTransfers(SampleCluster shared) : RecoveryScenar
 
     public static TheoryData<Victim> RestoreVictims => IsLong ? [Victim.Job, Victim.Operator, Victim.RestoredMember] : [Victim.Job];
 
-    /// <summary>The full size spans three upload parts, so the source is still streaming at the first points.</summary>
+    /// <summary>At full size, the data spans three upload parts, so early interruptions occur while the source is streaming.</summary>
     private static int DataMiB => IsLong ? 40 : 2;
 
     [Theory]

@@ -105,7 +105,7 @@ public sealed class LosingQuorum(SampleCluster shared) : RecoveryScenario(shared
         Assert.Equal(("Released", "Retain"), (kept.Status.Phase, kept.Spec.PersistentVolumeReclaimPolicy));
     });
 
-    /// <summary>A short state can end before the operator is killed. The planner simulation interrupts every step.</summary>
+    /// <summary>This test can miss short-lived recovery states. The planner simulation covers a crash at every step.</summary>
     [Fact]
     [Trait("Duration", "long")]
     [Trait("Scenario", "Q5")]

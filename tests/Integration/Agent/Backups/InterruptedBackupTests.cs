@@ -17,7 +17,7 @@ public sealed class InterruptedBackupTests
     [Fact]
     public async Task Killing_the_agent_the_source_or_the_leader_during_an_upload_results_in_one_intact_backup()
     {
-        // The snapshot must exceed the buffers of the agent, so that the source is still sending at the early points.
+        // The snapshot must exceed the agent's buffers, so that early interruptions occur while the source is sending.
         var mebibytes = ScenarioSize.Select(24, 48);
         await using var scenario = await BackupScenario.StartAsync(members: 3, StoreKind.Swift);
         var proxy = await scenario.Bucket.StartProxyAsync();

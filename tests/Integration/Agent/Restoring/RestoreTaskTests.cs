@@ -28,7 +28,7 @@ public sealed class RestoreTaskTests
 
         var task = destination.CreateTask(scenario.Store, BackupScenario.Newest());
 
-        // The full size interrupts each chunk of the snapshot and each of the large entries.
+        // With LONG=1, the test interrupts each chunk of the snapshot and each of the large entries.
         for (var bytes = 1024; bytes <= (2 * PartBytes) + 1024; bytes += ScenarioSize.Select(2 * PartBytes, 64 * 1024))
         {
             await InterruptAsync(bytes, agent => agent.Process.KillAsync());
@@ -75,7 +75,7 @@ public sealed class RestoreTaskTests
     }
 
     [Fact]
-    public async Task A_store_with_several_clusters_requires_a_choice()
+    public async Task A_restore_must_name_the_cluster_if_the_store_contains_several()
     {
         await using var scenario = await BackupScenario.StartAsync();
         await using var destination = await RestoreDestination.StartAsync();
@@ -90,7 +90,7 @@ public sealed class RestoreTaskTests
     }
 
     [Fact]
-    public async Task Imports_a_snapshot_file_in_the_format_of_etcd()
+    public async Task Imports_an_etcd_snapshot_file()
     {
         await using var scenario = await BackupScenario.StartAsync();
         await using var destination = await RestoreDestination.StartAsync();

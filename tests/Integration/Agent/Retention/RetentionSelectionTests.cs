@@ -18,7 +18,7 @@ public sealed class RetentionSelectionTests
 
     [Fact]
     [Trait("Scenario", "B13")]
-    public void The_histories_detect_the_deletion_of_the_last_verified_backup()
+    public void The_model_comparison_fails_if_the_last_verified_backup_is_deleted()
     {
         var detected = Assert.Throws<FalseException>(() => CheckHistories(new WithoutProtection()));
 
@@ -67,7 +67,7 @@ public sealed class RetentionSelectionTests
         }
     }
 
-    /// <summary>Decides about one backup by comparing it with the newer ones, and numbers the periods without a calendar.</summary>
+    /// <summary>Decides whether to keep a backup by comparing it with the newer ones, and numbers the periods without a calendar.</summary>
     private static (bool Keep, bool KeepLog) Model(
         StoredBackup backup, List<StoredBackup> newer, RetentionSettings policy, DateTimeOffset now)
     {

@@ -9,7 +9,9 @@ using Raft.ObjectStores;
 
 namespace Raft.Agent.Tests.StoreScenarios;
 
-/// <summary>The full size uses the timeouts of production. The output shows the time until each report, and the client latency.</summary>
+/// <summary>
+/// With LONG=1, the test uses the production timeouts. The output shows the time until each report, and the client latency.
+/// </summary>
 [Trait("Scenario", "B9")]
 public sealed class StoreOutageTests(ITestOutputHelper output)
 {
@@ -38,7 +40,7 @@ public sealed class StoreOutageTests(ITestOutputHelper output)
         await scenario.BackUpAsync("base");
         await scenario.WaitUntilArchivedAsync(archiver);
 
-        // Only the last fault reaches the server behind the proxy, so the small size does not repeat the others for each server.
+        // Only the last fault reaches the server behind the proxy, so the others are repeated for each server only with LONG=1.
         foreach (var (fault, reason) in ScenarioSize.Select(kind == StoreKind.Swift ? Outages : Outages[^1..], Outages))
         {
             // The truncated upload consists of several parts.
@@ -69,7 +71,7 @@ public sealed class StoreOutageTests(ITestOutputHelper output)
         output.WriteLine($"{fault}: reported after {seconds:0.0} s; median latency {before:0.0} ms before, {await during:0.0} ms during");
         Assert.Equal(reason, probe.Failure?.Reason);
 
-        // A running backup outlasts a transient failure. After the others, the operator starts a new attempt.
+        // A running backup survives a transient failure. After a permanent failure, the operator starts a new attempt.
         if (isTransient)
             proxy.Heal();
         Assert.Equal(isTransient ? null : reason, (await backup).Failure?.Reason);

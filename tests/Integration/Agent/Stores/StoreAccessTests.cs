@@ -121,7 +121,7 @@ public sealed class StoreAccessTests
     [InlineData("a\0/outside")]
     [InlineData("directory-link/outside")]
     [InlineData("file-link")]
-    public async Task No_name_leads_out_of_a_volume(string name)
+    public async Task Object_names_cannot_escape_the_volume(string name)
     {
         await using var bucket = await TestBucket.CreateAsync(StoreKind.Volume);
         using var store = bucket.Open();

@@ -136,7 +136,7 @@ public sealed class InitializeFromTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_snapshot_of_etcd_can_initialize_a_member()
+    public async Task An_etcd_snapshot_can_initialize_a_member()
     {
         await using var etcd = await LocalCluster.StartAsync(ServerProgram.Etcd);
         using var source = new BackupClient(etcd.Members[0]);

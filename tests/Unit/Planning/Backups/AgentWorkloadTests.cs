@@ -59,7 +59,7 @@ public sealed class AgentWorkloadTests
     [InlineData(null, null, false, null, "PodNotCreated")]
     [InlineData(null, "BackoffLimitExceeded", false, "PodDeleted", null)]
     [InlineData(null, "DeadlineExceeded", false, "DeadlineExceeded", null)]
-    public void Names_the_problem_of_a_Job_after_a_minute(string? state, string? jobReason, bool isNodeLost, string? failure, string? start)
+    public void Reports_why_a_Job_failed_or_is_stuck(string? state, string? jobReason, bool isNodeLost, string? failure, string? start)
     {
         var job = Build();
         job.Metadata.CreationTimestamp = _world.Now;

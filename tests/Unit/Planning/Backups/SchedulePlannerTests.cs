@@ -164,7 +164,7 @@ public sealed class SchedulePlannerTests
     }
 
     [Fact]
-    public void A_cluster_is_backed_up_for_two_intervals()
+    public void The_BackedUp_condition_remains_true_for_two_intervals()
     {
         Assert.DoesNotContain(ClusterStatus().Conditions!, condition => condition.Type is BackedUp or Archiving);
         var schedule = _world.AddSchedule();
