@@ -87,7 +87,8 @@ internal sealed class ClusterRestorer(
             }
             catch (AgentException error) when (error.Reason == AgentFailureReason.TargetUnreachable && damage is not null)
             {
-                throw new AgentException(damage.Reason, $"{damage.Message} An older backup cannot replace it: {error.Message}", error);
+                throw new AgentException(
+                    damage.Reason, $"{damage.Message.TrimEnd('.')}. An older backup cannot replace it: {error.Message}", error);
             }
         }
 

@@ -24,15 +24,15 @@ public sealed class DamagedBackupTests
         await scenario.Writers.WaitForWritesAsync();
         var newer = await scenario.BackUpAsync("newer");
 
-        // Without an archive, the older backup is no substitute for the newer one.
+        // Without an archive, the older backup cannot replace the newer one.
         foreach (var (name, other) in (await scenario.ListAsync("full/newer/")).Zip(await scenario.ListAsync("full/older/")))
             await DamageAsync(name, other, scenario.Named("newer"));
 
         var segments = await ArchiveAsync(scenario, newer);
-        foreach (var segment in new[] { segments[0], segments[1], segments[^1] })
+        foreach (var segment in ScenarioSize.Select<SegmentName[]>([segments[^1]], [segments[0], segments[1], segments[^1]]))
             await DamageAsync($"{segment}", $"{segments[2]}", BackupScenario.Newest());
-        await DamageAsync(
-            ChainHead.GetName(scenario.Location, 1), $"{scenario.Location}/full/older/manifest.json", BackupScenario.Newest());
+        var head = ChainHead.GetName(scenario.Location, segments[0].Chain);
+        await DamageAsync(head, $"{scenario.Location}/full/older/manifest.json", BackupScenario.Newest());
 
         // With an archive, the older backup leads to exactly the same state.
         File.Delete(scenario.GetPath(Assert.Single(await scenario.ListAsync("full/newer/data"))));
