@@ -58,7 +58,7 @@ public sealed class InterruptedBackupTests
         }
     }
 
-    private static async Task KillAgentAsync(BackupScenario scenario, UploadHold hold, string id)
+    private static async Task KillAgentAsync(BackupScenario scenario, TransferHold hold, string id)
     {
         using (hold)
         {
@@ -71,7 +71,7 @@ public sealed class InterruptedBackupTests
         await RetryAndVerifyAsync(scenario, id);
     }
 
-    private static async Task KillMemberAsync(BackupScenario scenario, UploadHold hold, string id, bool killLeader)
+    private static async Task KillMemberAsync(BackupScenario scenario, TransferHold hold, string id, bool killLeader)
     {
         var leader = await scenario.Cluster.WaitForLeaderAsync();
         var members = scenario.Cluster.Members.OrderBy(member => member == leader).ToList();
