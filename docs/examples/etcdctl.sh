@@ -16,7 +16,9 @@ for file in ca.crt tls.crt tls.key; do
   kubectl get secret "$cluster-client-tls" -o "go-template={{index .data \"$file\" | base64decode}}" > "$work/$file"
 done
 
-kubectl port-forward --address 127.0.0.1 "service/$cluster-client" :2379 > "$work/output" 2> "$work/errors" &
+# A port-forward to the Service can select a pod that has not joined the cluster yet.
+leader=$(kubectl get raftcluster "$cluster" -o 'jsonpath={.status.leader}')
+kubectl port-forward --address 127.0.0.1 "pod/${leader:-$cluster-0}" :2379 > "$work/output" 2> "$work/errors" &
 forward=$!
 until [ -s "$work/output" ]; do
   kill -0 "$forward" 2> /dev/null || { cat "$work/errors" >&2; exit 1; }

@@ -8,7 +8,6 @@ using Raft.EndToEnd.Tests.Workload;
 namespace Raft.EndToEnd.Tests.Scenarios.Recovery;
 
 /// <summary>Runs the commands of the how-to guides. <see cref="LosingQuorum"/> runs the quorum guide.</summary>
-[Trait("Duration", "long")]
 public sealed class FollowingGuides(SampleCluster shared) : RecoveryScenario(shared)
 {
     [Fact]

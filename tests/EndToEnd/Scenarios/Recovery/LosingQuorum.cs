@@ -8,7 +8,6 @@ using Raft.EndToEnd.Tests.Environment;
 namespace Raft.EndToEnd.Tests.Scenarios.Recovery;
 
 /// <summary>Loses a majority of the members. The survivor is the last leader, so it must have every acknowledged write.</summary>
-[Trait("Duration", "long")]
 public sealed class LosingQuorum(SampleCluster shared) : RecoveryScenario(shared)
 {
     private const string Survivor = "sample-1";
