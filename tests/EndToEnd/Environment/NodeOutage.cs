@@ -30,8 +30,9 @@ internal sealed class NodeOutage(KubernetesAccess kubernetes, params string[] no
         foreach (var node in nodes)
         {
             await kubernetes.Machine.StartNodeAsync(node);
-            await Until.NoProblemAsync($"the return of {node}", TimeSpan.FromMinutes(3), async _ =>
-                (await kubernetes.Client.CoreV1.ReadNodeAsync(node)).Spec.Taints is [var taint, ..] ? $"it has {taint.Key}" : null);
+            await Until.NoProblemAsync($"the return of {node}", TimeSpan.FromMinutes(3), async cancellationToken =>
+                (await kubernetes.Client.CoreV1.ReadNodeAsync(node, cancellationToken: cancellationToken)).Spec.Taints
+                    is [var taint, ..] ? $"it has {taint.Key}" : null);
         }
     }
 }
