@@ -35,7 +35,7 @@ internal static class Program
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
-            logger.LogError("Failed to write the result: {Problem}", error.Message);
+            logger.LogError("Failed to write the result: {Error}", error.Message);
             return AgentExitCodes.TemporaryFailure;
         }
 

@@ -49,7 +49,7 @@ internal sealed class TaskRunner(ILogger logger)
         {
             var failure = error.ToFailure();
             var unexpected = failure.Reason == AgentFailureReason.InternalError ? error : null;
-            logger.LogError(unexpected, "{Task} failed with {Reason}: {Problem}", name, failure.Reason, failure.Message);
+            logger.LogError(unexpected, "{Task} failed with {Reason}: {Error}", name, failure.Reason, failure.Message);
             return new() { Failure = failure };
         }
     }

@@ -8,7 +8,7 @@ public static class StoreSecretKeys
     public const string S3AccessKeyId = "AWS_ACCESS_KEY_ID";
     public const string S3SecretAccessKey = "AWS_SECRET_ACCESS_KEY";
 
-    /// <summary>Only temporary credentials have a session token.</summary>
+    /// <summary>The session token. Present only for temporary credentials.</summary>
     public const string S3SessionToken = "AWS_SESSION_TOKEN";
 
     /// <summary>The JSON key of a Google service account.</summary>

@@ -41,13 +41,13 @@ internal sealed class LogArchiver(
         try
         {
             var segment = await ArchiveSegment.ReadAsync(repository, last.Name, cancellationToken);
-            logger.LogInformation("Continuing the archive after index {Index}", chain.Last);
+            logger.LogInformation("Resuming archiving after index {Index}", chain.Last);
             _tracker.HandleResumed(chain);
             return new ArchiveEnd(segment.Previous.Advance(segment.Entries), last.Name, chain.Head?.CompleteAt);
         }
         catch (Exception error) when (error.IsUnreadableObject())
         {
-            logger.LogWarning("Cannot continue the archive; starting from the oldest available entry: {Problem}", error.Message);
+            logger.LogWarning("Cannot resume archiving; starting from the oldest available entry: {Error}", error.Message);
             return null;
         }
     }
@@ -90,7 +90,7 @@ internal sealed class LogArchiver(
         }
         catch (ObjectStoreException error)
         {
-            logger.LogWarning("Failed to record the end of the archive: {Problem}", error.Message);
+            logger.LogWarning("Failed to record the end of the archive: {Error}", error.Message);
             _tracker.SetFailure(ArchiveActivity.WritingHead, error.ToFailure());
             return false;
         }
@@ -152,7 +152,7 @@ internal sealed class LogArchiver(
             }
             catch (ObjectStoreException error)
             {
-                logger.LogWarning("{Activity} failed; retrying in {Delay}: {Problem}", activity, RetryDelay, error.Message);
+                logger.LogWarning("{Activity} failed; retrying in {Delay}: {Error}", activity, RetryDelay, error.Message);
                 _tracker.SetFailure(activity, error.ToFailure());
                 await Task.Delay(RetryDelay, cancellationToken);
             }

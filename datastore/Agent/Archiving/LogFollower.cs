@@ -124,7 +124,7 @@ internal sealed class LogFollower(
         if (_pending.Count > 0)
             await FlushAsync(cancellationToken);
 
-        logger.LogWarning("Failed to read the log from {Member}; retrying: {Problem}", member.Name, error.ToFailure().Message);
+        logger.LogWarning("Failed to read the log from {Member}; retrying: {Error}", member.Name, error.ToFailure().Message);
         var compacted = _failures.Compacted + (error is RpcException { StatusCode: StatusCode.OutOfRange } ? 1 : 0);
         var startedAt = _failures.StartedAt ?? time.GetTimestamp();
         _failures = (_failures.Count + 1, compacted, startedAt);

@@ -31,7 +31,7 @@ internal sealed class FullBackup(BackupTask task, BackupRepository repository, T
             {
                 cancellationToken.ThrowIfCancellationRequested();
                 logger.LogWarning(
-                    "Failed to back up {Member}; retrying with {Next}: {Problem}",
+                    "Failed to back up {Member}; retrying with {Next}: {Error}",
                     _members[attempt].Name, _members[attempt + 1].Name, error.ToFailure().Message);
                 await Task.Delay(RetryDelay, cancellationToken);
             }
@@ -50,7 +50,7 @@ internal sealed class FullBackup(BackupTask task, BackupRepository repository, T
             throw Incomplete();
         _members.CheckClusterId(description.ClusterId);
         logger.LogInformation(
-            "Backing up {Bytes} bytes of {Member} at revision {Revision} to {Uri}",
+            "Backing up {Bytes} bytes from {Member} at revision {Revision} to {Uri}",
             description.SizeBytes, description.MemberName, position.Revision, _folder.Uri);
 
         // The second member must start immediately, because the revision may be compacted during the upload.

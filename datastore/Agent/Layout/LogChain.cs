@@ -16,7 +16,7 @@ internal sealed record LogChain(ulong Start, IReadOnlyList<StoredSegment> Segmen
     public ulong GetReach(ulong index) =>
         Segments.Aggregate(index, static (reach, segment) => segment.Name.First <= reach + 1 ? Math.Max(reach, segment.Name.Last) : reach);
 
-    /// <summary>Returns the backups from which a replay reaches the end of the chain, and those that are newer than its end.</summary>
+    /// <summary>Returns the backups that can be rolled forward to the end of the chain or are already past it.</summary>
     public IEnumerable<StoredBackup> SelectBases(IReadOnlyList<StoredBackup> backups) => SelectAfterDamage(backups)
         .Where(backup => backup.Integrity != BackupIntegrity.Damaged && GetReach(backup.Manifest.LogIndex) >= Last);
 

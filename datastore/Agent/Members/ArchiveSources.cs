@@ -45,7 +45,7 @@ internal sealed class ArchiveSources(MemberAccess access, ClusterLocation cluste
             }
             catch (Exception error) when (error.IsMemberFailure() && !cancellationToken.IsCancellationRequested)
             {
-                logger.LogWarning("Member {Member} did not report its hashes: {Problem}", this[attempt].Name, error.ToFailure().Message);
+                logger.LogWarning("Member {Member} did not report its hashes: {Error}", this[attempt].Name, error.ToFailure().Message);
             }
         }
 

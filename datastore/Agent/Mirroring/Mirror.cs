@@ -37,7 +37,7 @@ internal sealed class Mirror(MirrorTask task, Action<AgentStatus> report, ILogge
             {
                 var failure = error.ToFailure();
                 failure = failure with { Message = $"Cannot mirror {source.Url} to {target.Url}. {failure.Message}" };
-                logger.LogWarning("Retrying in {Delay}: {Problem}", _retryDelay, failure.Message);
+                logger.LogWarning("Mirroring failed; retrying in {Delay}: {Error}", _retryDelay, failure.Message);
                 report(new() { Mirror = _progress, Failure = failure });
                 await Task.Delay(_retryDelay, cancellationToken);
                 _retryDelay = 2 * _retryDelay < RetryDelayMax ? 2 * _retryDelay : RetryDelayMax;

@@ -131,7 +131,7 @@ internal sealed class BackupVerifier(
         catch (ObjectStoreException error)
         {
             // Do not rethrow: the result must report the damage even if the store is full or rejects overwrites.
-            logger.LogWarning("Failed to record the damage in the store: {Problem}", error.Message);
+            logger.LogWarning("Failed to record the damage in the store: {Error}", error.Message);
         }
     }
 

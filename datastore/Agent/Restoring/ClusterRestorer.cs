@@ -82,7 +82,7 @@ internal sealed class ClusterRestorer(
             }
             catch (Exception error) when (error.ToFailure().IsDamage && error != log.ReadFailure)
             {
-                logger.LogWarning("Skipping the backup {Backup}: {Problem}", plan.Backup.Location, error.Message);
+                logger.LogWarning("Skipping the backup {Backup}: {Error}", plan.Backup.Location, error.Message);
                 damage ??= error.ToFailure();
             }
             catch (AgentException error) when (error.Reason == AgentFailureReason.TargetUnreachable && damage is not null)

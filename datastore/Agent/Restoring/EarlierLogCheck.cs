@@ -21,7 +21,7 @@ internal sealed class EarlierLogCheck(BackupRepository repository, BackupSafegua
         {
             if (time.GetElapsedTime(started) > DurationMax)
             {
-                logger.LogWarning("The log up to index {Index} was not checked, because the check exceeded {Limit}", end, DurationMax);
+                logger.LogWarning("Skipped checking the log up to index {Index}: timed out after {Limit}", end, DurationMax);
                 return;
             }
 

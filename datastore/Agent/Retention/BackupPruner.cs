@@ -16,7 +16,7 @@ internal sealed class BackupPruner(RetentionTask task, BackupRepository reposito
     {
         var catalog = await BackupCatalog.ReadAsync(repository, task.Cluster, previous: null, cancellationToken);
         foreach (var backup in catalog.Unreadable)
-            logger.LogWarning("Keeping the unreadable backup {Backup}: {Problem}", backup.Location, backup.Failure.Message);
+            logger.LogWarning("Keeping the unreadable backup {Backup}: {Error}", backup.Location, backup.Failure.Message);
 
         var scheduled = catalog.Backups.Where(backup => backup.Manifest.Schedule == task.Schedule).ToList();
         var archive = await LogArchive.ReadAsync(repository, task.Cluster, cancellationToken);

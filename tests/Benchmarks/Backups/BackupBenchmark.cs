@@ -15,7 +15,7 @@ internal sealed class BackupBenchmark(ServerKind server, MeasuredAgent agent, Di
     private static readonly TimeSpan WarmUp = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan Baseline = TimeSpan.FromSeconds(20);
 
-    /// <summary>Measures from the start of the agent until the restored member acknowledges a write.</summary>
+    /// <summary>Measures the time from the start of the agent until the restored member acknowledges a write.</summary>
     public async Task MeasureRestoreAsync(CancellationToken cancellationToken)
     {
         await using var source = new MeasuredCluster(server, data, size: 1);

@@ -11,7 +11,7 @@ namespace Raft.Agent.Tests;
 public sealed class MemberChannelTests
 {
     [Fact]
-    public async Task A_channel_checks_the_member_and_uses_renewed_certificates()
+    public async Task A_channel_verifies_the_server_certificate_and_uses_renewed_certificates()
     {
         await using var secrets = await TestBucket.CreateAsync(StoreKind.Volume);
         using TestAuthority authority = new("current"), former = new("former");

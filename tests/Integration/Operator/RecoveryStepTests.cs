@@ -68,7 +68,7 @@ public sealed class RecoveryStepTests(ApiServer server) : IAsyncLifetime
 
     /// <summary>Regression test: after the last RaftBackup was deleted, the API server rejected every status of its cluster.</summary>
     [Fact]
-    public async Task Removes_optional_objects_from_the_status()
+    public async Task Can_clear_optional_status_fields()
     {
         var writer = _operator.Services.GetRequiredService<IStatusWriter>();
         var complete = new RaftClusterStatus

@@ -20,7 +20,7 @@ public sealed class MirrorRuleTests
     };
 
     [Fact]
-    public void Mirrors_from_the_bootstrap_until_the_cutover_and_never_again()
+    public void Starts_the_mirror_after_bootstrap_and_removes_it_permanently_after_the_cutover()
     {
         _builder.Cluster.Status.Bootstrapped = null;
         Assert.True(_builder.PlanStep<Step.RecordBootstrapped>().StartsMirror);

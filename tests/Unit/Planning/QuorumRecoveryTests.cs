@@ -34,7 +34,7 @@ public sealed class QuorumRecoveryTests
     [InlineData(VolumeFault.ClaimDeletedOnLostNode)]
     [InlineData(VolumeFault.NodeDeleted)]
     [InlineData(VolumeFault.DataDamaged)]
-    public void Continues_from_the_survivor_and_loses_only_the_announced_writes(VolumeFault fault)
+    public void Recovers_from_the_survivor_and_loses_no_more_writes_than_the_proposal_stated(VolumeFault fault)
     {
         var (formerId, survivor) = (Status.ClusterId!, DiskOf(1));
         _simulation.Kubernetes.Pods[1].StartsInTicks = 10;
@@ -85,7 +85,7 @@ public sealed class QuorumRecoveryTests
     [InlineData(1, "store-1")]
     [InlineData(2, "1")]
     [InlineData(3, "1")]
-    public void Ignores_the_approval_of_another_cluster_survivor_or_position(int part, string value)
+    public void Ignores_an_approval_for_a_different_cluster_survivor_or_log_position(int part, string value)
     {
         var parts = LoseQuorum().Split('/');
         parts[part] = value;
@@ -146,7 +146,7 @@ public sealed class QuorumRecoveryTests
 
     [Fact]
     [Trait("Scenario", "Q4")]
-    public void Former_members_that_return_cannot_elect_a_leader_and_keep_their_volumes()
+    public void Fenced_members_keep_their_volumes_but_cannot_elect_a_leader_when_they_return()
     {
         var claims = _simulation.Kubernetes.Claims.Values.Skip(1).ToList();
         _simulation.Approve(LoseQuorum());
@@ -248,7 +248,7 @@ public sealed class QuorumRecoveryTests
 
     [Fact]
     [Trait("Scenario", "Q7")]
-    public void Needs_a_new_approval_for_each_earlier_state_if_the_stored_data_is_damaged()
+    public void Requires_a_new_approval_before_falling_back_from_damaged_data_to_an_earlier_state()
     {
         var agent = _simulation.Agent;
         agent.AddBackup("older", Status.ClusterId!, [-1]);
@@ -272,7 +272,7 @@ public sealed class QuorumRecoveryTests
     }
 
     [Fact]
-    public void Restores_a_backup_of_the_former_ID_with_a_higher_revision_after_a_second_loss()
+    public void A_second_recovery_can_restore_a_backup_of_the_original_cluster_with_a_larger_revision_bump()
     {
         _simulation.Agent.AddBackup("nightly", Status.ClusterId!, [-1]);
         _simulation.Approve(LoseQuorum());
@@ -328,7 +328,7 @@ public sealed class QuorumRecoveryTests
     }
 
     [Fact]
-    public void Releases_the_fenced_volumes_if_they_are_not_to_be_kept()
+    public void Releases_the_fenced_volumes_if_keepLostVolumes_is_false()
     {
         _simulation.ChangeSpec(spec => spec.Recovery.KeepLostVolumes = false);
         _simulation.Approve(LoseQuorum());
@@ -350,7 +350,7 @@ public sealed class QuorumRecoveryTests
     public void Detects_a_rule_that_accepts_any_approval()
     {
         _simulation.Rules = BrokenRecoveryRules.AnyApprovalMatches;
-        AssertFails("without a matching approval", () => Ignores_the_approval_of_another_cluster_survivor_or_position(3, "1"));
+        AssertFails("without a matching approval", () => Ignores_an_approval_for_a_different_cluster_survivor_or_log_position(3, "1"));
     }
 
     [Fact]
@@ -358,7 +358,7 @@ public sealed class QuorumRecoveryTests
     public void Detects_a_rule_that_skips_fencing()
     {
         _simulation.Rules = BrokenRecoveryRules.NoFencing;
-        AssertFails("two clusters accept writes", Former_members_that_return_cannot_elect_a_leader_and_keep_their_volumes);
+        AssertFails("two clusters accept writes", Fenced_members_keep_their_volumes_but_cannot_elect_a_leader_when_they_return);
     }
 
     private static void AssertFails(string message, Action scenario) =>

@@ -18,7 +18,7 @@ public sealed class RestoreRuleTests
     [InlineData("agent")]
     [InlineData("job")]
     [InlineData("operator")]
-    public void Forms_one_cluster_with_the_data_whenever_the_restore_is_interrupted(string victim)
+    public void A_restore_that_is_interrupted_at_any_point_still_forms_exactly_one_cluster(string victim)
     {
         for (var second = 0; second < RestoreAgent.Messages + 4; second++)
         {
@@ -83,7 +83,7 @@ public sealed class RestoreRuleTests
     }
 
     [Fact]
-    public void Does_not_start_empty_if_the_backup_is_missing_or_the_field_is_removed()
+    public void Does_not_form_an_empty_cluster_if_the_backup_is_missing_or_spec_bootstrap_is_removed()
     {
         var simulation = Create();
         simulation.Agent.Backups.Clear();

@@ -45,7 +45,7 @@ internal sealed class StoreRequests(IStoreProvider provider, StoreLimits limits,
         }
         catch (Exception exception)
         {
-            logger.LogWarning("Failed to abort the upload of {Key}; its parts remain until a cleanup: {Problem}", key, Describe(exception));
+            logger.LogWarning("Failed to abort the upload of {Key}; its parts will be removed later: {Error}", key, Describe(exception));
         }
     }
 
@@ -79,7 +79,7 @@ internal sealed class StoreRequests(IStoreProvider provider, StoreLimits limits,
                 if (isPermanent || elapsed + delay > deadline)
                     throw new ObjectStoreException(reason, $"cannot {verb} {uri}: {problem}{GetRemedy(reason)}", exception);
 
-                logger.LogWarning("Failed to {Verb} {Uri}; retrying in {Delay:0.0} s: {Problem}", verb, uri, delay.TotalSeconds, problem);
+                logger.LogWarning("Failed to {Verb} {Uri}; retrying in {Delay:0.0} s: {Error}", verb, uri, delay.TotalSeconds, problem);
                 await Task.Delay(delay, cancellationToken);
             }
         }

@@ -20,7 +20,7 @@ public sealed class LosingQuorum(SampleCluster shared) : RecoveryScenario(shared
 
     [Fact]
     [Trait("Scenario", "Q3")]
-    public Task The_quorum_guide_recovers_a_cluster_and_stale_approvals_do_not() => UnderLoadAsync("Q3, guide: recover quorum", async _ =>
+    public Task The_quorum_guide_recovers_a_cluster_after_stale_approvals_were_ignored() => UnderLoadAsync("Q3, guide: recover quorum", async _ =>
     {
         var clusterId = await GetClusterIdAsync();
         await LoseVolumesAsync(Majority);
@@ -57,7 +57,7 @@ public sealed class LosingQuorum(SampleCluster shared) : RecoveryScenario(shared
     [Fact]
     [Trait("Duration", "long")]
     [Trait("Scenario", "Q2")]
-    public Task A_partition_causes_no_proposal() => UnderLoadAsync("Q2 partition two nodes for ten minutes", async _ =>
+    public Task A_partition_does_not_trigger_a_recovery_proposal() => UnderLoadAsync("Q2 partition two nodes for ten minutes", async _ =>
     {
         await Sample.PatchAsync("""{"recovery": {"proposeAfterSeconds": 10}}""");
         var nodes = await GetNodesOfMajorityAsync();

@@ -95,7 +95,7 @@ public sealed class LogArchiverTests
 
     [Fact]
     [Trait("Scenario", "B9")]
-    public async Task Continues_its_chain_after_a_restart_and_after_a_failure_of_the_store()
+    public async Task Resumes_the_chain_after_a_restart_or_a_store_outage()
     {
         await using var scenario = await BackupScenario.StartAsync(store: StoreKind.Swift);
         var proxy = await scenario.Bucket.StartProxyAsync();

@@ -37,7 +37,7 @@ public sealed class InterruptedBackupTests
 
     [Fact]
     [Trait("Scenario", "B13")]
-    public async Task A_crash_between_the_two_writes_is_harmless_only_if_the_manifest_is_written_last()
+    public async Task A_crash_during_a_backup_is_harmless_only_if_the_manifest_is_written_last()
     {
         await using var scenario = await BackupScenario.StartAsync();
 

@@ -18,7 +18,7 @@ public sealed class ManifestTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_change_of_any_byte_is_reported_as_damage(bool encrypted)
+    public async Task Changing_any_byte_is_reported_as_damage(bool encrypted)
     {
         await using var bucket = await TestBucket.CreateAsync(StoreKind.Volume);
         using var repository = new BackupRepository(bucket.Open(), encrypted ? new(bucket.CreateKeyFile(), []) : null);

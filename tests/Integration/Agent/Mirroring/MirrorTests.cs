@@ -19,7 +19,7 @@ public sealed class MirrorTests
 
     [Fact]
     [Trait("Scenario", "R3")]
-    public async Task Follows_etcd_under_load_in_whole_transactions_and_cuts_over()
+    public async Task Mirrors_transactions_atomically_under_load_and_cuts_over()
     {
         var (members, keys, seconds) = ScenarioSize.Select(small: (1, 1_500, 3), full: (3, 10_000, 30));
         await using var clusters = new MirroredClusters(members);
@@ -122,7 +122,7 @@ public sealed class MirrorTests
     [Theory]
     [InlineData("app")]
     [InlineData("root")]
-    public async Task Copies_a_prefix_with_a_password_and_reports_the_users(string user)
+    public async Task Copies_a_prefix_using_password_authentication_and_reports_the_users(string user)
     {
         await using var clusters = new MirroredClusters();
         await clusters.StartAsync();
@@ -145,7 +145,7 @@ public sealed class MirrorTests
     }
 
     [Fact]
-    public async Task Rejects_a_used_target_a_superseded_mirror_a_replaced_source_and_foreign_writes()
+    public async Task Fails_if_the_target_has_other_data_or_writers_or_if_the_source_was_replaced()
     {
         await using var clusters = new MirroredClusters();
         await clusters.StartAsync();
@@ -173,7 +173,7 @@ public sealed class MirrorTests
     }
 
     [Fact]
-    public async Task Reports_changes_of_the_source_during_the_cutover()
+    public async Task Reports_changes_to_the_source_during_the_cutover()
     {
         await using var clusters = new MirroredClusters();
         await clusters.StartAsync();

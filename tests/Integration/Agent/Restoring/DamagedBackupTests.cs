@@ -15,7 +15,7 @@ public sealed class DamagedBackupTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Damage_to_any_object_is_reported_by_name_and_forms_no_cluster(bool encrypted)
+    public async Task Damage_to_any_object_is_reported_by_name_and_fails_the_restore(bool encrypted)
     {
         await using var scenario = await BackupScenario.StartAsync();
         await using var destination = await RestoreDestination.StartAsync();
@@ -72,7 +72,7 @@ public sealed class DamagedBackupTests
     }
 
     [Fact]
-    public async Task A_missing_segment_fails_all_later_targets_but_no_earlier_one()
+    public async Task A_missing_segment_only_prevents_restores_to_later_targets()
     {
         await using var scenario = await BackupScenario.StartAsync();
         await using var destination = await RestoreDestination.StartAsync();
@@ -121,7 +121,7 @@ public sealed class DamagedBackupTests
 
     [Fact]
     [Trait("Scenario", "B13")]
-    public async Task Only_the_hash_chain_or_a_running_member_detects_an_intact_segment_from_another_history()
+    public async Task Detecting_a_segment_from_another_history_requires_the_hash_chain_or_a_running_member()
     {
         await using var scenario = await BackupScenario.StartAsync();
         await using var destination = await RestoreDestination.StartAsync();

@@ -13,7 +13,7 @@ public sealed class PointInTimeTests
 {
     [Fact]
     [Trait("Scenario", "B2")]
-    public async Task Restores_each_moment_before_a_deletion_by_index_revision_and_time()
+    public async Task Restores_each_point_in_time_before_a_deletion_by_index_revision_and_time()
     {
         await using var scenario = await BackupScenario.StartAsync();
         await using var archiver = scenario.StartArchiver();
@@ -79,7 +79,7 @@ public sealed class PointInTimeTests
 
     [Fact]
     [Trait("Scenario", "B6")]
-    public async Task A_restore_revokes_no_lease_even_if_an_hour_passes_in_the_log()
+    public async Task Leases_do_not_expire_while_an_hour_of_log_entries_is_replayed()
     {
         await using var scenario = await BackupScenario.StartAsync();
         await using var destination = await RestoreDestination.StartAsync();

@@ -56,7 +56,7 @@ public sealed class RestoreTaskTests
 
     [Fact]
     [Trait("Scenario", "R2")]
-    public async Task A_backup_with_a_newer_format_forms_no_cluster_and_is_not_replaced_by_an_older_one()
+    public async Task Restore_rejects_a_newer_format_without_falling_back_to_an_older_backup()
     {
         await using var scenario = await BackupScenario.StartAsync();
         await using var destination = await RestoreDestination.StartAsync();

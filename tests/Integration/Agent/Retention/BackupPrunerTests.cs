@@ -46,7 +46,7 @@ public sealed class BackupPrunerTests
     [Theory]
     [InlineData("replaced", false)]
     [InlineData(BackupScenario.Schedule, true)]
-    public async Task Keeps_the_log_of_the_window_after_a_change_of_the_schedule_or_the_encryption(string formerSchedule, bool encrypt)
+    public async Task Keeps_the_recovery_window_if_the_schedule_or_encryption_changes(string formerSchedule, bool encrypt)
     {
         await using var bucket = await TestBucket.CreateAsync(StoreKind.Volume);
         var store = bucket.Settings with { Encryption = encrypt ? new(bucket.CreateKeyFile(), []) : null };
@@ -83,7 +83,7 @@ public sealed class BackupPrunerTests
     }
 
     [Fact]
-    public async Task A_locked_backup_remains_pending()
+    public async Task A_locked_backup_is_reported_as_pending_deletion()
     {
         await using var bucket = await TestBucket.CreateAsync(StoreKind.Moto, objectLock: true);
         var server = await SharedStoreServers.GetAsync<S3Server>(StoreKind.Moto);

@@ -14,7 +14,7 @@ public sealed class CloudStoreTests
     [Theory]
     [InlineData(StoreKind.Azurite)]
     [InlineData(StoreKind.FakeGcs)]
-    public async Task An_encrypted_backup_of_several_parts_can_be_restored(StoreKind kind)
+    public async Task An_encrypted_multipart_backup_can_be_restored(StoreKind kind)
     {
         await using var scenario = await BackupScenario.StartAsync(store: kind);
         scenario.Encryption = new(scenario.Bucket.CreateKeyFile(), []);

@@ -31,7 +31,7 @@ public sealed class StoreOutageTests(ITestOutputHelper output)
     [InlineData(StoreKind.Swift)]
     [InlineData(StoreKind.Moto)]
     [InlineData(StoreKind.S3rver)]
-    public async Task Each_failure_is_reported_and_backups_continue_after_it(StoreKind kind)
+    public async Task Each_failure_is_reported_and_backups_resume_afterwards(StoreKind kind)
     {
         await using var scenario = await BackupScenario.StartAsync(ScenarioSize.Select(1, 3), kind);
         var proxy = await scenario.Bucket.StartProxyAsync();
@@ -40,7 +40,7 @@ public sealed class StoreOutageTests(ITestOutputHelper output)
         await scenario.BackUpAsync("base");
         await scenario.WaitUntilArchivedAsync(archiver);
 
-        // Only the last fault reaches the server behind the proxy, so the others are repeated for each server only with LONG=1.
+        // Only the last fault reaches the server behind the proxy, so the other faults run against Swift alone unless LONG=1.
         foreach (var (fault, reason) in ScenarioSize.Select(kind == StoreKind.Swift ? Outages : Outages[^1..], Outages))
         {
             // The truncated upload consists of several parts.

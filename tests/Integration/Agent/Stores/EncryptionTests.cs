@@ -80,7 +80,7 @@ public sealed class EncryptionTests : IDisposable
     }
 
     [Fact]
-    public async Task The_output_of_a_failed_writer_is_incomplete()
+    public async Task The_output_of_a_failed_writer_cannot_be_decrypted()
     {
         using var stored = new MemoryStream();
 

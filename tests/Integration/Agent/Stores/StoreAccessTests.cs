@@ -42,7 +42,7 @@ public sealed class StoreAccessTests
     [Theory]
     [InlineData(StoreKind.Azurite, StoreSecretKeys.AzureAccountKey)]
     [InlineData(StoreKind.FakeGcs, StoreSecretKeys.GcsServiceAccountKey)]
-    public async Task Malformed_credentials_are_rejected_without_being_quoted(StoreKind kind, string key)
+    public async Task Malformed_credentials_are_rejected_and_not_included_in_the_error(StoreKind kind, string key)
     {
         await using var bucket = await TestBucket.CreateAsync(kind);
         using var store = bucket.Open();
@@ -71,7 +71,7 @@ public sealed class StoreAccessTests
     [InlineData(StoreKind.Swift)]
     [InlineData(StoreKind.Azurite)]
     [InlineData(StoreKind.FakeGcs)]
-    public async Task A_private_certificate_is_trusted_only_with_its_authority(StoreKind kind)
+    public async Task A_private_certificate_is_trusted_only_if_its_CA_is_configured(StoreKind kind)
     {
         await using var bucket = await TestBucket.CreateAsync(kind);
         using var authority = new TestAuthority("store");

@@ -15,7 +15,7 @@ public sealed class StoreContractTests
 
     [Theory]
     [MemberData(nameof(Kinds))]
-    public async Task Returns_uploads_unchanged_at_the_boundaries_of_parts(StoreKind kind)
+    public async Task Round_trips_objects_with_sizes_near_part_boundaries(StoreKind kind)
     {
         await using var bucket = await TestBucket.CreateAsync(kind);
         using var store = bucket.Open();
@@ -53,7 +53,7 @@ public sealed class StoreContractTests
 
     [Theory]
     [MemberData(nameof(Kinds))]
-    public async Task TryCreate_keeps_an_existing_object_if_the_store_has_conditional_writes(StoreKind kind)
+    public async Task TryCreate_keeps_an_existing_object_if_the_store_supports_conditional_writes(StoreKind kind)
     {
         await using var bucket = await TestBucket.CreateAsync(kind);
         using var store = bucket.Open();

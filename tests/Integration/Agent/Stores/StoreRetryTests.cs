@@ -97,7 +97,7 @@ public sealed class StoreRetryTests
     /// <summary>The checksum of a backup detects the corruption. The SDKs must not turn it into an unexpected exception.</summary>
     [Theory]
     [MemberData(nameof(Kinds))]
-    public async Task A_download_that_is_corrupted_in_transit_ends_normally(StoreKind kind)
+    public async Task The_store_layer_does_not_detect_a_corrupted_download(StoreKind kind)
     {
         await using var bucket = await TestBucket.CreateAsync(kind);
         var proxy = await bucket.StartProxyAsync();
@@ -181,7 +181,7 @@ public sealed class StoreRetryTests
 
     [Theory]
     [MemberData(nameof(Kinds))]
-    public async Task A_held_upload_blocks_the_writer_after_two_parts_and_can_be_canceled(StoreKind kind)
+    public async Task A_stalled_upload_blocks_the_writer_after_two_parts_and_can_be_canceled(StoreKind kind)
     {
         await using var bucket = await TestBucket.CreateAsync(kind);
         var proxy = await bucket.StartProxyAsync();

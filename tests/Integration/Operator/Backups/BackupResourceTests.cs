@@ -51,7 +51,7 @@ public sealed class BackupResourceTests
     [InlineData("raftbackupstore", "rbst", "REACHABLE")]
     [InlineData("raftbackup", "rbk", "VERIFICATION")]
     [InlineData("raftbackupschedule", "rbs", "LAST BACKUP")]
-    public async Task Accepts_and_lists_the_example_of_the_reference_page(string page, string shortName, string column)
+    public async Task Accepts_and_lists_the_example_from_the_reference_page(string page, string shortName, string column)
     {
         var text = await File.ReadAllTextAsync(Repository.Find($"docs/reference/{page}.md"));
         await CreateAsync(text.Split("```yaml\n")[1].Split("```")[0]);

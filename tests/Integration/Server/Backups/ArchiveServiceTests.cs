@@ -84,7 +84,7 @@ public sealed class ArchiveServiceTests
 
     [Fact]
     [Trait("Scenario", "B5")]
-    public async Task Stalled_clients_are_limited_and_do_not_delay_log_compaction()
+    public async Task Stalled_calls_count_towards_the_call_limit_but_do_not_delay_log_compaction()
     {
         await using var cluster = await LocalCluster.StartAsync(size: 1, "--snapshot-count=4");
         using var client = new BackupClient(cluster.Members[0]);

@@ -115,7 +115,7 @@ public sealed class InitializeFromTests : IAsyncLifetime
 
     [Fact]
     [Trait("Scenario", "B6")]
-    public async Task Old_leases_restart_with_their_full_TTL_and_old_revisions_are_compacted()
+    public async Task Restored_leases_restart_with_their_full_TTL_and_old_revisions_are_compacted()
     {
         var log = SyntheticBackup.CreateLog(
             new() { TimeUnixMs = 1, LeaseGrant = new() { ID = 7, TTL = 600 } },

@@ -51,7 +51,7 @@ public sealed class EtcdSnapshotTests : IAsyncDisposable
     [Theory]
     [MemberData(nameof(Seeds))]
     [Trait("Scenario", "R4")]
-    public async Task Imports_a_snapshot_of_etcd_and_rejects_damaged_copies(int seed)
+    public async Task Imports_an_etcd_snapshot_and_rejects_damaged_copies(int seed)
     {
         var history = new RandomHistory(seed);
         await _etcd.StartAsync();

@@ -12,7 +12,7 @@ public sealed class AgentWorkloadTests
     private readonly BackupWorld _world = new();
 
     [Fact]
-    public void No_selector_for_members_matches_an_agent_pod_even_with_additional_labels()
+    public void Member_selectors_never_match_an_agent_pod_even_with_additional_labels()
     {
         _world.Store.Spec.Pod = new() { Labels = Labels.All(_world.Cluster!) };
         var labels = Build().Spec.Template.Metadata.Labels;

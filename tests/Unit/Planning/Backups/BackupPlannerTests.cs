@@ -38,7 +38,7 @@ public sealed class BackupPlannerTests
     [InlineData(RaftBackupSpec.PreferFollower, "Healthy", "store-1 store-2 store-1")]
     [InlineData(RaftBackupSpec.PreferFollower, "Lagging", "store-0 store-0 store-0")]
     [InlineData(RaftBackupSpec.Leader, "Healthy", "store-0 store-0 store-0")]
-    public void Makes_three_attempts_with_one_ID_and_keeps_the_last_Job(string source, string followerHealth, string expected)
+    public void Makes_three_attempts_with_the_same_backup_ID_and_keeps_the_last_Job(string source, string followerHealth, string expected)
     {
         foreach (var follower in _world.Cluster!.Status.Members!.Skip(1))
             follower.Health = followerHealth;
@@ -117,7 +117,7 @@ public sealed class BackupPlannerTests
     }
 
     [Fact]
-    public void A_copy_runs_with_the_cloud_identity_of_its_destination_unless_the_source_needs_another_one()
+    public void A_copy_runs_with_the_cloud_identity_of_its_destination_unless_the_source_requires_a_different_identity()
     {
         var second = _world.AddStore("second").Spec;
         (second.ServiceAccountName, second.Pod) = ("cloud", new() { Labels = new Dictionary<string, string> { ["identity"] = "on" } });
@@ -135,7 +135,7 @@ public sealed class BackupPlannerTests
     }
 
     [Fact]
-    public void An_inconclusive_verification_on_request_keeps_the_earlier_result()
+    public void An_inconclusive_manual_verification_keeps_the_earlier_result()
     {
         var backup = _world.AddBackup();
         _world.Run();
@@ -149,7 +149,7 @@ public sealed class BackupPlannerTests
     [Theory]
     [InlineData(RaftBackupSpec.Retain)]
     [InlineData(RaftBackupSpec.Delete, "primary", "second")]
-    public void Applies_the_deletion_policy_to_the_recorded_stores_after_the_time_to_live(string policy, params string[] buckets)
+    public void Applies_the_deletion_policy_to_all_copies_when_the_TTL_expires(string policy, params string[] buckets)
     {
         _world.AddStore("second");
         var backup = _world.AddBackup(spec =>
@@ -163,7 +163,7 @@ public sealed class BackupPlannerTests
     }
 
     [Fact]
-    public void A_deletion_cancels_the_upload_and_gives_up_one_minute_after_the_operator_has_noticed_it()
+    public void Deleting_a_backup_cancels_its_upload_and_abandons_a_stuck_delete_Job_after_one_minute()
     {
         _world.Hangs = task => task is not ProbeTask;
         var backup = _world.AddBackup(spec => spec.DeletionPolicy = RaftBackupSpec.Delete);

@@ -69,7 +69,7 @@ public sealed class SchedulePlannerTests
     [InlineData("@every_second", "Etc/UTC", false, "InvalidSpec")]
     [InlineData("@hourly", "Mars/Olympus", false, "InvalidSpec")]
     [InlineData("@hourly", "Etc/UTC", true, "Suspended")]
-    public void Reports_why_it_takes_no_backups(string expression, string zone, bool suspend, string reason)
+    public void Reports_why_no_backups_are_scheduled(string expression, string zone, bool suspend, string reason)
     {
         var schedule = _world.AddSchedule(spec => (spec.Schedule, spec.TimeZone, spec.Suspend) = (expression, zone, suspend));
         _world.Run(minutes: 61);
@@ -81,7 +81,7 @@ public sealed class SchedulePlannerTests
     [InlineData("0 */6 * * *", 4, 6)]
     [InlineData("0 9-17 * * 1-5", 7, 64)]
     [InlineData("@monthly", 22, 31 * 24)]
-    public void Evaluates_the_expression_in_its_time_zone(string expression, int nextHourUtc, int longestIntervalHours)
+    public void Evaluates_the_cron_expression_in_the_configured_time_zone(string expression, int nextHourUtc, int longestIntervalHours)
     {
         var times = Timetable.TryParse(expression, TimeZoneInfo.CreateCustomTimeZone("+2", TimeSpan.FromHours(2), null, null), _world.Now)!;
         Assert.Equal((nextHourUtc, longestIntervalHours), (times.Next(_world.Now)?.Hour, times.LongestInterval(_world.Now).TotalHours));
@@ -99,7 +99,7 @@ public sealed class SchedulePlannerTests
     }
 
     [Fact]
-    public void Replaces_a_damaged_backup_at_once_pauses_if_the_damage_repeats_and_keeps_the_evidence()
+    public void Keeps_a_damaged_backup_takes_a_new_backup_and_backs_off_if_the_damage_recurs()
     {
         _world.Fails = task => task is VerifyTask ? AgentFailureReason.BackupDamaged : null;
         var schedule = _world.AddSchedule(spec => spec.Retention.Last = 1);
@@ -115,7 +115,7 @@ public sealed class SchedulePlannerTests
     }
 
     [Fact]
-    public void Damage_in_the_log_is_reported_and_causes_a_new_base_but_leaves_the_backup_usable()
+    public void Log_damage_is_reported_and_triggers_a_full_backup_while_the_previous_backup_stays_usable()
     {
         _world.LogDamage = "a segment is missing";
         var schedule = _world.AddSchedule();
@@ -126,7 +126,7 @@ public sealed class SchedulePlannerTests
     }
 
     [Fact]
-    public void Retries_after_an_outage_of_the_store_and_keeps_three_failed_backups()
+    public void Retries_after_a_store_outage_and_keeps_three_failed_backups()
     {
         _world.Fails = _ => AgentFailureReason.AccessDenied;
         var schedule = _world.AddSchedule(spec => spec.Schedule = "@daily");
@@ -140,7 +140,7 @@ public sealed class SchedulePlannerTests
     }
 
     [Fact]
-    public void Applies_retention_before_it_retries_in_a_full_store()
+    public void Applies_retention_before_retrying_if_the_store_is_full()
     {
         _world.Fails = task => task is BackupTask && !_world.Tasks.OfType<RetentionTask>().Any() ? AgentFailureReason.StoreFull : null;
         _world.AddSchedule();

@@ -22,7 +22,7 @@ internal sealed class RaftGroup(Random random, Kubernetes kubernetes, ClusterNam
     private readonly List<(ClusterId Id, List<GroupMember> Voters)> _formerClusters = [];
     private int _writes;
 
-    /// <summary>The writes that clients can rely on.</summary>
+    /// <summary>The writes that were acknowledged to clients.</summary>
     public ImmutableList<int> Acknowledged { get; private set; } = [];
 
     /// <summary>The acknowledged writes that recoveries have lost.</summary>
