@@ -47,7 +47,7 @@ public sealed class BackingUp(SampleCluster shared) : RecoveryScenario(shared)
     [Fact]
     [Trait("Scenario", "B8")]
     [Trait("Scenario", "R2")]
-    public Task Restore_fails_if_the_backup_is_damaged_or_has_a_newer_format() => UnderLoadAsync("B8, R2 restore unusable backups", async _ =>
+    public Task Restore_fails_if_the_backup_is_damaged_or_too_new() => UnderLoadAsync("B8, R2 restore unusable backups", async _ =>
     {
         var bucket = await CreateSwiftStoreAsync();
         var restored = Track("restored");

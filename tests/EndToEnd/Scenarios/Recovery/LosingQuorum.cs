@@ -20,7 +20,7 @@ public sealed class LosingQuorum(SampleCluster shared) : RecoveryScenario(shared
 
     [Fact]
     [Trait("Scenario", "Q3")]
-    public Task The_quorum_guide_recovers_a_cluster_after_stale_approvals_were_ignored() => UnderLoadAsync("Q3, guide: recover quorum", async _ =>
+    public Task The_quorum_guide_works_and_stale_approvals_are_ignored() => UnderLoadAsync("Q3, guide: recover quorum", async _ =>
     {
         var clusterId = await GetClusterIdAsync();
         await LoseVolumesAsync(Majority);
