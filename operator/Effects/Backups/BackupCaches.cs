@@ -13,6 +13,8 @@ internal sealed class BackupCaches(IEnumerable<IInformer> informers)
 {
     public ClusterBackups OfCluster(ObjectKey cluster) => new(List<RaftBackup>(cluster), List<RaftBackupSchedule>(cluster));
 
+    public IEnumerable<RaftCluster> ListClusters(string @namespace) => CacheOf<RaftCluster>()?.ListNamespace(@namespace) ?? [];
+
     public T? Find<T>(string @namespace, string? name)
         where T : class, IKubernetesObject<V1ObjectMeta> => name is null ? null : CacheOf<T>()?.Find(new ObjectKey(@namespace, name));
 

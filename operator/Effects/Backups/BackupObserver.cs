@@ -36,6 +36,7 @@ internal sealed class BackupObserver(
         return new ScheduleView(schedule, caches.OfCluster(cluster).Backups, jobs)
         {
             Cluster = caches.Find<RaftCluster>(cluster.Namespace, cluster.Name),
+            StoresInUseByRestores = new(() => FindStoresInUseByRestores(cluster.Namespace, jobs.Now)),
             Zone = FindZone(schedule.Spec.TimeZone),
             Archiver = archiver,
             ArchiverStatus = ArchiveReport.IsDue(schedule.Status, jobs.Now)
@@ -47,6 +48,9 @@ internal sealed class BackupObserver(
     /// <summary>The default zone also works in an image without a time zone database.</summary>
     private static TimeZoneInfo? FindZone(string name) =>
         TimeZoneInfo.TryFindSystemTimeZoneById(name == "Etc/UTC" ? "UTC" : name, out var zone) ? zone : null;
+
+    private HashSet<string> FindStoresInUseByRestores(string @namespace, DateTime now) =>
+        [.. ActiveRestores.FindStores(caches.ListClusters(@namespace), name => caches.Find<RaftBackup>(@namespace, name), now)];
 
     private async Task<JobObservation> ObserveJobsAsync(
         IKubernetesObject<V1ObjectMeta> owner, JobOwnerStatus status, IEnumerable<string> stores, CancellationToken cancellationToken)

@@ -36,6 +36,9 @@ internal sealed class RetentionRule() : JobRule<ScheduleView, RaftBackupSchedule
             var last = view.Status.Retention?.FirstOrDefault(run => run.Store == store.Name());
             if (FindTrigger(view, store.Name()) is not { } trigger || (last?.Trigger == trigger && view.Now < last.At + Interval))
                 continue;
+            // Only the agent of a restore knows which objects it needs. The periodic check of the schedule resumes retention.
+            if (view.StoresInUseByRestores.Value.Contains(store.Name()))
+                continue;
             yield return new DueJob(
                 store.Name(), trigger, name => new(view.Owner, name, CreateTask(view, store)) { Store = store, Cluster = view.Cluster });
         }

@@ -27,6 +27,9 @@ internal sealed class ScheduleView(RaftBackupSchedule schedule, IEnumerable<Raft
     /// <summary>Null if the archiver did not respond or if no report is due; see <see cref="ArchiveReport.IsDue"/>.</summary>
     public AgentStatus? ArchiverStatus { get; init; }
 
+    /// <summary>Evaluated only when retention is due, because it deserializes every cached cluster of the namespace.</summary>
+    public required Lazy<HashSet<string>> StoresInUseByRestores { get; init; }
+
     public override TimeSpan Deadline => TimeSpan.FromSeconds(Spec.DeadlineSeconds);
 
     /// <summary>The backups that this schedule has created, oldest first, including those of earlier cluster IDs.</summary>

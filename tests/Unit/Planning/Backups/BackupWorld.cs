@@ -41,6 +41,8 @@ internal sealed class BackupWorld
 
     public RaftCluster? Cluster { get; set; } = TestResources.Cluster();
 
+    public List<RaftCluster> OtherClusters { get; } = [];
+
     public RaftBackupStore Store { get; }
 
     /// <summary>The tasks of all Jobs that were ever created.</summary>
@@ -129,6 +131,7 @@ internal sealed class BackupWorld
     private ScheduleView View(RaftBackupSchedule schedule) => new(schedule, All<RaftBackup>(), Observe(schedule, schedule.Status))
     {
         Cluster = Cluster,
+        StoresInUseByRestores = new(() => [.. ActiveRestores.FindStores(OtherClusters, name => Find(name) as RaftBackup, Now)]),
         Zone = schedule.Spec.TimeZone == "Etc/UTC" ? TimeZoneInfo.Utc : null,
         Archiver = All<V1Deployment>().Select(deployment => AgentDeploymentView.From(deployment, [])).SingleOrDefault(),
         ArchiverStatus = ArchiverStatus,
@@ -212,7 +215,7 @@ internal sealed class BackupWorld
         _ => new(),
     };
 
-    private IKubernetesObject<V1ObjectMeta>? Find(string name) => _objects.Find(each => each.Name() == name);
+    private IKubernetesObject<V1ObjectMeta>? Find(string? name) => _objects.Find(each => each.Name() == name);
 
     private T Add<T>(T target)
         where T : IKubernetesObject<V1ObjectMeta>
