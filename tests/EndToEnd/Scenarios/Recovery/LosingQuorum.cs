@@ -12,6 +12,8 @@ public sealed class LosingQuorum(SampleCluster shared) : RecoveryScenario(shared
 {
     private const string Survivor = "sample-1";
     private const string Approval = "raft.io/approve-recovery";
+    private const int MaxDelaySeconds = 10;
+    private const int UploadMarginSeconds = 3;
     private static readonly string[] Majority = ["sample-0", "sample-2"];
 
     private CustomResource Cluster => Resource(Sample);
@@ -92,12 +94,14 @@ public sealed class LosingQuorum(SampleCluster shared) : RecoveryScenario(shared
 
         await SetPausedAsync(true);
         var returned = await StartWithOldVolumeAsync(claim);
-        for (var writing = client.WaitForWritesAsync(1000, Timeout); !writing.IsCompleted; await Task.Delay(100))
+        var writing = client.WaitForWritesAsync(1000, Timeout);
+        for (; !writing.IsCompleted; await Task.Delay(100))
         {
             var status = await returned.Maintenance.StatusAsync(new());
             Assert.Equal((clusterId, 0UL), ($"{status.Header.ClusterId:x}", status.Leader));
         }
 
+        await writing;
         await SetPausedAsync(false);
         await Sample.WaitUntilStableAsync(3);
         var kept = await Kubernetes.Client.CoreV1.ReadPersistentVolumeAsync(claim.Spec.VolumeName);
@@ -140,13 +144,19 @@ public sealed class LosingQuorum(SampleCluster shared) : RecoveryScenario(shared
     public Task A_cluster_without_survivors_is_restored_in_place() => UnderLoadAsync("Q7 lose all members", async _ =>
     {
         await CreateSwiftStoreAsync();
-        await Schedule.ApplyAsync($"{References}, schedule: '@yearly', archiving: {{enabled: true}}");
+        await Schedule.ApplyAsync($"{References}, schedule: '@yearly', archiving: {{enabled: true, maxDelaySeconds: {MaxDelaySeconds}}}");
         await Schedule.WaitForConditionAsync("Verified");
-        var archived = await WaitUntilArchivedAsync();
+        await WaitUntilArchivedAsync();
 
-        await LoseVolumesAsync([Survivor, .. Majority]);
+        Dictionary<string, string> expected = [];
+        await LoseVolumesAsync([Survivor, .. Majority], beforeLoss: () =>
+        {
+            // The delay is the loss bound under test, so it must not depend on the progress of the archiver.
+            expected = Sample.Acknowledged.ToDictionary();
+            return Task.Delay(TimeSpan.FromSeconds(MaxDelaySeconds + UploadMarginSeconds));
+        });
         Assert.StartsWith("restore/", await ReadProposalAsync());
-        Sample.Expect(archived);
+        Sample.Expect(expected);
         await FollowGuideAsync();
 
         var clusterId = await GetClusterIdAsync();
@@ -187,11 +197,13 @@ public sealed class LosingQuorum(SampleCluster shared) : RecoveryScenario(shared
     }
 
     /// <summary>Pauses the operator in the meantime, so that it cannot replace one member before the next one is lost.</summary>
-    private async Task LoseVolumesAsync(string[] pods)
+    private async Task LoseVolumesAsync(string[] pods, Func<Task>? beforeLoss = null)
     {
         await SetPausedAsync(true);
         await Sample.KubectlAsync(["delete", "pvc", "--wait=false", .. pods.Select(pod => $"data-{pod}")]);
         await MoveLeaderToSurvivorAsync();
+        if (beforeLoss is not null)
+            await beforeLoss();
         await Sample.KubectlAsync(["delete", "pod", "--now", .. pods]);
         await SetPausedAsync(false);
     }
