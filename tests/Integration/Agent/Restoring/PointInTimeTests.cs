@@ -83,35 +83,32 @@ public sealed class PointInTimeTests
     {
         await using var scenario = await BackupScenario.StartAsync();
         await using var destination = await RestoreDestination.StartAsync();
-        var leases = new Lease.LeaseClient(scenario.Channel);
-        var lease = await leases.LeaseGrantAsync(new() { TTL = 2 });
+        var lease = await new Lease.LeaseClient(scenario.Channel).LeaseGrantAsync(new() { ID = 1, TTL = 1800 });
         await scenario.PutAsync("leased/before", lease: lease.ID);
-        var running = scenario.BackUpAsync("first");
-        using (var renewals = leases.LeaseKeepAlive())
-        {
-            await Until.TrueAsync("the backup is complete", async () =>
-            {
-                await renewals.RequestStream.WriteAsync(new() { ID = lease.ID });
-                return running.IsCompleted;
-            });
-        }
+        var backup = await scenario.BackUpAsync("first");
 
-        // Renewals are not part of the log, so this is the log of a client that has renewed its lease for an hour.
-        var backup = await running;
-        var put = new PutRequest { Key = ByteString.CopyFromUtf8("leased/after"), Lease = lease.ID };
-        var command = new Command { TimeUnixMs = backup.CompletedAt.AddHours(1).ToUnixTimeMilliseconds(), Put = put };
-        var entry = new RaftEntry { Index = (ulong)backup.LogIndex + 1, Term = (ulong)backup.Term, Data = command.ToByteString() };
+        // Renewals are not part of the log, so this is the log of a client that has renewed both leases for an hour. The short lease
+        // exists only in this log, because it could expire on a running member before the backup.
+        var grant = new LeaseGrantRequest { ID = 2, TTL = 2 };
+        var put = new PutRequest { Key = ByteString.CopyFromUtf8("leased/after"), Lease = grant.ID };
+        Command[] commands =
+        [
+            new() { TimeUnixMs = backup.CompletedAt.ToUnixTimeMilliseconds(), LeaseGrant = grant },
+            new() { TimeUnixMs = backup.CompletedAt.AddHours(1).ToUnixTimeMilliseconds(), Put = put },
+        ];
+        var (first, term) = ((ulong)backup.LogIndex + 1, (ulong)backup.Term);
+        var entries = commands.Select(
+            (command, offset) => new RaftEntry { Index = first + (ulong)offset, Term = term, Data = command.ToByteString() });
         using var repository = scenario.OpenRepository();
-        await new ArchiveSegment(ChainPosition.Begin(scenario.Location, entry.Index, entry.Term), [entry])
+        await new ArchiveSegment(ChainPosition.Begin(scenario.Location, first, term), [.. entries])
             .WriteAsync(repository, scenario.Location, default);
-        await Until.TrueAsync("the original lease expires", async () => (await leases.LeaseLeasesAsync(new())).Leases.Count == 0);
 
         var restored = (await scenario.SucceedAsync(destination.CreateTask(scenario.Store, BackupScenario.Newest()))).Restore!;
 
         await destination.WaitUntilReadyAsync();
         var range = new RangeRequest { Key = put.Key, RangeEnd = ByteString.CopyFromUtf8("leased0"), Revision = backup.Revision + 1 };
-        Assert.Equal((long)entry.Index, restored.LogIndex);
-        Assert.Equal([lease.ID, lease.ID], (await new KV.KVClient(destination.Channel).RangeAsync(range)).Kvs.Select(pair => pair.Lease));
+        Assert.Equal(backup.LogIndex + commands.Length, restored.LogIndex);
+        Assert.Equal([grant.ID, lease.ID], (await new KV.KVClient(destination.Channel).RangeAsync(range)).Kvs.Select(pair => pair.Lease));
         await scenario.Writers.AssertContainedAsync(destination.Channel, backup.Revision);
     }
 
