@@ -20,7 +20,8 @@ cached() (
   echo "$2" > "$folder/version"
 )
 
-from_npm() { npm install --prefix "$3" --ignore-scripts --omit=optional --no-audit --no-fund "$1@$2"; }
+# The date pins the transitive dependencies. Advance it when you update a store.
+from_npm() { npm install --before=2026-12-24 --prefix "$3" --ignore-scripts --omit=optional --no-audit --no-fund "$1@$2"; }
 
 from_debian() { unpack_packages "$2" "$3" "python3-$1"; }
 
