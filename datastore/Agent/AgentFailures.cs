@@ -25,7 +25,7 @@ internal static class AgentFailures
     public static bool IsUnreadableObject(this Exception error) =>
         error.ToFailure() is { IsDamage: true } or { Reason: AgentFailureReason.KeyMissing or AgentFailureReason.VersionTooNew };
 
-    /// <summary>Limits a message that becomes part of a successful result, which must fit into a termination message.</summary>
+    /// <summary>Truncates a failure message for use as a warning, so that the result still fits into a termination message.</summary>
     public static string ToWarning(this AgentFailure failure) => failure.Message[..Math.Min(failure.Message.Length, WarningLengthMax)];
 
     public static bool IsMemberFailure(this Exception error) =>

@@ -15,7 +15,9 @@ namespace Raft.Agent;
 /// <summary>Runs one task and converts every outcome into a result.</summary>
 internal sealed class TaskRunner(ILogger logger)
 {
-    /// <summary>Uploads wait longer for an unavailable store, because a new attempt starts from the beginning.</summary>
+    /// <summary>
+    /// The limits for uploads. Uploads wait longer for an unavailable store, because a new attempt starts from the beginning.
+    /// </summary>
     private static readonly StoreLimits TransferLimits = new() { RetryPeriod = TimeSpan.FromMinutes(15) };
 
     private volatile AgentStatus _status = new();

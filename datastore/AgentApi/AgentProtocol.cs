@@ -15,7 +15,7 @@ public static class AgentProtocol
 
     public const string StatusPath = "/status";
 
-    /// <summary>Kubernetes truncates termination messages that exceed this size.</summary>
+    /// <summary>Maximum size of an encoded result, in bytes. Kubernetes truncates termination messages that exceed this size.</summary>
     public const int ResultBytesMax = 4096;
 
     private static readonly JsonSerializerOptions Options = new()

@@ -54,13 +54,18 @@ public sealed record BackupResult
 /// <param name="ReplayCompared">Whether the result of the log replay was compared with the state of a running member.</param>
 public sealed record VerifyResult(DateTimeOffset At, double Seconds, long LogIndex, bool ReplayCompared = false)
 {
-    /// <summary>Set if the backup is intact, but the archived log is not. Verifications of later backups do not repeat it.</summary>
+    /// <summary>
+    /// Describes damage in the archived log of an otherwise intact backup. Verifications of later backups do not report the same damage
+    /// again.
+    /// </summary>
     public string? LogDamage { get; init; }
 }
 
 /// <summary>The outcome of a <see cref="RetentionTask"/>. Each list is limited to <see cref="IdsMax"/> IDs.</summary>
 /// <param name="AbsentBackupIds">The known backups of the task that no longer exist, even if an earlier run deleted them.</param>
-/// <param name="PendingBackupIds">Expired backups that an object lock protects, followed by those that the next backup displaces.</param>
+/// <param name="PendingBackupIds">
+/// Expired backups that an object lock protects, followed by those that expire after the next backup.
+/// </param>
 /// <param name="RecoverableFrom">Start of the newest range without gaps, or null if there is no backup.</param>
 public sealed record RetentionResult(
     int DeletedBackups,

@@ -20,7 +20,7 @@ public enum ArchiverState
     Starting,
     Archiving,
 
-    /// <summary>The log is being archived, but a restore needs a full backup to replay it on.</summary>
+    /// <summary>The log is being archived, but cannot be restored until a full backup exists.</summary>
     AwaitingBackup,
 
     /// <summary>Entries are missing from the archive. Later entries are being archived, but they need a new full backup.</summary>

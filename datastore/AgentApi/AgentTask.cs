@@ -4,7 +4,7 @@ using System.Text.Json.Serialization;
 
 namespace Raft.AgentApi;
 
-/// <summary>The work of one agent process.</summary>
+/// <summary>A task that one agent process performs.</summary>
 [JsonPolymorphic(TypeDiscriminatorPropertyName = "kind")]
 [JsonDerivedType(typeof(ProbeTask), "probe")]
 [JsonDerivedType(typeof(BackupTask), "backup")]

@@ -21,7 +21,7 @@ public abstract record RestoreOrigin
     public sealed record NewestBackup(RecoveryPoint Target, string? Namespace = null, string? Name = null, string? ClusterId = null)
         : RestoreOrigin;
 
-    /// <param name="Key">Name of an unencrypted snapshot file of etcd, relative to the prefix of the store.</param>
+    /// <param name="Key">Name of an unencrypted etcd snapshot file, relative to the prefix of the store.</param>
     public sealed record EtcdSnapshot(string Key) : RestoreOrigin;
 }
 

@@ -2,7 +2,7 @@
 
 namespace Raft.AgentApi;
 
-/// <summary>Selects the backups to keep. A backup is kept if any rule selects it. Days, ISO weeks and months are those of UTC.</summary>
+/// <summary>Selects the backups to keep. A backup is kept if any rule selects it. Days, ISO weeks and months are based on UTC.</summary>
 /// <remarks>A policy without any rule keeps everything.</remarks>
 /// <param name="Last">Number of newest backups.</param>
 /// <param name="Daily">Number of days for which the newest backup is kept. Only days that have a backup count.</param>

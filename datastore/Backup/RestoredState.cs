@@ -78,7 +78,7 @@ public sealed class RestoredState : IDisposable
         return replay.IsReached;
     });
 
-    /// <summary>Checks, after the last entry, that the state is the one that the target describes.</summary>
+    /// <summary>Checks that the replay has reached the target. Call this after the last entry.</summary>
     public void EnsureReached(ReplayTarget target) => GetReplay(target).EnsureReached();
 
     public StateHashes ComputeHashes(CancellationToken cancellationToken) =>

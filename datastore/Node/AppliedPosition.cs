@@ -6,7 +6,7 @@ using Raft.Protocol.V1;
 
 namespace Raft.Node;
 
-/// <summary>Relates the data in a store to the log.</summary>
+/// <summary>Determines the log position that corresponds to a store's data.</summary>
 public static class AppliedPosition
 {
     /// <summary>Returns the exact position of a view. The node's status can be older or newer than the view.</summary>

@@ -19,7 +19,9 @@ public abstract record JobOwnerStatus
     public AgentJobsStatus? Jobs { get; set; }
 }
 
-/// <summary>The operator records each Job here before it creates it, so that a restart neither loses nor repeats an attempt.</summary>
+/// <summary>
+/// The active and failed Jobs. The operator records each Job before creating it, so that a restart neither loses nor repeats an attempt.
+/// </summary>
 public sealed record AgentJobsStatus
 {
     [Description("Number of Jobs started so far.")]

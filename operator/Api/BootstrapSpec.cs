@@ -10,7 +10,7 @@ namespace Raft.Operator.Api;
     message: "set exactly one of backup, etcd and etcdSnapshot")]
 public sealed class BootstrapSpec
 {
-    /// <summary>Larger than the number of writes that a restore or a recovery is expected to lose.</summary>
+    /// <summary>The default revision bump. It exceeds the number of writes that a restore or a recovery is expected to lose.</summary>
     public const long DefaultBumpRevision = 1_000_000_000;
 
     public const long BumpRevisionMax = 1_000_000_000_000;

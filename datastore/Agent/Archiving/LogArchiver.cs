@@ -11,7 +11,10 @@ namespace Raft.Agent.Archiving;
 internal sealed class LogArchiver(
     ArchiveTask task, BackupRepository repository, Action<AgentStatus> report, TimeProvider time, ILogger logger)
 {
-    /// <summary>Members keep only a short log, so the archiver continues to read while an upload is slow.</summary>
+    /// <summary>
+    /// Maximum number of batches that wait for upload. Members keep only a short log, so the archiver continues to read while an upload is
+    /// slow.
+    /// </summary>
     private const int QueuedBatchesMax = 8;
 
     private static readonly TimeSpan DrainTimeout = TimeSpan.FromSeconds(10);
@@ -78,7 +81,10 @@ internal sealed class LogArchiver(
         return segment.Entries.Count > 0 ? await segment.WriteAsync(repository, task.Cluster, cancellationToken) : null;
     }
 
-    /// <summary>A failure does not stop the archiver, because immutable buckets accept new segments but reject overwrites.</summary>
+    /// <summary>
+    /// Tries to update the chain head. A failure does not stop the archiver, because immutable buckets accept new segments but reject
+    /// overwrites.
+    /// </summary>
     private async Task<bool> TryWriteHeadAsync(ulong chain, ChainHead head, CancellationToken cancellationToken)
     {
         try

@@ -18,7 +18,7 @@ internal sealed class LogFollower(
     /// <summary>Minimum attempts before accepting a gap. A Service can route each connection to a different member.</summary>
     private const int GapAttemptsMin = 3;
 
-    /// <summary>A member sends a message at least this often.</summary>
+    /// <summary>The maximum interval between two messages from a member.</summary>
     private static readonly TimeSpan MessageInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan SilenceTimeout = TimeSpan.FromSeconds(15);
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
@@ -35,7 +35,9 @@ internal sealed class LogFollower(
     private DateTimeOffset? _completeAt;
     private long? _flushedAt;
 
-    /// <summary>The number of attempts since the last message, and how many of them found the next entry compacted.</summary>
+    /// <summary>
+    /// The number of attempts since the last message, and how many of them failed because the next entry had been compacted.
+    /// </summary>
     private (int Count, int Compacted, long? StartedAt) _failures;
 
     public async Task RunAsync(CancellationToken cancellationToken)
@@ -69,7 +71,7 @@ internal sealed class LogFollower(
         using var silence = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         silence.CancelAfter(SilenceTimeout);
 
-        // A new chain starts at the oldest available entry, so that it also continues recent backups and those that are still running.
+        // Start a new chain at the oldest available entry, so that the chain also covers recent and running backups.
         var member = new Archive.ArchiveClient(channel);
         var start = _position?.Index + 1 ?? (await member.PositionAsync(new(), cancellationToken: silence.Token)).FirstIndex;
         using var call = member.Follow(new FollowRequest { StartIndex = start }, cancellationToken: silence.Token);

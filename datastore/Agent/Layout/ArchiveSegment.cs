@@ -19,7 +19,9 @@ internal sealed record ArchiveSegment(ChainPosition Previous, IReadOnlyList<Raft
     /// <summary>Maximum segment size. It allows for a 128 MiB request that is added to an almost full segment.</summary>
     private const int BytesMax = 144 * 1024 * 1024;
 
-    /// <summary>The salt prevents attackers from guessing an encrypted segment's content from the checksum in its name.</summary>
+    /// <summary>
+    /// The salt size in bytes. The salt prevents attackers from guessing an encrypted segment's content from the checksum in its name.
+    /// </summary>
     private const int SaltBytes = 16;
 
     public static async Task<ArchiveSegment> ReadAsync(

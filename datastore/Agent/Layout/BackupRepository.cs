@@ -17,7 +17,7 @@ internal sealed class BackupRepository(IObjectStore store, EncryptionSettings? e
 
     public KeyRing Keys => _keys;
 
-    /// <summary>Lets a long-running task follow a key rotation.</summary>
+    /// <summary>Reloads the encryption keys, so that a long-running task picks up a key rotation.</summary>
     public void ReloadKeys() => _keys = KeyRing.Load(encryption);
 
     /// <summary>Returns the plaintext of an object that is expected to exist. Reports a missing object as damage.</summary>

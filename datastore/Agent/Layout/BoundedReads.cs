@@ -6,7 +6,9 @@ namespace Raft.Agent.Layout;
 
 internal static class BoundedReads
 {
-    /// <summary>Below the threshold of the large object heap, because a member allocates an array for each chunk.</summary>
+    /// <summary>
+    /// The chunk size in bytes. It stays below the large object heap threshold, because a member allocates an array for each chunk.
+    /// </summary>
     private const int ChunkBytes = 64 * 1024;
 
     /// <summary>Reads a stream in chunks. A chunk is valid only until the next one is requested.</summary>

@@ -12,7 +12,9 @@ internal sealed record LogChain(ulong Start, IReadOnlyList<StoredSegment> Segmen
 {
     public ulong Last { get; } = Segments.Select(static segment => segment.Name.Last).Append(Start - 1).Max();
 
-    /// <summary>Returns the last index that a replay reaches from the state at an index before it encounters a missing segment.</summary>
+    /// <summary>
+    /// Returns the last index that a replay starting at the given index can reach before it encounters a missing segment.
+    /// </summary>
     public ulong GetReach(ulong index) =>
         Segments.Aggregate(index, static (reach, segment) => segment.Name.First <= reach + 1 ? Math.Max(reach, segment.Name.Last) : reach);
 

@@ -4,7 +4,7 @@ using Raft.AgentApi;
 
 namespace Raft.Agent.Layout;
 
-/// <summary>The version that manifests, markers, heads and segments share, and the errors of their readers.</summary>
+/// <summary>The format version of manifests, markers, heads and segments, and the errors that their readers report.</summary>
 internal static class ObjectFormat
 {
     public const int Version = 1;
@@ -12,7 +12,9 @@ internal static class ObjectFormat
     /// <summary>The oldest release that can read <see cref="Version"/>.</summary>
     public const string OldestReader = "0.1.0";
 
-    /// <summary>Most table files are already compressed, so higher levels cost CPU time for little gain.</summary>
+    /// <summary>
+    /// The zstd compression level. Most table files are already compressed, so higher levels cost CPU time for little gain.
+    /// </summary>
     public const int CompressionLevel = 1;
 
     /// <remarks>Call this after the checksum has been verified. Otherwise, damage could be mistaken for a newer version.</remarks>

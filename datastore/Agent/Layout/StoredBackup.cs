@@ -16,6 +16,6 @@ internal enum BackupIntegrity
 internal sealed record StoredBackup(
     BackupLocation Location, BackupManifest Manifest, BackupIntegrity Integrity, ulong? DamagedLogIndex = null)
 {
-    /// <summary>This backup can serve as the base for a restore to this time or any later time.</summary>
+    /// <summary>The earliest target time for a restore that starts from this backup.</summary>
     public DateTimeOffset RecoverableFrom => Manifest.Clock > Manifest.CompletedAt ? Manifest.Clock : Manifest.CompletedAt;
 }

@@ -11,7 +11,7 @@ namespace Raft.Agent.Members;
 /// <summary>Creates channels that read the TLS files for each new connection, so that renewed certificates need no restart.</summary>
 internal static class MemberChannel
 {
-    /// <summary>Exceeds the highest value that a member accepts for <c>--max-request-bytes</c>.</summary>
+    /// <summary>Maximum message size in bytes. It exceeds the highest value that a member accepts for <c>--max-request-bytes</c>.</summary>
     private const int MessageBytesMax = 136 * 1024 * 1024;
 
     /// <param name="tlsDirectory">

@@ -50,7 +50,7 @@ internal sealed class AuthCopy(MirrorConnection source, MirrorConnection target)
         await IgnoreExistingAsync(target.Auth.RoleAddAsync(new() { Name = role }, await target.GetOptionsAsync()));
         foreach (var permission in (await source.Auth.RoleGetAsync(new() { Role = role }, await source.GetOptionsAsync())).Perm)
         {
-            // Some versions of etcd start the range of all keys at the empty key, which a grant rejects.
+            // Some etcd versions use the empty key as the start of the entire keyspace, but RoleGrantPermission rejects an empty key.
             if (permission.Key.IsEmpty)
                 permission.Key = MirroredRange.All.Start;
             await target.Auth.RoleGrantPermissionAsync(new() { Name = role, Perm = permission }, await target.GetOptionsAsync());

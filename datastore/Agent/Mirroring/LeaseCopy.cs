@@ -32,7 +32,7 @@ internal sealed class LeaseCopy(MirrorConnection source, MirrorConnection target
             _keys.TryAdd(lease.ID, []);
     }
 
-    /// <returns>The number of keys that were deleted because their lease has ended in the source.</returns>
+    /// <returns>The number of keys that were deleted because their lease expired or was revoked in the source cluster.</returns>
     public async Task<int> RunAsync(MirrorWriter writer)
     {
         var deleted = 0;
@@ -57,7 +57,7 @@ internal sealed class LeaseCopy(MirrorConnection source, MirrorConnection target
         return deleted;
     }
 
-    /// <returns>False if the lease has ended in the source since its keys were read.</returns>
+    /// <returns>False if the lease expired or was revoked in the source cluster after its keys were read.</returns>
     private async Task<bool> TryGrantAsync(long id, CallOptions sourceOptions, CallOptions targetOptions)
     {
         var lease = await source.Leases.LeaseTimeToLiveAsync(new() { ID = id }, sourceOptions);

@@ -18,7 +18,7 @@ internal sealed class MirrorConnection(CallInvoker invoker, string? userDirector
 
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(30);
 
-    /// <summary>Shorter than the default lifetime of etcd's tokens, five minutes, which a copy can exceed.</summary>
+    /// <summary>The interval between logins. A copy can outlast an etcd token, which expires after five minutes by default.</summary>
     private static readonly TimeSpan LoginInterval = TimeSpan.FromMinutes(1);
 
     private Metadata? _token;
@@ -49,7 +49,9 @@ internal sealed class MirrorConnection(CallInvoker invoker, string? userDirector
             (await File.ReadAllTextAsync(Path.Combine(userDirectory, name), cancellationToken)).TrimEnd('\r', '\n');
     }
 
-    /// <summary>Returns the cluster ID and the current revision from a linearizable read. It needs permission for the range only.</summary>
+    /// <summary>
+    /// Returns the cluster ID and the current revision from a linearizable read. The read requires permission only for the mirrored range.
+    /// </summary>
     public async Task<ResponseHeader> ReadHeaderAsync(MirroredRange range) =>
         (await Keys.RangeAsync(new() { Key = range.Start, CountOnly = true }, await GetOptionsAsync())).Header;
 

@@ -22,13 +22,15 @@ internal sealed class MirrorWriter
     public const long RevisionMargin = 1_000_000_000;
 
     /// <summary>
-    /// Writes are grouped into nested transactions, for which the default limits permit more operations. A source transaction of the
-    /// maximum size would otherwise not fit together with the checkpoint.
+    /// The number of writes per nested transaction. Writes are grouped into nested transactions, for which the default limits permit more
+    /// operations. A source transaction of the maximum size would otherwise not fit together with the checkpoint.
     /// </summary>
     private const int GroupWrites = 100;
     private const int WritesMax = 10 * GroupWrites;
 
-    /// <summary>Leaves space for the checkpoint and the framing of the writes.</summary>
+    /// <summary>
+    /// Maximum total size of the writes in a transaction, in bytes. It leaves room for the checkpoint and the encoding overhead.
+    /// </summary>
     private const int BytesMax = RequestValidator.DefaultMaxRequestBytes - (8 * 1024);
 
     private readonly MirrorConnection _target;
@@ -125,7 +127,9 @@ internal sealed class MirrorWriter
     private bool Fits(IReadOnlyList<RequestOp> writes) =>
         _writes.Count + writes.Count <= WritesMax && _bytes + writes.Sum(static write => (long)write.CalculateSize()) <= BytesMax;
 
-    /// <summary>Stops the mirror permanently, because its next comparison would revert the writes of other clients.</summary>
+    /// <summary>
+    /// Fails permanently if another client has written to the target, because the next comparison would revert that write.
+    /// </summary>
     private void RequireNoForeignWrites(long targetRevision)
     {
         if (Checkpoint.IsFinishing || targetRevision == Checkpoint.TargetRevision)

@@ -11,7 +11,7 @@ internal sealed class EarlierLogCheck(BackupRepository repository, BackupSafegua
     /// <summary>Time limit for the check, so that verification meets its deadline even with a very large archive.</summary>
     private static readonly TimeSpan DurationMax = TimeSpan.FromMinutes(15);
 
-    /// <summary>Proceeds from newer to older backups, and stops at damage that the verification of another backup has reported.</summary>
+    /// <summary>Checks the log from newer to older backups. Stops at damage that an earlier verification has already reported.</summary>
     public async Task RunAsync(StoredBackup verified, BackupCatalog catalog, LogArchive archive, CancellationToken cancellationToken)
     {
         var started = time.GetTimestamp();

@@ -8,7 +8,7 @@ using Raft.Protocol.V1;
 
 namespace Raft.Agent.Restoring;
 
-/// <summary>Sends the log of a plan to the member, and completes the restore only if the log reaches the target.</summary>
+/// <summary>Sends a replay plan's log entries to the member, and completes the restore only if the log reaches the target.</summary>
 internal sealed class LogTransfer(BackupRepository repository, BackupSafeguards safeguards, ReplayPlan plan)
 {
     /// <summary>The reason why the log could not be read. An older backup would need the same entries.</summary>

@@ -14,7 +14,7 @@ internal sealed record ReplayPlan(StoredBackup Backup, LogChain? Chain, ReplayTa
     /// <summary>The last index that was archived after the backup without a gap.</summary>
     public ulong End => Chain?.Last ?? Backup.Manifest.LogIndex;
 
-    /// <summary>The backup and the chain contain every write that was acknowledged before this time.</summary>
+    /// <summary>The time up to which the backup and the chain contain every acknowledged write.</summary>
     public DateTimeOffset CompleteAt =>
         Chain?.Head?.CompleteAt is { } archived && archived > Backup.Manifest.StartedAt ? archived : Backup.Manifest.StartedAt;
 

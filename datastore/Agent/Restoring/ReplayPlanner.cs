@@ -52,7 +52,7 @@ internal sealed class ReplayPlanner(IReadOnlyList<StoredBackup> backups, LogArch
         var earlier = backups.Where(backup => backup.Manifest.Revision < revision).Select(backup => Create(backup, target, bound));
         var equal = backups.Where(backup => backup.Manifest.Revision == revision && !exclusive).Reverse().ToList();
 
-        // A backup at the revision has the right keys, but it can contain later changes of leases and users. A replay is more accurate.
+        // A backup at the revision has the right keys, but it can contain later changes to leases and users. A replay is more accurate.
         return earlier
             .Where(plan => equal.Count == 0 || plan.Chain?.GetReach(plan.Backup.Manifest.LogIndex) >= bound)
             .Concat(equal.Select(backup => Create(backup, backup.Manifest.LogIndex)));

@@ -125,7 +125,7 @@ internal sealed class BackupPruner(RetentionTask task, BackupRepository reposito
             .Take(RetentionResult.IdsMax)
             .ToListAsync(cancellationToken);
 
-    /// <summary>Requests the manifest by its name, because a listing can be outdated.</summary>
+    /// <summary>Checks whether a backup has been deleted. Reads the manifest directly, because a listing can be stale.</summary>
     private async ValueTask<bool> IsAbsentAsync(BackupLocation backup, CancellationToken cancellationToken)
     {
         var name = new BackupFolder(repository, backup).ManifestName;

@@ -12,7 +12,10 @@ namespace Raft.Backup.Bolt;
 /// </summary>
 internal sealed class BoltReader
 {
-    /// <summary>Limits a single allocation. A leaf holds up to four large values, and etcd recommends at most 10 MiB for each.</summary>
+    /// <summary>
+    /// Maximum node size in bytes, which bounds each allocation. A leaf holds up to four large values, and etcd recommends at most 10 MiB
+    /// for each.
+    /// </summary>
     private const int NodeBytesMax = 128 * 1024 * 1024;
 
     private readonly Stream _file;

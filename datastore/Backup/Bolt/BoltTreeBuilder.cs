@@ -8,7 +8,7 @@ namespace Raft.Backup.Bolt;
 /// </summary>
 internal sealed class BoltTreeBuilder
 {
-    /// <summary>bbolt panics during a later deletion if a branch has only one child.</summary>
+    /// <summary>Minimum number of elements per page. bbolt panics during a later deletion if a branch has only one child.</summary>
     private const int ElementsMin = 2;
 
     /// <summary>The elements that are not yet part of a page, starting with the leaf level.</summary>
@@ -44,7 +44,7 @@ internal sealed class BoltTreeBuilder
         level.Elements.Add(element);
         level.Bytes += element.EncodedBytes;
 
-        // A page is completed one element late, which leaves enough elements for the last page of the level.
+        // Hold back one element before completing a page, so that the last page of the level has enough elements.
         if (wasFull && level.Elements.Count >= 2 * ElementsMin)
             CompletePage(height, level.Elements.Count - ElementsMin, isRoot: false);
     }

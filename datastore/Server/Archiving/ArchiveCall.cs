@@ -11,7 +11,9 @@ internal sealed class ArchiveCall : IDisposable
 {
     private const int BytesBetweenPauses = 512 * 1024;
 
-    /// <summary>Exceeds the time for which the agent retries an unavailable object store without reading.</summary>
+    /// <summary>
+    /// How long a client may stop reading. This exceeds the period for which the agent retries an unavailable object store.
+    /// </summary>
     private static readonly TimeSpan StallTimeout = TimeSpan.FromMinutes(20);
 
     private readonly TimeProvider _time;

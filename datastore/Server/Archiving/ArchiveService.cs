@@ -20,7 +20,7 @@ namespace Raft.Server.Archiving;
 internal sealed class ArchiveService(MemberHost host, ServerOptions options, CallerAuthenticator callers, TimeProvider time)
     : Archive.ArchiveBase, IDisposable
 {
-    /// <summary>A snapshot may take one hour, plus the time that its transfer takes at this rate.</summary>
+    /// <summary>The minimum transfer rate. A snapshot may take one hour, plus the time that its transfer takes at this rate.</summary>
     private const long SnapshotBytesPerSecondMin = 1 << 20;
 
     // Limit concurrent calls: snapshots and hashes keep obsolete store files on disk. Each log feed buffers one message.

@@ -11,17 +11,23 @@ internal sealed class BackupPacer(Func<(long Requests, bool IsQueuing)> getLoad,
 {
     private const int BusyRequestsPerSecond = 500;
 
-    /// <summary>The rate also limits the receiver, which compresses and encrypts the data and may run on the same machine.</summary>
+    /// <summary>
+    /// The transfer rate per processor while the member is busy. The rate also limits the receiver, which compresses and encrypts the data
+    /// and may run on the same machine.
+    /// </summary>
     private const double BytesPerProcessorSecond = 2 << 20;
 
     private const double HashingSharePerProcessor = 0.025;
 
     private static readonly TimeSpan Window = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>Prevents a single slow read from stalling the call.</summary>
+    /// <summary>The maximum pause, which prevents a single slow read from stalling the call.</summary>
     private static readonly TimeSpan PauseMax = TimeSpan.FromSeconds(1);
 
-    /// <summary>A call continues at full speed after this time, so that the backup of a large store still meets its deadline.</summary>
+    /// <summary>
+    /// How long a call is throttled. A call continues at full speed after this time, so that the backup of a large store still meets its
+    /// deadline.
+    /// </summary>
     private static readonly TimeSpan PacingDurationMax = TimeSpan.FromMinutes(20);
 
     private readonly long _started = time.GetTimestamp();

@@ -19,7 +19,7 @@ internal sealed class LogFeed(
     private const int MessageBytesMax = 1 << 20;
 
     /// <summary>
-    /// The interval is short because, under full load, the entries that a log compaction retains cover only about 100 ms.
+    /// The polling interval. It is short because, under full load, the entries that a log compaction retains cover only about 100 ms.
     /// </summary>
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(20);
 

@@ -13,10 +13,12 @@ internal sealed class SnapshotExports(ReadScheduler reads, TimeProvider time) : 
 {
     private const int ExportsMax = 2;
 
-    /// <summary>Reading alternates with sending, so that a slow client does not occupy a thread.</summary>
+    /// <summary>
+    /// The number of chunks to read at a time. Reading alternates with sending, so that a slow client does not occupy a thread.
+    /// </summary>
     private const int ChunksPerRead = 64;
 
-    /// <summary>Ends the call of a client that stops reading, because it holds a slot and keeps replaced data on disk.</summary>
+    /// <summary>How long a client may stop reading. A stalled call holds a slot and prevents obsolete data from being deleted.</summary>
     private static readonly TimeSpan StallTimeout = TimeSpan.FromMinutes(5);
 
     private readonly SemaphoreSlim _slots = new(ExportsMax);

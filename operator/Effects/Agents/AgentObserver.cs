@@ -36,13 +36,13 @@ internal sealed class AgentObserver(IKubernetesClient kubernetes, IEnumerable<II
             ? AgentDeploymentView.From(deployment, List<AgentPod>(owner))
             : null;
 
-    /// <summary>Returns the cached Jobs of an owner without any request, so it does not detect lost nodes.</summary>
+    /// <summary>Returns an owner's Jobs from the cache. Makes no API request, and therefore does not detect lost nodes.</summary>
     public IEnumerable<AgentJobView> ListJobs(IKubernetesObject<V1ObjectMeta> owner) =>
         from job in List<V1Job>(owner)
         where job.GetController()?.Uid == owner.Uid()
         select AgentJobView.From(job, AgentJobView.SelectPod(job, List<AgentPod>(owner)), isNodeLost: false, time.GetUtcNow());
 
-    /// <summary>Returns the cached Deployments of an owner without any request.</summary>
+    /// <summary>Returns an owner's Deployments from the cache, without an API request.</summary>
     public IEnumerable<AgentDeploymentView> ListDeployments(IKubernetesObject<V1ObjectMeta> owner) =>
         from deployment in List<V1Deployment>(owner)
         where deployment.GetController()?.Uid == owner.Uid()

@@ -45,7 +45,7 @@ internal sealed class BackupObserver(
         };
     }
 
-    /// <summary>The default zone also works in an image without a time zone database.</summary>
+    /// <summary>Looks up a time zone. The default zone is available even if the image has no time zone database.</summary>
     private static TimeZoneInfo? FindZone(string name) =>
         TimeZoneInfo.TryFindSystemTimeZoneById(name == "Etc/UTC" ? "UTC" : name, out var zone) ? zone : null;
 

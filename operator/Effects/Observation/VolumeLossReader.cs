@@ -11,7 +11,7 @@ namespace Raft.Operator.Effects.Observation;
 /// <summary>Determines whether a persistent volume can never be mounted again.</summary>
 internal sealed class VolumeLossReader(IKubernetesClient kubernetes)
 {
-    /// <summary>Endings of the node labels that tie a volume to one machine. Zone labels do not, because a zone can gain nodes.</summary>
+    /// <summary>Suffixes of the node labels that tie a volume to one machine. Zone labels do not, because a zone can gain nodes.</summary>
     private static readonly string[] MachineLabels = ["/hostname", "/node", "/nodename", "/nodeid"];
 
     /// <summary>Returns the evidence that the volume is lost, or null if there is none.</summary>

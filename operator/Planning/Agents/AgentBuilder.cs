@@ -143,7 +143,7 @@ internal static class AgentBuilder
 
     private static V1Container Container(AgentWorkload workload, AgentImage image)
     {
-        // The kubelet expands $(NAME) and $$ in the values of variables. A JSON escape hides the character from it.
+        // The kubelet expands $(NAME) and $$ in environment variables. Escape the dollar sign in the JSON to prevent this.
         var task = AgentProtocol.Encode(workload.Work).Replace("$", @"\u0024", StringComparison.Ordinal);
         var resources = workload.Capacity?.Resources ?? workload.Store?.Spec.Pod?.Resources ?? DefaultResources;
         return new V1Container

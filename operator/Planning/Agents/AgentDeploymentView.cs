@@ -12,7 +12,7 @@ internal sealed record AgentDeploymentView(string Name, string Uid)
 
     public string? TemplateHash { get; init; }
 
-    /// <summary>Set while a pod with the current template is running.</summary>
+    /// <summary>The IP address of the running pod with the current template, or null if there is none.</summary>
     public string? PodIp { get; init; }
 
     /// <summary>The reason why no pod is running, if Kubernetes reports one.</summary>

@@ -32,7 +32,7 @@ internal sealed record AgentJobView(string Name, string Uid)
     /// <summary>Time at which the container exited.</summary>
     public DateTimeOffset? FinishedAt { get; init; }
 
-    /// <summary>Set while the agent is running.</summary>
+    /// <summary>The pod's IP address, or null if the agent is not running.</summary>
     public string? PodIp { get; init; }
 
     public bool Succeeded => Result is { Failure: null };

@@ -11,7 +11,7 @@ internal sealed record BootstrapView
 {
     public static readonly BootstrapView None = new();
 
-    /// <summary>Null if the operator was installed without support for backups.</summary>
+    /// <summary>The agent image, or null if the operator was installed without backup support.</summary>
     public AgentImage? Image { get; init; }
 
     /// <summary>The RaftBackup that <c>spec.bootstrap.backup.name</c> refers to.</summary>

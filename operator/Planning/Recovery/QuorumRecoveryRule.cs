@@ -47,7 +47,9 @@ internal static class QuorumRecoveryRule
             ? new RecoveryStep.ReleaseVolume($"restoring the reclaim policy {volume.ReclaimPolicy} of {volume.Name}", volume)
             : null;
 
-    /// <summary>Keeps only the approval of an open proposal, so that an approval can neither be given in advance nor used twice.</summary>
+    /// <summary>
+    /// Removes an approval that does not match the open proposal, so that an approval can neither be given in advance nor used twice.
+    /// </summary>
     private static RecoveryStep.RemoveApproval? RemoveApproval(RecoveryStatus? recovery, string approval) => recovery?.State switch
     {
         RecoveryStates.Proposed or RecoveryStates.Approved => approval == recovery.Proposal

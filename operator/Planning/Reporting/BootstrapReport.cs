@@ -10,7 +10,10 @@ namespace Raft.Operator.Planning.Reporting;
 /// <summary>Reports a restore or a migration in <c>status.bootstrap</c> and in two conditions.</summary>
 internal static class BootstrapReport
 {
-    /// <summary>Each status update triggers a reconciliation, so reporting every new revision would cause a busy loop.</summary>
+    /// <summary>
+    /// The minimum interval between progress updates. Each status update triggers a reconciliation, so reporting every new revision would
+    /// cause a busy loop.
+    /// </summary>
     private static readonly TimeSpan ProgressInterval = TimeSpan.FromSeconds(2);
 
     public static BootstrapStatus? CreateStatus(ClusterView view)

@@ -12,7 +12,7 @@ public sealed class S3Server : IAsyncDisposable
 {
     public const string Region = "us-east-1";
 
-    // Other interpreters on PATH do not find the Debian packages.
+    // The system's Python interpreter. Other interpreters on PATH do not find the Debian packages.
     private const string Python = "/usr/bin/python3";
 
     private readonly StoreProcess _process;
@@ -36,7 +36,7 @@ public sealed class S3Server : IAsyncDisposable
 
     public string SecretAccessKey { get; }
 
-    /// <summary>Uploads to Swift require <c>UseChunkEncoding = false</c>.</summary>
+    /// <summary>The S3 client for this server. Uploads to Swift require <c>UseChunkEncoding = false</c>.</summary>
     public IAmazonS3 Client { get; }
 
     public static async Task<S3Server> StartSwiftAsync(IPAddress? address = null)

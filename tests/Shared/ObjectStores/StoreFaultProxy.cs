@@ -63,10 +63,10 @@ public sealed class StoreFaultProxy : IAsyncDisposable
         }
     }
 
-    /// <summary>Counts the bytes in the bodies of all requests that start from now on.</summary>
+    /// <summary>Stalls uploads after the given number of bytes, counted across all requests that start after this call.</summary>
     public TransferHold HoldUploads(long afterBytes) => _hold = new TransferHold(afterBytes, isUpload: true);
 
-    /// <summary>Counts the bytes in the responses to all requests that start from now on.</summary>
+    /// <summary>Stalls downloads after the given number of bytes, counted across all requests that start after this call.</summary>
     public TransferHold HoldDownloads(long afterBytes) => _hold = new TransferHold(afterBytes, isUpload: false);
 
     public async ValueTask DisposeAsync()

@@ -2,7 +2,9 @@
 
 namespace Raft.Agent.Stores.Encryption;
 
-/// <summary>Returns only authenticated bytes, and ends only after an authenticated last chunk.</summary>
+/// <summary>
+/// Decrypts an object. Returns only authenticated bytes, and reports the end of the stream only after authenticating the last chunk.
+/// </summary>
 internal sealed class DecryptingStream(ChunkCipher cipher, Stream source, string name) : SequentialStream
 {
     private ReadOnlyMemory<byte> _plaintext;

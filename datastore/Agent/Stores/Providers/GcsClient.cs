@@ -79,7 +79,7 @@ internal sealed class GcsClient(CredentialFiles? secret, HttpClient http) : IDis
         }
         catch (Exception)
         {
-            // The exception is omitted, because it can quote the private key.
+            // Omit the inner exception, because its message may contain the private key.
             throw new ObjectStoreException(
                 StoreFailure.InvalidSettings, $"{StoreSecretKeys.GcsServiceAccountKey} is not the JSON key of a service account");
         }

@@ -121,7 +121,8 @@ internal sealed class GcsProvider(GcsSettings settings, GcsClient client) : ISto
 
     private string GetUrl(string key) => $"{_endpoint}/{_objects}/{EscapeDataString(key)}";
 
-    // The API can report holds and retention policies with the same error code as a missing permission.
+    // Whether an error indicates a locked object. The API can report holds and retention policies with the same error code as a missing
+    // permission.
     private static bool IsLocked(HttpRequestException exception) =>
         exception.StatusCode == HttpStatusCode.Forbidden && exception.Message.Contains("cannot be deleted", StringComparison.Ordinal);
 

@@ -180,7 +180,7 @@ internal sealed class S3Provider(S3Settings settings, CredentialFiles? secret, H
     private static bool IsUnsupported(AmazonS3Exception exception) =>
         exception.StatusCode is HttpStatusCode.NotImplemented or HttpStatusCode.MethodNotAllowed || exception.ErrorCode == "NotImplemented";
 
-    /// <summary>An entry without a time counts as new, so that no cleanup removes it.</summary>
+    /// <summary>Substitutes the current time for a missing timestamp, so that cleanup does not remove the entry.</summary>
     private static DateTimeOffset OrNow(DateTime? time) => time?.ToUniversalTime() ?? DateTime.UtcNow;
 
     [SuppressMessage("Security", "CA5351", Justification = "Content-MD5 only detects transmission errors. Object Lock requires it.")]

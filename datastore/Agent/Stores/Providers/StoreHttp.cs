@@ -10,7 +10,7 @@ internal static class StoreHttp
 {
     public static HttpClient CreateClient(string? caFile)
     {
-        // The limited lifetime lets a long-running archiver follow changes in DNS.
+        // Limit the connection lifetime, so that a long-running archiver picks up DNS changes.
         var handler = new SocketsHttpHandler { AllowAutoRedirect = false, PooledConnectionLifetime = TimeSpan.FromMinutes(5) };
         if (caFile is not null)
             handler.SslOptions.CertificateChainPolicy = LoadAuthorities(caFile);

@@ -2,7 +2,9 @@
 
 namespace Raft.Agent.Stores.Transfers;
 
-/// <summary>The requests of one kind of store. Each call is one attempt, and must be safe to repeat after an unknown outcome.</summary>
+/// <summary>
+/// The low-level operations of one storage provider. Each call is one attempt, and must be safe to repeat after an unknown outcome.
+/// </summary>
 /// <remarks>A key is a validated object name including the prefix. An <see cref="ObjectStoreException"/> is never retried.</remarks>
 internal interface IStoreProvider : IDisposable
 {
@@ -36,7 +38,7 @@ internal interface IMultipartUpload
     Task AbortAsync(CancellationToken cancellationToken);
 }
 
-/// <param name="Number">Starts at 1.</param>
+/// <param name="Number">The part number, starting at 1.</param>
 internal readonly record struct PartPosition(int Number, long Offset, bool IsLast);
 
 /// <param name="Bytes">The length of <paramref name="Content"/>, which starts at the requested offset.</param>

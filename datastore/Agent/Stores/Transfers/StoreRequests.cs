@@ -11,7 +11,8 @@ internal sealed class StoreRequests(IStoreProvider provider, StoreLimits limits,
 {
     private const int DetailLengthMax = 300;
 
-    // A store assembles the parts before it responds to a commit, which takes much longer than other requests.
+    // The timeout multiplier for commits. A store assembles the parts before it responds to a commit, which takes much longer than other
+    // requests.
     private const int CommitTimeoutFactor = 8;
 
     private static readonly TimeSpan BackoffMin = TimeSpan.FromMilliseconds(100);
@@ -35,7 +36,9 @@ internal sealed class StoreRequests(IStoreProvider provider, StoreLimits limits,
     public Task CommitAsync(string key, IMultipartUpload upload, CancellationToken cancellationToken) =>
         RetryAsync("commit", key, limits.SilenceTimeout * CommitTimeoutFactor, timer => upload.CommitAsync(timer.Token), cancellationToken);
 
-    /// <summary>Makes one short attempt and does not throw, so that it neither hides nor delays the failure of the upload.</summary>
+    /// <summary>
+    /// Makes one short attempt to abort an upload. Never throws, so that the original failure is neither hidden nor delayed.
+    /// </summary>
     public async Task TryAbortAsync(string key, IMultipartUpload upload)
     {
         using var timer = new CancellationTokenSource(AbortTimeout);

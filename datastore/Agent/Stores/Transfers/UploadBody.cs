@@ -11,7 +11,8 @@ internal sealed class UploadBody(ReadOnlyMemory<byte> content, Action onProgress
 
     public Stream OpenRead() => new Reader(MemoryMarshal.TryGetArray(content, out var array) ? array : content.ToArray(), onProgress);
 
-    // In a subclass, MemoryStream implements all other bulk reads and copies with the overridden method.
+    // A stream that reports read progress. In a subclass, MemoryStream implements all other bulk reads and copies with the overridden
+    // method.
     private sealed class Reader(ArraySegment<byte> content, Action onProgress)
         : MemoryStream(content.Array!, content.Offset, content.Count, writable: false)
     {

@@ -8,10 +8,14 @@ namespace Raft.Operator.Planning.Backups.Full;
 /// <summary>Decides the next step for a RaftBackup. The first rule that returns a plan wins.</summary>
 internal static class BackupPlanner
 {
-    /// <summary>Verification precedes the copies, so that a damaged backup is not distributed.</summary>
+    /// <summary>
+    /// The Jobs for a backup that is not being deleted. Verification precedes the copies, so that a damaged backup is not distributed.
+    /// </summary>
     private static readonly JobSequence<BackupView, RaftBackupStatus> Regular = new(new UploadRule(), new VerifyRule(), new CopyRule());
 
-    /// <summary>Has no upload rule, so switching to this sequence cancels a running upload.</summary>
+    /// <summary>
+    /// The Jobs for a backup that is being deleted. The sequence has no upload rule, so switching to it cancels a running upload.
+    /// </summary>
     private static readonly JobSequence<BackupView, RaftBackupStatus> Deletion = new(new DeletionRule());
 
     public static BackupPlan<RaftBackupStatus> Plan(BackupView view)

@@ -9,7 +9,7 @@ namespace Raft.Operator.Planning.Backups.Full;
 /// <summary>Derives the phase and the conditions of a RaftBackup.</summary>
 internal static class BackupReport
 {
-    /// <summary>The reason of the condition Verified while a test restore is starting or running without problems.</summary>
+    /// <summary>The reason in the Verified condition while a test restore is starting or running normally.</summary>
     public const string Verifying = "Verifying";
 
     public static RaftBackupStatus Create(BackupView view, RaftBackupStatus status) => view.WithConditions(

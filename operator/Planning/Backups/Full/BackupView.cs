@@ -26,7 +26,7 @@ internal sealed class BackupView(RaftBackup backup, JobObservation observed)
 
     public IEnumerable<string> CopyStoreNames => StoreReferences.Of(Backup).Skip(1);
 
-    /// <summary>Null until the first attempt has been recorded.</summary>
+    /// <summary>The backup's location in the store, or null until the first attempt has been recorded.</summary>
     public BackupLocation? Location => BackupLocation.TryParse(Status.Path);
 
     public bool IsDeleting => Backup.DeletionTimestamp() is not null;

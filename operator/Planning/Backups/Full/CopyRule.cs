@@ -13,7 +13,7 @@ internal sealed class CopyRule() : JobRule<BackupView, RaftBackupStatus>(Name)
 {
     public const string Name = "copy";
 
-    /// <summary>One pod accesses both stores, and it has only one service account.</summary>
+    /// <summary>Reports a conflict if the two stores need different service accounts, because a single pod accesses both.</summary>
     public static AgentProblem? FindIdentityConflict(BackupView view, string destination) =>
         (view.FindStore(view.StoreName)?.Spec, view.FindStore(destination)?.Spec) is ({ } source, { } target)
         && AgentMounts.UsesCloudIdentity(source) && AgentMounts.UsesCloudIdentity(target)

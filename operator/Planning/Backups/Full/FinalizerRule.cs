@@ -15,7 +15,10 @@ internal static class FinalizerRule
 
     private static readonly TimeSpan TimeoutPerStore = TimeSpan.FromMinutes(1);
 
-    /// <summary>The timeout starts when the operator notices the deletion, so its own downtime does not leave objects behind.</summary>
+    /// <summary>
+    /// Returns the deadline for the deletion. The timeout starts when the operator observes the deletion, so operator downtime does not
+    /// count.
+    /// </summary>
     public static DateTime? GiveUpAt(BackupView view) =>
         view.Status.DeletionStartedAt + TimeoutPerStore * (1 + view.CopyStoreNames.Count());
 

@@ -11,7 +11,7 @@ namespace Raft.Operator.Planning.Backups.Full;
 
 /// <summary>Takes the backup as soon as a member can serve as its source. Waiting does not count as an attempt.</summary>
 /// <remarks>
-/// The rule ignores the condition Reachable. A probe can fail for reasons that do not affect a new backup, such as a missing old key.
+/// The rule ignores the Reachable condition. A probe can fail for reasons that do not affect a new backup, such as a missing old key.
 /// </remarks>
 internal sealed class UploadRule() : JobRule<BackupView, RaftBackupStatus>(Name)
 {

@@ -83,7 +83,8 @@ internal sealed class VerifyRule() : JobRule<BackupView, RaftBackupStatus>(Name)
     }
 
     /// <summary>
-    /// Only the newest backup of a schedule retries. Otherwise, test restores would accumulate during a persistent failure.
+    /// Whether the schedule has a newer backup. Only the newest backup of a schedule retries. Otherwise, test restores would accumulate
+    /// during a persistent failure.
     /// </summary>
     private static bool IsSuperseded(BackupView view) => view.Schedule?.Status.LastCompletedAt > view.Status.CompletedAt
         && view.Status.FindFailure(Name, view.StoreName) is { } failure
@@ -92,7 +93,10 @@ internal sealed class VerifyRule() : JobRule<BackupView, RaftBackupStatus>(Name)
     private static bool IsConclusive(RaftBackupStatus status) =>
         status.Verification?.Result is BackupVerificationStatus.Verified or BackupVerificationStatus.Damaged;
 
-    /// <summary>While the archive keeps up with the cluster, the replayed log can be compared with the state of a live member.</summary>
+    /// <summary>
+    /// Returns the members to compare against, if any. While the archive keeps up with the cluster, the replayed log can be compared with
+    /// the state of a live member.
+    /// </summary>
     private static MemberAccess? FindMembersToCompare(BackupView view, BackupLocation location) =>
         view is { Cluster: { } cluster, Schedule: { } schedule }
         && cluster.Status.ClusterId == location.Cluster.ClusterId

@@ -9,7 +9,9 @@ namespace Raft.Operator.Planning.Backups.Jobs;
 /// <summary>Decides whether the active Job has failed. A successful result counts even if it is read after the deadline.</summary>
 internal static class AttemptRule
 {
-    /// <summary>Leaves time for an autoscaler to add a node and for the kubelet to pull the image.</summary>
+    /// <summary>
+    /// How long a pod may take to start. This allows time for an autoscaler to add a node and for the kubelet to pull the image.
+    /// </summary>
     private static readonly TimeSpan StartTimeout = TimeSpan.FromMinutes(10);
 
     public static AgentProblem? FindFailure<TStatus>(JobOwnerView<TStatus> view, ActiveJobStatus active)

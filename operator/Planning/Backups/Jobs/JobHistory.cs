@@ -10,7 +10,7 @@ internal static class JobHistory
 {
     private static readonly TimeSpan FirstRetryDelay = TimeSpan.FromSeconds(5);
 
-    /// <summary>Leaves time for retention to free space before the next attempt.</summary>
+    /// <summary>The first retry delay if the store is full. It gives retention time to free space.</summary>
     private static readonly TimeSpan FirstRetryDelayIfFull = TimeSpan.FromMinutes(1);
 
     public static FailedJobStatus? FindFailure(this JobOwnerStatus status, string purpose, string store) =>

@@ -28,7 +28,7 @@ internal abstract class JobRule<TView, TStatus>(string purpose)
 
     public virtual BackupPlan<TStatus> OnStarted(TView view, TStatus status, ActiveJobStatus job) => new(status);
 
-    /// <summary>Returns null if the result lacks the part that the task must produce.</summary>
+    /// <summary>Applies a successful result. Returns null if the result lacks the data that this task must produce.</summary>
     public abstract BackupPlan<TStatus>? OnSucceeded(TView view, TStatus status, ActiveJobStatus job, AgentResult result);
 
     public abstract BackupPlan<TStatus> OnFailed(TView view, TStatus status, FailedJobStatus failure);

@@ -15,7 +15,7 @@ internal sealed class JobSequence<TView, TStatus>(params JobRule<TView, TStatus>
     where TView : JobOwnerView<TStatus>
     where TStatus : JobOwnerStatus
 {
-    /// <summary>No event reports a deadline or a lost node, so an active Job is also checked periodically.</summary>
+    /// <summary>The polling interval for an active Job. No event is raised when its deadline passes or its node is lost.</summary>
     private const int PollSeconds = 10;
 
     public BackupPlan<TStatus>? Decide(TView view) =>
@@ -25,7 +25,9 @@ internal sealed class JobSequence<TView, TStatus>(params JobRule<TView, TStatus>
         ? rules.SelectMany(rule => rule.FindDue(view).Select(due => RetryAt(view, rule, due))).Min()
         : view.Now.AddSeconds(PollSeconds);
 
-    /// <summary>Keeps the last failed Job of each task for its logs, unless its container could still run.</summary>
+    /// <summary>
+    /// Deletes unneeded Jobs. The last failed Job of each task is kept for its logs, unless its container could still run.
+    /// </summary>
     private static BackupPlan<TStatus>? DeleteUnused(TView view)
     {
         var jobs = view.Status.Jobs;

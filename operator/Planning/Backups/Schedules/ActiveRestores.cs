@@ -7,7 +7,10 @@ namespace Raft.Operator.Planning.Backups.Schedules;
 /// <summary>Finds the stores from which clusters are being restored.</summary>
 internal static class ActiveRestores
 {
-    /// <summary>A restore can hang without failing, for example if the pod of its member cannot be scheduled.</summary>
+    /// <summary>
+    /// The maximum time for which a restore counts as active. A restore can hang without failing, for example if the pod of its member
+    /// cannot be scheduled.
+    /// </summary>
     private static readonly TimeSpan DurationMax = TimeSpan.FromDays(1);
 
     public static IEnumerable<string> FindStores(IEnumerable<RaftCluster> clusters, Func<string?, RaftBackup?> findBackup, DateTime now) =>

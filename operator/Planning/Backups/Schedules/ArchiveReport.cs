@@ -7,16 +7,16 @@ using Raft.Operator.Planning.Reporting;
 
 namespace Raft.Operator.Planning.Backups.Schedules;
 
-/// <summary>Records the progress of the archiver and derives the condition Archiving.</summary>
+/// <summary>Records the progress of the archiver and derives the Archiving condition.</summary>
 internal static class ArchiveReport
 {
     public const string Gap = "ArchiveGap";
     public const string Lagging = "ArchiveLagging";
 
-    /// <summary>Each report changes the status and thereby triggers a reconciliation, so reports need a minimum interval.</summary>
+    /// <summary>The minimum interval between reports. Each report changes the status and thereby triggers a reconciliation.</summary>
     public static readonly TimeSpan Interval = TimeSpan.FromSeconds(10);
 
-    /// <summary>The threshold of the alert RaftArchiveLagging.</summary>
+    /// <summary>The threshold of the RaftArchiveLagging alert.</summary>
     private const int LagSecondsMax = 300;
 
     public static bool IsDue(RaftBackupScheduleStatus status, DateTime now) =>
@@ -57,7 +57,7 @@ internal static class ArchiveReport
 
     private static LogArchiveStatus Read(ScheduleView view, LogArchiveStatus previous)
     {
-        // Only a working archiver lowers the lag. Otherwise, each restart of a failing one would reset the alert.
+        // Reduce the lag only if the archiver is healthy. Otherwise, each restart of a failing archiver would reset the alert.
         var archive = previous with
         {
             State = nameof(ArchiverState.Starting),

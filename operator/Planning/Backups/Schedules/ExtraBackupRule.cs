@@ -17,7 +17,7 @@ internal static class ExtraBackupRule
     /// <summary>Minimum delay after a failure or repeated damage, so that a defective store does not cause a stream of backups.</summary>
     private static readonly TimeSpan DefectPause = TimeSpan.FromMinutes(15);
 
-    /// <summary>Time that the archiver needs to continue from a new backup.</summary>
+    /// <summary>The time that the archiver needs to discover a new backup.</summary>
     private static readonly TimeSpan ArchiverPause = TimeSpan.FromSeconds(30);
 
     public static BackupStep? Decide(ScheduleView view) =>
@@ -40,8 +40,9 @@ internal static class ExtraBackupRule
     }
 
     /// <summary>
-    /// The archive needs a full backup as its base. A busy cluster compacts its log within seconds, so the archiver must be following the
-    /// log before that backup starts. If the archiver does not start, its reported lag is used to limit the wait.
+    /// Whether the first backup has waited long enough for the archiver. The archive needs a full backup as its base. A busy cluster
+    /// compacts its log within seconds, so the archiver must be following the log before that backup starts. If the archiver does not
+    /// start, its reported lag is used to limit the wait.
     /// </summary>
     private static bool HasWaitedForArchiver(ScheduleView view) => view.Status.ClusterId == view.ClusterId
         && view.Status.Archive is { Message: null, State: not nameof(ArchiverState.Starting) } or { LagSeconds: >= ArchiverStartSeconds };

@@ -18,12 +18,14 @@ internal sealed class RetentionRule() : JobRule<ScheduleView, RaftBackupSchedule
 {
     public const string Name = "retention";
 
-    /// <summary>Keeps the task far below the size limit of an environment variable, which is 128 KiB.</summary>
+    /// <summary>Maximum number of backup IDs in a task. It keeps the task far below the 128 KiB limit of an environment variable.</summary>
     private const int KnownBackupsMax = 2000;
 
     private static readonly TimeSpan Interval = TimeSpan.FromDays(1);
 
-    /// <summary>A damaged RaftBackup outlives its objects. Otherwise, its alert could end before Prometheus has evaluated it.</summary>
+    /// <summary>
+    /// How long a damaged RaftBackup is kept, even without its objects, so that Prometheus has time to evaluate the alert.
+    /// </summary>
     private static readonly TimeSpan DamageRecordLifetime = TimeSpan.FromDays(1);
 
     public override IEnumerable<DueJob> FindDue(ScheduleView view)
@@ -36,7 +38,8 @@ internal sealed class RetentionRule() : JobRule<ScheduleView, RaftBackupSchedule
             var last = view.Status.Retention?.FirstOrDefault(run => run.Store == store.Name());
             if (FindTrigger(view, store.Name()) is not { } trigger || (last?.Trigger == trigger && view.Now < last.At + Interval))
                 continue;
-            // Only the agent of a restore knows which objects it needs. The periodic check of the schedule resumes retention.
+            // Postpone retention during a restore, because the operator cannot tell which objects it needs. The next periodic check tries
+            // again.
             if (view.StoresInUseByRestores.Value.Contains(store.Name()))
                 continue;
             yield return new DueJob(
@@ -72,11 +75,13 @@ internal sealed class RetentionRule() : JobRule<ScheduleView, RaftBackupSchedule
         ScheduleView view, RaftBackupScheduleStatus status, FailedJobStatus failure) =>
         status.ToPlan().WithWarning("RetentionFailed", $"failed to apply retention to {failure.Store}: {failure.Message}");
 
-    /// <summary>A backup that disappears while a Job reads it would look damaged. Includes a verification that is about to start.</summary>
+    /// <summary>
+    /// Whether a Job is reading the backup or a verification is about to start. Deleting such a backup would make it appear damaged.
+    /// </summary>
     private static bool IsInUse(RaftBackup backup) => backup.Status.Jobs?.Active is not null
         || (backup.Status.Conditions ?? []).Any(condition => condition.Reason == BackupReport.Verifying);
 
-    /// <summary>Returns null if this schedule has not tried to write to the store yet.</summary>
+    /// <summary>Returns the trigger for retention, or null if this schedule has not tried to write to the store yet.</summary>
     private static string? FindTrigger(ScheduleView view, string store)
     {
         var newest = view.Current.LastOrDefault(backup =>

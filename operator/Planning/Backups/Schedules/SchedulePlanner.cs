@@ -8,7 +8,7 @@ namespace Raft.Operator.Planning.Backups.Schedules;
 /// <summary>Decides the next step for a RaftBackupSchedule.</summary>
 internal static class SchedulePlanner
 {
-    /// <summary>The precision of the verification interval and of the pauses between extra backups.</summary>
+    /// <summary>The interval between periodic checks. It determines how promptly verifications and extra backups start.</summary>
     private static readonly TimeSpan CheckInterval = TimeSpan.FromMinutes(1);
 
     private static readonly JobSequence<ScheduleView, RaftBackupScheduleStatus> Sequence = new(new RetentionRule());

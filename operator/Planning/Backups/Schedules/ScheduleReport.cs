@@ -45,7 +45,7 @@ internal static class ScheduleReport
         ? new Finding(false, obstacle.Reason, obstacle.Message)
         : new Finding(true, "Active", "backups are created when they are due");
 
-    /// <summary>Repeats the condition of the backup that was last checked or, if a check is due, of the newest one.</summary>
+    /// <summary>Copies the Verified condition from the last checked backup or, if a check is due, from the newest backup.</summary>
     private static Finding Verified(ScheduleView view)
     {
         var backup = PeriodicVerifyRule.FindLastChecked(view);

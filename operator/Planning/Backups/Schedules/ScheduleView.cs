@@ -19,15 +19,20 @@ internal sealed class ScheduleView(RaftBackupSchedule schedule, IEnumerable<Raft
 
     public RaftCluster? Cluster { get; init; }
 
-    /// <summary>Null if the time zone of the spec is unknown. It is an input, because the lookup reads files.</summary>
+    /// <summary>The schedule's time zone, or null if it is unknown. The caller provides it, because the lookup reads files.</summary>
     public TimeZoneInfo? Zone { get; init; }
 
     public AgentDeploymentView? Archiver { get; init; }
 
-    /// <summary>Null if the archiver did not respond or if no report is due; see <see cref="ArchiveReport.IsDue"/>.</summary>
+    /// <summary>
+    /// The archiver's status, or null if the archiver did not respond or if no report is due; see <see cref="ArchiveReport.IsDue"/>.
+    /// </summary>
     public AgentStatus? ArchiverStatus { get; init; }
 
-    /// <summary>Evaluated only when retention is due, because it deserializes every cached cluster of the namespace.</summary>
+    /// <summary>
+    /// The stores from which clusters are being restored. Evaluated only when retention is due, because it deserializes every cached
+    /// cluster of the namespace.
+    /// </summary>
     public required Lazy<HashSet<string>> StoresInUseByRestores { get; init; }
 
     public override TimeSpan Deadline => TimeSpan.FromSeconds(Spec.DeadlineSeconds);
@@ -52,7 +57,7 @@ internal sealed class ScheduleView(RaftBackupSchedule schedule, IEnumerable<Raft
 
     public RaftBackup? LastVerified => Current.Where(backup => backup.VerifiedAt() is not null).MaxBy(backup => backup.VerifiedAt());
 
-    /// <summary>Null unless the cluster exists and has been bootstrapped.</summary>
+    /// <summary>The cluster's location in the store, or null unless the cluster exists and has been bootstrapped.</summary>
     public ClusterLocation? Location => Cluster is { Metadata.DeletionTimestamp: null, Status: { Bootstrapped: true, ClusterId: { } id } }
         ? new ClusterLocation(Cluster.Namespace(), Cluster.Name(), id)
         : null;
@@ -78,7 +83,9 @@ internal sealed class ScheduleView(RaftBackupSchedule schedule, IEnumerable<Raft
         _ => VerifyRule.FindSpecProblem(Spec.Verification) ?? FindStoreProblem(Spec.StoreRef.Name),
     };
 
-    /// <summary>Ignores future times, because one wrong annotation would otherwise stop the schedule.</summary>
+    /// <summary>
+    /// Returns the time at which a backup was due. Ignores future times, because one wrong annotation would otherwise stop the schedule.
+    /// </summary>
     private DateTime? ScheduledAt(RaftBackup backup) =>
         DateTimeOffset.TryParse(backup.GetAnnotation(BackupAnnotations.ScheduledAt), CultureInfo.InvariantCulture, out var time)
         && time.UtcDateTime <= Now

@@ -20,7 +20,10 @@ internal sealed class Timetable(CronExpression expression, TimeZoneInfo zone)
         ? expression.GetOccurrences(after, now, zone, fromInclusive: false, toInclusive: true).Max(time => (DateTime?)time)
         : null;
 
-    /// <summary>Covers at least a week and twelve backups, so that a planned pause at night or on weekends raises no alert.</summary>
+    /// <summary>
+    /// Returns the longest interval between backups. It considers at least a week and twelve backups, so that planned pauses raise no
+    /// alert.
+    /// </summary>
     public TimeSpan LongestInterval(DateTime now)
     {
         var (longest, previous) = (TimeSpan.Zero, Next(now) ?? now);

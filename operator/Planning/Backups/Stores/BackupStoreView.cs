@@ -11,6 +11,6 @@ internal sealed class BackupStoreView(RaftBackupStore store, JobObservation obse
 {
     public override TimeSpan Deadline => TimeSpan.FromMinutes(10);
 
-    /// <summary>Changes with the spec and with each request for a probe.</summary>
+    /// <summary>A value that changes whenever the spec changes or a probe is requested.</summary>
     public string Trigger => $"{Owner.Generation()}/{Owner.GetAnnotation(BackupAnnotations.Probe)}";
 }

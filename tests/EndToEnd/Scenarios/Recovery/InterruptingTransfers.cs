@@ -29,7 +29,9 @@ public sealed class InterruptingTransfers(SampleCluster shared) : RecoveryScenar
 
     public static TheoryData<Victim> RestoreVictims => IsLong ? [Victim.Job, Victim.Operator, Victim.RestoredMember] : [Victim.Job];
 
-    /// <summary>At full size, the data spans three upload parts, so early interruptions occur while the source is streaming.</summary>
+    /// <summary>
+    /// The data size in MiB. At full size, the data spans three upload parts, so early interruptions occur while the source is streaming.
+    /// </summary>
     private static int DataMiB => IsLong ? 40 : 2;
 
     [Theory]
@@ -96,7 +98,7 @@ public sealed class InterruptingTransfers(SampleCluster shared) : RecoveryScenar
         await outage.StopAsync();
     }
 
-    /// <summary>Returns the member from which a backup reads, which is the first one in its task.</summary>
+    /// <summary>Returns the name of the member being backed up, which is the first endpoint in the agent's task.</summary>
     private static string GetSource(V1Pod agent) =>
         (string)JsonNode.Parse(agent.Spec.Containers[0].Env[0].Value)!["members"]!["endpoints"]![0]!["name"]!;
 
@@ -108,7 +110,7 @@ public sealed class InterruptingTransfers(SampleCluster shared) : RecoveryScenar
         _ => KillSourceAsync(GetSource(agent)),
     };
 
-    /// <summary>Also replaces the pod, because the kubelet would double the restart delay after each kill.</summary>
+    /// <summary>Kills the source member and replaces its pod, because the kubelet would double the restart delay after each kill.</summary>
     private async Task KillSourceAsync(string pod)
     {
         await Kubernetes.Machine.KillAsync(Namespace, pod);

@@ -7,7 +7,9 @@ using Raft.EndToEnd.Tests.Environment;
 
 namespace Raft.EndToEnd.Tests.Scenarios.Recovery;
 
-/// <summary>Loses a majority of the members. The survivor is the last leader, so it must have every acknowledged write.</summary>
+/// <summary>
+/// Tests recovery after a majority of the members is lost. The survivor is the last leader, so it must have every acknowledged write.
+/// </summary>
 public sealed class LosingQuorum(SampleCluster shared) : RecoveryScenario(shared)
 {
     private const string Survivor = "sample-1";
@@ -196,7 +198,10 @@ public sealed class LosingQuorum(SampleCluster shared) : RecoveryScenario(shared
         await leader.Maintenance.MoveLeaderAsync(new() { TargetID = members.Single(member => member.Name == Survivor).ID });
     }
 
-    /// <summary>Pauses the operator in the meantime, so that it cannot replace one member before the next one is lost.</summary>
+    /// <summary>
+    /// Deletes the members' volumes. The operator is paused in the meantime, so that it cannot replace one member before the next one is
+    /// lost.
+    /// </summary>
     private async Task LoseVolumesAsync(string[] pods, Func<Task>? beforeLoss = null)
     {
         await SetPausedAsync(true);

@@ -48,7 +48,7 @@ internal sealed class RestoreDestination : IAsyncDisposable
 
     private async Task<IdentityResponse> GetIdentityAsync()
     {
-        // A shared channel would delay its next connection after each failure.
+        // Use a new channel, because a shared channel would back off after each failed connection attempt.
         using var channel = GrpcChannel.ForAddress(Member.PeerUrl);
         return await new Bootstrap.BootstrapClient(channel).IdentityAsync(new());
     }

@@ -5,7 +5,7 @@ using System.Net.Sockets;
 
 namespace Raft.Agent.Tests.Harness;
 
-/// <summary>Forwards one connection to a local port, but only the first bytes from the client.</summary>
+/// <summary>Relays one connection to a local port, and stalls after a given number of bytes from the client.</summary>
 internal sealed class StallingRelay : IDisposable
 {
     private readonly TcpListener _listener = new(IPAddress.Loopback, 0);

@@ -238,7 +238,7 @@ public sealed class MirrorTests
         await auth.RoleGrantPermissionAsync(new() { Name = "app", Perm = new() { Key = Bytes("app/"), RangeEnd = Bytes("app0") } });
     }
 
-    /// <summary>Loses the response to the n-th call of a method within an attempt, once for each method and each n.</summary>
+    /// <summary>Drops the response to the nth call of a method within an attempt, once for each method and each value of n.</summary>
     private sealed class ResponseLoss(HashSet<(string Method, int Number)> lost) : Interceptor
     {
         private readonly Dictionary<string, int> _calls = [];

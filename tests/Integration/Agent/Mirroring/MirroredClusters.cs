@@ -8,7 +8,7 @@ using Raft.Protocol.Etcd;
 
 namespace Raft.Agent.Tests.Mirroring;
 
-/// <summary>An etcd cluster and an empty cluster of this server.</summary>
+/// <summary>The source (etcd) and the empty target cluster of a migration.</summary>
 internal sealed class MirroredClusters(int targetSize = 1) : IAsyncDisposable
 {
     public LocalCluster Source { get; } = new(ServerProgram.Etcd.With("--unsafe-no-fsync", "--log-level=error", "--bcrypt-cost=4"), 1);
@@ -56,7 +56,9 @@ internal sealed class MirroredClusters(int targetSize = 1) : IAsyncDisposable
             await PutAsync(chunk.Select(number => $"key/{number}"));
     }
 
-    /// <param name="end">Before the cutover, "r" excludes the checkpoint.</param>
+    /// <param name="end">
+    /// The exclusive end of the key range to read from the target. Before the cutover, pass "r" to exclude the mirror's checkpoint key.
+    /// </param>
     public async Task AssertEqualAsync(string end = "\0") => Assert.Equal(await ListAsync(SourceKeys), await ListAsync(TargetKeys, end));
 
     public async ValueTask DisposeAsync()

@@ -67,7 +67,9 @@ public sealed class RetentionSelectionTests
         }
     }
 
-    /// <summary>Decides whether to keep a backup by comparing it with the newer ones, and numbers the periods without a calendar.</summary>
+    /// <summary>
+    /// The reference model. It compares a backup with all newer backups, and computes the periods independently of the production code.
+    /// </summary>
     private static (bool Keep, bool KeepLog) Model(
         StoredBackup backup, List<StoredBackup> newer, RetentionSettings policy, DateTimeOffset now)
     {

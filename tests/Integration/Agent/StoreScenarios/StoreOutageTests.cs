@@ -10,7 +10,8 @@ using Raft.ObjectStores;
 namespace Raft.Agent.Tests.StoreScenarios;
 
 /// <summary>
-/// With LONG=1, the test uses the production timeouts. The output shows the time until each report, and the client latency.
+/// Tests how the agent handles store failures. With LONG=1, the test uses the production timeouts. The output shows the time until each
+/// report, and the client latency.
 /// </summary>
 [Trait("Scenario", "B9")]
 public sealed class StoreOutageTests(ITestOutputHelper output)

@@ -34,7 +34,9 @@ public sealed class EncryptionTests : IDisposable
         await DecryptAsync(_keys, await EncryptAsync(_keys, content), content);
     }
 
-    /// <summary>The object was created with Python's <c>cryptography</c> package. Stored backups depend on this format.</summary>
+    /// <summary>
+    /// Decrypts an object that was created with Python's <c>cryptography</c> package, to detect accidental format changes.
+    /// </summary>
     [Fact]
     public Task Reads_version_1_as_written_by_another_implementation() => DecryptAsync(
         _keys,

@@ -12,7 +12,7 @@ public sealed class ForceNewClusterTests
     private const ulong NewMemberId = 0xA2;
     private const long Bump = 1_000_000;
 
-    /// <summary>Shortens the ten election timeouts for which a member must have had no leader.</summary>
+    /// <summary>Short timeouts, because ForceNewCluster requires ten election timeouts without a leader.</summary>
     private static readonly string[] ShortTimeouts = ["--heartbeat-interval=10", "--election-timeout=50"];
 
     [Fact]

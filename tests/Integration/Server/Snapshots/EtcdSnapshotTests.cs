@@ -11,7 +11,9 @@ using Raft.Storage.Ordered;
 
 namespace Raft.Server.Tests.Snapshots;
 
-/// <summary>Exchanges snapshots between the state machine and a real etcd. <see cref="MigrationGuideTests"/> covers the programs.</summary>
+/// <summary>
+/// Exchanges snapshots between the state machine and a real etcd. <see cref="MigrationGuideTests"/> covers the command-line tools.
+/// </summary>
 public sealed class EtcdSnapshotTests : IAsyncDisposable
 {
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("raft-server-tests-");

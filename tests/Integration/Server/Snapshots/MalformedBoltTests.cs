@@ -7,7 +7,7 @@ using Raft.KeyValue;
 
 namespace Raft.Server.Tests.Snapshots;
 
-/// <summary>Covers damage that the SHA-256 checksum cannot reveal, because the author of the file has computed it afterwards.</summary>
+/// <summary>Tests malformed files that have a valid SHA-256 checksum, such as files crafted by an attacker.</summary>
 public sealed class MalformedBoltTests
 {
     private const int PageBytes = 4096;

@@ -52,7 +52,7 @@ internal sealed class RandomHistory(int seed)
         return new() { LeaseRevoke = new() { ID = id } };
     }
 
-    /// <summary>Prefers a few keys, so that they have enough versions for the history index.</summary>
+    /// <summary>Returns a random key. A few keys are chosen more often, so that they have enough versions for the history index.</summary>
     private ByteString Key()
     {
         var number = _random.Next(_random.Next(3) == 0 ? 3 : Math.Min(++_keys, 60));

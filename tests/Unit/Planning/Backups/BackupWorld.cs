@@ -99,7 +99,7 @@ internal sealed class BackupWorld
             _objects.RemoveAll(each => each == target || each.GetController()?.Uid == uid);
     }
 
-    /// <summary>Lets time pass. The planners run only after a change and at the times that they request.</summary>
+    /// <summary>Advances the simulated time. The planners run only after a change and at the times that they request.</summary>
     public void Run(int minutes = 0, int seconds = 0)
     {
         var end = Now.AddMinutes(minutes).AddSeconds(seconds);
@@ -221,7 +221,7 @@ internal sealed class BackupWorld
         where T : IKubernetesObject<V1ObjectMeta>
     {
         Assert.Null(Find(target.Name()));
-        // As in a real cluster, an object is younger than the events that caused its creation.
+        // Advance the clock, so that an object's creation time is later than the event that caused it, as in a real cluster.
         Now = Now.AddMilliseconds(1);
         target.Metadata = target.Metadata with { NamespaceProperty = "space", Uid = $"{++_uids}", Generation = 1, CreationTimestamp = Now };
         _objects.Add(target);
