@@ -37,7 +37,7 @@ internal sealed class WatchHistoryChecker
 
     /// <summary>
     /// Returns an operation for each revision that changed leased keys, so that the history accounts for every revision. A revision that
-    /// was compacted before any watcher received it may also be such a change.
+    /// was compacted before any watcher received it is included, because it may have changed leased keys.
     /// </summary>
     public IEnumerable<Operation> GetLeaseOperations(IReadOnlyList<Operation> history)
     {

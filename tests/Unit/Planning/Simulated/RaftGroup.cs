@@ -25,7 +25,7 @@ internal sealed class RaftGroup(Random random, Kubernetes kubernetes, ClusterNam
     /// <summary>The writes that were acknowledged to clients.</summary>
     public ImmutableList<int> Acknowledged { get; private set; } = [];
 
-    /// <summary>The acknowledged writes that recoveries have lost.</summary>
+    /// <summary>The acknowledged writes that were lost during recovery.</summary>
     public List<int> LostWrites { get; } = [];
 
     public ClusterId? Id { get; private set; }
