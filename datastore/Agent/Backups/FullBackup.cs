@@ -53,7 +53,7 @@ internal sealed class FullBackup(BackupTask task, BackupRepository repository, T
             "Backing up {Bytes} bytes from {Member} at revision {Revision} to {Uri}",
             description.SizeBytes, description.MemberName, position.Revision, _folder.Uri);
 
-        // The second member must start immediately, because the revision may be compacted during the upload.
+        // Request the second member's hashes now, because the revision may be compacted during the upload.
         using var abort = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         var confirmation = _members.TryHashAsync(Enumerable.Range(attempt + 1, _members.Count - 1), position.Revision, abort.Token);
         List<ReportedHashes> hashes = [];

@@ -92,7 +92,7 @@ internal sealed class UploadStream : SequentialStream
         (_buffer, _bufferInFlight) = (_bufferInFlight ?? GC.AllocateUninitializedArray<byte>(_buffer.Length), _buffer);
         _buffered = 0;
 
-        // Providers compute checksums before their first await, which must not block the writer.
+        // Providers compute checksums before their first await, so use Task.Run to avoid blocking the writer.
         _inFlight = Task.Run(() => SendPartAsync(part, content), _aborted);
     }
 

@@ -11,7 +11,7 @@ public sealed class BackingUp(SampleCluster shared) : RecoveryScenario(shared)
 {
     [Fact]
     [Trait("Scenario", "B1")]
-    public async Task A_backup_restarts_no_member_and_restores_the_complete_state()
+    public async Task A_backup_captures_the_complete_state_without_restarts()
     {
         var restored = Track("restored");
         var source = await Sample.Membership.LeaderAsync();
