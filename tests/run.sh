@@ -114,7 +114,7 @@ if [ "${1:-}" = --scenarios ]; then
   for folder in "${all_projects[@]}"; do
     if grep -rqF --include='*.cs' 'Trait("Scenario"' "$folder"; then names+=("${folder##*/}"); fi
   done
-  set -- "${names[@]}" -- -trait 'Scenario=*'
+  set -- ${names[@]+"${names[@]}"} -- -trait 'Scenario=*'
 fi
 
 folders=() quick=

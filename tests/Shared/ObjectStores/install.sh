@@ -38,4 +38,4 @@ for store in "$@"; do
     *) echo "unknown store '$store'; expected swift, moto, s3rver or azurite" >&2; exit 1 ;;
   esac
 done
-need_packages "${packages[@]}"
+need_packages ${packages[@]+"${packages[@]}"}
