@@ -50,7 +50,12 @@ internal sealed class VolumeProvider(VolumeSettings settings) : IStoreProvider
         var path = GetPath(key);
         var directory = new RealDisk(Directory.CreateDirectory(Path.GetDirectoryName(path)!).FullName);
         var temporaryName = $"{Guid.NewGuid():N}{UploadSuffix}";
-        directory.Create(temporaryName, lengthBytes: 0).Dispose();
+
+        // Backups contain all keys and password hashes, and other workloads may share the volume, so deny access to other users.
+        var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write };
+        if (!OperatingSystem.IsWindows())
+            options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead;
+        File.Open(directory.Describe(temporaryName), options).Dispose();
         return Task.FromResult<IMultipartUpload>(new Upload(this, directory, temporaryName, path));
     }
 

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using System.Runtime.Versioning;
 using Amazon.S3;
 using Azure.Storage.Blobs.Specialized;
 using Raft.Agent.Stores;
@@ -81,6 +82,18 @@ public sealed class StoreCleanupTests
         await store.DeleteAsync("a/b/c", default);
 
         Assert.Empty(Directory.GetFileSystemEntries(root));
+    }
+
+    [Fact]
+    [UnsupportedOSPlatform("windows")]
+    public async Task Files_on_a_volume_are_not_world_readable()
+    {
+        await using var bucket = await TestBucket.CreateAsync(StoreKind.Volume);
+        using var store = bucket.Open();
+
+        await store.PutAsync("a", Content, default);
+
+        Assert.False(File.GetUnixFileMode($"{bucket.Settings.Volume!.Path}/a").HasFlag(UnixFileMode.OtherRead));
     }
 
     private static async Task SetHoldAsync(StoreKind kind, TestBucket bucket, string name, bool isHeld)
