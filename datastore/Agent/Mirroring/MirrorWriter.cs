@@ -29,7 +29,7 @@ internal sealed class MirrorWriter
     private const int WritesMax = 10 * GroupWrites;
 
     /// <summary>
-    /// Maximum total size of the writes in a transaction, in bytes. It leaves room for the checkpoint and the encoding overhead.
+    /// Maximum total size of the writes in a transaction, in bytes. It leaves space for the checkpoint and the encoding overhead.
     /// </summary>
     private const int BytesMax = RequestValidator.DefaultMaxRequestBytes - (8 * 1024);
 

@@ -38,8 +38,8 @@ internal sealed class RetentionRule() : JobRule<ScheduleView, RaftBackupSchedule
             var last = view.Status.Retention?.FirstOrDefault(run => run.Store == store.Name());
             if (FindTrigger(view, store.Name()) is not { } trigger || (last?.Trigger == trigger && view.Now < last.At + Interval))
                 continue;
-            // Postpone retention during a restore, because the operator cannot tell which objects it needs. The next periodic check tries
-            // again.
+            // Postpone retention during a restore, because the operator does not know which objects it needs. The next periodic check
+            // tries again.
             if (view.StoresInUseByRestores.Value.Contains(store.Name()))
                 continue;
             yield return new DueJob(
