@@ -16,17 +16,22 @@ internal sealed record BenchmarkPlan
     /// <summary>The number of keys that exist before the measurement.</summary>
     public required int Keys { get; init; }
 
-    public required int Rounds { get; init; }
+    /// <summary>Overrides the number of rounds of all measurements.</summary>
+    public required int? Rounds { get; init; }
 
-    /// <summary>The unmeasured period at the start of each load.</summary>
-    public required TimeSpan WarmUp { get; init; }
+    /// <summary>Overrides the duration of all loads.</summary>
+    public required double? Seconds { get; init; }
 
-    public required TimeSpan Measured { get; init; }
-
-    /// <summary>How many times the leader is killed in each round. A value of 0 also skips the restart measurement.</summary>
+    /// <summary>How many times the leader is killed. A value of 0 also skips the restart measurement.</summary>
     public required int LeaderKills { get; init; }
 
     public required Target Target { get; init; }
 
     public required DirectoryInfo Data { get; init; }
+
+    /// <summary>Returns each server once per round. The order rotates, so that background load affects all servers alike.</summary>
+    public IEnumerable<ServerKind> Alternate(int defaultRounds) =>
+        from round in Enumerable.Range(0, Rounds ?? defaultRounds)
+        from position in Enumerable.Range(0, Servers.Count)
+        select Servers[(round + position) % Servers.Count];
 }

@@ -2,80 +2,108 @@
 
 using System.CommandLine;
 using Raft.Benchmarks.Loads;
+using Raft.Benchmarks.Parts;
 using Raft.Benchmarks.Reports;
 using Raft.Benchmarks.Servers;
 
 namespace Raft.Benchmarks;
 
 /// <summary>The load generator's command-line options. <c>run.sh</c> sets the paths.</summary>
-internal static class LoadCommand
+internal sealed class LoadCommand
 {
-    public static Task<int> RunAsync(string[] args)
+    private readonly Option<Part> _part = new("--part") { Description = "The part of the benchmark to run (default: workloads)." };
+    private readonly Option<bool> _quick = new("--quick") { Description = "Run a single short round with a small data set." };
+    private readonly Option<int?> _rounds = new("--rounds") { Description = "Number of rounds. The report contains medians." };
+    private readonly Option<double?> _seconds = new("--seconds") { Description = "Measured duration of each load, in seconds." };
+    private readonly Option<string> _only = new("--only") { Description = "Names or prefixes of the loads to run: put-,get-1000." };
+    private readonly Option<string> _servers = new("--servers") { Description = "The servers to run: raft,etcd,newer-etcd,ceiling." };
+    private readonly Option<int?> _keys = new("--keys") { Description = "Number of keys before the measurement, a multiple of 1000." };
+    private readonly Option<Target> _target = new("--target") { Description = "The members that receive requests (default: all)." };
+    private readonly Option<bool> _noFaults = new("--no-faults") { Description = "Skip the restart and the failures of the leader." };
+    private readonly Option<DirectoryInfo> _data = new("--data") { Description = "Folder for the data of the members.", Required = true };
+    private readonly Option<string> _raft = new("--raft") { Description = "Path of the server." };
+    private readonly Option<string> _baseline = new("--baseline") { Description = "Path of another build of the server to compare with." };
+    private readonly Option<string> _etcd = new("--etcd") { Description = "Path of etcd 3.5." };
+    private readonly Option<string> _newerEtcd = new("--newer-etcd") { Description = "Path of etcd 3.6 or later." };
+    private readonly Option<string> _tool = new("--tool") { Description = "Path of etcd's benchmark tool." };
+    private readonly Option<string> _commit = new("--commit") { Description = "Commit of the server, for the report." };
+    private readonly Option<FileInfo> _report = new("--report") { Description = "The report in which to replace the results of the part." };
+
+    public Task<int> RunAsync(string[] args)
     {
-        var quick = new Option<bool>("--quick") { Description = "Run a single short round." };
-        var rounds = new Option<int?>("--rounds") { Description = "Number of rounds. The report contains medians." };
-        var seconds = new Option<double?>("--seconds") { Description = "Measured duration of each load, in seconds." };
-        var only =
-            new Option<string?>("--only") { Description = "Names or prefixes of the loads to run, separated by commas: put-,get-1000." };
-        var servers = new Option<string>("--servers")
-        {
-            Description = "The servers to run, separated by commas.",
-            DefaultValueFactory = _ => "raft,etcd,ceiling",
-        };
-        var keys = new Option<int>("--keys")
-        {
-            Description = "Number of keys that exist before the measurement, a multiple of 1000.",
-            DefaultValueFactory = _ => KeySpace.DefaultKeys,
-        };
-        var target = new Option<Target>("--target")
-        {
-            Description = "The members to which clients send requests.",
-            DefaultValueFactory = _ => Target.All,
-        };
-        var noFaults = new Option<bool>("--no-faults") { Description = "Skip the restart and the failures of the leader." };
-        var data = new Option<DirectoryInfo>("--data") { Description = "Folder for the data of the members.", Required = true };
-        var raft = new Option<string>("--raft") { Description = "Path of the server.", DefaultValueFactory = _ => "Raft.Server" };
-        var etcd = new Option<string>("--etcd") { Description = "Path of etcd.", DefaultValueFactory = _ => "etcd" };
-        var commit =
-            new Option<string>("--commit") { Description = "Commit of the server, for the report.", DefaultValueFactory = _ => "unknown" };
-        var report = new Option<FileInfo?>("--report") { Description = "File for the report." };
         var root = new RootCommand("Compares the performance of this server, etcd, and a server that responds without doing anything.")
         {
-            quick, rounds, seconds, only, servers, keys, target, noFaults, data, raft, etcd, commit, report,
+            _part, _quick, _rounds, _seconds, _only, _servers, _keys, _target, _noFaults,
+            _data, _raft, _baseline, _etcd, _newerEtcd, _tool, _commit, _report,
         };
-        root.SetAction(async (options, stop) =>
-        {
-            var isQuick = options.GetValue(quick);
-            var (raftPath, etcdPath) = (ToFullPath(options.GetValue(raft)!), ToFullPath(options.GetValue(etcd)!));
-            var plan = new BenchmarkPlan
-            {
-                Servers = [.. options.GetValue(servers)!.Split(',').Select(name => ServerKind.Of(name, raftPath, etcdPath))],
-                Loads = LoadList.Matching(options.GetValue(only)),
-                Keys = options.GetValue(keys),
-                Rounds = options.GetValue(rounds) ?? (isQuick ? 1 : 3),
-                WarmUp = TimeSpan.FromSeconds(isQuick ? 0.7 : 2),
-                Measured = TimeSpan.FromSeconds(options.GetValue(seconds) ?? (isQuick ? 1.8 : 8)),
-                LeaderKills = options.GetValue(noFaults) ? 0 : isQuick ? 1 : 3,
-                Target = options.GetValue(target),
-                Data = options.GetValue(data)!,
-            };
-            var results = await new Suite(plan).RunAsync(stop);
-            var text = Markdown.Write(plan, results, await MachineDescription.DescribeAsync(plan, options.GetValue(commit)!));
-            Console.WriteLine(text);
-            if (options.GetValue(report) is { } file)
-            {
-                await File.WriteAllTextAsync(file.FullName, text, stop);
-                await File.WriteAllTextAsync(Path.ChangeExtension(file.FullName, ".svg"), RatioPlot.Draw(plan, results), stop);
-            }
-
-            return results.HasFailures ? 1 : 0;
-        });
+        root.SetAction(MeasureAsync);
         return root.Parse(args).InvokeAsync();
     }
 
-    /// <summary>
-    /// Makes a relative path absolute, because members run in a different directory. Bare names are left for the PATH lookup.
-    /// </summary>
-    private static string ToFullPath(string program) =>
-        program.Contains('/', StringComparison.Ordinal) ? Path.GetFullPath(program) : program;
+    private async Task<int> MeasureAsync(ParseResult options, CancellationToken stop)
+    {
+        var (part, plan, commit) = (options.GetValue(_part), CreatePlan(options), options.GetValue(_commit) ?? "unknown");
+        var run = $"{DateTime.UtcNow:yyyy-MM-dd}, {commit}";
+        plan.Data.Create();
+        var machine = await MachineDescription.DescribeAsync(plan, part, commit);
+        var report = await (part switch
+        {
+            Part.Large => new LargePart(plan, stop).RunAsync(),
+            Part.Pause => new PausePart(plan, stop).RunAsync(),
+            Part.Tool => new ToolPart(plan, GetPath(options, _tool), stop).RunAsync(),
+            _ => new WorkloadsPart(plan, stop).RunAsync(),
+        });
+        report = report with { Text = $"{machine}\n\n{report.Text}" };
+        Console.WriteLine(ReportPage.Update("", part, report, run));
+        if (options.GetValue(_report)?.FullName is { } file)
+        {
+            var previous = File.Exists(file) ? await File.ReadAllTextAsync(file, stop) : "";
+            await File.WriteAllTextAsync(file, ReportPage.Update(previous, part, report, run), stop);
+            if (report.Plot is not null)
+                await File.WriteAllTextAsync(Path.ChangeExtension(file, ".svg"), report.Plot, stop);
+        }
+
+        return report.HasFailures ? 1 : 0;
+    }
+
+    private BenchmarkPlan CreatePlan(ParseResult options)
+    {
+        var (part, isQuick) = (options.GetValue(_part), options.GetValue(_quick));
+        var servers = options.GetValue(_servers)?.Split(',').ToList() ?? part switch
+        {
+            Part.Workloads when options.GetValue(_newerEtcd) is null => [ServerKind.Raft, ServerKind.Etcd, ServerKind.Ceiling],
+            Part.Workloads => [ServerKind.Raft, ServerKind.Etcd, ServerKind.NewerEtcd, ServerKind.Ceiling],
+            Part.Tool => [ServerKind.Raft, ServerKind.Etcd],
+            _ => [ServerKind.Raft],
+        };
+        if (options.GetValue(_baseline) is not null)
+            servers.Insert(1, ServerKind.Baseline);
+
+        return new()
+        {
+            Servers = [.. servers.Distinct().Select(name => CreateServer(options, name))],
+            Loads = LoadList.Matching(options.GetValue(_only)),
+            Keys = options.GetValue(_keys) ?? (part == Part.Large && !isQuick ? LargePart.DefaultKeys : KeySpace.DefaultKeys),
+            Rounds = options.GetValue(_rounds) ?? (isQuick ? 1 : null),
+            Seconds = options.GetValue(_seconds) ?? (isQuick ? 1.5 : null),
+            LeaderKills = options.GetValue(_noFaults) ? 0 : isQuick ? 1 : 3,
+            Target = options.GetValue(_target),
+            Data = options.GetRequiredValue(_data),
+        };
+    }
+
+    private ServerKind CreateServer(ParseResult options, string name) => name switch
+    {
+        ServerKind.Raft => ServerKind.OfRaft(name, GetPath(options, _raft)),
+        ServerKind.Baseline => ServerKind.OfRaft(name, GetPath(options, _baseline)),
+        ServerKind.Etcd => ServerKind.OfEtcd(name, GetPath(options, _etcd)),
+        ServerKind.NewerEtcd => ServerKind.OfEtcd(name, GetPath(options, _newerEtcd)),
+        ServerKind.Ceiling => ServerKind.OfCeiling(),
+        _ => throw new ArgumentException($"unknown server '{name}'; expected raft, baseline, etcd, newer-etcd or ceiling"),
+    };
+
+    /// <summary>Checks the path before the first measurement, so that a mistake does not abort a long run.</summary>
+    private static string GetPath(ParseResult options, Option<string> program) => options.GetValue(program) is var path && File.Exists(path)
+        ? Path.GetFullPath(path)
+        : throw new ArgumentException($"{program.Name} must be the path of an executable, got '{path}'");
 }

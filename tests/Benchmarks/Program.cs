@@ -6,13 +6,15 @@ using Raft.Benchmarks;
 using Raft.Benchmarks.Backups;
 using Raft.Benchmarks.Servers;
 
+CultureInfo.DefaultThreadCurrentCulture = CultureInfo.InvariantCulture;
+
 // See run.sh for the arguments. The load generator also starts this executable as the no-op (ceiling) server.
 return args switch
 {
     ["micro", .. var rest] => Micro(rest),
     ["backup", .. var rest] => await BackupCommand.RunAsync(rest),
     [CeilingProcess.Command, var port] => await CeilingProcess.ServeAsync(int.Parse(port, CultureInfo.InvariantCulture)),
-    _ => await LoadCommand.RunAsync(args),
+    _ => await new LoadCommand().RunAsync(args),
 };
 
 static int Micro(string[] args)

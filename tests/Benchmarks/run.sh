@@ -2,14 +2,19 @@
 # SPDX-License-Identifier: Apache-2.0
 
 # Runs the same loads against this server, etcd and a no-op server. Each runs as three local processes that sync their writes.
-# Prints a table, and writes it to docs/benchmarks.md after a complete run.
-#   run.sh                     runs three rounds, which takes about half an hour
+# Prints the results. Without options other than --part, also replaces that part's results in docs/benchmarks.md.
+#   run.sh                     runs the workloads, which takes about 20 minutes, or 29 with NEWER_ETCD
+#   run.sh --part large        measures the memory usage and the restart time with 10 million keys
+#   run.sh --part pause        measures the longest pause of writes under full load for 10 minutes
+#   run.sh --part tool         compares this server and etcd with etcd's own benchmark tool
 #   run.sh --quick             runs one short round, which takes about three minutes
+#   run.sh --baseline PATH     also runs another build of this server
 #   run.sh --only put-,get-64  selects loads; --servers raft,etcd selects servers; --help lists all options
 #   run.sh micro [OPTIONS]     runs the microbenchmarks with BenchmarkDotNet options, such as --filter '*Read*'
 #   run.sh backup              measures a restore of 1 GiB, and the write throughput during backups
 #   DATA         the directory for the members' data (default .run/bench in the repository)
 #   RAFT_SERVER  the server binary to measure (default: built with the same settings as the image)
+#   NEWER_ETCD   the binary of etcd 3.6 or later, to compare with in addition to etcd 3.5
 set -euo pipefail
 
 repository=$(CDPATH='' cd "$(dirname "$0")/../.." && pwd)
@@ -34,11 +39,7 @@ publish_server() {
 commit() {
   git -C "$repository" rev-parse --short HEAD 2> /dev/null || { echo unknown; return; }
   git -C "$repository" diff --quiet HEAD -- datastore 2> /dev/null || echo "with changes"
-}
-
-runs_everything() {
-  local option
-  for option in "$@"; do case $option in --quick) ;; *) return 1 ;; esac; done
+  [ -z "${RAFT_SERVER:-}" ] || echo "(prebuilt server)"
 }
 
 # The load generator uses this library for HTTP/2.
@@ -59,7 +60,9 @@ if [ "${1:-}" = backup ]; then
   exec "$program" "$@" --data "$data" --raft "$server" --agent "$agent/Raft.Agent"
 fi
 
-report=()
-if runs_everything "$@"; then report=(--report "$repository/docs/benchmarks.md"); fi
+options=()
+if [[ $* =~ ^(--part[\ =][a-z]+)?$ ]]; then options+=(--report "$repository/docs/benchmarks.md"); fi
+if [[ $* =~ --part[\ =]tool ]]; then options+=(--tool "$("$project/etcd-benchmark.sh")"); fi
+if [ -n "${NEWER_ETCD:-}" ]; then options+=(--newer-etcd "$NEWER_ETCD"); fi
 etcd=$("$repository/tests/etcd.sh")
-exec "$program" --data "$data" --raft "$server" --etcd "$etcd" --commit "$(commit | paste -sd ' ')" "${report[@]}" "$@"
+exec "$program" --data "$data" --raft "$server" --etcd "$etcd" --commit "$(commit | paste -sd ' ')" "${options[@]}" "$@"

@@ -29,7 +29,7 @@ internal sealed class BackupBenchmark(ServerKind server, MeasuredAgent agent, Di
         target.StartUninitialized(target.Members[0]);
         var started = Stopwatch.GetTimestamp();
         await agent.RestoreAsync(backup, target.Members[0], cancellationToken);
-        await target.WaitUntilWritableAsync();
+        await MeasuredCluster.WaitUntilWritableAsync(target.Members[0]);
         Console.WriteLine($"Restore, until the first acknowledged write: {Stopwatch.GetElapsedTime(started).TotalSeconds:0.0} s");
     }
 
@@ -63,7 +63,8 @@ internal sealed class BackupBenchmark(ServerKind server, MeasuredAgent agent, Di
     private async Task<Measurement> MeasurePutsAsync(MeasuredCluster cluster, Func<Task> activity, CancellationToken cancellationToken)
     {
         // Discard the history, so that every measurement starts with the same amount of data.
-        await cluster.CompactAsync();
+        await cluster.CompactAsync(isPhysical: true);
+        await cluster.DefragmentAsync();
         using var connections = await Connections.OpenAsync(cluster, Target.All, cancellationToken);
         var window = new MeasurementWindow(cluster, new DataDisk(data));
         var run = new LoadRun(LoadList.Matching("put-256").Single(), KeySpace.DefaultKeys, connections, window);
@@ -73,8 +74,7 @@ internal sealed class BackupBenchmark(ServerKind server, MeasuredAgent agent, Di
 
     private static async Task FillAsync(MeasuredCluster cluster, int keys, CancellationToken cancellationToken)
     {
-        cluster.StartAll();
-        await cluster.WaitUntilWritableAsync();
+        await cluster.StartAsync();
         await Filling.FillAsync(cluster, keys, cancellationToken);
     }
 }

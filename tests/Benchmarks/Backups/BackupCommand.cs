@@ -18,7 +18,7 @@ internal static class BackupCommand
         root.SetAction(async (options, cancellationToken) =>
         {
             using var agent = new MeasuredAgent(options.GetRequiredValue(agentPath).FullName, options.GetRequiredValue(data));
-            var server = ServerKind.Of(ServerKind.Raft, options.GetRequiredValue(raft).FullName, etcdPath: "");
+            var server = ServerKind.OfRaft(ServerKind.Raft, options.GetRequiredValue(raft).FullName);
             var benchmark = new BackupBenchmark(server, agent, options.GetRequiredValue(data));
             if (options.GetValue(only) is null or "restore")
                 await benchmark.MeasureRestoreAsync(cancellationToken);

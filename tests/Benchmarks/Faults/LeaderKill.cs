@@ -32,7 +32,7 @@ internal sealed class LeaderKill(MeasuredCluster cluster)
         await WriteWhileAsync(others, HasNotRecovered, stop);
         await Task.WhenAll(_puts);
         cluster.Restart(leader);
-        await cluster.WaitUntilWritableAsync(leader);
+        await MeasuredCluster.WaitUntilWritableAsync(leader);
         var times = _acknowledged.Order().ToList();
         return times.Zip(times.Skip(1), Stopwatch.GetElapsedTime).Max();
     }

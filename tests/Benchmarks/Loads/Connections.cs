@@ -37,10 +37,13 @@ internal sealed class Connections : IDisposable
     public int Members { get; }
 
     /// <summary>Opens connections to the target members in round-robin order, starting with the leader.</summary>
-    public static async Task<Connections> OpenAsync(MeasuredCluster cluster, Target target, CancellationToken stop)
+    public static async Task<Connections> OpenAsync(MeasuredCluster cluster, Target target, CancellationToken stop) =>
+        new(await SelectMembersAsync(cluster, target));
+
+    public static async Task<IReadOnlyList<LocalMember>> SelectMembersAsync(MeasuredCluster cluster, Target target)
     {
         var leader = await cluster.GetLeaderAsync();
-        return new(target == Target.Leader ? [leader] : [leader, .. cluster.Members.Where(member => member != leader)]);
+        return target == Target.Leader ? [leader] : [leader, .. cluster.Members.Where(member => member != leader)];
     }
 
     /// <summary>Assigns a client to its connection.</summary>

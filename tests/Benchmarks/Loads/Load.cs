@@ -11,6 +11,20 @@ namespace Raft.Benchmarks.Loads;
 /// </param>
 internal sealed record Load(string Name, string Title, int Clients, Func<int, RequestTemplate[]> NewRequests)
 {
+    /// <summary>Long enough to include flushes and merges in every measurement.</summary>
+    public const double LongSeconds = 20;
+
+    public const double ShortSeconds = 2;
+
+    /// <summary>The measured duration.</summary>
+    public double Seconds { get; init; } = ShortSeconds;
+
+    /// <summary>Whether the table of targets refers to this load, which then runs in several rounds.</summary>
+    public bool HasTarget { get; init; }
+
+    /// <summary>Whether a request covers many keys but has a small result. The ceiling does not run these loads.</summary>
+    public bool IsScan { get; init; }
+
     /// <summary>The number of keys after the selected key that a request also accesses.</summary>
     public int KeysBehind { get; init; }
 

@@ -6,9 +6,16 @@ using Raft.Protocol.Etcd;
 
 namespace Raft.Benchmarks.Loads;
 
-/// <summary>All loads, in the order in which they appear in the report.</summary>
+/// <summary>All loads, in the order in which they run. Reads come first, because a faster writer would have more data to read.</summary>
 internal static class LoadList
 {
+    /// <summary>The only load with a target relative to the ceiling.</summary>
+    public const string CeilingLoad = "get-serializable-1000";
+
+    public const int PreparationRequests = 20_000;
+    public const int ScanClients = 4;
+    public const int ListedKeys = 10;
+
     private const long BeyondAllKeys = 500_000_000;
 
     private const int Watchers = 1000;
@@ -16,19 +23,21 @@ internal static class LoadList
 
     private static readonly Load[] All =
     [
-        .. new[] { 1, 16, 64, 256, 1000 }.Select(clients => Of("put", "put", clients, number => [Put(number)])),
-        .. new[] { 1, 64, 1000 }.Select(clients => Of("get", "get, linearizable", clients, _ => [Get(isSerializable: false)])),
-        .. new[] { 1, 64, 1000 }.Select(clients => Of("get-serializable", "get, serializable", clients, _ => [Get(isSerializable: true)])),
+        Gets(1), WithTarget(Gets(64)), WithTarget(Gets(1000)),
+        SerializableGets(1), SerializableGets(64), WithTarget(SerializableGets(1000)),
+        .. Scans("count", "count", new() { CountOnly = true }),
+        .. Scans("list", $"list {ListedKeys} of", new() { KeysOnly = true, Limit = ListedKeys }),
+        Of("range", $"range of {KeySpace.RangeKeys} keys", 16, _ => [Range()]) with { KeysBehind = KeySpace.RangeKeys },
+        WithTarget(Puts(1)), Puts(16), WithTarget(Puts(64)), WithTarget(Puts(256)), WithTarget(Puts(1000)),
         Of("mix", "9 gets to 1 put", 256, number => [Put(number), .. Enumerable.Repeat(Get(isSerializable: false), 9)]),
         Of("txn", "transaction: compare, put", 64, number => [Transaction(number)]),
         Of("lease", "lease: grant, put, revoke", 64, LeaseCycle) with { IsCycle = true },
-        Of("range", $"range of {KeySpace.RangeKeys} keys", 16, _ => [Range()]) with { KeysBehind = KeySpace.RangeKeys },
         Of("watch", "watch, delivered events", Watchers, _ => []) with { Watchers = Watchers },
     ];
 
-    /// <summary>A mixed load that runs first, so that a JIT-compiled server has compiled most of its code before it is measured.</summary>
-    public static Load WarmUp { get; } =
-        Of("warm-up", "", 64, number => [Put(number), Get(isSerializable: false), Get(isSerializable: true), Transaction(number)]);
+    /// <summary>A mixed load that runs first, and warms up the caches of a new cluster.</summary>
+    public static Load Preparation { get; } = Of(
+        "prepare", "preparation", 64, number => [Put(number), Get(isSerializable: false), Get(isSerializable: true), Transaction(number)]);
 
     /// <summary>Selects loads.</summary>
     /// <param name="names">Comma-separated names, or prefixes ending in a dash. Null selects all loads.</param>
@@ -40,6 +49,35 @@ internal static class LoadList
 
     private static Load Of(string name, string title, int clients, Func<int, RequestTemplate[]> newRequests) =>
         new(string.Create(CultureInfo.InvariantCulture, $"{name}-{clients}"), title, clients, newRequests);
+
+    private static Load WithTarget(Load load) => load with { HasTarget = true, Seconds = Load.LongSeconds };
+
+    private static Load Puts(int clients) => Of("put", "put", clients, number => [Put(number)]);
+
+    private static Load Gets(int clients) => Of("get", "get, linearizable", clients, _ => [Get(isSerializable: false)]);
+
+    private static Load SerializableGets(int clients) =>
+        Of("get-serializable", "get, serializable", clients, _ => [Get(isSerializable: true)]);
+
+    /// <summary>Creates two loads that send the same request for a small range and for all keys.</summary>
+    private static Load[] Scans(string name, string title, RangeRequest request)
+    {
+        var unbounded = ByteString.CopyFrom(0);
+        return
+        [
+            Scan(name, $"{KeySpace.RangeKeys} keys", RequestTemplate.Key(), RequestTemplate.Key(KeySpace.RangeKeys)),
+            Scan($"{name}-all", "all keys", unbounded, unbounded),
+        ];
+
+        Load Scan(string fullName, string range, ByteString start, ByteString end)
+        {
+            // Serializable, so that the fixed cost of a ReadIndex round does not hide the cost of the range.
+            var scan = new RangeRequest(request) { Key = start, RangeEnd = end, Serializable = true };
+            var responseBytesMin = 8 + ((int)request.Limit * KeySpace.Digits);
+            var load = Of(fullName, $"{title} {range}", ScanClients, _ => [new(Paths.Range, scan, responseBytesMin)]);
+            return load with { HasTarget = true, IsScan = true, Seconds = 1, KeysBehind = KeySpace.RangeKeys };
+        }
+    }
 
     private static RequestTemplate Put(int client) => new(Paths.Put, PutOf(client), responseBytesMin: 8);
 

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using System.Diagnostics;
 using Raft.Benchmarks.Http2;
 
 namespace Raft.Benchmarks.Loads;
@@ -14,6 +15,9 @@ internal sealed class LoadRun
     private readonly Connections _connections;
     private readonly MeasurementWindow _observation;
     private readonly LatencyHistogram _latencies = new();
+    private long _remaining = long.MaxValue;
+    private long _lastSuccess = Stopwatch.GetTimestamp();
+    private long _longestPause;
     private int _active;
     private int _failures;
     private string? _firstFailure;
@@ -21,7 +25,17 @@ internal sealed class LoadRun
     public LoadRun(Load load, int keys, Connections connections, MeasurementWindow observation) =>
         (_load, _keys, _connections, _observation) = (load, keys, connections, observation);
 
-    public async Task<Measurement> RunAsync(TimeSpan warmUp, Action waitForEnd, CancellationToken stop)
+    /// <summary>Runs the load without a warm-up until the clients have sent the given number of requests.</summary>
+    public Task<Measurement> RunAsync(int requests, CancellationToken stop)
+    {
+        _remaining = requests;
+        return RunAsync(TimeSpan.Zero, static calling => Task.WaitAny(calling), stop);
+    }
+
+    public Task<Measurement> RunAsync(TimeSpan warmUp, Action waitForEnd, CancellationToken stop) =>
+        RunAsync(warmUp, _ => waitForEnd(), stop);
+
+    private async Task<Measurement> RunAsync(TimeSpan warmUp, Action<Task> waitForEnd, CancellationToken stop)
     {
         var clients = Enumerable.Range(0, _load.Clients).Select(number => new Client(this, number)).ToList();
         for (var number = 0; number < clients.Count; number++)
@@ -33,9 +47,22 @@ internal sealed class LoadRun
         clients.ForEach(static client => client.Choose());
         // Wait for all calls, so that they do not affect the next load.
         var calling = _connections.RunAsync(clients, () => _active == 0, stop);
-        var sample = await _observation.RunAsync(warmUp, waitForEnd, stop);
+        var sample = await _observation.RunAsync(warmUp, () => waitForEnd(calling), stop);
         await calling;
-        return new(_latencies, sample, _failures) { FirstFailure = _firstFailure };
+        var pause = Stopwatch.GetElapsedTime(0, _longestPause);
+        return new(_latencies, sample, _failures) { FirstFailure = _firstFailure, LongestPauseMs = pause.TotalMilliseconds };
+    }
+
+    private void RecordSuccess(long latency)
+    {
+        if (_observation.IsMeasuring)
+            _latencies.Record(latency);
+
+        // A pause also counts if it lasts beyond the end of the measurement.
+        var now = Stopwatch.GetTimestamp();
+        if (_observation.IsMeasuring || _observation.HasEnded)
+            _longestPause = Math.Max(_longestPause, now - _lastSuccess);
+        _lastSuccess = now;
     }
 
     private sealed class Client : LoadCall
@@ -69,7 +96,7 @@ internal sealed class LoadRun
             {
                 _current++;
             }
-            else if (_run._observation.HasEnded)
+            else if (_run._observation.HasEnded || _run._remaining-- <= 0)
             {
                 return false;
             }
@@ -100,9 +127,9 @@ internal sealed class LoadRun
                 _run._failures++;
                 _run._firstFailure ??= Failure;
             }
-            else if (_run._observation.IsMeasuring)
+            else
             {
-                _run._latencies.Record(Elapsed);
+                _run.RecordSuccess(Elapsed);
             }
 
             if (!Choose())

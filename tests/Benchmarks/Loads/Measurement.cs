@@ -19,6 +19,9 @@ internal sealed record Measurement(LatencyHistogram Latencies, ResourceSample Re
 {
     public string? FirstFailure { get; init; }
 
+    /// <summary>The longest time without a successful response to any client.</summary>
+    public double LongestPauseMs { get; init; }
+
     public double PerSecond => Latencies.Count / Resources.Time.TotalSeconds;
 
     public double MedianMs => Latencies.Percentile(0.5).TotalMilliseconds;

@@ -3,6 +3,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using System.Runtime.InteropServices;
+using Raft.Benchmarks.Loads;
 using Raft.Benchmarks.Servers;
 
 namespace Raft.Benchmarks.Reports;
@@ -12,7 +13,7 @@ internal static class MachineDescription
 {
     private const int Syncs = 300;
 
-    public static async Task<IReadOnlyList<string>> DescribeAsync(BenchmarkPlan plan, string commit)
+    public static async Task<string> DescribeAsync(BenchmarkPlan plan, Part part, string commit)
     {
         var lines = new List<string>
         {
@@ -27,12 +28,19 @@ internal static class MachineDescription
             lines.Add(kind.Name switch
             {
                 ServerKind.Raft => $"raft: commit {commit}, {RuntimeInformation.FrameworkDescription}",
-                ServerKind.Etcd => await EtcdVersionAsync(kind.Program.Path),
+                ServerKind.Baseline => "baseline: another build of this server",
+                ServerKind.Etcd or ServerKind.NewerEtcd => $"{kind.Name}: {await EtcdVersionAsync(kind.Program.Path)}",
                 _ => $"{kind.Name}: ASP.NET Core gRPC with this server's settings, but without storage or replication",
             });
         }
 
-        return lines;
+        if (part == Part.Workloads && plan.Servers.All(static kind => kind.Name != ServerKind.NewerEtcd))
+            lines.Add("etcd 3.6 or later: not measured; set `NEWER_ETCD` to the path of its binary");
+
+        var called = plan.Target == Target.All ? "all members round-robin (a single client calls the leader)" : "the leader";
+        lines.Add($"{plan.Keys:N0} keys, values of {KeySpace.ValueBytes} bytes");
+        lines.Add($"Clients call {called}, with {Connections.PerMember} connections per member");
+        return string.Join('\n', lines.Select(static line => $"- {line}"));
     }
 
     private static async Task<string> EtcdVersionAsync(string program)
@@ -42,7 +50,7 @@ internal static class MachineDescription
         await process.WaitForExitAsync();
         string Of(string what) =>
             words.FirstOrDefault(line => line.StartsWith(what, StringComparison.Ordinal))?[what.Length..].Trim() ?? "?";
-        return $"etcd: {Of("etcd Version:")}, {Of("Go Version:")}";
+        return $"{Of("etcd Version:")}, {Of("Go Version:")}";
     }
 
     private static string Fact(string file) => File.ReadAllText(file).Trim();

@@ -2,7 +2,6 @@
 
 using System.Globalization;
 using System.Text;
-using Raft.Benchmarks.Loads;
 using Raft.Benchmarks.Servers;
 
 namespace Raft.Benchmarks.Reports;
@@ -17,8 +16,10 @@ internal static class RatioPlot
 
     public static string Draw(BenchmarkPlan plan, Results results)
     {
+        // The ratios of the scans depend on the number of keys, and could dwarf the other bars.
         var bars = plan.Loads
-            .Select(load => (load, Ratio: RatioOf(plan, results, load)))
+            .Where(static load => !load.IsScan)
+            .Select(load => (load, Ratio: results.RatioTo(ServerKind.Etcd, load.Name, static one => one.PerSecond).Median))
             .Where(static bar => bar.Ratio is not null).ToList();
         var longest = Math.Ceiling(bars.Select(static bar => bar.Ratio!.Value).DefaultIfEmpty(1).Max());
         var height = Margin + (bars.Count * RowHeight) + Margin;
@@ -49,13 +50,5 @@ internal static class RatioPlot
 
         Add($"</svg>");
         return drawing.ToString();
-    }
-
-    private static double? RatioOf(BenchmarkPlan plan, Results results, Load load)
-    {
-        double? Rate(string name) => plan.Servers.FirstOrDefault(kind => kind.Name == name) is { } kind
-            ? results.Median(kind, load, static one => one.PerSecond)
-            : null;
-        return Rate(ServerKind.Raft) / Rate(ServerKind.Etcd);
     }
 }

@@ -27,40 +27,26 @@ internal enum Moment
 /// <summary>The measurements of all rounds.</summary>
 internal sealed class Results
 {
-    private readonly Dictionary<(ServerKind, Load), List<Measurement>> _loads = [];
-    private readonly Dictionary<(ServerKind, Moment), List<TimeSpan>> _moments = [];
+    private readonly List<(string Server, string Load, Measurement Measurement)> _loads = [];
+    private readonly List<(string Server, Moment Moment, TimeSpan Time)> _moments = [];
 
-    public bool HasFailures => _loads.Values.Any(static list => list.Any(static one => one.Failures > 0));
+    public bool HasFailures => _loads.Any(static one => one.Measurement.Failures > 0);
 
-    public void Add(ServerKind kind, Load load, Measurement measurement) => Add(_loads, (kind, load), measurement);
+    public void Add(string server, string load, Measurement measurement) => _loads.Add((server, load, measurement));
 
-    public void Add(ServerKind kind, Moment moment, TimeSpan time) => Add(_moments, (kind, moment), time);
+    public void Add(string server, Moment moment, TimeSpan time) => _moments.Add((server, moment, time));
 
-    /// <returns>The median over all rounds, or null if the load was not measured.</returns>
-    public double? Median(ServerKind kind, Load load, Func<Measurement, double> value) =>
-        _loads.TryGetValue((kind, load), out var list) ? Median(list.Select(value)) : null;
+    public Series Of(string server, string load, Func<Measurement, double> value) => new(Find(server, load).Select(value));
 
-    public int Failures(ServerKind kind, Load load) =>
-        _loads.TryGetValue((kind, load), out var list) ? list.Sum(static one => one.Failures) : 0;
+    /// <summary>Returns the values of this server, divided by those of another server.</summary>
+    public Series RatioTo(string other, string load, Func<Measurement, double> value) =>
+        Of(ServerKind.Raft, load, value).RelativeTo(Of(other, load, value));
 
-    /// <returns>The median over all rounds, or null if the event was not measured.</returns>
-    public double? MedianMs(ServerKind kind, Moment moment) =>
-        _moments.TryGetValue((kind, moment), out var times) ? Median(times.Select(static time => time.TotalMilliseconds)) : null;
+    public int Failures(string server, string load) => Find(server, load).Sum(static one => one.Failures);
 
-    private static void Add<TKey, TValue>(Dictionary<TKey, List<TValue>> all, TKey key, TValue value)
-        where TKey : notnull
-    {
-        if (!all.TryGetValue(key, out var list))
-        {
-            all.Add(key, list = []);
-        }
+    public Series Milliseconds(string server, Moment moment) =>
+        new(_moments.Where(one => one.Server == server && one.Moment == moment).Select(static one => one.Time.TotalMilliseconds));
 
-        list.Add(value);
-    }
-
-    private static double Median(IEnumerable<double> values)
-    {
-        var sorted = values.Order().ToList();
-        return (sorted[(sorted.Count - 1) / 2] + sorted[sorted.Count / 2]) / 2;
-    }
+    private IEnumerable<Measurement> Find(string server, string load) =>
+        _loads.Where(one => one.Server == server && one.Load == load).Select(static one => one.Measurement);
 }

@@ -2,6 +2,7 @@
 
 using System.Diagnostics;
 using Google.Protobuf;
+using Grpc.Net.Client;
 using Raft.Processes;
 using Raft.Protocol.Etcd;
 
@@ -13,6 +14,7 @@ namespace Raft.Benchmarks.Servers;
 internal sealed class MeasuredCluster(ServerKind kind, DirectoryInfo data, int size = 3) : IAsyncDisposable
 {
     private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan ReconnectBackoff = TimeSpan.FromMilliseconds(20);
 
     private readonly LocalCluster _cluster = new(kind.Program, size, data.FullName);
 
@@ -20,41 +22,59 @@ internal sealed class MeasuredCluster(ServerKind kind, DirectoryInfo data, int s
 
     public IReadOnlyList<LocalMember> Members => _cluster.Members;
 
-    public void StartAll() => _cluster.StartAll();
-
     public void StartUninitialized(LocalMember member) => _cluster.Start(member, "await");
 
     public void Restart(LocalMember member) => _cluster.Restart(member);
 
-    /// <summary>Waits until any member acknowledges a write, and returns the elapsed time.</summary>
-    public async Task<TimeSpan> WaitUntilWritableAsync()
+    /// <summary>Starts all members and waits until each has acknowledged a write.</summary>
+    /// <returns>The time until the first acknowledged write.</returns>
+    public async Task<TimeSpan> StartAsync()
     {
         var started = Stopwatch.GetTimestamp();
-        await await Task.WhenAny(Members.Select(WaitUntilWritableAsync));
-        return Stopwatch.GetElapsedTime(started);
+        _cluster.StartAll();
+        var times = await Task.WhenAll(Members.Select(async member =>
+        {
+            await WaitUntilWritableAsync(member);
+            return Stopwatch.GetElapsedTime(started);
+        }));
+        return times.Min();
     }
 
-    public Task WaitUntilWritableAsync(LocalMember member) => LocalCluster.WaitUntilAsync($"member {member.Name} acknowledges a write", member, async () =>
+    public static async Task WaitUntilWritableAsync(LocalMember member)
     {
-        await PutAsync(member, ProbeTimeout);
-        return true;
-    });
+        // The default backoff of a second or more would count as part of the member's start.
+        using var channel = GrpcChannel.ForAddress(
+            member.ClientUrl, new() { InitialReconnectBackoff = ReconnectBackoff, MaxReconnectBackoff = ReconnectBackoff });
+        await LocalCluster.WaitUntilAsync($"member {member.Name} acknowledges a write", member, async () =>
+        {
+            await PutAsync(channel, ProbeTimeout);
+            return true;
+        });
+    }
 
     /// <summary>Returns the leader. The ceiling (no-op) cluster has no leader, so its first member is returned instead.</summary>
     public async Task<LocalMember> GetLeaderAsync() => kind.IsDurable ? await _cluster.WaitForLeaderAsync() : Members[0];
 
-    public async Task PutAsync(LocalMember member, TimeSpan timeout) => await new KV.KVClient(_cluster.GetChannel(member)).PutAsync(
-        new PutRequest { Key = ByteString.CopyFromUtf8("probe"), Value = ByteString.CopyFromUtf8("probe") },
-        deadline: DateTime.UtcNow + timeout);
+    public Task PutAsync(LocalMember member, TimeSpan timeout) => PutAsync(_cluster.GetChannel(member), timeout);
 
-    public async Task<ResponseHeader> GetHeaderAsync() =>
-        (await new KV.KVClient(_cluster.GetChannel(Members[0])).RangeAsync(new() { Key = ByteString.CopyFromUtf8("probe") })).Header;
+    public Task<ResponseHeader> GetHeaderAsync() => ReadAsync(Members[0]);
 
-    /// <summary>Compacts the history and reclaims its disk space on all members.</summary>
-    public async Task CompactAsync()
+    /// <summary>Waits until a member has applied all acknowledged writes, by means of a linearizable read.</summary>
+    public Task WaitUntilCaughtUpAsync(LocalMember member) =>
+        LocalCluster.WaitUntilAsync($"member {member.Name} has caught up", member, async () => await ReadAsync(member) is not null);
+
+    public async Task<long> GetStoreBytesAsync() =>
+        (await new Maintenance.MaintenanceClient(_cluster.GetChannel(Members[0])).StatusAsync(new())).DbSize;
+
+    /// <summary>Compacts the history up to the current revision.</summary>
+    public async Task CompactAsync(bool isPhysical)
     {
         var header = await GetHeaderAsync();
-        await new KV.KVClient(_cluster.GetChannel(Members[0])).CompactAsync(new() { Revision = header.Revision, Physical = true });
+        await new KV.KVClient(_cluster.GetChannel(Members[0])).CompactAsync(new() { Revision = header.Revision, Physical = isPhysical });
+    }
+
+    public async Task DefragmentAsync()
+    {
         foreach (var member in Members)
         {
             await new Maintenance.MaintenanceClient(_cluster.GetChannel(member)).DefragmentAsync(new());
@@ -62,4 +82,11 @@ internal sealed class MeasuredCluster(ServerKind kind, DirectoryInfo data, int s
     }
 
     public ValueTask DisposeAsync() => _cluster.DisposeAsync();
+
+    private async Task<ResponseHeader> ReadAsync(LocalMember member) =>
+        (await new KV.KVClient(_cluster.GetChannel(member)).RangeAsync(new() { Key = ByteString.CopyFromUtf8("probe") })).Header;
+
+    private static async Task PutAsync(GrpcChannel channel, TimeSpan timeout) => await new KV.KVClient(channel).PutAsync(
+        new PutRequest { Key = ByteString.CopyFromUtf8("probe"), Value = ByteString.CopyFromUtf8("probe") },
+        deadline: DateTime.UtcNow + timeout);
 }

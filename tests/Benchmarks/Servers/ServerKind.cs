@@ -12,7 +12,13 @@ internal sealed record ServerKind(ServerProgram Program, bool IsDurable)
     /// <summary>The name of this repository's server, against which the other servers are compared.</summary>
     public const string Raft = "raft";
 
+    /// <summary>Another build of this repository's server.</summary>
+    public const string Baseline = "baseline";
+
     public const string Etcd = "etcd";
+
+    /// <summary>etcd 3.6 or later.</summary>
+    public const string NewerEtcd = "newer-etcd";
 
     public const string Ceiling = "ceiling";
 
@@ -24,19 +30,17 @@ internal sealed record ServerKind(ServerProgram Program, bool IsDurable)
 
     public string Name => Program.Name;
 
-    public static ServerKind Of(string name, string raftPath, string etcdPath) => name switch
-    {
-        Raft => new(
-            new ServerProgram(Raft, raftPath, "/readyz") { Options = [Quota, "--log-level=warn"], Variables = Variables }, IsDurable: true),
-        Etcd => new(
-            new ServerProgram(Etcd, etcdPath, "/health") { Options = [Quota, "--logger=zap", "--log-level=warn"] }, IsDurable: true),
-        Ceiling => new(
-            new ServerProgram(Ceiling, Environment.ProcessPath!, "/")
-            {
-                CreateArguments = member => [CeilingProcess.Command, $"{member.ClientPort}"],
-                Variables = Variables,
-            },
-            IsDurable: false),
-        _ => throw new ArgumentException($"unknown server '{name}'; expected {Raft}, {Etcd} or {Ceiling}"),
-    };
+    public static ServerKind OfRaft(string name, string path) =>
+        new(new ServerProgram(name, path, "/readyz") { Options = [Quota, "--log-level=warn"] }, IsDurable: true);
+
+    public static ServerKind OfEtcd(string name, string path) =>
+        new(new ServerProgram(name, path, "/health") { Options = [Quota, "--logger=zap", "--log-level=warn"] }, IsDurable: true);
+
+    public static ServerKind OfCeiling() => new(
+        new ServerProgram(Ceiling, Environment.ProcessPath!, "/")
+        {
+            CreateArguments = member => [CeilingProcess.Command, $"{member.ClientPort}"],
+            Variables = Variables,
+        },
+        IsDurable: false);
 }

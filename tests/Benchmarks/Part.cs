@@ -1,0 +1,12 @@
+// SPDX-License-Identifier: Apache-2.0
+
+namespace Raft.Benchmarks;
+
+/// <summary>The parts of the benchmark, in the order of the report. Each part runs separately.</summary>
+internal enum Part
+{
+    Workloads,
+    Large,
+    Pause,
+    Tool,
+}

@@ -1,0 +1,60 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using Raft.Benchmarks.Loads;
+using Raft.Benchmarks.Reports;
+using Raft.Benchmarks.Servers;
+
+namespace Raft.Benchmarks.Parts;
+
+/// <summary>Measures the memory usage and the restart time with a large data set.</summary>
+internal sealed class LargePart(BenchmarkPlan plan, CancellationToken stop)
+{
+    public const int DefaultKeys = 10_000_000;
+
+    private readonly Load _load = LoadList.Matching("mix-256").Single() with { Seconds = plan.Seconds ?? Load.LongSeconds };
+    private readonly Results _results = new();
+
+    public async Task<PartReport> RunAsync()
+    {
+        var rows = new List<string[]>();
+        foreach (var kind in plan.Servers)
+            rows.Add(await MeasureAsync(kind));
+
+        // Only the first round includes memory that the members retained from writing the keys. The median would hide it.
+        var memory = _results.Of(ServerKind.Raft, _load.Name, static one => one.ResidentMiB).Highest;
+        var restart = _results.Milliseconds(ServerKind.Raft, Moment.RestartWithData);
+        TargetRow[] targets =
+        [
+            TargetRow.AtMost(2000, $"{plan.Keys:N0} keys: restart after kill -9", restart, "#,0 ms"),
+            TargetRow.AtMost(300, $"{plan.Keys:N0} keys: resident memory, highest round", memory, "0 MiB"),
+        ];
+        var text = $"""
+            The keys are written once. Each round runs {_load.Clients} clients ({_load.Title}) for {_load.Seconds} s, records the highest
+            memory usage of any member, and kills all members. The restart lasts until the first acknowledged write, and includes the
+            election. The page cache stays warm.
+
+            {Markdown.Table(["server", "writing, ms", "peak MiB while writing", "requests/s", "resident MiB", "restart, ms"], rows)}
+            """;
+        return new(targets, text, _results.HasFailures);
+    }
+
+    private async Task<string[]> MeasureAsync(ServerKind kind)
+    {
+        await using var run = new ClusterRun(plan, kind, _results, stop);
+        await run.StartAsync();
+        var peakBytes = run.Cluster.Members.Max(static member => member.Process!.PeakResidentBytes);
+        for (var round = 0; round < (plan.Rounds ?? 3); round++)
+        {
+            await run.MeasureAsync(_load);
+            await run.KillAndRestartAsync();
+        }
+
+        return
+        [
+            kind.Name, _results.Milliseconds(kind.Name, Moment.Fill).FormatMedian("N0"), $"{peakBytes >> 20}",
+            _results.Of(kind.Name, _load.Name, static one => one.PerSecond).FormatSpread("N0"),
+            _results.Of(kind.Name, _load.Name, static one => one.ResidentMiB).FormatSpread("N0"),
+            _results.Milliseconds(kind.Name, Moment.RestartWithData).FormatSpread("N0"),
+        ];
+    }
+}

@@ -1,0 +1,10 @@
+// SPDX-License-Identifier: Apache-2.0
+
+namespace Raft.Benchmarks.Reports;
+
+/// <summary>The results of one part of the benchmark.</summary>
+/// <param name="Targets">The rows for the table of targets.</param>
+/// <param name="Text">The Markdown text of the part's section.</param>
+/// <param name="HasFailures">Whether a request failed, in which case no target counts as met.</param>
+/// <param name="Plot">The SVG image that the text refers to, if any.</param>
+internal sealed record PartReport(IReadOnlyList<TargetRow> Targets, string Text, bool HasFailures, string? Plot = null);

@@ -1,0 +1,87 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using Raft.Benchmarks.Loads;
+using Raft.Benchmarks.Servers;
+
+namespace Raft.Benchmarks.Reports;
+
+/// <summary>Creates the report's section on the workloads.</summary>
+internal sealed class WorkloadTables(BenchmarkPlan plan, Results results)
+{
+    private static readonly (string Title, Func<Measurement, double> Value)[] Ratios =
+    [
+        ("throughput", static one => one.PerSecond),
+        ("p99", static one => one.P99Ms),
+        ("p99.9", static one => one.P999Ms),
+        ("server CPU", static one => one.ServerCpuUs),
+    ];
+
+    private static readonly (string Title, Func<Measurement, double> Value, string Format)[] Details =
+    [
+        ("requests/s", static one => one.PerSecond, "N0"),
+        ("p50 ms", static one => one.MedianMs, "0.00"),
+        ("p99 ms", static one => one.P99Ms, "0.00"),
+        ("p99.9 ms", static one => one.P999Ms, "0.00"),
+        ("server CPU µs/request", static one => one.ServerCpuUs, "0.0"),
+        ("generator CPU µs/request", static one => one.GeneratorCpuUs, "0.0"),
+        ("resident MiB", static one => one.ResidentMiB, "0"),
+        ("anonymous MiB", static one => one.AnonymousMiB, "0"),
+        ("written bytes/request", static one => one.WrittenBytes, "0"),
+        ("seconds", static one => one.Resources.Time.TotalSeconds, "0.#"),
+    ];
+
+    public string Write() => $"""
+        The servers run in alternating rounds with their default settings, except for a quota of 8 GiB. Each round starts a new cluster,
+        writes the keys and sends {LoadList.PreparationRequests:N0} mixed requests (the preparation). Reads run before writes, so that all
+        servers read the same amount of data. The history is not compacted, so a faster server accumulates more of it. Each workload has a
+        warm-up of up to 1 s. Workloads without a target and failures run on separate clusters.
+
+        In the comparisons, higher is better for throughput, and lower is better for latency and server CPU (the total of all members).
+
+        ![Requests per second relative to etcd](benchmarks.svg)
+
+        {string.Join("\n\n", plan.Servers.Where(static kind => kind.Name != ServerKind.Raft).Select(kind => Compare(kind.Name)))}
+
+        ### Absolute values
+
+        Each cell lists the values for {string.Join(" / ", plan.Servers.Select(static kind => kind.Name))}.
+        Memory is the highest usage of any member after the workload. Anonymous memory excludes mapped files, because etcd maps its database
+        into memory. Written bytes include only data that reached the disk.
+
+        {ListDetails()}
+
+        ### Starts and failures
+
+        {ListMoments([.. plan.Servers.Where(static kind => kind.IsDurable).Select(static kind => kind.Name)])}
+        """;
+
+    private string Compare(string other) => $"### Relative to {other}\n\n" + Markdown.Table(
+        ["workload", "clients", "rounds", .. Ratios.Select(static ratio => ratio.Title)],
+        from load in plan.Loads
+        let seconds = results.Of(other, load.Name, static one => one.Resources.Time.TotalSeconds)
+        where seconds.Rounds > 0
+        let cells = Ratios.Select(ratio => results.RatioTo(other, load.Name, ratio.Value).FormatSpread("0.00"))
+        select (string[])[load.Title, $"{load.Clients}", $"{seconds.Rounds} × {seconds.Median:0.#} s", .. cells]);
+
+    private string ListDetails() => Markdown.Table(
+        ["workload", "clients", .. Details.Select(static detail => detail.Title), "failed requests"],
+        from load in plan.Loads.Prepend(LoadList.Preparation)
+        let cells = Details.Select(detail => Each(server => results.Of(server, load.Name, detail.Value).FormatMedian(detail.Format)))
+        select (string[])[load.Title, $"{load.Clients}", .. cells, Each(server => $"{results.Failures(server, load.Name)}")]);
+
+    private string Each(Func<string, string> format) => string.Join(" / ", plan.Servers.Select(kind => format(kind.Name)));
+
+    private string ListMoments(string[] servers) => Markdown.Table(
+        ["duration (ms)", .. servers],
+        from moment in Enum.GetValues<Moment>()
+        select (string[])[Describe(moment), .. servers.Select(server => results.Milliseconds(server, moment).FormatSpread("0"))]);
+
+    private string Describe(Moment moment) => moment switch
+    {
+        Moment.Fill => $"write {plan.Keys:N0} keys, 100 per transaction, 16 concurrent transactions",
+        Moment.FillStall => "longest time without an acknowledged write while writing these keys",
+        Moment.StartEmpty => "time to the first acknowledged write after starting an empty cluster",
+        Moment.RestartWithData => "time to the first acknowledged write on restart after kill -9 of all members",
+        _ => "longest time without an acknowledged write after kill -9 of the leader",
+    };
+}

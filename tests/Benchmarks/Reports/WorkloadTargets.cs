@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using Raft.Benchmarks.Loads;
+using Raft.Benchmarks.Servers;
+using static Raft.Benchmarks.Reports.TargetRow;
+
+namespace Raft.Benchmarks.Reports;
+
+/// <summary>The performance targets for the workloads.</summary>
+internal sealed class WorkloadTargets(Results results)
+{
+    public IReadOnlyList<TargetRow> Evaluate() =>
+    [
+        AtLeast(1.5, "puts, 1 client: throughput", Throughput("put-1")),
+        AtMost(0.6, "puts, 1 client: p99", ToEtcd("put-1", static one => one.P99Ms)),
+        .. ConcurrentPuts(64),
+        .. ConcurrentPuts(256),
+        .. ConcurrentPuts(1000),
+        AtLeast(2.5, "linearizable reads, 64 clients: throughput", Throughput("get-64")),
+        AtLeast(2.5, "linearizable reads, 1,000 clients: throughput", Throughput("get-1000")),
+        AtLeast(3, "serializable reads, 1,000 clients: throughput", Throughput(LoadList.CeilingLoad)),
+        AtLeast(0.85, "serializable reads, 1,000 clients: share of ceiling", Throughput(LoadList.CeilingLoad, ServerKind.Ceiling), "0 %"),
+        AtMost(0.33, "server CPU per put, 1,000 clients", ToEtcd("put-1000", static one => one.ServerCpuUs)),
+        AtMost(1, "resident memory after the preparation", ToEtcd(LoadList.Preparation.Name, static one => one.ResidentMiB)),
+        AtMost(1, "resident memory after the reads, with the same data", ToEtcd(LoadList.CeilingLoad, static one => one.ResidentMiB)),
+        RangeCost("count", "counting keys"),
+        RangeCost("list", $"listing {LoadList.ListedKeys} keys"),
+    ];
+
+    private TargetRow[] ConcurrentPuts(int clients) =>
+    [
+        AtLeast(3, $"puts, {clients:N0} clients: throughput", Throughput($"put-{clients}")),
+        AtMost(0.5, $"puts, {clients:N0} clients: p99", ToEtcd($"put-{clients}", static one => one.P99Ms)),
+        AtMost(0.5, $"puts, {clients:N0} clients: p99.9", ToEtcd($"put-{clients}", static one => one.P999Ms)),
+    ];
+
+    /// <summary>Both ranges have results of the same size. A cost that follows the range would grow by a factor of up to 100.</summary>
+    private TargetRow RangeCost(string name, string title)
+    {
+        Series Cpu(string load) => results.Of(ServerKind.Raft, $"{load}-{LoadList.ScanClients}", static one => one.ServerCpuUs);
+        return AtMost(2, $"{title}: CPU for all keys, relative to a range of 1,000", Cpu($"{name}-all").RelativeTo(Cpu(name)));
+    }
+
+    private Series Throughput(string load, string other = ServerKind.Etcd) => results.RatioTo(other, load, static one => one.PerSecond);
+
+    private Series ToEtcd(string load, Func<Measurement, double> value) => results.RatioTo(ServerKind.Etcd, load, value);
+}
