@@ -26,6 +26,9 @@ if (options is null)
     return exitCode;
 }
 
+// Keep a second worker on a single core, so that one disk access does not delay all other requests.
+ThreadPool.SetMinThreads(Math.Max(2, Environment.ProcessorCount), completionPortThreads: 1);
+
 using var startLoggers = LoggerFactory.Create(logging => Logging.Configure(logging, options));
 var startLogger = startLoggers.CreateLogger("Raft.Server");
 

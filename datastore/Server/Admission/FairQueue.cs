@@ -23,7 +23,7 @@ internal sealed class FairQueue(int concurrent, int queuedMax)
 
     /// <summary>Runs an operation when it is the client's turn.</summary>
     /// <param name="client">The client's address.</param>
-    /// <param name="operation">The operation to run on the thread pool.</param>
+    /// <param name="operation">The operation to run. It gets its own thread, so that it does not occupy a thread pool worker.</param>
     /// <param name="cancellation">Removes the operation from the queue. An operation that has started is not interrupted.</param>
     /// <exception cref="QueueFullException">The queue is full, and this client has the most queued operations.</exception>
     public async Task<T> RunAsync<T>(string client, Func<T> operation, CancellationToken cancellation)
@@ -37,7 +37,7 @@ internal sealed class FairQueue(int concurrent, int queuedMax)
 
         try
         {
-            return await Task.Run(operation, CancellationToken.None);
+            return await Task.Factory.StartNew(operation, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
         }
         finally
         {
