@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-using Microsoft.AspNetCore.Http.Features;
 using Raft.Protocol.Etcd;
 using Raft.Server.Admission;
 using Raft.Server.Archiving;
@@ -48,7 +47,7 @@ internal static class ServerApplication
         AddServices(builder.Services, options);
 
         var app = builder.Build();
-        UseMiddleware(app);
+        app.Use(next => new RequestPipeline(app, next).ServeAsync);
         MapEndpoints(app, options);
         return app;
     }
@@ -106,24 +105,6 @@ internal static class ServerApplication
             .AddServiceOptions<AuthService>(ErrorInterceptor.Use)
             .AddServiceOptions<GrpcHealthService>(ErrorInterceptor.Use);
         services.AddReflection();
-    }
-
-    private static void UseMiddleware(WebApplication app)
-    {
-        // Use the root service provider for all requests. There are no scoped services, and creating a scope would often cost more than
-        // serving the request.
-        var requestServices = new ServiceProvidersFeature { RequestServices = app.Services };
-        app.Use((context, next) =>
-        {
-            context.Features.Set<IServiceProvidersFeature>(requestServices);
-            return next(context);
-        });
-        app.Use(ListenerRouting.HideOthersAsync);
-        app.UseBrowserProtection();
-        app.Use(UnimplementedMethods.RejectAsync);
-        app.Use(app.Services.GetRequiredService<CallLimiter>().AdmitAsync);
-        app.Use(app.Services.GetRequiredService<MetadataAdmission>().AdmitAsync);
-        app.Use(app.Services.GetRequiredService<RequestBudget>().AdmitAsync);
     }
 
     private static void MapEndpoints(WebApplication app, ServerOptions options)

@@ -1,7 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-using Grpc.AspNetCore.Server;
-using Raft.Server.Connections;
 using Raft.Server.Metrics;
 using Raft.Server.Options;
 using Raft.Server.Rpc;
@@ -11,25 +9,16 @@ namespace Raft.Server.Admission;
 /// <summary>
 /// Limits the number of open client calls, because even an idle call uses memory. Also records the metrics for each call.
 /// </summary>
-internal sealed class CallLimiter(ServerOptions options, GrpcMetrics metrics)
+internal sealed class CallLimiter(ServerOptions options)
 {
     private readonly int _max = options.MaxOpenCalls > 0 ? options.MaxOpenCalls : MemoryLimits.OpenCalls;
 
     private int _open;
 
-    /// <summary>
-    /// Middleware that serves a gRPC call unless the limit is reached. Calls from peers are exempt from the limit. The JSON gateway calls
-    /// <see cref="TryStart"/> itself.
-    /// </summary>
-    public Task AdmitAsync(HttpContext context, RequestDelegate next)
+    /// <summary>Middleware that serves a gRPC call unless the limit is reached.</summary>
+    public Task AdmitAsync(HttpContext context, RequestDelegate next, MethodMetrics? metrics)
     {
-        if (context.GetEndpoint()?.Metadata is not { } metadata || metadata.GetMetadata<GrpcMethodMetadata>() is null
-            || metadata.GetMetadata<ListenerMetadata>() is { Listeners: Listeners.Peer })
-        {
-            return next(context);
-        }
-
-        var call = metrics.Start(context);
+        var call = CallMetrics.Start(metrics);
         if (TryStart())
         {
             return ServeAsync(context, next, call);

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using System.Buffers;
-using System.Buffers.Binary;
-using Grpc.AspNetCore.Server;
 using Grpc.Core;
 using Raft.Server.Metrics;
 using Raft.Server.Options;
@@ -14,11 +12,8 @@ namespace Raft.Server.Admission;
 /// Limits the memory used by large requests, from their arrival until the server has responded. gRPC reads a request completely before any
 /// other code can reject it. Without this limit, large requests could exhaust memory before any of them reaches the node.
 /// </summary>
-internal sealed class RequestBudget(ServerOptions options, TimeProvider time, IHostApplicationLifetime lifetime, GrpcMetrics metrics)
+internal sealed class RequestBudget(ServerOptions options, TimeProvider time, IHostApplicationLifetime lifetime)
 {
-    /// <summary>The size of the gRPC message prefix (compression flag and length), in bytes.</summary>
-    private const int PrefixBytes = 5;
-
     private readonly MemoryBudget _budget = new(MemoryLimits.RequestBytes);
 
     /// <summary>Creates an empty reservation for a request.</summary>
@@ -29,19 +24,10 @@ internal sealed class RequestBudget(ServerOptions options, TimeProvider time, IH
         new(context.Request.BodyReader, reservation, time, isStream, lifetime.ApplicationStopping);
 
     /// <summary>
-    /// Middleware that waits until the request message has arrived, and serves the call if there is enough memory. Client-streaming calls
-    /// pass through, because gRPC reads their messages one at a time.
+    /// Middleware for calls with a single request message. Waits until the message has arrived, and serves the call if there is enough
+    /// memory. Small requests usually arrive together with their headers, in which case this method neither reserves nor allocates memory.
     /// </summary>
-    public Task AdmitAsync(HttpContext context, RequestDelegate next) =>
-        context.GetEndpoint()?.Metadata.GetMetadata<GrpcMethodMetadata>()?.Method.Type is MethodType.Unary or MethodType.ServerStreaming
-            ? AdmitSingleRequestAsync(context, next)
-            : next(context);
-
-    /// <summary>
-    /// Admits a call with a single request message. Small requests usually arrive together with their headers and take a fast path that
-    /// neither reserves nor allocates memory.
-    /// </summary>
-    private Task AdmitSingleRequestAsync(HttpContext context, RequestDelegate next)
+    public Task AdmitAsync(HttpContext context, RequestDelegate next, MethodMetrics? metrics)
     {
         var body = context.Request.BodyReader;
         var isSmall = false;
@@ -51,19 +37,19 @@ internal sealed class RequestBudget(ServerOptions options, TimeProvider time, IH
             isSmall = read.IsCompleted && read.Buffer.Length < RequestBodyReader.LargeBytes && read.Buffer.FirstSpan is [0, < 0x80, ..];
             if (isSmall)
             {
-                CountRequest(context, read.Buffer);
+                CountRequest(metrics, read.Buffer);
             }
 
             body.AdvanceTo(read.Buffer.Start);
         }
 
-        return isSmall ? next(context) : AdmitArrivingRequestAsync(context, next);
+        return isSmall ? next(context) : AdmitArrivingRequestAsync(context, next, metrics);
     }
 
-    private async Task AdmitArrivingRequestAsync(HttpContext context, RequestDelegate next)
+    private async Task AdmitArrivingRequestAsync(HttpContext context, RequestDelegate next, MethodMetrics? metrics)
     {
         using var reservation = CreateReservation(context);
-        if (await ReceiveAsync(context, reservation) is { } rejection)
+        if (await ReceiveAsync(context, reservation, metrics) is { } rejection)
         {
             EarlyRejection.Respond(context, rejection);
         }
@@ -77,13 +63,13 @@ internal sealed class RequestBudget(ServerOptions options, TimeProvider time, IH
     /// <returns>
     /// The reason for rejecting the request, or null if gRPC can read it. gRPC itself rejects requests that are too large.
     /// </returns>
-    private async ValueTask<Status?> ReceiveAsync(HttpContext context, Reservation reservation)
+    private async ValueTask<Status?> ReceiveAsync(HttpContext context, Reservation reservation, MethodMetrics? metrics)
     {
         using var body = CreateBodyReader(context, reservation, isStream: false);
         while (await body.TryReadAsync())
         {
-            var hasPrefix = body.Buffer.Length >= PrefixBytes;
-            var announcedBytes = hasPrefix ? ReadLength(body.Buffer) : 0;
+            var hasPrefix = body.Buffer.Length >= MessageFrame.PrefixBytes;
+            var announcedBytes = hasPrefix ? MessageFrame.ReadLength(body.Buffer) : 0;
             if (announcedBytes > int.MaxValue)
             {
                 return MalformedRequests.TooLarge;
@@ -94,12 +80,12 @@ internal sealed class RequestBudget(ServerOptions options, TimeProvider time, IH
                 return MalformedRequests.UnknownFlag;
             }
 
-            if (body.IsCompleted
-                || (hasPrefix && (announcedBytes > options.ReceivedBytesMax || body.Buffer.Length > PrefixBytes + announcedBytes)))
+            var hasExtraBytes = body.Buffer.Length > MessageFrame.PrefixBytes + announcedBytes;
+            if (body.IsCompleted || announcedBytes > options.ReceivedBytesMax || hasExtraBytes)
             {
                 // For a compressed request, reserve the maximum message size, because the decompressed size is not known yet.
                 var isReserved = !IsCompressed(body.Buffer) || body.TryReserve(options.ReceivedBytesMax);
-                CountRequest(context, body.Buffer);
+                CountRequest(metrics, body.Buffer);
                 body.LeaveInPipe();
                 return isReserved ? null : body.Rejection;
             }
@@ -110,20 +96,13 @@ internal sealed class RequestBudget(ServerOptions options, TimeProvider time, IH
         return body.Rejection;
     }
 
-    private void CountRequest(HttpContext context, ReadOnlySequence<byte> request)
+    private static void CountRequest(MethodMetrics? metrics, ReadOnlySequence<byte> request)
     {
-        if (request.Length >= PrefixBytes)
+        if (request.Length >= MessageFrame.PrefixBytes)
         {
-            metrics.Find(context)?.Received(request.Length - PrefixBytes);
+            metrics?.Received(request.Length - MessageFrame.PrefixBytes);
         }
     }
 
     private static bool IsCompressed(ReadOnlySequence<byte> buffer) => buffer.FirstSpan is [not 0, ..];
-
-    private static long ReadLength(ReadOnlySequence<byte> buffer)
-    {
-        Span<byte> prefix = stackalloc byte[PrefixBytes];
-        buffer.Slice(0, PrefixBytes).CopyTo(prefix);
-        return BinaryPrimitives.ReadUInt32BigEndian(prefix[1..]);
-    }
 }

@@ -32,8 +32,12 @@ internal sealed class CallerAuthenticator(ServerOptions options, TokenSigning to
 
     /// <summary>Returns the user who sent the request, or null if the user is unknown or authentication is disabled.</summary>
     /// <exception cref="RpcException">UNAUTHENTICATED: the token is invalid.</exception>
-    public ValueTask<AuthIdentity?> AuthenticateAsync(RunningMember member, ServerCallContext context) =>
+    public ValueTask<AuthIdentity?> AuthenticateAsync(RunningMember member, HttpContext context) =>
         member.Node.Store.Auth.IsEnabled ? ResolveAsync(member, context) : default;
+
+    /// <inheritdoc cref="AuthenticateAsync(RunningMember, HttpContext)"/>
+    public ValueTask<AuthIdentity?> AuthenticateAsync(RunningMember member, ServerCallContext context) =>
+        AuthenticateAsync(member, context.GetHttpContext());
 
     /// <summary>
     /// Rejects users without the root role, based on this member's local state. Accepts all callers while authentication is disabled.
@@ -43,7 +47,7 @@ internal sealed class CallerAuthenticator(ServerOptions options, TokenSigning to
     {
         if (member.Node.Store.Auth.IsEnabled)
         {
-            var identity = await ResolveAsync(member, context);
+            var identity = await ResolveAsync(member, context.GetHttpContext());
             RpcErrors.ThrowIfError(member.Node.Store.Auth.CheckRoot(identity));
         }
     }
@@ -56,12 +60,12 @@ internal sealed class CallerAuthenticator(ServerOptions options, TokenSigning to
     {
         if (member.Node.Store.Auth.IsEnabled)
         {
-            var identity = await ResolveAsync(member, context);
+            var identity = await ResolveAsync(member, context.GetHttpContext());
             RpcErrors.ThrowIfError(member.Node.Store.Auth.CheckUser(identity));
         }
     }
 
-    private async ValueTask<AuthIdentity?> ResolveAsync(RunningMember member, ServerCallContext context)
+    private async ValueTask<AuthIdentity?> ResolveAsync(RunningMember member, HttpContext context)
     {
         if ((context.FindMetadata(TokenKey) ?? context.FindMetadata(GatewayTokenKey)) is { } token)
         {
@@ -110,7 +114,7 @@ internal sealed class CallerAuthenticator(ServerOptions options, TokenSigning to
     /// Returns the common name in the client certificate, or null if there is no certificate. As in etcd, the JSON gateway does not forward
     /// client certificates.
     /// </summary>
-    private string? FindCommonName(ServerCallContext context) => context.GetHttpContext().Connection.ClientCertificate is { } certificate
+    private string? FindCommonName(HttpContext context) => context.Connection.ClientCertificate is { } certificate
         ? _commonNames.GetValue(certificate, CommonName.Of)
         : null;
 }

@@ -48,19 +48,17 @@ internal static class ListenerRouting
         where TBuilder : IEndpointConventionBuilder =>
         endpoints.WithMetadata(new ListenerMetadata(listeners));
 
-    /// <summary>Treats an endpoint that belongs to another listener as if it did not exist.</summary>
-    public static Task HideOthersAsync(HttpContext context, RequestDelegate next)
-    {
-        if (context.GetEndpoint() is { } endpoint && !IsServed(endpoint, context.Features.Get<ListenerFeature>()))
+    /// <summary>Adds middleware that hides the endpoint from requests that arrive on any other listener.</summary>
+    /// <param name="otherwise">Serves those requests.</param>
+    public static void RequireListener(this IApplicationBuilder pipeline, Listeners listeners, RequestDelegate otherwise) =>
+        pipeline.Use(next => context =>
         {
+            if (context.Features.Get<ListenerFeature>() is { } connection && (listeners & connection.Listener) != Listeners.None)
+            {
+                return next(context);
+            }
+
             context.SetEndpoint(null);
-        }
-
-        return next(context);
-    }
-
-    private static bool IsServed(Endpoint endpoint, ListenerFeature? connection) =>
-        connection is not null
-        && endpoint.Metadata.GetMetadata<ListenerMetadata>() is { } metadata
-        && (metadata.Listeners & connection.Listener) != Listeners.None;
+            return otherwise(context);
+        });
 }

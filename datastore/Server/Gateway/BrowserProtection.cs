@@ -28,10 +28,14 @@ internal static class BrowserProtection
         })
         .WithMetadata(new AllowedHosts(options.HostWhitelist.ToHashSet(StringComparer.OrdinalIgnoreCase)));
 
-    /// <summary>Adds the browser protection middleware, which runs only for protected endpoints.</summary>
-    public static void UseBrowserProtection(this IApplicationBuilder app) => app.UseWhen(
-        static context => context.GetEndpoint()?.Metadata.GetMetadata<AllowedHosts>() is not null,
-        static branch => branch.Use(CheckAsync).UseCors());
+    /// <summary>Adds the browser protection middleware if the endpoint is protected.</summary>
+    public static void UseBrowserProtection(this IApplicationBuilder pipeline, Endpoint endpoint)
+    {
+        if (endpoint.Metadata.GetMetadata<AllowedHosts>() is not null)
+        {
+            pipeline.Use(CheckAsync).UseCors();
+        }
+    }
 
     private static Task CheckAsync(HttpContext context, RequestDelegate next)
     {

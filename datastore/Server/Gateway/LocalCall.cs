@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-using System.Buffers.Binary;
 using System.IO.Pipelines;
 using System.Net;
 using System.Runtime.CompilerServices;
@@ -9,6 +8,7 @@ using Grpc.Core;
 using Microsoft.AspNetCore.Http.Features;
 using Raft.Server.Admission;
 using Raft.Server.Metrics;
+using Raft.Server.Rpc;
 
 namespace Raft.Server.Gateway;
 
@@ -17,7 +17,6 @@ namespace Raft.Server.Gateway;
 /// </summary>
 internal sealed class LocalCall : IHttpResponseTrailersFeature, IHttpRequestLifetimeFeature, IAsyncDisposable
 {
-    private const int PrefixBytes = 5;
     private const string GrpcStatus = "grpc-status";
     private const string GrpcMessage = "grpc-message";
 
@@ -67,19 +66,14 @@ internal sealed class LocalCall : IHttpResponseTrailersFeature, IHttpRequestLife
 
     public async Task SendAsync(IMessage message)
     {
-        var bytes = message.CalculateSize();
         if (_metrics is null)
         {
             // Start recording metrics lazily so that, as in etcd, a request with invalid JSON is not counted as a call.
             _metrics = new(_context.RequestServices.GetRequiredService<GrpcMetrics>().Start(_context));
-            _metrics.Value.ReceivedRequest(bytes);
+            _metrics.Value.ReceivedRequest(message.CalculateSize());
         }
 
-        var frame = _request.Writer.GetMemory(PrefixBytes + bytes);
-        frame.Span[0] = 0;
-        BinaryPrimitives.WriteInt32BigEndian(frame.Span[1..], bytes);
-        message.WriteTo(frame.Span.Slice(PrefixBytes, bytes));
-        _request.Writer.Advance(PrefixBytes + bytes);
+        MessageFrame.Write(_request.Writer, message);
         await _request.Writer.FlushAsync(RequestAborted);
     }
 
@@ -94,14 +88,12 @@ internal sealed class LocalCall : IHttpResponseTrailersFeature, IHttpRequestLife
         {
             var read = await _response.Reader.ReadAsync(RequestAborted);
             var buffer = read.Buffer;
-            if (buffer.Length >= PrefixBytes)
+            if (buffer.Length >= MessageFrame.PrefixBytes)
             {
-                var prefix = new byte[PrefixBytes];
-                System.Buffers.BuffersExtensions.CopyTo(buffer.Slice(0, PrefixBytes), prefix);
-                var end = PrefixBytes + BinaryPrimitives.ReadInt32BigEndian(prefix.AsSpan(1));
+                var end = MessageFrame.PrefixBytes + MessageFrame.ReadLength(buffer);
                 if (buffer.Length >= end)
                 {
-                    var message = parser.ParseFrom(buffer.Slice(PrefixBytes, end - PrefixBytes));
+                    var message = parser.ParseFrom(buffer.Slice(MessageFrame.PrefixBytes, end - MessageFrame.PrefixBytes));
                     _response.Reader.AdvanceTo(buffer.GetPosition(end));
                     return message;
                 }

@@ -71,15 +71,17 @@ internal sealed class GrpcMetrics
     /// <summary>Records a call that the JSON gateway rejected without invoking the gRPC method.</summary>
     public void Rejected(Endpoint? method, StatusCode code) => Find(method)?.Rejected(code);
 
-    public CallMetrics Start(HttpContext context) => Find(context) is { } method ? new(method, method.Start()) : default;
+    public CallMetrics Start(HttpContext context) => CallMetrics.Start(Find(context));
 
-    private MethodMetrics? Find(Endpoint? endpoint) =>
+    public MethodMetrics? Find(Endpoint? endpoint) =>
         endpoint?.Metadata.GetMetadata<GrpcMethodMetadata>() is { } metadata ? _methods.Value.GetValueOrDefault(metadata.Method) : null;
 }
 
 /// <summary>Records the metrics for one call. The default value records nothing.</summary>
 internal readonly record struct CallMetrics(MethodMetrics? Method, long Started)
 {
+    public static CallMetrics Start(MethodMetrics? method) => method is null ? default : new(method, method.Start());
+
     /// <summary>Records the request of a unary or server-streaming call. Streamed requests are counted as they are read.</summary>
     public void ReceivedRequest(long bytes)
     {

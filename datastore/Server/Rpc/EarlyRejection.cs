@@ -1,22 +1,39 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using System.Globalization;
+using System.Text;
 using Grpc.Core;
 
 namespace Raft.Server.Rpc;
 
-/// <summary>Rejects a call before gRPC processes it, with a Trailers-Only response.</summary>
+/// <summary>Rejects a call before its response has started, with a Trailers-Only response.</summary>
 internal static class EarlyRejection
 {
     public const string ContentType = "application/grpc";
 
-    /// <param name="status">
-    /// The status to return. Its message must be ASCII without percent signs, because it is sent without encoding.
-    /// </param>
     public static void Respond(HttpContext context, Status status)
     {
         context.Response.ContentType = ContentType;
         context.Response.Headers["grpc-status"] = ((int)status.StatusCode).ToString(CultureInfo.InvariantCulture);
-        context.Response.Headers["grpc-message"] = status.Detail;
+        context.Response.Headers["grpc-message"] = PercentEncode(status.Detail);
+    }
+
+    /// <summary>Escapes percent signs and all bytes except printable ASCII, as the gRPC protocol requires.</summary>
+    private static string PercentEncode(string message)
+    {
+        var encoded = new StringBuilder(message.Length);
+        foreach (var value in Encoding.UTF8.GetBytes(message))
+        {
+            if ((char)value is >= ' ' and <= '~' and not '%')
+            {
+                encoded.Append((char)value);
+            }
+            else
+            {
+                encoded.Append(Uri.HexEscape((char)value));
+            }
+        }
+
+        return encoded.ToString();
     }
 }

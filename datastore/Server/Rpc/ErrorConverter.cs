@@ -8,23 +8,11 @@ namespace Raft.Server.Rpc;
 internal sealed class ErrorConverter(ILogger<ErrorConverter> logger)
 {
     /// <param name="error">Any exception except an <see cref="RpcException"/>.</param>
-    public RpcException Convert(Exception error, ServerCallContext context)
-    {
-        if (RpcErrors.FromRejection(error) is { } rejection)
-        {
-            return rejection;
-        }
+    public RpcException Convert(Exception error, ServerCallContext context) => Convert(error, context.Method, context.CancellationToken);
 
-        if (context.CancellationToken.IsCancellationRequested)
-        {
-            return new RpcException(new Status(StatusCode.Cancelled, "raftserver: the client has canceled the call"));
-        }
-
-        logger.CallFailed(context.Method, error);
-        return new RpcException(
-            new Status(
-                StatusCode.Internal, $"raftserver: {context.Method} failed unexpectedly; see the member's log for details"));
-    }
+    /// <inheritdoc cref="Convert(Exception, ServerCallContext)"/>
+    public RpcException Convert(Exception error, HttpContext context) =>
+        Convert(error, context.Request.Path.Value!, context.RequestAborted);
 
     /// <summary>Awaits a call and converts any exception to a gRPC error. Does not allocate if the call has already succeeded.</summary>
     public Task<T> ConvertAsync<T>(Task<T> call, ServerCallContext context)
@@ -42,5 +30,22 @@ internal sealed class ErrorConverter(ILogger<ErrorConverter> logger)
                 throw Convert(error, context);
             }
         }
+    }
+
+    private RpcException Convert(Exception error, string method, CancellationToken cancellation)
+    {
+        if (RpcErrors.FromRejection(error) is { } rejection)
+        {
+            return rejection;
+        }
+
+        if (cancellation.IsCancellationRequested)
+        {
+            return new RpcException(new Status(StatusCode.Cancelled, "raftserver: the client has canceled the call"));
+        }
+
+        logger.CallFailed(method, error);
+        return new RpcException(
+            new Status(StatusCode.Internal, $"raftserver: {method} failed unexpectedly; see the member's log for details"));
     }
 }

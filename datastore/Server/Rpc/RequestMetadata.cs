@@ -1,7 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-using Grpc.Core;
-
 namespace Raft.Server.Rpc;
 
 /// <summary>
@@ -11,13 +9,13 @@ namespace Raft.Server.Rpc;
 internal static class RequestMetadata
 {
     /// <summary>Returns the value of a metadata key, or null if the client has not sent it.</summary>
-    public static string? FindMetadata(this ServerCallContext context, string name) =>
-        context.GetHttpContext().Request.Headers.TryGetValue(name, out var value) ? value.ToString() : null;
+    public static string? FindMetadata(this HttpContext context, string name) =>
+        context.Request.Headers.TryGetValue(name, out var value) ? value.ToString() : null;
 
     /// <summary>
     /// Whether the client sent <c>hasleader: true</c>, which makes requests fail instead of waiting when there is no leader. As in etcd,
     /// only the first value is used if the client sends several.
     /// </summary>
-    public static bool RequiresLeader(this ServerCallContext context) =>
-        context.GetHttpContext().Request.Headers.TryGetValue("hasleader", out var values) && values is ["true", ..];
+    public static bool RequiresLeader(this HttpContext context) =>
+        context.Request.Headers.TryGetValue("hasleader", out var values) && values is ["true", ..];
 }

@@ -38,18 +38,24 @@ internal static class SessionMetadata
 
     /// <summary>Validates the session metadata. Must be called before each request.</summary>
     /// <exception cref="RpcException">INVALID_ARGUMENT: the metadata is invalid, or the method does not support sessions.</exception>
-    public static void Check(ServerCallContext context)
+    public static void Check(HttpContext context)
     {
-        // Exempt gRPC's built-in services, such as health and reflection, because clients attach their metadata to every call.
-        if (!IsSent(context) || context.Method.StartsWith("/grpc.", StringComparison.Ordinal))
+        if (!IsSent(context.Request.Headers))
         {
             return;
         }
 
-        if (!Stamped.Contains(context.Method) && !Reads.Contains(context.Method))
+        // Exempt gRPC's built-in services, such as health and reflection, because clients attach their metadata to every call.
+        var path = context.Request.Path.Value!;
+        if (path.StartsWith("/grpc.", StringComparison.Ordinal))
+        {
+            return;
+        }
+
+        if (!Stamped.Contains(path) && !Reads.Contains(path))
         {
             throw Invalid(
-                $"{context.Method[1..]} does not support sessions; omit {Session}, {Sequence} and {Acknowledged}. "
+                $"{path[1..]} does not support sessions; omit {Session}, {Sequence} and {Acknowledged}. "
                 + "Supported methods: "
                 + string.Join(
                     ", ", Stamped.Select(static method => method[(method.LastIndexOf('/') + 1)..]).Order(StringComparer.Ordinal)));
@@ -60,7 +66,7 @@ internal static class SessionMetadata
 
     /// <summary>Returns the session stamp for the request's command, or null if the client does not use a session.</summary>
     /// <exception cref="RpcException">INVALID_ARGUMENT: the metadata is invalid.</exception>
-    public static SessionStamp? Stamp(ServerCallContext context)
+    public static SessionStamp? Stamp(HttpContext context)
     {
         var session = Number(context, Session, smallest: 1);
         var sequence = Number(context, Sequence, smallest: 1);
@@ -77,11 +83,10 @@ internal static class SessionMetadata
         };
     }
 
-    private static bool IsSent(ServerCallContext context) =>
-        context.FindMetadata(Session) is not null || context.FindMetadata(Sequence) is not null
-            || context.FindMetadata(Acknowledged) is not null;
+    private static bool IsSent(IHeaderDictionary headers) =>
+        headers.ContainsKey(Session) || headers.ContainsKey(Sequence) || headers.ContainsKey(Acknowledged);
 
-    private static ulong? Number(ServerCallContext context, string name, ulong smallest)
+    private static ulong? Number(HttpContext context, string name, ulong smallest)
     {
         if (context.FindMetadata(name) is not { } text)
         {

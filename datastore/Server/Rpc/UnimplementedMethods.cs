@@ -12,10 +12,10 @@ internal static class UnimplementedMethods
 {
     private static readonly Status Unimplemented = new(StatusCode.Unimplemented, "Method is unimplemented.");
 
+    /// <summary>Middleware for requests without an endpoint.</summary>
     public static Task RejectAsync(HttpContext context, RequestDelegate next)
     {
-        if (context.GetEndpoint() is not null
-            || context.Request.ContentType?.StartsWith(EarlyRejection.ContentType, StringComparison.Ordinal) != true)
+        if (context.Request.ContentType?.StartsWith(EarlyRejection.ContentType, StringComparison.Ordinal) != true)
         {
             return next(context);
         }

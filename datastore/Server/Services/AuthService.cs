@@ -186,7 +186,7 @@ internal sealed class AuthService(
     {
         var member = host.Require();
         RpcErrors.ThrowIfError(RequestValidator.ValidateSize(command, options.MaxRequestBytes));
-        command.Session = SessionMetadata.Stamp(context);
+        command.Session = SessionMetadata.Stamp(context.GetHttpContext());
         command.Identity = await callers.AuthenticateAsync(member, context);
         var response = await ProposeAsync<TResponse>(member, command);
         complete(response, member.CompleteHeader(null));

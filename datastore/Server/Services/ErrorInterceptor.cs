@@ -55,7 +55,7 @@ internal sealed class ErrorInterceptor(MemberHost host, ErrorConverter errors) :
 
     private void Check(ServerCallContext context)
     {
-        SessionMetadata.Check(context);
+        SessionMetadata.Check(context.GetHttpContext());
         if (host.Running is not { } member)
         {
             return;
@@ -67,7 +67,7 @@ internal sealed class ErrorInterceptor(MemberHost host, ErrorConverter errors) :
             throw RpcErrors.Create(NodeError.NotForLearner);
         }
 
-        member.CheckRequiredLeader(context);
+        member.CheckRequiredLeader(context.GetHttpContext());
     }
 
     private async Task RunAsync(ServerCallContext context, Func<Task> call)

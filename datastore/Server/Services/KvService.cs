@@ -32,7 +32,7 @@ internal sealed class KvService(
     private const int PageBytes = RequestValidator.DefaultMaxRequestBytes;
 
     public override Task<RangeResponse> Range(RangeRequest request, ServerCallContext context) =>
-        errors.ConvertAsync(RangeAsync(request, context), context);
+        RangeAsync(request, context.GetHttpContext());
 
     public override async Task RangeStream(
         RangeRequest request, IServerStreamWriter<RangeStreamResponse> responseStream, ServerCallContext context)
@@ -47,79 +47,117 @@ internal sealed class KvService(
         }
     }
 
-    public override Task<PutResponse> Put(PutRequest request, ServerCallContext context) =>
-        WriteAsync<PutResponse>(context, request, RequestValidator.Validate(request), new Command { Put = request });
+    public override Task<PutResponse> Put(PutRequest request, ServerCallContext context) => PutAsync(request, context.GetHttpContext());
 
     public override Task<DeleteRangeResponse> DeleteRange(DeleteRangeRequest request, ServerCallContext context) =>
-        WriteAsync<DeleteRangeResponse>(context, request, RequestValidator.Validate(request), new Command { DeleteRange = request });
+        DeleteRangeAsync(request, context.GetHttpContext());
 
-    public override Task<TxnResponse> Txn(TxnRequest request, ServerCallContext context)
-    {
-        var invalid = RequestValidator.ValidateOperations(request, options.MaxTxnOps);
-        return invalid is null && RequestShape.IsReadOnly(request)
-            ? errors.ConvertAsync(ReadAsync(request, context), context)
-            : WriteAsync<TxnResponse>(context, request, invalid, new Command { Txn = request });
-    }
+    public override Task<TxnResponse> Txn(TxnRequest request, ServerCallContext context) => TxnAsync(request, context.GetHttpContext());
 
     public override Task<CompactionResponse> Compact(CompactionRequest request, ServerCallContext context)
     {
-        var compacted = WriteAsync<CompactionResponse>(context, request, invalid: null, new Command { Compact = request });
+        var compacted = WriteAsync<CompactionResponse>(context.GetHttpContext(), request, invalid: null, new Command { Compact = request });
         return request.Physical ? errors.ConvertAsync(AwaitCompactionAsync(compacted, context), context) : compacted;
     }
 
-    private async Task<RangeResponse> RangeAsync(RangeRequest request, ServerCallContext context)
+    /// <summary>Returns the fast path for a frequently called method, or null for any other method.</summary>
+    public IMiddleware? FindFastPath(IMethod method) => method.FullName switch
     {
-        SessionMetadata.Check(context);
-        var member = Open(context, request.Serializable);
-        RpcErrors.ThrowIfError(RequestValidator.Validate(request));
-        await AwaitReadBarrierAsync(member, request.Serializable);
-        var identity = await callers.AuthenticateAsync(member, context);
-        if (!request.RangeEnd.IsEmpty)
-        {
-            return await reads.RunAsync(
-                context.GetHttpContext(), (member, request, identity),
-                static (read, report) => Read(read.member, read.request, read.identity, report));
-        }
+        "/etcdserverpb.KV/Range" => CreateFastPath(RangeRequest.Parser, RangeAsync),
+        "/etcdserverpb.KV/Put" => CreateFastPath(PutRequest.Parser, PutAsync),
+        "/etcdserverpb.KV/DeleteRange" => CreateFastPath(DeleteRangeRequest.Parser, DeleteRangeAsync),
+        "/etcdserverpb.KV/Txn" => CreateFastPath(TxnRequest.Parser, TxnAsync),
+        _ => null,
+    };
 
-        var response = Read(member, request, identity);
-        await responses.ReserveAsync(context.GetHttpContext(), ResponseSize.Of(response), isWrite: false);
-        return response;
+    private UnaryFastPath<TRequest, TResponse> CreateFastPath<TRequest, TResponse>(
+        MessageParser<TRequest> parser, Func<TRequest, HttpContext, Task<TResponse>> handler)
+        where TRequest : class, IMessage<TRequest>
+        where TResponse : class, IMessage =>
+        new(parser, handler, options.ReceivedBytesMax, time);
+
+    private Task<PutResponse> PutAsync(PutRequest request, HttpContext context) =>
+        WriteAsync<PutResponse>(context, request, RequestValidator.Validate(request), new Command { Put = request });
+
+    private Task<DeleteRangeResponse> DeleteRangeAsync(DeleteRangeRequest request, HttpContext context) =>
+        WriteAsync<DeleteRangeResponse>(context, request, RequestValidator.Validate(request), new Command { DeleteRange = request });
+
+    private Task<TxnResponse> TxnAsync(TxnRequest request, HttpContext context)
+    {
+        var invalid = RequestValidator.ValidateOperations(request, options.MaxTxnOps);
+        return invalid is null && RequestShape.IsReadOnly(request)
+            ? ReadAsync(request, context)
+            : WriteAsync<TxnResponse>(context, request, invalid, new Command { Txn = request });
+    }
+
+    private async Task<RangeResponse> RangeAsync(RangeRequest request, HttpContext context)
+    {
+        try
+        {
+            SessionMetadata.Check(context);
+            var member = Open(context, request.Serializable);
+            RpcErrors.ThrowIfError(RequestValidator.Validate(request));
+            await AwaitReadBarrierAsync(member, request.Serializable);
+            var identity = await callers.AuthenticateAsync(member, context);
+            if (!request.RangeEnd.IsEmpty)
+            {
+                return await reads.RunAsync(
+                    context, (member, request, identity),
+                    static (read, report) => Read(read.member, read.request, read.identity, report));
+            }
+
+            var response = Read(member, request, identity);
+            await responses.ReserveAsync(context, ResponseSize.Of(response), isWrite: false);
+            return response;
+        }
+        catch (Exception error) when (error is not RpcException)
+        {
+            throw errors.Convert(error, context);
+        }
     }
 
     private async Task StreamAsync(RangeRequest request, IServerStreamWriter<RangeStreamResponse> responseStream, ServerCallContext context)
     {
-        SessionMetadata.Check(context);
-        var member = Open(context, request.Serializable);
+        var http = context.GetHttpContext();
+        SessionMetadata.Check(http);
+        var member = Open(http, request.Serializable);
         RpcErrors.ThrowIfError(RequestValidator.Validate(request));
         await AwaitReadBarrierAsync(member, request.Serializable);
-        var identity = await callers.AuthenticateAsync(member, context);
+        var identity = await callers.AuthenticateAsync(member, http);
         var pages = new RangePages(request, PageBytes);
         while (!pages.IsComplete)
         {
             if (pages.IsOnePage)
             {
                 var all = await reads.RunAsync(
-                    context.GetHttpContext(), (member, pages, identity),
+                    http, (member, pages, identity),
                     static (read, report) => NextPage(read.member, read.pages, read.identity, report));
                 await responseStream.WriteAsync(new() { RangeResponse = all }, context.CancellationToken);
                 return;
             }
 
-            using var reservation = await responses.ReserveMessageAsync(context.GetHttpContext(), PageBytes);
+            using var reservation = await responses.ReserveMessageAsync(http, PageBytes);
             var page = NextPage(member, pages, identity);
             await responseStream.WriteAsync(new() { RangeResponse = page }, context.CancellationToken);
         }
     }
 
-    private async Task<TxnResponse> ReadAsync(TxnRequest request, ServerCallContext context)
+    private async Task<TxnResponse> ReadAsync(TxnRequest request, HttpContext context)
     {
-        SessionMetadata.Check(context);
-        var member = Open(context);
-        await AwaitReadBarrierAsync(member, RequestShape.IsSerializable(request));
-        var identity = await callers.AuthenticateAsync(member, context);
-        return await reads.RunAsync(
-            context.GetHttpContext(), (member, request, identity),
-            static (read, report) => Read(read.member, read.request, read.identity, report));
+        try
+        {
+            SessionMetadata.Check(context);
+            var member = Open(context);
+            await AwaitReadBarrierAsync(member, RequestShape.IsSerializable(request));
+            var identity = await callers.AuthenticateAsync(member, context);
+            return await reads.RunAsync(
+                context, (member, request, identity),
+                static (read, report) => Read(read.member, read.request, read.identity, report));
+        }
+        catch (Exception error) when (error is not RpcException)
+        {
+            throw errors.Convert(error, context);
+        }
     }
 
     private async Task<CompactionResponse> AwaitCompactionAsync(Task<CompactionResponse> compacted, ServerCallContext context)
@@ -134,7 +172,7 @@ internal sealed class KvService(
     /// The whole write path, including error conversion, is in one method, because every additional async method would allocate on each
     /// write. The checks run in the same order as in etcd, except that checks with superlinear cost run after authentication.
     /// </remarks>
-    private async Task<TResponse> WriteAsync<TResponse>(ServerCallContext context, IMessage request, StoreError? invalid, Command command)
+    private async Task<TResponse> WriteAsync<TResponse>(HttpContext context, IMessage request, StoreError? invalid, Command command)
         where TResponse : class, IMessage
     {
         try
@@ -161,7 +199,7 @@ internal sealed class KvService(
             var result = await member.Node.ProposeAsync(command);
             RpcErrors.ThrowIfError(result.Error);
             var response = (TResponse)result.Response!;
-            await responses.ReserveAsync(context.GetHttpContext(), ResponseSize.Of(response), isWrite: true);
+            await responses.ReserveAsync(context, ResponseSize.Of(response), isWrite: true);
             return member.CompleteHeader(response);
         }
         catch (Exception error) when (error is not RpcException)
@@ -221,7 +259,7 @@ internal sealed class KvService(
     /// <summary>
     /// Returns the running member, or throws if it cannot serve the request. Learners serve only serializable range requests, as in etcd.
     /// </summary>
-    private RunningMember Open(ServerCallContext context, bool isSerializableRange = false)
+    private RunningMember Open(HttpContext context, bool isSerializableRange = false)
     {
         var member = host.Require();
         if (!isSerializableRange && member.Node.Status.IsLearner)
@@ -233,13 +271,8 @@ internal sealed class KvService(
         return member;
     }
 
-    private static async Task AwaitReadBarrierAsync(RunningMember member, bool isSerializable)
-    {
-        if (!isSerializable)
-        {
-            await member.Node.ReadBarrierAsync();
-        }
-    }
+    private static Task AwaitReadBarrierAsync(RunningMember member, bool isSerializable) =>
+        isSerializable ? Task.CompletedTask : member.Node.ReadBarrierAsync();
 
     /// <summary>Counts the operation and fills in the response header. Throws if the store returned an error.</summary>
     private static TResponse Complete<TResponse>(RunningMember member, StoreResult<TResponse> result)

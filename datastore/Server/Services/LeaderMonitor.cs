@@ -34,7 +34,7 @@ internal sealed class LeaderMonitor : IDisposable
     /// <summary>Starts monitoring the leader. Returns null if the client does not require one.</summary>
     public static LeaderMonitor? Start(
         RunningMember member, ServerCallContext context, ServerOptions options, CancellationTokenSource ended) =>
-        context.RequiresLeader()
+        context.GetHttpContext().RequiresLeader()
             ? new(() => member.Node.Status.Consensus.Leader, options.ElectionTimeout, ended)
             : null;
 

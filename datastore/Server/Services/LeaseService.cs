@@ -34,7 +34,7 @@ internal sealed class LeaseService(
 
         request.TTL = Math.Max(request.TTL, _ttlMin);
         var response = await ProposeAsync<LeaseGrantResponse>(
-            member, context, new Command { LeaseGrant = request, Session = SessionMetadata.Stamp(context) });
+            member, context, new Command { LeaseGrant = request, Session = SessionMetadata.Stamp(context.GetHttpContext()) });
         response.Header = member.CompleteHeader(response.Header);
         return response;
     }
@@ -44,7 +44,7 @@ internal sealed class LeaseService(
         var member = host.Require();
         await DeleteManyKeysAsync(member, context, request.ID);
         var response = await ProposeAsync<LeaseRevokeResponse>(
-            member, context, new Command { LeaseRevoke = request, Session = SessionMetadata.Stamp(context) });
+            member, context, new Command { LeaseRevoke = request, Session = SessionMetadata.Stamp(context.GetHttpContext()) });
         response.Header = member.CompleteHeader(response.Header);
         return response;
     }

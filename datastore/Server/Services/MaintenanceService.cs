@@ -147,7 +147,7 @@ internal sealed class MaintenanceService(
     private async Task<TResponse> ChangeAsync<TResponse>(RunningMember member, Command command, ServerCallContext context)
         where TResponse : class, IMessage
     {
-        command.Session = SessionMetadata.Stamp(context);
+        command.Session = SessionMetadata.Stamp(context.GetHttpContext());
         command.Identity = await callers.AuthenticateAsync(member, context);
         var result = await member.Node.ProposeAsync(command);
         RpcErrors.ThrowIfError(result.Error);

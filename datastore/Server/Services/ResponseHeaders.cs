@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using Google.Protobuf;
-using Grpc.Core;
 using Raft.Node;
 using Raft.Protocol.Etcd;
 using Raft.Server.Lifecycle;
@@ -51,7 +50,7 @@ internal static class ResponseHeaders
     }
 
     /// <summary>Rejects the call if its client requires a leader and this member has no leader.</summary>
-    public static void CheckRequiredLeader(this RunningMember member, ServerCallContext context)
+    public static void CheckRequiredLeader(this RunningMember member, HttpContext context)
     {
         if (context.RequiresLeader() && member.Node.Status.Consensus.Leader == Raft.Consensus.MemberId.None)
         {

@@ -38,8 +38,8 @@ internal sealed class MetadataTarget : IFuzzTarget
 
     public string Run(byte[] input)
     {
-        var call = new FakeCallContext(Methods[input.Length > 0 ? input[0] % Methods.Length : 0]);
-        var headers = call.GetHttpContext().Request.Headers;
+        var call = new DefaultHttpContext { Request = { Path = Methods[input.Length > 0 ? input[0] % Methods.Length : 0] } };
+        var headers = call.Request.Headers;
         foreach (var line in Encoding.Latin1.GetString(input.AsSpan(Math.Min(1, input.Length))).Split('\n', LinesMax))
         {
             if (line.Split(": ", 2) is [{ Length: > 0 } name, var value])

@@ -1,0 +1,89 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using System.Collections.Concurrent;
+using Grpc.AspNetCore.Server;
+using Grpc.Core;
+using Microsoft.AspNetCore.Http.Features;
+using Raft.Server.Admission;
+using Raft.Server.Connections;
+using Raft.Server.Gateway;
+using Raft.Server.Metrics;
+using Raft.Server.Rpc;
+using Raft.Server.Services;
+
+namespace Raft.Server;
+
+/// <summary>
+/// The middleware between routing and the endpoints. Each endpoint has its own pipeline, which is built from its metadata on first use.
+/// A request therefore passes only through the middleware that applies to it, and needs no metadata lookups.
+/// </summary>
+internal sealed class RequestPipeline
+{
+    private readonly ConcurrentDictionary<Endpoint, RequestDelegate> _pipelines = [];
+    private readonly IApplicationBuilder _app;
+    private readonly RequestDelegate _runEndpoint;
+    private readonly RequestDelegate _notFound;
+
+    /// <param name="runEndpoint">Runs the matched endpoint, or responds with status 404 if there is none.</param>
+    public RequestPipeline(IApplicationBuilder app, RequestDelegate runEndpoint)
+    {
+        _app = app;
+        _runEndpoint = runEndpoint;
+        _notFound = Complete(app.New().Use(UnimplementedMethods.RejectAsync).Use(Get<MetadataAdmission>().AdmitAsync));
+    }
+
+    public Task ServeAsync(HttpContext context) => context.GetEndpoint() is { } endpoint
+        ? _pipelines.GetOrAdd(endpoint, static (endpoint, self) => self.Build(endpoint), this)(context)
+        : _notFound(context);
+
+    private RequestDelegate Build(Endpoint endpoint)
+    {
+        var listeners = endpoint.Metadata.GetMetadata<ListenerMetadata>()?.Listeners ?? Listeners.None;
+        var method = endpoint.Metadata.GetMetadata<GrpcMethodMetadata>()?.Method;
+        var metrics = Get<GrpcMetrics>().Find(endpoint);
+
+        var pipeline = _app.New();
+        pipeline.RequireListener(listeners, otherwise: _notFound);
+        pipeline.UseBrowserProtection(endpoint);
+
+        // Calls from peers are exempt from the limit. The JSON gateway applies the limit itself.
+        if (method is not null && listeners != Listeners.Peer)
+        {
+            var calls = Get<CallLimiter>();
+            pipeline.Use(next => context => calls.AdmitAsync(context, next, metrics));
+        }
+
+        pipeline.Use(Get<MetadataAdmission>().AdmitAsync);
+
+        // Request streams need no reservation, because gRPC reads their messages one at a time.
+        if (method?.Type is MethodType.Unary or MethodType.ServerStreaming)
+        {
+            var requests = Get<RequestBudget>();
+            pipeline.Use(next => context => requests.AdmitAsync(context, next, metrics));
+        }
+
+        if (method is not null && Get<KvService>().FindFastPath(method) is { } fastPath)
+        {
+            pipeline.Use(fastPath.InvokeAsync);
+        }
+
+        return Complete(pipeline);
+    }
+
+    private RequestDelegate Complete(IApplicationBuilder pipeline)
+    {
+        // Use the root service provider for all requests. There are no scoped services, and creating a scope would often cost more than
+        // serving the request.
+        var services = new ServiceProvidersFeature { RequestServices = _app.ApplicationServices };
+        pipeline.Run(context =>
+        {
+            context.Features.Set<IServiceProvidersFeature>(services);
+            return _runEndpoint(context);
+        });
+        return pipeline.Build();
+    }
+
+    private T Get<T>()
+        where T : notnull =>
+        _app.ApplicationServices.GetRequiredService<T>();
+}

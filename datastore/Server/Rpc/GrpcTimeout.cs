@@ -1,0 +1,29 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using System.Globalization;
+
+namespace Raft.Server.Rpc;
+
+/// <summary>The <c>grpc-timeout</c> header, in which a client sends the time until its deadline.</summary>
+internal static class GrpcTimeout
+{
+    /// <summary>Parses a value such as <c>300m</c> for 300 milliseconds. Returns null if it is invalid or out of range.</summary>
+    public static TimeSpan? Parse(string text)
+    {
+        if (text.Length < 2 || !int.TryParse(text.AsSpan(..^1), NumberStyles.None, CultureInfo.InvariantCulture, out var number))
+        {
+            return null;
+        }
+
+        return text[^1] switch
+        {
+            'H' when number < TimeSpan.MaxValue.TotalHours => TimeSpan.FromHours(number),
+            'M' => TimeSpan.FromMinutes(number),
+            'S' => TimeSpan.FromSeconds(number),
+            'm' => TimeSpan.FromMilliseconds(number),
+            'u' => TimeSpan.FromMicroseconds(number),
+            'n' => TimeSpan.FromTicks(number / TimeSpan.NanosecondsPerTick),
+            _ => null,
+        };
+    }
+}

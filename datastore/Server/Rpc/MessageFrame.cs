@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using System.Buffers;
+using System.Buffers.Binary;
+using System.IO.Pipelines;
+using Google.Protobuf;
+
+namespace Raft.Server.Rpc;
+
+/// <summary>The framing of a gRPC message: a compression flag, the length and the encoded message.</summary>
+internal static class MessageFrame
+{
+    /// <summary>The size of the compression flag and the length, in bytes.</summary>
+    public const int PrefixBytes = 5;
+
+    /// <summary>The size of Kestrel's pooled buffers, in bytes.</summary>
+    private const int BufferBytes = 4096;
+
+    /// <summary>Returns the declared length of the message. The buffer must contain the whole prefix.</summary>
+    public static long ReadLength(in ReadOnlySequence<byte> buffer)
+    {
+        Span<byte> prefix = stackalloc byte[PrefixBytes];
+        buffer.Slice(0, PrefixBytes).CopyTo(prefix);
+        return BinaryPrimitives.ReadUInt32BigEndian(prefix[1..]);
+    }
+
+    /// <summary>Whether the buffer contains exactly one uncompressed message.</summary>
+    public static bool IsSingleUncompressed(in ReadOnlySequence<byte> buffer) =>
+        buffer.Length >= PrefixBytes && buffer.FirstSpan is [0, ..] && ReadLength(buffer) == buffer.Length - PrefixBytes;
+
+    /// <summary>Writes an uncompressed message without flushing it.</summary>
+    public static void Write(PipeWriter writer, IMessage message)
+    {
+        var bytes = message.CalculateSize();
+        var fitsBuffer = bytes <= BufferBytes - PrefixBytes;
+        var frame = writer.GetSpan(fitsBuffer ? PrefixBytes + bytes : PrefixBytes);
+        frame[0] = 0;
+        BinaryPrimitives.WriteInt32BigEndian(frame[1..], bytes);
+        if (fitsBuffer)
+        {
+            // Each call to Kestrel's writer acquires several locks, so write the whole frame at once.
+            message.WriteTo(frame.Slice(PrefixBytes, bytes));
+            writer.Advance(PrefixBytes + bytes);
+        }
+        else
+        {
+            writer.Advance(PrefixBytes);
+            message.WriteTo(writer);
+        }
+    }
+}

@@ -1,0 +1,115 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using System.Buffers;
+using Google.Protobuf;
+using Grpc.Core;
+using Microsoft.AspNetCore.Http.Features;
+
+namespace Raft.Server.Rpc;
+
+/// <summary>
+/// Serves the common form of a unary call: one uncompressed message that has arrived completely. All other requests pass through to gRPC
+/// for ASP.NET Core, which responds in the same way at a higher cost (see <c>docs/decisions/2026-12-25-unary-fast-path.md</c>).
+/// </summary>
+/// <param name="handler">Implements the method. Its task must not fail with anything but an <see cref="RpcException"/>.</param>
+/// <param name="bytesMax">The maximum size of a request, in bytes.</param>
+internal sealed class UnaryFastPath<TRequest, TResponse>(
+    MessageParser<TRequest> parser, Func<TRequest, HttpContext, Task<TResponse>> handler, int bytesMax, TimeProvider time) : IMiddleware
+    where TRequest : class, IMessage<TRequest>
+    where TResponse : class, IMessage
+{
+    /// <summary>The HTTP/2 error code CANCEL (RFC 9113, section 7).</summary>
+    private const int Cancel = 8;
+
+    public Task InvokeAsync(HttpContext context, RequestDelegate next)
+    {
+        var headers = context.Request.Headers;
+        var body = context.Request.BodyReader;
+        if (!HttpProtocol.IsHttp2(context.Request.Protocol) || headers.ContentType is not [EarlyRejection.ContentType]
+            || !TryGetTimeout(headers, out var timeout) || !body.TryRead(out var read))
+        {
+            return next(context);
+        }
+
+        var buffer = read.Buffer;
+        if (!read.IsCompleted || buffer.Length > bytesMax || !MessageFrame.IsSingleUncompressed(buffer) || Parse(buffer) is not { } request)
+        {
+            body.AdvanceTo(buffer.Start);
+            return next(context);
+        }
+
+        body.AdvanceTo(buffer.End);
+        return ServeAsync(context, request, timeout);
+    }
+
+    /// <summary>Returns false if the client sent a timeout that is invalid or too long for a timer.</summary>
+    private static bool TryGetTimeout(IHeaderDictionary headers, out TimeSpan? timeout)
+    {
+        var values = headers.GrpcTimeout;
+        timeout = values is [{ } text] ? GrpcTimeout.Parse(text) : null;
+        return values.Count == 0 || timeout is { TotalMilliseconds: > 0 and < int.MaxValue };
+    }
+
+    private TRequest? Parse(in ReadOnlySequence<byte> frame)
+    {
+        try
+        {
+            return parser.ParseFrom(frame.Slice(MessageFrame.PrefixBytes));
+        }
+        catch (Exception)
+        {
+            return null; // gRPC reports the error
+        }
+    }
+
+    private async Task ServeAsync(HttpContext context, TRequest request, TimeSpan? timeout)
+    {
+        var started = timeout is null ? 0 : time.GetTimestamp();
+        var call = handler(request, context);
+        if (timeout is not null && !await CompletesWithinAsync(call, timeout.Value - time.GetElapsedTime(started)))
+        {
+            await ExpireAsync(context, call);
+            return;
+        }
+
+        try
+        {
+            var message = await call;
+            var response = context.Response;
+            response.Headers.ContentType = EarlyRejection.ContentType;
+            await response.StartAsync();
+            MessageFrame.Write(response.BodyWriter, message);
+            context.Features.GetRequiredFeature<IHttpResponseTrailersFeature>().Trailers.GrpcStatus = "0";
+        }
+        catch (RpcException error)
+        {
+            EarlyRejection.Respond(context, error.Status);
+        }
+    }
+
+    private async ValueTask<bool> CompletesWithinAsync(Task call, TimeSpan remaining)
+    {
+        if (remaining <= TimeSpan.Zero)
+        {
+            return false;
+        }
+
+        await call.WaitAsync(remaining, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return call.IsCompleted;
+    }
+
+    private static async Task ExpireAsync(HttpContext context, Task call)
+    {
+        try
+        {
+            EarlyRejection.Respond(context, new Status(StatusCode.DeadlineExceeded, "Deadline Exceeded"));
+            await context.Response.CompleteAsync();
+            context.Features.GetRequiredFeature<IHttpResetFeature>().Reset(Cancel);
+        }
+        finally
+        {
+            // The handler still uses the context and must count towards the admission limits until it returns.
+            await call.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+}

@@ -1,0 +1,100 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using System.Buffers.Binary;
+using System.Net;
+using Google.Protobuf;
+using Raft.Protocol.Etcd;
+using Raft.Server.Tests.Fixtures;
+
+namespace Raft.Server.Tests.Services;
+
+/// <summary>Verifies that the fast path responds like gRPC for ASP.NET Core. The content type selects the path.</summary>
+public sealed class UnaryFastPathTests : IDisposable
+{
+    private const string FastPath = "application/grpc";
+    private const string GeneralPath = "application/grpc+proto";
+
+    private static readonly ByteString Key = ByteString.CopyFromUtf8("key");
+
+    private readonly HttpClient _http =
+        new() { DefaultRequestVersion = HttpVersion.Version20, DefaultVersionPolicy = HttpVersionPolicy.RequestVersionExact };
+
+    private static CancellationToken Stop => TestContext.Current.CancellationToken;
+
+    public void Dispose() => _http.Dispose();
+
+    [Fact]
+    public async Task Both_paths_send_the_same_headers_messages_and_trailers()
+    {
+        await using var cluster = await LocalCluster.StartAsync(1);
+        var member = cluster.Members[0];
+        var kv = new KV.KVClient(cluster.GetChannel(member));
+        var range = Frame(new RangeRequest { Key = Key });
+
+        await AssertSameAsync(member, 0, "DeleteRange", Frame(new DeleteRangeRequest { Key = Key }));
+        await AssertSameAsync(member, 0, "Txn", Frame(new TxnRequest()));
+        await AssertSameAsync(member, 3, "Put", Frame(new PutRequest()));
+        await AssertSameAsync(member, 5, "Put", Frame(new PutRequest { Key = Key, Lease = 1 }));
+        await AssertSameAsync(member, 11, "Range", Frame(new RangeRequest { Key = Key, Revision = 100 }));
+        await AssertSameAsync(member, 3, "Range", range, ("raft-session", "1"));
+        await AssertSameAsync(member, 0, "Range", range, ("grpc-encoding", "unknown"), ("grpc-accept-encoding", "gzip"));
+        foreach (var malformed in new byte[][] { [], [0], range[..^1], [.. range, .. range], [0, 0, 0, 0, 1, 0xff] })
+        {
+            await AssertSameAsync(member, 13, "Range", malformed);
+        }
+
+        foreach (var timeout in new[] { "1H", "0S", "-1S", "soon", "99999999H", "2000000000S" })
+        {
+            await AssertSameAsync(member, 0, "Range", range, ("grpc-timeout", timeout));
+        }
+
+        foreach (var valueBytes in new[] { 0, 4000, 4096, 100_000 })
+        {
+            await kv.PutAsync(new() { Key = Key, Value = ByteString.CopyFrom(new byte[valueBytes]) }, cancellationToken: Stop);
+            await AssertSameAsync(member, 0, "Range", range);
+        }
+    }
+
+    [Fact]
+    public async Task Both_paths_enforce_and_count_the_deadline()
+    {
+        const string Expired = """
+            grpc_server_handled_total{grpc_code="DeadlineExceeded",grpc_method="Range",grpc_service="etcdserverpb.KV",grpc_type="unary"}
+            """;
+        await using var cluster = await LocalCluster.StartAsync(2);
+        var member = cluster.Members[0];
+        await cluster.Members[1].Process!.SuspendAsync();
+
+        await AssertSameAsync(member, 4, "Range", Frame(new RangeRequest { Key = Key }), ("grpc-timeout", "20m"));
+
+        await cluster.Members[1].Process!.ResumeAsync();
+        await LocalCluster.WaitUntilAsync(
+            "both calls are counted", member, async () => (await Scrape.ReadAsync(member.MetricsUrl))[Expired] == 2);
+    }
+
+    private static byte[] Frame(IMessage message)
+    {
+        byte[] frame = [0, 0, 0, 0, 0, .. message.ToByteArray()];
+        BinaryPrimitives.WriteInt32BigEndian(frame.AsSpan(1), message.CalculateSize());
+        return frame;
+    }
+
+    private async Task AssertSameAsync(LocalMember member, int code, string method, byte[] body, params (string, string)[] metadata)
+    {
+        var url = new Uri($"{member.ClientUrl}/etcdserverpb.KV/{method}");
+        var expected = await CallAsync(url, body, [("content-type", GeneralPath), .. metadata]);
+
+        Assert.Contains($"grpc-status: {code}", expected);
+        Assert.Equal(expected, await CallAsync(url, body, [("content-type", FastPath), .. metadata]));
+    }
+
+    private async Task<string[]> CallAsync(Uri url, byte[] body, (string Name, string Value)[] headers)
+    {
+        using var content = new ByteArrayContent(body);
+        Array.ForEach(headers, header => content.Headers.Add(header.Name, header.Value));
+        using var response = await _http.PostAsync(url, content, Stop);
+        response.Headers.Date = null;
+        var message = Convert.ToHexString(await response.Content.ReadAsByteArrayAsync(Stop));
+        return $"{response.StatusCode}\n{response.Headers}{response.Content.Headers}{message}\n{response.TrailingHeaders}".Split('\n');
+    }
+}
