@@ -40,12 +40,12 @@ internal static class BootstrapReport
             : previous;
     }
 
-    public static IEnumerable<(string Type, Finding Finding)> CreateConditions(ClusterView view)
+    public static IEnumerable<(string Type, Finding Finding)> CreateConditions(ClusterView view, bool isSpecValid)
     {
         if (view.Desired.Cluster.Spec.Bootstrap is null && view.Status is { Bootstrap: null, Mirroring: null })
             yield break;
         var problem = FindProblem(view);
-        yield return (ConditionTypes.Restoring, Restoring(view, problem));
+        yield return (ConditionTypes.Restoring, Restoring(view, problem, isSpecValid));
         yield return (ConditionTypes.BootstrapFailed, problem is null
             ? new(false, "NoFailure", "no failure has been reported")
             : new(true, problem.Reason, problem.Message));
@@ -58,8 +58,11 @@ internal static class BootstrapReport
         ?? (view.Status.Mirroring == true ? MirrorRule.FindProblem(view) : null)
         ?? (view.Observation.Bootstrap.Progress?.Failure is { } failure ? AgentProblem.Of(failure) : null);
 
-    private static Finding Restoring(ClusterView view, AgentProblem? problem)
+    private static Finding Restoring(ClusterView view, AgentProblem? problem, bool isSpecValid)
     {
+        // An invalid spec does not stop a Job that has already started.
+        if (!isSpecValid && !view.Bootstrapped && view.Status.Bootstrap?.StartedAt is null)
+            return new(false, "Pending", $"see the {ConditionTypes.SpecValid} condition");
         if (!view.Bootstrapped || RestoreSource.IsRequired(view.Desired.Cluster))
             return problem is null ? Progress(view) : new(false, "Failed", $"see the {ConditionTypes.BootstrapFailed} condition");
         return view.Status switch

@@ -2,6 +2,7 @@
 
 using System.Globalization;
 using Raft.Operator.Api;
+using Raft.Operator.Planning.Recovery;
 using Raft.Operator.Planning.Rules;
 
 namespace Raft.Operator.Planning.Reporting;
@@ -47,7 +48,7 @@ internal static class ConditionReport
             .. RecoveryReport.Create(view, quorumLost.Status == true) is { } proposal
                 ? new[] { Condition(view, ConditionTypes.RecoveryProposed, proposal) }
                 : [],
-            .. BootstrapReport.CreateConditions(view).Select(each => Condition(view, each.Type, each.Finding)),
+            .. BootstrapReport.CreateConditions(view, specProblems.Count == 0).Select(each => Condition(view, each.Type, each.Finding)),
             Condition(view, ConditionTypes.NoSpace, NoSpace(view)),
             Condition(view, ConditionTypes.SpecValid, specProblems.Count == 0
                 ? new Finding(true, "Valid", "the spec is valid")
@@ -135,7 +136,7 @@ internal static class ConditionReport
 
     /// <summary>
     /// Computes the QuorumLost condition. It becomes true only after a grace period, because a restart can briefly interrupt quorum without
-    /// requiring manual recovery.
+    /// requiring manual recovery. A shorter <c>spec.recovery.proposeAfterSeconds</c> also shortens the grace period.
     /// </summary>
     private static Finding QuorumLost(ClusterView view, string? quorumProblem)
     {
@@ -147,7 +148,7 @@ internal static class ConditionReport
             return new Finding(false, "Corrupt", "a quorum responds, but a CORRUPT alarm is active");
         if (quorumProblem is null)
             return new Finding(false, "QuorumHealthy", CountHealthy(view));
-        return view.Now - QuorumMissingSince(view) >= QuorumGrace
+        return view.Now - QuorumMissingSince(view) >= QuorumGrace || QuorumAssessment.IsDue(view.Desired.Cluster, view.Now)
             ? new Finding(true, "TooFewVoters", $"{quorumProblem}; {ListSurvivors(view)}")
             : new Finding(false, "Interrupted", $"{quorumProblem}; for less than {QuorumGrace.TotalSeconds} s");
     }

@@ -63,6 +63,17 @@ public sealed class QuorumRecoveryTests
     }
 
     [Fact]
+    public void Reports_the_quorum_as_lost_if_a_recovery_is_proposed_early()
+    {
+        _simulation.ChangeSpec(spec => spec.Recovery.ProposeAfterSeconds = 10);
+        _simulation.Inject(VolumeFault.ClaimDeleted, 0, 2);
+
+        _simulation.Run(30);
+
+        Assert.Equal(("True", "True"), (Proposed.Status, Status.Condition(ConditionTypes.QuorumLost).Status));
+    }
+
+    [Fact]
     [Trait("Scenario", "Q2")]
     public void Proposes_nothing_during_a_partition()
     {

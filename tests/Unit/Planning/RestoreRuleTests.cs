@@ -69,6 +69,21 @@ public sealed class RestoreRuleTests
         Assert.Equal(("CompletedFromOlderBackup", "skipped a backup"), (condition.Reason, condition.Message));
     }
 
+    [Theory]
+    [InlineData(0, "False")]
+    [InlineData(1, "True")]
+    public void With_an_invalid_spec_a_restore_is_reported_only_if_it_has_started(int attempts, string restoring)
+    {
+        var simulation = Create();
+        simulation.RunUntil(() => simulation.Agent.Attempts.Count == attempts);
+
+        simulation.ChangeSpec(spec => spec.Bootstrap!.Backup!.Target = new() { Revision = 7, LogIndex = 7 });
+        simulation.Run(1);
+
+        Assert.Equal("False", simulation.Cluster.Status.Condition(ConditionTypes.SpecValid).Status);
+        Assert.Equal(restoring, simulation.Cluster.Status.Condition(ConditionTypes.Restoring).Status);
+    }
+
     [Fact]
     public void Retries_after_a_temporary_failure()
     {
