@@ -31,10 +31,10 @@ internal sealed class CustomResource(KubernetesAccess kubernetes, string kind, s
     public Task<JsonNode> GetStatusAsync() => WaitAsync("a status", _ => true);
 
     /// <summary>Returns the first status that describes the current spec and satisfies the predicate.</summary>
-    public async Task<JsonNode> WaitAsync(string description, Func<JsonNode, bool> predicate)
+    public async Task<JsonNode> WaitAsync(string description, Func<JsonNode, bool> predicate, TimeSpan? timeout = null)
     {
         JsonNode? status = null;
-        await Until.NoProblemAsync($"{kind} {name} with {description}", Timeout, async cancellationToken =>
+        await Until.NoProblemAsync($"{kind} {name} with {description}", timeout ?? Timeout, async cancellationToken =>
         {
             var resource = JsonObject.Create((JsonElement)await kubernetes.Client.CustomObjects.GetNamespacedCustomObjectAsync(
                 "raft.io", "v1alpha1", Namespace, $"{kind.ToLowerInvariant()}s", name, cancellationToken))!;

@@ -12,6 +12,11 @@ internal sealed class ScenarioTable(string folder)
         ["scenario", "members", "leadership changes", "longest gap", "failed requests", "failed writes", "acknowledged", "lost", "time"];
 
     private readonly List<ScenarioOutcome> _rows = [];
+    private readonly List<string> _measurements = [];
+
+    /// <summary>Adds a duration to the list below the table. Tests do not assert it, because it depends on the machine.</summary>
+    public void AddMeasurement(string name, TimeSpan duration) =>
+        _measurements.Add(string.Create(CultureInfo.InvariantCulture, $"- {name}: {duration.TotalSeconds:0.0} s"));
 
     public void Add(ScenarioOutcome row)
     {
@@ -34,6 +39,8 @@ internal sealed class ScenarioTable(string folder)
                 text.AppendLine(Line([.. widths.Select(width => new string('-', width))], widths));
         }
 
+        if (_measurements.Count > 0)
+            text.AppendLine().AppendJoin('\n', _measurements).AppendLine();
         return text.ToString();
     }
 

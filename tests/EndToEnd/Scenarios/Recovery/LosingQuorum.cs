@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using System.Diagnostics;
+using System.Text.Json.Nodes;
 using k8s;
 using k8s.Models;
 using Raft.EndToEnd.Tests.Backups;
@@ -17,6 +19,7 @@ public sealed class LosingQuorum(SampleCluster shared) : RecoveryScenario(shared
     private const int MaxDelaySeconds = 10;
     private const int UploadMarginSeconds = 3;
     private static readonly string[] Majority = ["sample-0", "sample-2"];
+    private static readonly TimeSpan DefaultProposalDelay = TimeSpan.FromMinutes(5);
 
     private CustomResource Cluster => Resource(Sample);
 
@@ -42,20 +45,35 @@ public sealed class LosingQuorum(SampleCluster shared) : RecoveryScenario(shared
     [Fact]
     [Trait("Duration", "long")]
     [Trait("Scenario", "Q1")]
-    public Task A_cluster_recovers_from_the_loss_of_two_nodes() => UnderLoadAsync("Q1 destroy two nodes and their volumes", async _ =>
+    public Task A_cluster_recovers_from_the_loss_of_two_nodes() => UnderLoadAsync("Q1 destroy two nodes and their volumes", async client =>
     {
+        // Other scenarios shorten the delay of the shared cluster.
+        await Sample.PatchAsync("""{"recovery": {"proposeAfterSeconds": null}}""");
         var clusterId = await GetClusterIdAsync();
         var nodes = await GetNodesOfMajorityAsync();
         await using var outage = new NodeOutage(Kubernetes, nodes);
         await outage.EvacuateOperatorAsync();
         await MoveLeaderToSurvivorAsync();
+        var before = await GetIdentitiesAsync(Survivor);
+        var sinceLoss = Stopwatch.StartNew();
         await outage.StopAsync();
         await Kubernetes.KubectlAsync(["delete", "node", .. nodes]);
         await Sample.KubectlAsync(["delete", "pvc", "--wait=false", .. Majority.Select(pod => $"data-{pod}")]);
 
-        Assert.StartsWith($"{clusterId}/{Survivor}/", await ReadProposalAsync());
-        Assert.Equal(clusterId, await GetClusterIdAsync());
-        await FollowGuideAsync();
+        var proposed = await Cluster.WaitAsync("a proposal", IsProposed, DefaultProposalDelay + Timeout);
+        Environment.Table.AddMeasurement("Q1 from the loss to the proposal", sinceLoss.Elapsed);
+        // Timestamps in the status are truncated to seconds.
+        Assert.InRange(sinceLoss.Elapsed, DefaultProposalDelay - TimeSpan.FromSeconds(1), TimeSpan.MaxValue);
+        var proposal = (string?)proposed["recovery"]!["proposal"];
+        Assert.StartsWith($"{clusterId}/{Survivor}/", proposal);
+        Assert.Equal(before, await GetIdentitiesAsync(Survivor));
+
+        var sinceApproval = Stopwatch.StartNew();
+        await Cluster.AnnotateAsync($"{Approval}={proposal}");
+        await client.WaitForWritesAsync(1, Timeout);
+        Environment.Table.AddMeasurement("Q1 from the approval to the first write", sinceApproval.Elapsed);
+        await Sample.WaitUntilStableAsync(3);
+        Environment.Table.AddMeasurement("Q1 from the approval to three voters", sinceApproval.Elapsed);
     });
 
     [Fact]
@@ -65,7 +83,7 @@ public sealed class LosingQuorum(SampleCluster shared) : RecoveryScenario(shared
     {
         await Sample.PatchAsync("""{"recovery": {"proposeAfterSeconds": 10}}""");
         var nodes = await GetNodesOfMajorityAsync();
-        var before = await GetIdentitiesAsync();
+        var before = await GetIdentitiesAsync([Survivor, .. Majority]);
         await using (var outage = new NodeOutage(Kubernetes, nodes))
         {
             await outage.EvacuateOperatorAsync();
@@ -73,14 +91,11 @@ public sealed class LosingQuorum(SampleCluster shared) : RecoveryScenario(shared
             var end = DateTime.UtcNow.AddMinutes(10);
             await Cluster.WaitForConditionAsync("QuorumLost");
             for (; DateTime.UtcNow < end; await Task.Delay(TimeSpan.FromSeconds(1)))
-                Assert.NotEqual("Proposed", (string?)(await Cluster.GetStatusAsync())["recovery"]?["state"]);
+                Assert.False(IsProposed(await Cluster.GetStatusAsync()), "a recovery was proposed");
         }
 
         await Sample.WaitUntilStableAsync(3);
-        Assert.Equal(before, await GetIdentitiesAsync());
-
-        Task<string> GetIdentitiesAsync() => Sample.KubectlAsync(
-            "get", "raftcluster", "sample", "-o", "jsonpath={.status.clusterId} {.status.members[*].id} {.status.members[*].volumeUid}");
+        Assert.Equal(before, await GetIdentitiesAsync([Survivor, .. Majority]));
     });
 
     [Fact]
@@ -165,6 +180,15 @@ public sealed class LosingQuorum(SampleCluster shared) : RecoveryScenario(shared
         await Schedule.WaitAsync("the new cluster ID", status => (string?)status["clusterId"] == clusterId);
         await WaitUntilArchivedAsync();
     });
+
+    private static bool IsProposed(JsonNode status) => (string?)status["recovery"]?["state"] == "Proposed";
+
+    private async Task<List<string>> GetIdentitiesAsync(params string[] pods)
+    {
+        var status = await Cluster.GetStatusAsync();
+        var members = status["members"]!.AsArray().ToDictionary(member => (string)member!["name"]!, member => member!);
+        return [.. pods.Select(pod => $"{status["clusterId"]} {members[pod]["id"]} {members[pod]["volumeUid"]}")];
+    }
 
     private Task<string> FollowGuideAsync() => QuorumGuide.RunAsync("Read the proposal", "Approve it", "Check the result");
 
