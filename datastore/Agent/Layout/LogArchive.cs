@@ -8,9 +8,9 @@ namespace Raft.Agent.Layout;
 /// <summary>The archived log of one cluster, according to the names of the segments and the heads of the chains.</summary>
 internal sealed record LogArchive(IReadOnlyList<LogChain> Chains)
 {
-    private const int ListingsMax = 3;
+    private const int AttemptsMax = 3;
 
-    private static readonly TimeSpan ListingInterval = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(250);
 
     /// <summary>The chain that contains the last archived entry, or null if the archive is empty.</summary>
     public LogChain? Newest => Chains.MaxBy(static chain => (chain.Last, chain.Head?.CompleteAt, chain.Start));
@@ -60,7 +60,7 @@ internal sealed record LogArchive(IReadOnlyList<LogChain> Chains)
         ChainHead? head;
         try
         {
-            head = await repository.FindDocumentAsync<ChainHead>(ChainHead.GetName(cluster, start), cancellationToken);
+            head = await FindHeadAsync(repository, ChainHead.GetName(cluster, start), cancellationToken);
         }
         catch (Exception error) when (error.IsUnreadableObject())
         {
@@ -71,19 +71,35 @@ internal sealed record LogArchive(IReadOnlyList<LogChain> Chains)
         var last = SegmentName.TryParse(head?.LastSegment);
         for (var listings = 1; last is not null && !segments.Exists(segment => segment.Name == last); listings++)
         {
-            if (listings == ListingsMax)
+            if (listings == AttemptsMax)
             {
                 // Add the unlisted segment anyway. A reader either finds it by name or reports it as missing.
                 segments = [.. segments.Append(new StoredSegment(last, Bytes: 0)).OrderBy(static segment => segment.Name.First)];
                 break;
             }
 
-            await Task.Delay(ListingInterval, cancellationToken);
+            await Task.Delay(RetryInterval, cancellationToken);
             var listing = repository.Store.ListAsync(ObjectNames.GetChainPrefix(cluster, start), cancellationToken);
             segments = ParseSegments(await listing.ToListAsync(cancellationToken));
         }
 
         return new LogChain(start, segments, head, HeadFailure: null);
+    }
+
+    /// <summary>Retries if the head is unreadable. The archiver replaces it often, and some stores expose partial writes.</summary>
+    private static async Task<ChainHead?> FindHeadAsync(BackupRepository repository, string name, CancellationToken cancellationToken)
+    {
+        for (var attempt = 1; ; attempt++)
+        {
+            try
+            {
+                return await repository.FindDocumentAsync<ChainHead>(name, cancellationToken);
+            }
+            catch (Exception error) when (error.IsUnreadableObject() && attempt < AttemptsMax)
+            {
+                await Task.Delay(RetryInterval, cancellationToken);
+            }
+        }
     }
 
     private static List<StoredSegment> ParseSegments(IEnumerable<StoredObject> objects) =>

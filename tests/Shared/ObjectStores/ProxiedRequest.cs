@@ -64,6 +64,9 @@ internal sealed class ProxiedRequest(HttpContext context, StoreFault? fault, Tas
                 context.Response.Headers[name] = values.ToArray();
         }
 
+        if (fault == StoreFault.MalformedHeaders)
+            (context.Response.Headers.ETag, context.Response.Headers.LastModified) = ("\"\"", "yesterday");
+
         var content = await response.Content.ReadAsStreamAsync(_aborted);
         await CopyAsync(content, context.Response.Body, response.Content.Headers.ContentLength ?? 0, isUpload: false);
     }

@@ -41,4 +41,7 @@ public enum StoreFault
 
     /// <summary>Removes the Range header from a GET request.</summary>
     IgnoredRange,
+
+    /// <summary>Replaces the ETag and the timestamp in the response with values that cannot be parsed.</summary>
+    MalformedHeaders,
 }

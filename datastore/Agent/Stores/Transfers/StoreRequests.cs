@@ -107,6 +107,9 @@ internal sealed class StoreRequests(IStoreProvider provider, StoreLimits limits,
         _ when provider.Classify(exception) is { } reason => reason,
         HttpRequestException or IOException or SocketException or OperationCanceledException or TimeoutException =>
             StoreFailure.Unavailable,
+
+        // The SDKs throw these exceptions when they parse a malformed response header.
+        FormatException or OverflowException or ArgumentOutOfRangeException => StoreFailure.Unavailable,
         _ => null,
     };
 

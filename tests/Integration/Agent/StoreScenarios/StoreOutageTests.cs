@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using System.Diagnostics;
+using Raft.Agent.Layout;
 using Raft.Agent.Stores;
 using Raft.Agent.Tests.Harness;
 using Raft.Agent.Tests.Stores;
@@ -54,6 +55,27 @@ public sealed class StoreOutageTests(ITestOutputHelper output)
         var position = await scenario.WaitUntilArchivedAsync(archiver);
         var restored = await scenario.RestoreAsync(scenario.Named("base", RecoveryPoint.Latest));
         Assert.InRange(restored.Revision, position.Revision, long.MaxValue);
+    }
+
+    [Fact]
+    public async Task A_single_corrupt_read_of_the_chain_head_is_not_reported_as_damage()
+    {
+        await using var scenario = await BackupScenario.StartAsync(store: StoreKind.FakeGcs);
+        var proxy = await scenario.Bucket.StartProxyAsync();
+        await using (var archiver = scenario.StartArchiver())
+        {
+            await archiver.WaitForStateAsync(ArchiverState.AwaitingBackup);
+            await scenario.BackUpAsync("base");
+            await scenario.WaitUntilArchivedAsync(archiver);
+        }
+
+        // The first request lists the archive, and the second one reads the head.
+        using var repository = scenario.OpenRepository();
+        proxy.Inject(StoreFault.CorruptedDownload, requests: 1, skip: 1);
+        var archive = await LogArchive.ReadAsync(repository, scenario.Location, TestContext.Current.CancellationToken);
+
+        Assert.Equal(1, proxy.FaultCount);
+        Assert.NotNull(Assert.Single(archive.Chains).Head);
     }
 
     private async Task RunOutageAsync(BackupScenario scenario, StoreFaultProxy proxy, StoreFault fault, AgentFailureReason reason)

@@ -79,6 +79,19 @@ public sealed class StoreRetryTests
 
     [Theory]
     [MemberData(nameof(Kinds))]
+    public async Task A_download_survives_malformed_response_headers(StoreKind kind)
+    {
+        await using var bucket = await TestBucket.CreateAsync(kind);
+        var proxy = await bucket.StartProxyAsync();
+        using var store = bucket.Open();
+        await store.PutAsync("a", Small, default);
+        proxy.Inject(StoreFault.MalformedHeaders, requests: 1);
+
+        await StoreAssert.ContainsAsync(store, "a", Small);
+    }
+
+    [Theory]
+    [MemberData(nameof(Kinds))]
     public async Task A_resumed_download_never_mixes_two_versions(StoreKind kind)
     {
         await using var bucket = await TestBucket.CreateAsync(kind);
