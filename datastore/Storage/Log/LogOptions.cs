@@ -7,9 +7,9 @@ public sealed record LogOptions
 {
     /// <summary>
     /// Preallocated segment size, in bytes. Larger segments roll over less often but free disk space later, because log compaction deletes
-    /// only whole segments.
+    /// only whole segments. Recovery reads one segment at a time into memory.
     /// </summary>
-    public long SegmentBytes { get; init; } = 64L * 1024 * 1024;
+    public long SegmentBytes { get; init; } = 16L * 1024 * 1024;
 
     /// <summary>
     /// Size at which a frame is closed even if more writes are pending, in bytes. The limit bounds the latency of the first write in the

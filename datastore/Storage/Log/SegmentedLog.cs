@@ -15,6 +15,14 @@ namespace Raft.Storage.Log;
 /// </summary>
 public sealed class SegmentedLog : IDisposable
 {
+    /// <summary>
+    /// The number of bytes that are zero-filled per sync. Log syncs queue behind this data, so syncing a whole segment at once would stall
+    /// writes.
+    /// </summary>
+    private const int ZeroFillBytes = 512 * 1024;
+
+    private static readonly byte[] Zeros = new byte[ZeroFillBytes];
+
     private readonly IDisk _disk;
     private readonly LogOptions _options;
     private readonly LogIdentity _identity;
@@ -141,13 +149,11 @@ public sealed class SegmentedLog : IDisposable
         var file = _disk.Create(LogFormat.PreparedName, _options.SegmentBytes);
         try
         {
-            var zeros = new byte[(int)Math.Min(1024 * 1024, _options.SegmentBytes)];
-            for (long offset = 0; offset < _options.SegmentBytes; offset += zeros.Length)
+            for (long offset = 0; offset < _options.SegmentBytes; offset += ZeroFillBytes)
             {
-                file.Write(offset, zeros.AsSpan(0, (int)Math.Min(zeros.Length, _options.SegmentBytes - offset)));
+                file.Write(offset, Zeros.AsSpan(0, (int)Math.Min(ZeroFillBytes, _options.SegmentBytes - offset)));
+                file.Sync();
             }
-
-            file.Sync();
         }
         catch (IOException)
         {

@@ -237,7 +237,8 @@ public sealed class WriteAheadLog : IWriteAheadLog, IDisposable
     {
         if (_log.NeedsNextSegment && _preparation.IsCompleted)
         {
-            _preparation = Task.Run(PrepareNextSegment);
+            _preparation = Task.Factory.StartNew(
+                PrepareNextSegment, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
         }
 
         lock (_gate)
