@@ -26,7 +26,14 @@ internal sealed class VersionCacheShard(int bytes)
     private const int HashOffset = 16;
     private const int KeyLengthOffset = 20;
     private const int VersionLengthOffset = 24;
-    private const int HeaderBytes = 28;
+    private const int CapacityOffset = 28;
+    private const int HeaderBytes = 32;
+
+    /// <summary>
+    /// Spare bytes after each version. Revisions have a variable-length encoding, so a version can grow although its value has the same
+    /// size. Appending it instead of overwriting the old version would evict another key.
+    /// </summary>
+    private const int SpareBytes = 4;
 
     private const long None = -1;
 
@@ -97,8 +104,9 @@ internal sealed class VersionCacheShard(int bytes)
         if (Find(hash, key, out var position, out var previous))
         {
             var existing = GetEntry(position);
-            if (ReadInt(existing, VersionLengthOffset) == version.Length)
+            if (ReadInt(existing, CapacityOffset) >= version.Length)
             {
+                BinaryPrimitives.WriteInt32LittleEndian(existing[VersionLengthOffset..], version.Length);
                 BinaryPrimitives.WriteInt64LittleEndian(existing[SinceOffset..], since);
                 version.CopyTo(existing[(HeaderBytes + key.Length)..]);
                 return;
@@ -107,7 +115,7 @@ internal sealed class VersionCacheShard(int bytes)
             Unlink(hash, position, previous);
         }
 
-        var length = HeaderBytes + key.Length + version.Length;
+        var length = HeaderBytes + key.Length + version.Length + SpareBytes;
         if (length <= bytes / 8)
             Append(length, hash, key, since, version);
     }
@@ -134,6 +142,7 @@ internal sealed class VersionCacheShard(int bytes)
         BinaryPrimitives.WriteInt32LittleEndian(entry[HashOffset..], hash);
         BinaryPrimitives.WriteInt32LittleEndian(entry[KeyLengthOffset..], key.Length);
         BinaryPrimitives.WriteInt32LittleEndian(entry[VersionLengthOffset..], version.Length);
+        BinaryPrimitives.WriteInt32LittleEndian(entry[CapacityOffset..], version.Length + SpareBytes);
         key.CopyTo(entry[HeaderBytes..]);
         version.CopyTo(entry[(HeaderBytes + key.Length)..]);
         GetBucket(hash) = position;

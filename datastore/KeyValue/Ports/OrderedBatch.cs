@@ -7,7 +7,8 @@ namespace Raft.KeyValue.Ports;
 /// <summary>A batch of writes that are applied atomically and in order.</summary>
 public sealed class OrderedBatch
 {
-    private readonly List<OrderedWrite> _writes = [];
+    private List<OrderedWrite> _writes = [];
+    private List<OrderedWrite> _spare = [];
 
     public IReadOnlyList<OrderedWrite> Writes => _writes;
 
@@ -39,35 +40,40 @@ public sealed class OrderedBatch
     internal void EnsureCapacity(int count) => _writes.EnsureCapacity(count);
 
     /// <summary>Sorts the writes by key. Each key must occur only once.</summary>
-    internal void SortByKey() =>
-        CollectionsMarshal.AsSpan(_writes).Sort(static (left, right) => left.Key.Span.SequenceCompareTo(right.Key.Span));
-
-    /// <summary>
-    /// Sorts a large batch one keyspace at a time. Large batches are mostly range deletes, whose writes are already sorted within each
-    /// keyspace (the first byte of a key).
-    /// </summary>
-    internal void SortManyByKey()
+    /// <remarks>
+    /// The writes are first grouped by keyspace (the first byte of a key) with a stable counting sort. Many groups are then already in
+    /// order, such as the history and the keys of a range delete.
+    /// </remarks>
+    internal void SortByKey()
     {
-        var keyspaces = new SortedDictionary<byte, List<OrderedWrite>>();
-        foreach (var write in _writes)
-        {
-            var keyspace = write.Key.Span[0];
-            if (!keyspaces.TryGetValue(keyspace, out var writes))
-                keyspaces.Add(keyspace, writes = []);
-            writes.Add(write);
-        }
+        Span<int> ends = stackalloc int[byte.MaxValue + 2];
+        foreach (ref readonly var write in Span)
+            ends[write.Key.Span[0] + 1]++;
+        for (var keyspace = 1; keyspace < ends.Length; keyspace++)
+            ends[keyspace] += ends[keyspace - 1];
 
-        _writes.Clear();
-        foreach (var writes in keyspaces.Values)
+        CollectionsMarshal.SetCount(_spare, _writes.Count);
+        var grouped = CollectionsMarshal.AsSpan(_spare);
+        foreach (ref readonly var write in Span)
+            grouped[ends[write.Key.Span[0]]++] = write;
+        (_writes, _spare) = (_spare, _writes);
+        _spare.Clear();
+
+        for (var start = 0; start < grouped.Length;)
         {
-            var span = CollectionsMarshal.AsSpan(writes);
-            var sorted = 1;
-            while (sorted < span.Length && span[sorted - 1].Key.Span.SequenceCompareTo(span[sorted].Key.Span) < 0)
-                sorted++;
-            if (sorted < span.Length)
-                span.Sort(static (left, right) => left.Key.Span.SequenceCompareTo(right.Key.Span));
-            _writes.AddRange(writes);
+            var end = ends[grouped[start].Key.Span[0]];
+            SortIfNeeded(grouped[start..end]);
+            start = end;
         }
+    }
+
+    private static void SortIfNeeded(Span<OrderedWrite> writes)
+    {
+        var sorted = 1;
+        while (sorted < writes.Length && writes[sorted - 1].Key.Span.SequenceCompareTo(writes[sorted].Key.Span) < 0)
+            sorted++;
+        if (sorted < writes.Length)
+            writes.Sort(static (left, right) => left.Key.Span.SequenceCompareTo(right.Key.Span));
     }
 }
 

@@ -47,10 +47,7 @@ internal sealed class Overlay : IStateReader
     public OrderedBatch TakeBatch()
     {
         _indices.Clear();
-        if (_writes.Count > KeptWritesMax)
-            _writes.SortManyByKey();
-        else
-            _writes.SortByKey();
+        _writes.SortByKey();
         return _writes;
     }
 

@@ -107,7 +107,7 @@ public sealed class VersionCacheTests
 
         var first = Enumerable.Range(0, 5_000).First(key => cache.Get(Key($"key{key}"), revision: 2) is not null);
         var known = Enumerable.Range(0, 5_000).Count(key => cache.Get(Key($"key{key}"), revision: 2) is not null);
-        Assert.Equal((3058, 1924), (first, known));
+        Assert.Equal((3170, 1820), (first, known));
     }
 
     /// <summary>Compares random commits and reads with a complete history of all versions.</summary>
