@@ -28,6 +28,8 @@ internal class CommittedState
 
     public CommittedReader Reader { get; }
 
+    public IRangeCountCache? Counts { get; init; }
+
     /// <summary>The users and roles in this state.</summary>
     /// <remarks>Concurrent readers may load the users and roles twice. The race is harmless because both results are equal.</remarks>
     public AuthState Auth => _auth.Version == State.Auth ? _auth : _auth = AuthState.Load(Reader, State.Auth);

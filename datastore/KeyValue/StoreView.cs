@@ -56,7 +56,9 @@ public sealed class StoreView : IDisposable
     /// request.
     /// </param>
     public StoreResult<RangeResponse> Range(RangeRequest request, AuthIdentity? identity = null, Action<int>? read = null) =>
-        Check(request, identity) is { } error ? error : RangeQuery.Run(Reader, request, Revision, CompactedRevision, read);
+        Check(request, identity) is { } error
+            ? error
+            : RangeQuery.Run(Reader, request, Revision, CompactedRevision, read, _committed.Counts);
 
     /// <summary>Executes a read-only transaction (see <see cref="RequestShape.IsReadOnly"/>).</summary>
     /// <param name="identity">The caller, as in <see cref="Range"/>.</param>

@@ -23,6 +23,7 @@ public sealed class ConcurrentStore : IDisposable
     private readonly IOrderedStore _ordered;
     private readonly VersionCache _cache;
     private readonly KeyValueStore _store;
+    private volatile RangeCountCache _counts = new();
     private AuthState _auth;
 
     /// <summary>
@@ -88,7 +89,7 @@ public sealed class ConcurrentStore : IDisposable
         if (current is not null && current.Commits == commits && current.TryAcquire())
             return new StoreView(current);
 
-        var opened = new SharedView(_ordered.OpenView(), _cache, Auth, commits);
+        var opened = new SharedView(_ordered.OpenView(), _cache, Auth, commits) { Counts = _counts };
         var view = new StoreView(opened);
         Share(opened, current);
         return view;
@@ -102,6 +103,7 @@ public sealed class ConcurrentStore : IDisposable
     public void Reload()
     {
         _store.Reload();
+        _counts = new();
         PublishState();
         Tokens.Clear();
     }

@@ -3,6 +3,7 @@
 using System.Runtime.ExceptionServices;
 using Google.Protobuf;
 using Raft.KeyValue.Layout;
+using Raft.KeyValue.Ports;
 using Raft.Protocol.Etcd;
 using static Raft.Protocol.Etcd.RangeRequest.Types;
 using PairMessage = Raft.Protocol.Etcd.KeyValue;
@@ -11,7 +12,7 @@ namespace Raft.KeyValue.Reading;
 
 /// <summary>
 /// Executes a range request as etcd does: reads in key order, filters by revision, sorts, and applies the limit last. The count ignores
-/// filters and the limit, so each request visits the entire range.
+/// filters and the limit, so a request visits the entire range unless the count can be derived from a cached one.
 /// </summary>
 internal sealed class RangeQuery
 {
@@ -25,6 +26,9 @@ internal sealed class RangeQuery
     private const long SortReportInterval = 65_536;
 
     private const int BytesPerComparison = 1_024;
+
+    /// <summary>The number of keys beyond the limit after which the count cache is used. Fewer keys are cheaper to scan.</summary>
+    private const int UncachedKeysMax = 32;
 
     private readonly RangeRequest _request;
     private readonly long _pairsMax;
@@ -44,13 +48,14 @@ internal sealed class RangeQuery
     /// called with 0 after every <see cref="ReportInterval"/> visited keys and periodically during a sort. The callback can throw to cancel
     /// the request.
     /// </param>
+    /// <param name="counts">Must be null if the reader includes uncommitted changes.</param>
     public static StoreResult<RangeResponse> Run(
-        IStateReader reader, RangeRequest request, long current, long compacted, Action<int>? read = null)
+        IStateReader reader, RangeRequest request, long current, long compacted, Action<int>? read = null, IRangeCountCache? counts = null)
     {
         if (CheckRevision(request.Revision, current, compacted) is { } error)
             return error;
         var query = new RangeQuery(request, read);
-        query.Read(reader, request.Revision > 0 ? request.Revision : current, current);
+        query.Read(reader, request.Revision > 0 ? request.Revision : current, current, compacted, counts);
         return query.Respond(current);
     }
 
@@ -80,7 +85,7 @@ internal sealed class RangeQuery
         return IsFiltered(request) || !isInKeyOrder || request.Limit is <= 0 or long.MaxValue ? long.MaxValue : request.Limit + 1;
     }
 
-    private void Read(IStateReader reader, long revision, long current)
+    private void Read(IStateReader reader, long revision, long current, long compacted, IRangeCountCache? counts)
     {
         var range = new KeyRange(_request.Key, _request.RangeEnd);
         if (range.IsSingleKey)
@@ -93,8 +98,39 @@ internal sealed class RangeQuery
         if (range.IsEmpty)
             return;
         using var scan = Scan(reader, range, revision, current);
-        while (scan.MoveNext())
+        while (counts is null || _count - UncachedKeysMax < _pairsMax)
+        {
+            if (!scan.MoveNext())
+                return;
             Add(scan.Pair);
+        }
+
+        var cached = counts.Find(_request.Key, _request.RangeEnd, compacted, revision);
+        using var corrections =
+            cached is null ? null : CountCorrections.Read(reader, cached, _request.Key, revision, current).GetEnumerator();
+        CountRemaining(scan, cached?.Keys ?? 0, corrections);
+        counts.Add(new RangeCount(_request.Key, _request.RangeEnd, revision, _count));
+    }
+
+    /// <summary>
+    /// Alternates between scanning the range and correcting a cached count, and stops when either is complete. It is not known in advance
+    /// which of the two is cheaper.
+    /// </summary>
+    private void CountRemaining(IPairScan scan, long derived, IEnumerator<int>? corrections)
+    {
+        while (scan.MoveNext())
+        {
+            Add(scan.Pair);
+            if (corrections is null)
+                continue;
+            if (!corrections.MoveNext())
+            {
+                _count = derived;
+                return;
+            }
+
+            derived += corrections.Current;
+        }
     }
 
     private void Add(ReadOnlySpan<byte> encoded)

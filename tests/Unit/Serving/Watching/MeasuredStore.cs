@@ -14,6 +14,9 @@ internal sealed class MeasuredStore : IOrderedStore
     /// <summary>The number of changes that cursors have visited.</summary>
     public int ChangesVisited { get; private set; }
 
+    /// <summary>The number of cursor moves in all keyspaces.</summary>
+    public int CursorMoves { get; private set; }
+
     /// <summary>The number of changes that were looked up individually.</summary>
     public int ChangesLookedUp { get; private set; }
 
@@ -68,6 +71,7 @@ internal sealed class MeasuredStore : IOrderedStore
 
         private bool Count(bool hasCurrent)
         {
+            store.CursorMoves++;
             if (hasCurrent && cursor.Key[0] == KeyLayout.Changes)
                 store.ChangesVisited++;
             return hasCurrent;

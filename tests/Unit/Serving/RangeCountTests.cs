@@ -1,0 +1,109 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using Google.Protobuf;
+using Raft.KeyValue;
+using Raft.Protocol.Etcd;
+using Raft.Protocol.V1;
+using Raft.Serving.Tests.Watching;
+
+namespace Raft.Serving.Tests;
+
+public sealed class RangeCountTests : IDisposable
+{
+    private const int Keys = 2_000;
+
+    private readonly MeasuredStore _ordered = new();
+    private readonly ConcurrentStore _store;
+
+    public RangeCountTests()
+    {
+        _store = new ConcurrentStore(_ordered);
+        Apply([.. Enumerable.Range(0, Keys).Select(Put)]);
+    }
+
+    [Fact]
+    public void Counting_a_range_again_does_not_scan_it()
+    {
+        var request = new RangeRequest { Key = Key(0), RangeEnd = Key(Keys), CountOnly = true };
+        Read(request);
+        Apply(Delete(500, 503), Put(501), Put(600), Put(Keys));
+        var before = _ordered.CursorMoves;
+
+        Assert.Equal(Keys - 2, Read(request).Count);
+        Assert.InRange(_ordered.CursorMoves - before, 0, 100);
+    }
+
+    [Fact]
+    public void Paginating_a_range_takes_linear_time_despite_concurrent_writes()
+    {
+        const int PageKeys = 50;
+        var revision = _store.Revision;
+        for (var first = 0; first < Keys; first += PageKeys)
+        {
+            var page = Read(new RangeRequest { Key = Key(first), RangeEnd = Key(Keys), Limit = PageKeys, Revision = revision });
+            Assert.Equal(Keys - first, page.Count);
+            Apply(Delete(first, first + 2));
+        }
+
+        Assert.InRange(_ordered.CursorMoves, 0, 5 * Keys);
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    [InlineData(3)]
+    public void Responses_match_those_of_a_store_without_the_cache(int seed)
+    {
+        var random = new Random(seed);
+        ByteString[] starts = [ByteString.CopyFrom(0), Key(0), Key(7), Key(40), Key(100), Key(350)];
+        ByteString[] ends = [ByteString.CopyFrom(0), Key(300), Key(450)];
+        for (var step = 0; step < 400; step++)
+        {
+            var key = random.Next(500);
+            Apply(random.Next(20) switch
+            {
+                0 => new Command { Compact = new() { Revision = _store.Revision - random.Next(10) } },
+                < 8 => Delete(key, key + random.Next(4)),
+                _ => Put(key),
+            });
+            var request = new RangeRequest
+            {
+                Key = starts[random.Next(starts.Length)],
+                RangeEnd = ends[random.Next(ends.Length)],
+                Limit = 1 + random.Next(3),
+                CountOnly = random.Next(2) == 0,
+                Revision = random.Next(2) * Math.Max(_store.CompactedRevision, _store.Revision - random.Next(10)),
+            };
+
+            using var uncached = new KeyValueStore(_ordered).OpenView();
+            Assert.Equal(uncached.Range(request).Response, Read(request));
+        }
+    }
+
+    public void Dispose()
+    {
+        _store.Dispose();
+        _ordered.Dispose();
+    }
+
+    private static ByteString Key(int number) => ByteString.CopyFromUtf8($"key{number:00000}");
+
+    private static Command Put(int key) => new() { Put = new() { Key = Key(key) } };
+
+    private static Command Delete(int first, int end) => new() { DeleteRange = new() { Key = Key(first), RangeEnd = Key(end) } };
+
+    private void Apply(params Command[] commands)
+    {
+        var transaction = _store.Begin();
+        foreach (var command in commands)
+            transaction.Apply(command);
+        transaction.CompactStep(int.MaxValue);
+        _store.Commit(transaction);
+    }
+
+    private RangeResponse Read(RangeRequest request)
+    {
+        using var view = _store.OpenView();
+        return view.Range(request).Response!;
+    }
+}
