@@ -32,10 +32,10 @@ public sealed class RangePages(RangeRequest request, int pageBytesMax)
     public bool IsOnePage { get; } = request.RangeEnd.IsEmpty || request.CountOnly || RangeQuery.IsFiltered(request)
         || request.SortTarget != SortTarget.Key || request.SortOrder == SortOrder.Descend;
 
-    /// <summary>Reads the next page.</summary>
+    /// <summary>Reads the next page. If the callback throws, the next call reads the same page.</summary>
     /// <param name="view">A current view.</param>
     /// <param name="identity">The caller, as in <see cref="StoreView.Range"/>.</param>
-    /// <param name="read">As in <see cref="StoreView.Range"/>. Used only if the range is not paginated.</param>
+    /// <param name="read">As in <see cref="StoreView.Range"/>. If the range is paginated, it is called only with 0.</param>
     public StoreResult<RangeResponse> Next(StoreView view, AuthIdentity? identity = null, Action<int>? read = null)
     {
         if (IsComplete)
@@ -54,16 +54,17 @@ public sealed class RangePages(RangeRequest request, int pageBytesMax)
             _revision = view.Revision;
         if (RangeQuery.CheckRevision(_revision, view.Revision, view.CompactedRevision) is { } compacted)
             return compacted;
-        return Read(view, range);
+        return Read(view, range, read);
     }
 
-    private RangeResponse Read(StoreView view, KeyRange range)
+    private RangeResponse Read(StoreView view, KeyRange range, Action<int>? read)
     {
         var page = new RangeResponse();
-        using var scan = RangeQuery.Scan(view.Reader, range, _revision, view.Revision);
-        for (var bytes = 0; scan.MoveNext(); _count++)
+        using var scan = RangeQuery.Scan(new MeteredReader(view.Reader, read), range, _revision, view.Revision);
+        var count = _count;
+        for (var bytes = 0; scan.MoveNext(); count++)
         {
-            if (request.Limit > 0 && _count >= request.Limit)
+            if (request.Limit > 0 && count >= request.Limit)
             {
                 // Keep scanning, because the count includes the key-value pairs beyond the limit.
                 page.More = true;
@@ -73,7 +74,7 @@ public sealed class RangePages(RangeRequest request, int pageBytesMax)
             var pair = new StoredPair(scan.Pair);
             if (bytes >= pageBytesMax)
             {
-                _first = ByteString.CopyFrom(pair.Key);
+                (_first, _count) = (ByteString.CopyFrom(pair.Key), count);
                 return page;
             }
 
@@ -82,7 +83,7 @@ public sealed class RangePages(RangeRequest request, int pageBytesMax)
         }
 
         IsComplete = true;
-        (page.Header, page.Count) = (new ResponseHeader { Revision = view.Revision }, _count);
+        (page.Header, page.Count) = (new ResponseHeader { Revision = view.Revision }, count);
         return page;
     }
 }

@@ -52,13 +52,20 @@ public sealed class StoreView : IDisposable
     /// <summary>Reads a range at the current or a historical revision. As in etcd, alarms do not prevent reads.</summary>
     /// <param name="identity">The caller, or null if anonymous. Anonymous callers are rejected while authentication is enabled.</param>
     /// <param name="read">
-    /// Called with the size of each key-value pair in bytes before the pair is added to the response. The callback can throw to cancel the
-    /// request.
+    /// Called with the size of each key-value pair in bytes before the pair is added to the response, and periodically with 0 during a
+    /// long scan. The callback can throw to cancel the request.
     /// </param>
-    public StoreResult<RangeResponse> Range(RangeRequest request, AuthIdentity? identity = null, Action<int>? read = null) =>
-        Check(request, identity) is { } error
-            ? error
-            : RangeQuery.Run(Reader, request, Revision, CompactedRevision, read, _committed.Counts);
+    public StoreResult<RangeResponse> Range(RangeRequest request, AuthIdentity? identity = null, Action<int>? read = null)
+    {
+        if (Check(request, identity) is { } error)
+            return error;
+        if (request.RangeEnd.IsEmpty)
+            return RangeQuery.Run(Reader, request, Revision, CompactedRevision, read);
+
+        var metered = new MeteredReader(Reader, read);
+        var counter = _committed.Counts is { } counts ? new RangeCounter(metered, counts, Revision, CompactedRevision) : null;
+        return RangeQuery.Run(metered, request, Revision, CompactedRevision, read, counter);
+    }
 
     /// <summary>Executes a read-only transaction (see <see cref="RequestShape.IsReadOnly"/>).</summary>
     /// <param name="identity">The caller, as in <see cref="Range"/>.</param>
@@ -70,7 +77,7 @@ public sealed class StoreView : IDisposable
             throw new ArgumentException("The transaction contains writes.", nameof(request));
         return RequestValidator.ValidateOperations(request, int.MaxValue) is { } invalid ? invalid
             : State.Auth.IsEnabled && new RequestAccess(Auth, identity, Reader).Check(request) is { } denied ? denied
-            : TransactionExecutor.ReadOnly(Reader, State, read).Run(request);
+            : TransactionExecutor.ReadOnly(new MeteredReader(Reader, read), State, read).Run(request);
     }
 
     /// <summary>

@@ -10,6 +10,9 @@ internal sealed class RangeCountCache : IRangeCountCache
 {
     private const int EntriesMax = 256;
 
+    /// <summary>Limits the entries for the pages of one range, so that a client that paginates does not evict all other entries.</summary>
+    private const int EntriesPerEndMax = 16;
+
     /// <summary>The maximum total size of an entry's two keys, in bytes. Clients choose the keys, so their size must be bounded.</summary>
     private const int KeyBytesMax = 2_048;
 
@@ -43,7 +46,9 @@ internal sealed class RangeCountCache : IRangeCountCache
         {
             // Keep one entry per range, so that a range that is counted often does not evict the others.
             _entries.RemoveAll(entry => entry.End == count.End && entry.First == count.First);
-            if (_entries.Count == EntriesMax)
+            if (_entries.Count(entry => entry.End == count.End) == EntriesPerEndMax)
+                _entries.RemoveAt(_entries.FindIndex(entry => entry.End == count.End));
+            else if (_entries.Count == EntriesMax)
                 _entries.RemoveAt(0);
             _entries.Add(count);
         }

@@ -3,7 +3,6 @@
 using System.Runtime.ExceptionServices;
 using Google.Protobuf;
 using Raft.KeyValue.Layout;
-using Raft.KeyValue.Ports;
 using Raft.Protocol.Etcd;
 using static Raft.Protocol.Etcd.RangeRequest.Types;
 using PairMessage = Raft.Protocol.Etcd.KeyValue;
@@ -16,9 +15,6 @@ namespace Raft.KeyValue.Reading;
 /// </summary>
 internal sealed class RangeQuery
 {
-    /// <summary>The number of keys to visit between progress reports.</summary>
-    public const int ReportInterval = 2_048;
-
     /// <summary>
     /// The amount of sorting work between progress reports. Each comparison costs 1, plus 1 for every <see cref="BytesPerComparison"/>
     /// bytes of value data.
@@ -45,17 +41,16 @@ internal sealed class RangeQuery
 
     /// <param name="read">
     /// A progress callback. It is called with the size of each key-value pair in bytes before the pair is added to the response. It is also
-    /// called with 0 after every <see cref="ReportInterval"/> visited keys and periodically during a sort. The callback can throw to cancel
-    /// the request.
+    /// called with 0 periodically during a sort. The callback can throw to cancel the request.
     /// </param>
-    /// <param name="counts">Must be null if the reader includes uncommitted changes.</param>
+    /// <param name="counter">Must be null if the reader includes uncommitted changes.</param>
     public static StoreResult<RangeResponse> Run(
-        IStateReader reader, RangeRequest request, long current, long compacted, Action<int>? read = null, IRangeCountCache? counts = null)
+        IStateReader reader, RangeRequest request, long current, long compacted, Action<int>? read = null, RangeCounter? counter = null)
     {
         if (CheckRevision(request.Revision, current, compacted) is { } error)
             return error;
         var query = new RangeQuery(request, read);
-        query.Read(reader, request.Revision > 0 ? request.Revision : current, current, compacted, counts);
+        query.Read(reader, request.Revision > 0 ? request.Revision : current, current, counter);
         return query.Respond(current);
     }
 
@@ -85,7 +80,7 @@ internal sealed class RangeQuery
         return IsFiltered(request) || !isInKeyOrder || request.Limit is <= 0 or long.MaxValue ? long.MaxValue : request.Limit + 1;
     }
 
-    private void Read(IStateReader reader, long revision, long current, long compacted, IRangeCountCache? counts)
+    private void Read(IStateReader reader, long revision, long current, RangeCounter? counter)
     {
         var range = new KeyRange(_request.Key, _request.RangeEnd);
         if (range.IsSingleKey)
@@ -98,45 +93,20 @@ internal sealed class RangeQuery
         if (range.IsEmpty)
             return;
         using var scan = Scan(reader, range, revision, current);
-        while (counts is null || _count - UncachedKeysMax < _pairsMax)
-        {
-            if (!scan.MoveNext())
-                return;
-            Add(scan.Pair);
-        }
-
-        var cached = counts.Find(_request.Key, _request.RangeEnd, compacted, revision);
-        using var corrections =
-            cached is null ? null : CountCorrections.Read(reader, cached, _request.Key, revision, current).GetEnumerator();
-        CountRemaining(scan, cached?.Keys ?? 0, corrections);
-        counts.Add(new RangeCount(_request.Key, _request.RangeEnd, revision, _count));
-    }
-
-    /// <summary>
-    /// Alternates between scanning the range and correcting a cached count, and stops when either is complete. It is not known in advance
-    /// which of the two is cheaper.
-    /// </summary>
-    private void CountRemaining(IPairScan scan, long derived, IEnumerator<int>? corrections)
-    {
         while (scan.MoveNext())
         {
             Add(scan.Pair);
-            if (corrections is null)
-                continue;
-            if (!corrections.MoveNext())
+            if (counter is not null && _count - UncachedKeysMax >= _pairsMax)
             {
-                _count = derived;
+                _count = counter.Count(_request.Key, _request.RangeEnd, revision, scan, _count);
                 return;
             }
-
-            derived += corrections.Current;
         }
     }
 
     private void Add(ReadOnlySpan<byte> encoded)
     {
-        if (++_count % ReportInterval == 0)
-            _read?.Invoke(0);
+        _count++;
         if (_pairs.Count >= _pairsMax)
             return;
         var pair = new StoredPair(encoded);

@@ -13,22 +13,18 @@ namespace Raft.KeyValue.Requests;
 /// </summary>
 internal static class Comparison
 {
-    /// <param name="read">
-    /// A progress callback that is called with 0 after every <see cref="RangeQuery.ReportInterval"/> visited keys. It can throw to cancel
-    /// the comparison.
-    /// </param>
-    public static bool AllHold(IStateReader reader, IEnumerable<Compare> compares, Action<int>? read = null)
+    public static bool AllHold(IStateReader reader, IEnumerable<Compare> compares)
     {
         foreach (var compare in compares)
         {
-            if (!Holds(reader, compare, read))
+            if (!Holds(reader, compare))
                 return false;
         }
 
         return true;
     }
 
-    private static bool Holds(IStateReader reader, Compare compare, Action<int>? read)
+    private static bool Holds(IStateReader reader, Compare compare)
     {
         var range = new KeyRange(compare.Key, compare.RangeEnd);
         if (range.IsSingleKey)
@@ -44,11 +40,8 @@ internal static class Comparison
         using var scan = new CurrentScan(reader, range);
         if (!scan.MoveNext())
             return HoldsForMissingKey(compare);
-        var visited = 0;
         do
         {
-            if (++visited % RangeQuery.ReportInterval == 0)
-                read?.Invoke(0);
             if (!Holds(compare, new StoredPair(scan.Pair)))
                 return false;
         }

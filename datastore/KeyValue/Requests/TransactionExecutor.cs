@@ -19,7 +19,6 @@ internal sealed class TransactionExecutor
     private readonly IStateReader _reader;
     private readonly StoreState _state;
     private readonly OperationExecutor _operations;
-    private readonly Action<int>? _read;
 
     /// <summary>The comparison result of the transaction and of each nested transaction, in execution order.</summary>
     private readonly List<bool> _results = [];
@@ -30,7 +29,6 @@ internal sealed class TransactionExecutor
     {
         _reader = reader;
         _state = state;
-        _read = read;
         _operations = new OperationExecutor(reader, state, writer, read);
     }
 
@@ -52,7 +50,7 @@ internal sealed class TransactionExecutor
 
     private void Evaluate(TxnRequest request)
     {
-        var holds = Comparison.AllHold(_reader, request.Compare, _read);
+        var holds = Comparison.AllHold(_reader, request.Compare);
         _results.Add(holds);
         foreach (var operation in holds ? request.Success : request.Failure)
         {

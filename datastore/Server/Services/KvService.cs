@@ -127,17 +127,10 @@ internal sealed class KvService(
         var pages = new RangePages(request, PageBytes);
         while (!pages.IsComplete)
         {
-            if (pages.IsOnePage)
-            {
-                var all = await reads.RunAsync(
-                    http, (member, pages, identity),
-                    static (read, report) => NextPage(read.member, read.pages, read.identity, report));
-                await responseStream.WriteAsync(new() { RangeResponse = all }, context.CancellationToken);
-                return;
-            }
-
-            using var reservation = await responses.ReserveMessageAsync(http, PageBytes);
-            var page = NextPage(member, pages, identity);
+            // A single page has no size limit, so the scheduler reserves its memory as it grows.
+            using var reservation = pages.IsOnePage ? null : await responses.ReserveMessageAsync(http, PageBytes);
+            var page = await reads.RunAsync(
+                http, (member, pages, identity), static (read, report) => NextPage(read.member, read.pages, read.identity, report));
             await responseStream.WriteAsync(new() { RangeResponse = page }, context.CancellationToken);
         }
     }
@@ -243,7 +236,7 @@ internal sealed class KvService(
         return member.CompleteHeader(Complete(member, view.Txn(request, identity, report)));
     }
 
-    private static RangeResponse NextPage(RunningMember member, RangePages pages, AuthIdentity? identity, Action<int>? report = null)
+    private static RangeResponse NextPage(RunningMember member, RangePages pages, AuthIdentity? identity, Action<int> report)
     {
         using var view = member.Node.Store.OpenView();
         var page = pages.Next(view, identity, report);

@@ -48,6 +48,33 @@ public sealed class RangeCountTests : IDisposable
         Assert.InRange(_ordered.CursorMoves, 0, 5 * Keys);
     }
 
+    [Fact]
+    public void Pagination_does_not_evict_the_counts_of_other_ranges()
+    {
+        var other = new RangeRequest { Key = Key(0), RangeEnd = Key(Keys - 1), CountOnly = true };
+        Read(other);
+        for (var first = 0; first < 300; first++)
+            Read(new RangeRequest { Key = Key(first), RangeEnd = Key(Keys), Limit = 1 });
+        var before = _ordered.CursorMoves;
+
+        Read(other);
+
+        Assert.InRange(_ordered.CursorMoves - before, 0, 100);
+    }
+
+    [Fact]
+    public void A_range_is_scanned_if_the_changes_since_the_last_count_are_larger()
+    {
+        var request = new RangeRequest { Key = Key(0), RangeEnd = Key(200), CountOnly = true };
+        Read(request);
+        var large = new Command { Put = new() { Key = Key(Keys), Value = ByteString.CopyFrom(new byte[500_000]) } };
+        Apply([.. Enumerable.Repeat(large, 20)]);
+        var before = _ordered.ChangesVisited;
+
+        Assert.Equal(200, Read(request).Count);
+        Assert.InRange(_ordered.ChangesVisited - before, 0, 3);
+    }
+
     [Theory]
     [InlineData(1)]
     [InlineData(2)]

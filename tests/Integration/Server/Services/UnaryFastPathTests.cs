@@ -4,7 +4,6 @@ using System.Buffers.Binary;
 using System.Net;
 using Google.Protobuf;
 using Raft.Protocol.Etcd;
-using Raft.Server.Tests.Fixtures;
 
 namespace Raft.Server.Tests.Services;
 

@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: Apache-2.0
+
+namespace Raft.KeyValue.Reading;
+
+/// <summary>
+/// Measures the cost of one request, including records that add nothing to the response, such as tombstones and history. The server uses
+/// the progress reports to move an expensive read off the thread pool, and to cancel it.
+/// </summary>
+/// <param name="report">Called with 0 whenever the cost has grown by <see cref="ReportInterval"/>. It can throw to cancel the read.</param>
+internal sealed class MeteredReader(IStateReader reader, Action<int>? report) : IStateReader
+{
+    private const int ReportInterval = 2_048;
+    private const int BytesPerRecord = 2_048;
+    private const int SkippedEntriesPerRecord = 4;
+
+    private long _nextReport = ReportInterval;
+
+    /// <summary>The cost so far. Visiting a small record costs 1.</summary>
+    public long Cost { get; private set; }
+
+    public bool TryGet(ReadOnlySpan<byte> key, out ReadOnlyMemory<byte> value)
+    {
+        var exists = reader.TryGet(key, out value);
+        Charge(value.Length, skippedEntries: 0);
+        return exists;
+    }
+
+    public IForwardCursor OpenCursor() => new MeteredCursor(this, reader.OpenCursor());
+
+    private void Charge(int bytes, long skippedEntries)
+    {
+        Cost += 1 + (bytes / BytesPerRecord) + (skippedEntries / SkippedEntriesPerRecord);
+        if (Cost < _nextReport)
+            return;
+        _nextReport = Cost + ReportInterval;
+        report?.Invoke(0);
+    }
+
+    private sealed class MeteredCursor(MeteredReader meter, IForwardCursor cursor) : IForwardCursor
+    {
+        public ReadOnlySpan<byte> Key => cursor.Key;
+
+        public ReadOnlySpan<byte> Value => cursor.Value;
+
+        public long SkippedEntries { get; private set; }
+
+        public bool SeekAtOrAfter(ReadOnlySpan<byte> key) => ChargeMove(cursor.SeekAtOrAfter(key));
+
+        public bool MoveNext() => ChargeMove(cursor.MoveNext());
+
+        public void Dispose() => cursor.Dispose();
+
+        private bool ChargeMove(bool hasCurrent)
+        {
+            var skippedBefore = SkippedEntries;
+            SkippedEntries = cursor.SkippedEntries;
+            meter.Charge(hasCurrent ? cursor.Value.Length : 0, SkippedEntries - skippedBefore);
+            return hasCurrent;
+        }
+    }
+}
