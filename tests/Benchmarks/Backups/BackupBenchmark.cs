@@ -13,7 +13,6 @@ internal sealed class BackupBenchmark(ServerKind server, MeasuredAgent agent, Di
     private const int Rounds = 5;
 
     private static readonly TimeSpan WarmUp = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan Baseline = TimeSpan.FromSeconds(20);
 
     /// <summary>Measures the time from the start of the agent until the restored member acknowledges a write.</summary>
     public async Task MeasureRestoreAsync(CancellationToken cancellationToken)
@@ -34,41 +33,33 @@ internal sealed class BackupBenchmark(ServerKind server, MeasuredAgent agent, Di
     }
 
     /// <summary>
-    /// Compares the throughput during each backup with the average of the periods before and after it, which cancels out gradual changes
-    /// in the speed of the machine.
+    /// Compares the throughput during each backup with a run of the same duration without a backup. A shorter run would be too fast,
+    /// because it would end before the store starts to merge files.
     /// </summary>
     public async Task MeasureThroughputAsync(CancellationToken cancellationToken)
     {
-        await using var cluster = new MeasuredCluster(server, data);
-        await FillAsync(cluster, KeySpace.DefaultKeys, cancellationToken);
         var losses = new List<double>();
-        var before = await MeasureBaselineAsync();
         for (var round = 1; round <= Rounds; round++)
         {
-            var during = await MeasurePutsAsync(cluster, () => agent.BackUpAsync(cluster, cancellationToken), cancellationToken);
-            var after = await MeasureBaselineAsync();
-            losses.Add(1 - (2 * during.PerSecond / (before.PerSecond + after.PerSecond)));
+            var during = await MeasurePutsAsync(cluster => agent.BackUpAsync(cluster, cancellationToken), cancellationToken);
+            var without = await MeasurePutsAsync(_ => Task.Delay(during.Resources.Time, cancellationToken), cancellationToken);
+            losses.Add(1 - (during.PerSecond / without.PerSecond));
             Console.WriteLine(
-                $"Round {round}: {before.PerSecond:N0} puts/s before, {during.PerSecond:N0} during a backup of "
-                + $"{during.Resources.Time.TotalSeconds:0} s, {after.PerSecond:N0} after; loss: {losses[^1]:P1}");
-            before = after;
+                $"Round {round}: {during.PerSecond:N0} puts/s during a backup of {during.Resources.Time.TotalSeconds:0} s, "
+                + $"{without.PerSecond:N0} without; loss: {losses[^1]:P1}");
         }
 
         Console.WriteLine($"Median loss of throughput during a backup: {losses.Order().ElementAt(Rounds / 2):P1}");
-
-        Task<Measurement> MeasureBaselineAsync() =>
-            MeasurePutsAsync(cluster, () => Task.Delay(Baseline, cancellationToken), cancellationToken);
     }
 
-    private async Task<Measurement> MeasurePutsAsync(MeasuredCluster cluster, Func<Task> activity, CancellationToken cancellationToken)
+    private async Task<Measurement> MeasurePutsAsync(Func<MeasuredCluster, Task> activity, CancellationToken cancellationToken)
     {
-        // Discard the history, so that every measurement starts with the same amount of data.
-        await cluster.CompactAsync(isPhysical: true);
-        await cluster.DefragmentAsync();
+        await using var cluster = new MeasuredCluster(server, data);
+        await FillAsync(cluster, KeySpace.DefaultKeys, cancellationToken);
         using var connections = await Connections.OpenAsync(cluster, Target.All, cancellationToken);
         var window = new MeasurementWindow(cluster, new DataDisk(data));
         var run = new LoadRun(LoadList.Matching("put-256").Single(), KeySpace.DefaultKeys, connections, window);
-        var measurement = await run.RunAsync(WarmUp, () => activity().GetAwaiter().GetResult(), cancellationToken);
+        var measurement = await run.RunAsync(WarmUp, () => activity(cluster).GetAwaiter().GetResult(), cancellationToken);
         return measurement.Failures == 0 ? measurement : throw new InvalidOperationException($"a put failed: {measurement.FirstFailure}");
     }
 

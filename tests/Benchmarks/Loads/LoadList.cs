@@ -59,14 +59,15 @@ internal static class LoadList
     private static Load SerializableGets(int clients) =>
         Of("get-serializable", "get, serializable", clients, _ => [Get(isSerializable: true)]);
 
-    /// <summary>Creates two loads that send the same request for a small range and for all keys.</summary>
+    /// <summary>Creates loads for small ranges and for all keys. The last one varies the end of the range to avoid cached counts.</summary>
     private static Load[] Scans(string name, string title, RangeRequest request)
     {
         var unbounded = ByteString.CopyFrom(0);
         return
         [
             Scan(name, $"{KeySpace.RangeKeys} keys", RequestTemplate.Key(), RequestTemplate.Key(KeySpace.RangeKeys)),
-            Scan($"{name}-all", "all keys", unbounded, unbounded),
+            Scan($"{name}-all", "all keys, repeated", unbounded, unbounded),
+            Scan($"{name}-new", "all keys, new range", unbounded, RequestTemplate.Key(BeyondAllKeys)),
         ];
 
         Load Scan(string fullName, string range, ByteString start, ByteString end)

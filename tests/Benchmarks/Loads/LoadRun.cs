@@ -17,6 +17,7 @@ internal sealed class LoadRun
     private readonly LatencyHistogram _latencies = new();
     private long _remaining = long.MaxValue;
     private long _lastSuccess = Stopwatch.GetTimestamp();
+    private long _lastFailure;
     private long _longestPause;
     private int _active;
     private int _failures;
@@ -49,7 +50,9 @@ internal sealed class LoadRun
         var calling = _connections.RunAsync(clients, () => _active == 0, stop);
         var sample = await _observation.RunAsync(warmUp, () => waitForEnd(calling), stop);
         await calling;
-        var pause = Stopwatch.GetElapsedTime(0, _longestPause);
+
+        // Include the time since the last success, because requests may have failed until the end.
+        var pause = Stopwatch.GetElapsedTime(0, Math.Max(_longestPause, _lastFailure - _lastSuccess));
         return new(_latencies, sample, _failures) { FirstFailure = _firstFailure, LongestPauseMs = pause.TotalMilliseconds };
     }
 
@@ -125,6 +128,7 @@ internal sealed class LoadRun
             if (!isValid)
             {
                 _run._failures++;
+                _run._lastFailure = Stopwatch.GetTimestamp();
                 _run._firstFailure ??= Failure;
             }
             else

@@ -40,7 +40,7 @@ internal sealed class PausePart(BenchmarkPlan plan, CancellationToken stop)
 
             {Markdown.Table(["server", .. Columns.Select(static column => column.Title)], rows)}
             """;
-        var pause = _results.Of(ServerKind.Raft, _load.Name, static one => one.LongestPauseMs);
+        var pause = _results.Of(ServerKind.Raft, _load.Name, static one => one.LongestPauseMs).Highest;
         var target = TargetRow.AtMost(100, $"longest pause of writes under full load for {_load.Seconds} s", pause, "#,0 ms");
         return new([target], text, _results.HasFailures);
     }
@@ -53,7 +53,7 @@ internal sealed class PausePart(BenchmarkPlan plan, CancellationToken stop)
         while (await Task.WhenAny(measuring, Task.Delay(CompactionInterval, CancellationToken.None)) != measuring)
         {
             run.Print("store size", $"{await run.Cluster.GetStoreBytesAsync() >> 20,9:N0} MiB");
-            await run.Cluster.CompactAsync(isPhysical: false);
+            await run.Cluster.CompactAsync();
         }
 
         await measuring;

@@ -23,8 +23,8 @@ internal sealed class WorkloadTargets(Results results)
         AtMost(0.33, "server CPU per put, 1,000 clients", ToEtcd("put-1000", static one => one.ServerCpuUs)),
         AtMost(1, "resident memory after the preparation", ToEtcd(LoadList.Preparation.Name, static one => one.ResidentMiB)),
         AtMost(1, "resident memory after the reads, with the same data", ToEtcd(LoadList.CeilingLoad, static one => one.ResidentMiB)),
-        RangeCost("count", "counting keys"),
-        RangeCost("list", $"listing {LoadList.ListedKeys} keys"),
+        .. RangeCost("count", "counting keys"),
+        .. RangeCost("list", $"listing {LoadList.ListedKeys} keys"),
     ];
 
     private TargetRow[] ConcurrentPuts(int clients) =>
@@ -34,11 +34,15 @@ internal sealed class WorkloadTargets(Results results)
         AtMost(0.5, $"puts, {clients:N0} clients: p99.9", ToEtcd($"put-{clients}", static one => one.P999Ms)),
     ];
 
-    /// <summary>Both ranges have results of the same size. A cost that follows the range would grow by a factor of up to 100.</summary>
-    private TargetRow RangeCost(string name, string title)
+    /// <summary>All ranges have results of the same size. A cost that follows the range would grow by a factor of up to 100.</summary>
+    private TargetRow[] RangeCost(string name, string title)
     {
         Series Cpu(string load) => results.Of(ServerKind.Raft, $"{load}-{LoadList.ScanClients}", static one => one.ServerCpuUs);
-        return AtMost(2, $"{title}: CPU for all keys, relative to a range of 1,000", Cpu($"{name}-all").RelativeTo(Cpu(name)));
+        return
+        [
+            AtMost(2, $"{title}, repeated range: CPU relative to 1,000 keys", Cpu($"{name}-all").RelativeTo(Cpu(name))),
+            AtMost(2, $"{title}, new range: CPU relative to 1,000 keys", Cpu($"{name}-new").RelativeTo(Cpu(name))),
+        ];
     }
 
     private Series Throughput(string load, string other = ServerKind.Etcd) => results.RatioTo(other, load, static one => one.PerSecond);

@@ -67,18 +67,10 @@ internal sealed class MeasuredCluster(ServerKind kind, DirectoryInfo data, int s
         (await new Maintenance.MaintenanceClient(_cluster.GetChannel(Members[0])).StatusAsync(new())).DbSize;
 
     /// <summary>Compacts the history up to the current revision.</summary>
-    public async Task CompactAsync(bool isPhysical)
+    public async Task CompactAsync()
     {
         var header = await GetHeaderAsync();
-        await new KV.KVClient(_cluster.GetChannel(Members[0])).CompactAsync(new() { Revision = header.Revision, Physical = isPhysical });
-    }
-
-    public async Task DefragmentAsync()
-    {
-        foreach (var member in Members)
-        {
-            await new Maintenance.MaintenanceClient(_cluster.GetChannel(member)).DefragmentAsync(new());
-        }
+        await new KV.KVClient(_cluster.GetChannel(Members[0])).CompactAsync(new() { Revision = header.Revision });
     }
 
     public ValueTask DisposeAsync() => _cluster.DisposeAsync();

@@ -25,8 +25,14 @@ internal sealed record ServerKind(ServerProgram Program, bool IsDurable)
     // Raises the quota, because a long run would exceed etcd's default.
     private const string Quota = "--quota-backend-bytes=8589934592";
 
-    // Selects the datastore's garbage collector. The no-op server would otherwise inherit the load generator's runtime configuration.
-    private static readonly Dictionary<string, string> Variables = new() { ["DOTNET_gcServer"] = "0", ["DOTNET_gcConcurrent"] = "1" };
+    // Selects the datastore's runtime settings. The no-op server would otherwise inherit those of the load generator.
+    private static readonly Dictionary<string, string> Variables = new()
+    {
+        ["DOTNET_gcServer"] = "0",
+        ["DOTNET_gcConcurrent"] = "1",
+        ["DOTNET_HillClimbing_Disable"] = "1",
+        ["DOTNET_ThreadPool_UnfairSemaphoreSpinLimit"] = "8",
+    };
 
     public string Name => Program.Name;
 
