@@ -59,10 +59,7 @@ internal static class KeepAliveScenario
     {
         try
         {
-            await stream.RequestStream.WriteAsync(new() { ID = LeaseId });
-            return await stream.ResponseStream.MoveNext(CancellationToken.None)
-                ? $"TTL {stream.ResponseStream.Current.TTL}"
-                : "the end of the stream";
+            return await stream.RenewAsync(new() { ID = LeaseId }) is { } response ? $"TTL {response.TTL}" : "the end of the stream";
         }
         catch (RpcException rejection)
         {

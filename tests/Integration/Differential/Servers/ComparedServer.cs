@@ -147,10 +147,7 @@ internal sealed class ComparedServer : IAsyncDisposable
     private async Task<IMessage> KeepAliveAsync(LeaseKeepAliveRequest request, CallOptions options)
     {
         using var call = new Lease.LeaseClient(_invoker).LeaseKeepAlive(options);
-        await call.RequestStream.WriteAsync(request);
-        if (!await call.ResponseStream.MoveNext(CancellationToken.None)) throw new RpcException(
-            new Status(StatusCode.OK, "the stream ended"));
-        return call.ResponseStream.Current;
+        return await call.RenewAsync(request) ?? throw new RpcException(new Status(StatusCode.OK, "the stream ended"));
     }
 
     private Metadata MetadataOf(string? user) => user switch
