@@ -94,11 +94,11 @@ priorityClassName: ""
 paused: false
 
 # Scheduled backups. All values except enabled and store are fields of the RaftBackupSchedule spec, such as retention and verification;
-# see `kubectl explain raftbackupschedule.spec`. Uninstalling the release deletes no backup.
+# see `kubectl explain raftbackupschedule.spec`. Uninstalling the release does not delete backups.
 backups:
   enabled: false
-  # Spec of a RaftBackupStore to create, for example {s3: {bucket: backups, credentialsSecretRef: {name: s3-key}}}. The store has the name
-  # of the cluster, and remains after an uninstall because a restore needs it. To use an existing store, set storeRef.name instead.
+  # Spec of a RaftBackupStore to create, for example {s3: {bucket: backups, credentialsSecretRef: {name: s3-key}}}. The store is named after
+  # the cluster, and remains after an uninstall because a restore needs it. To use an existing store, set storeRef.name instead.
   store: {}
   schedule: "0 */6 * * *"
   archiving:

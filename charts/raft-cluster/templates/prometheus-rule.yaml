@@ -68,7 +68,7 @@ spec:
       labels: {severity: warning}
       annotations:
         summary: Cluster {{ $cluster }} is using {{ `{{ $value | humanizePercentage }}` }} of its quota.
-        description: At 100 %, the cluster rejects writes that add data.
+        description: At 100%, the cluster rejects writes that add data.
         runbook_url: {{ $runbooks }}/RaftQuotaNearlyReached.md
     - alert: RaftVolumeNearlyFull
       expr: min by (namespace, cluster, pod) (raft_server_volume_free_bytes{ {{- $of -}} } / raft_server_volume_bytes{ {{- $of -}} }) < 0.15
@@ -84,7 +84,7 @@ spec:
       labels: {severity: warning}
       annotations:
         summary: The disk of {{ `{{ $labels.pod }}` }} in cluster {{ $cluster }} is slow.
-        description: The 99th percentile of the write-ahead log's sync duration is {{ `{{ $value | humanizeDuration }}` }}. Writes are slow, and the leader can change.
+        description: The 99th percentile of the write-ahead log's sync duration is {{ `{{ $value | humanizeDuration }}` }}. Writes are slow, and leader changes are possible.
         runbook_url: {{ $runbooks }}/RaftSlowFsync.md
     - alert: RaftProposalsFailing
       expr: sum by (namespace, cluster) (rate(etcd_server_proposals_failed_total{ {{- $of -}} }[5m])) > 5
@@ -134,6 +134,6 @@ spec:
       labels: {severity: warning}
       annotations:
         summary: The log archive of cluster {{ $cluster }} is lagging.
-        description: The writes of the last {{ `{{ $value | humanizeDuration }}` }} may not be archived. A restore would lose them.
+        description: Writes from the last {{ `{{ $value | humanizeDuration }}` }} may not be archived. A restore would lose them.
         runbook_url: {{ $runbooks }}/RaftArchiveLagging.md
 {{- end }}
