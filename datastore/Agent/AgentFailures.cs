@@ -21,7 +21,7 @@ internal static class AgentFailures
         _ => new(AgentFailureReason.InternalError, $"{error.GetType().Name}: {error.Message}"),
     };
 
-    /// <summary>Whether one object cannot be read, although the store is available and other objects may be readable.</summary>
+    /// <summary>Whether the failure affects a single object only: the store is available, and other objects may be readable.</summary>
     public static bool IsUnreadableObject(this Exception error) =>
         error.ToFailure() is { IsDamage: true } or { Reason: AgentFailureReason.KeyMissing or AgentFailureReason.VersionTooNew };
 

@@ -4,7 +4,9 @@ using Raft.AgentApi;
 
 namespace Raft.Agent;
 
-/// <summary>Serves the progress of the task. It has no authentication, so it accepts no commands and reveals no keys or values.</summary>
+/// <summary>
+/// Serves the progress of the task. The endpoint is unauthenticated, so it is read-only and does not expose keys or values.
+/// </summary>
 internal static class StatusEndpoint
 {
     private const int ConnectionsMax = 64;

@@ -62,11 +62,11 @@ public sealed record VerifyResult(DateTimeOffset At, double Seconds, long LogInd
 }
 
 /// <summary>The outcome of a <see cref="RetentionTask"/>. Each list is limited to <see cref="IdsMax"/> IDs.</summary>
-/// <param name="AbsentBackupIds">The known backups of the task that no longer exist, even if an earlier run deleted them.</param>
+/// <param name="AbsentBackupIds">The task's known backups that no longer exist, even if an earlier run deleted them.</param>
 /// <param name="PendingBackupIds">
 /// Expired backups that an object lock protects, followed by those that expire after the next backup.
 /// </param>
-/// <param name="RecoverableFrom">Start of the newest range without gaps, or null if there is no backup.</param>
+/// <param name="RecoverableFrom">Start of the most recent continuously recoverable period, or null if there is no backup.</param>
 public sealed record RetentionResult(
     int DeletedBackups,
     int DeletedSegments,

@@ -5,7 +5,7 @@ namespace Raft.AgentApi;
 /// <summary>The progress of a running task. The agent serves it with status code 200, even while the task is failing.</summary>
 public sealed record AgentStatus : AgentMessage
 {
-    /// <summary>The failure after which the agent is retrying, or null while it makes progress.</summary>
+    /// <summary>The failure that caused the current retry, or null while the agent is making progress.</summary>
     public AgentFailure? Failure { get; init; }
 
     public ArchiveProgress? Archive { get; init; }
@@ -38,7 +38,7 @@ public sealed record ArchiveProgress(ArchiverState State)
     /// <summary>Time since the archive was last known to contain all committed entries. It stays low for an idle cluster.</summary>
     public double LagSeconds { get; init; }
 
-    /// <summary>Start of the newest range without gaps.</summary>
+    /// <summary>Start of the most recent continuously recoverable period.</summary>
     public DateTimeOffset? RecoverableFrom { get; init; }
 
     /// <summary>The latest time that a restore accepts as its target.</summary>

@@ -20,7 +20,9 @@ public abstract record AgentTask : AgentMessage
     /// <summary>The file that receives the <see cref="AgentResult"/>.</summary>
     public string ResultPath { get; init; } = "/dev/termination-log";
 
-    /// <summary>The URL on which the agent serves its status, such as <c>http://*:8080</c>. If null, the agent opens no port.</summary>
+    /// <summary>
+    /// The URL on which the agent serves its status, such as <c>http://*:8080</c>. If null, the agent does not open a port.
+    /// </summary>
     public string? StatusUrl { get; init; }
 }
 
@@ -42,7 +44,9 @@ public sealed record CopyTask(StoreSettings Store, BackupLocation Backup, StoreS
 /// Restores a backup and the log archived after it into a scratch directory, and compares the hashes with those that the members
 /// reported. <see cref="AgentFailure.IsDamage"/> distinguishes damage from an inconclusive attempt.
 /// </summary>
-/// <param name="Members">Client ports of a cluster that is being archived. The replayed log must result in their current state.</param>
+/// <param name="Members">
+/// Client ports of a cluster that is being archived. Replaying the log must reproduce the members' current state.
+/// </param>
 public sealed record VerifyTask(StoreSettings Store, BackupLocation Backup, string ScratchDirectory, MemberAccess? Members = null)
     : AgentTask;
 

@@ -9,7 +9,7 @@ public enum MirrorState
     Completed,
 }
 
-/// <remarks>An agent that starts after the cutover reports no revisions, and warns only about authentication.</remarks>
+/// <remarks>An agent that starts after the cutover does not report revisions, and warns only about authentication.</remarks>
 public sealed record MirrorProgress(MirrorState State)
 {
     public const int UsersMax = 20;

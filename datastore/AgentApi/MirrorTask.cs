@@ -10,7 +10,9 @@ namespace Raft.AgentApi;
 /// <param name="Target">Client ports of the new cluster.</param>
 public sealed record MirrorTask(MemberAccess Source, MemberAccess Target) : AgentTask
 {
-    /// <summary>A mounted Secret with the keys <c>username</c> and <c>password</c>, or null if the source needs no password.</summary>
+    /// <summary>
+    /// A mounted Secret with the keys <c>username</c> and <c>password</c>, or null if the source does not require a password.
+    /// </summary>
     public string? SourceUserDirectory { get; init; }
 
     /// <summary>The prefix of the keys to copy. If null or empty, all keys are copied.</summary>
@@ -18,7 +20,7 @@ public sealed record MirrorTask(MemberAccess Source, MemberAccess Target) : Agen
 
     /// <summary>
     /// Whether to stop at the source's current revision and complete the migration. The operator requests the cutover by restarting the
-    /// agent with this value, so the agent needs no endpoint that accepts commands.
+    /// agent with this value, so the agent does not need an endpoint for commands.
     /// </summary>
     public bool Cutover { get; init; }
 }

@@ -11,8 +11,8 @@ using Raft.Storage.Ordered;
 namespace Raft.Backup;
 
 /// <summary>
-/// A store that has been restored from a snapshot and belongs to no cluster. Methods throw <see cref="SnapshotException"/> if the backup
-/// cannot be restored. Errors of the source stream pass through unchanged. The caller deletes the directory. Not thread-safe.
+/// A store that has been restored from a snapshot and does not belong to a cluster yet. Methods throw <see cref="SnapshotException"/> if
+/// the backup cannot be restored. Errors of the source stream pass through unchanged. The caller deletes the directory. Not thread-safe.
 /// </summary>
 public sealed class RestoredState : IDisposable
 {

@@ -88,7 +88,7 @@ public sealed class SnapshotFile : IDisposable
 
     public void Dispose() => _file.Dispose();
 
-    /// <exception cref="SnapshotException">The file has neither of the two formats.</exception>
+    /// <exception cref="SnapshotException">The file is not in either format.</exception>
     private static async Task<bool> IsEtcdAsync(string path, FileStream file)
     {
         var start = new byte[BlockBytes];

@@ -10,7 +10,7 @@ namespace Raft.Backup;
 
 /// <summary>Reads a snapshot in a single pass and verifies the SHA-256 checksum at its end.</summary>
 /// <remarks>
-/// This class parses the tar headers itself. <see cref="TarReader"/> would allocate as much memory as an extended header demands, and its
+/// This class parses the tar headers itself. <see cref="TarReader"/> would allocate as much memory as an extended header specifies, and its
 /// exceptions cannot be distinguished from those of the source stream.
 /// </remarks>
 internal sealed class SnapshotReader : IDisposable

@@ -29,7 +29,9 @@ internal sealed class TargetedReplay
 
     public ReplayTarget Target { get; }
 
-    /// <remarks>An exclusive revision includes the entries that precede it and create no revision, such as lease grants.</remarks>
+    /// <remarks>
+    /// If the target revision is exclusive, the replay still applies preceding entries that do not create a revision, such as lease grants.
+    /// </remarks>
     public bool IsReached => _isNextPastTarget || Target.PointCase switch
     {
         Point.LogIndex => _machine.Applied.Index.Value == _limit,

@@ -17,8 +17,8 @@ public sealed record ConsensusStatus
     public required MemberId Leader { get; init; }
 
     /// <summary>
-    /// Ticks since this member started, was the leader or heard from one. <see cref="Leader"/> does not reveal this, because a learner
-    /// never campaigns and therefore remembers a silent leader.
+    /// Ticks since this member was last the leader or heard from one, or since startup if neither has happened. <see cref="Leader"/> does
+    /// not reveal this, because a learner never campaigns and therefore remembers a silent leader.
     /// </summary>
     public long TicksWithoutLeader { get; init; }
 

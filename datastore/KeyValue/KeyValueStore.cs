@@ -74,7 +74,7 @@ public sealed class KeyValueStore
     /// <summary>Starts a transaction. Only one transaction can be open at a time, so any uncommitted transaction is discarded.</summary>
     public StoreTransaction Begin() => new(_overlay, Reader, State, Auth, _sessionLimits);
 
-    /// <summary>Writes all of the transaction's changes atomically. The transaction accepts no further commands.</summary>
+    /// <summary>Writes all of the transaction's changes atomically. The transaction does not accept commands afterwards.</summary>
     /// <returns>Whether there were any changes.</returns>
     public bool Commit(StoreTransaction transaction)
     {

@@ -80,7 +80,7 @@ public sealed class StoreImport
         if (authRevision > StoreState.RevisionJumpMax)
             throw new InvalidDataException($"The auth revision {authRevision} is out of range.");
 
-        // Advance the auth revision if there are users or roles, because they are not loaded at the initial revision.
+        // Advance the auth revision if there are users or roles, because the store does not load them at the initial auth revision.
         var authMin = _hasAuthRecords ? AuthVersion.Initial.Next : AuthVersion.Initial;
         var state = StoreState.Initial with
         {

@@ -12,7 +12,7 @@ public readonly record struct StoreResult<TResponse>
 {
     private StoreResult(TResponse? response, StoreError? error) => (Response, Error) = (response, error);
 
-    /// <summary>The response. The store sets no header fields other than the revision; the server fills in the rest.</summary>
+    /// <summary>The response. The store sets only the revision in the header; the server fills in the rest.</summary>
     public TResponse? Response { get; }
 
     /// <summary>The error. A rejected request has no effect.</summary>

@@ -243,7 +243,7 @@ public sealed class StoreTransaction
 
     /// <summary>
     /// Lists, activates or deactivates alarms. As in etcd, activating an active alarm changes nothing, and deactivating an inactive one
-    /// returns no alarm. Undefined actions and alarms are ignored.
+    /// returns an empty list. Undefined actions and alarms are ignored.
     /// </summary>
     private StoreResult<AlarmResponse> Alarm(AlarmRequest request)
     {

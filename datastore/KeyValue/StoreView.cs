@@ -141,7 +141,8 @@ public sealed class StoreView : IDisposable
     }
 
     /// <summary>
-    /// Lists all versions that can be read or watched, in the order of their creation. Bypasses the cache, which a full scan would evict.
+    /// Lists all versions that can be read or watched, in the order of their creation. Bypasses the cache, because a full scan would evict
+    /// all of its entries.
     /// </summary>
     /// <param name="bytesMax">The approximate memory budget (see <see cref="VersionExport"/>).</param>
     /// <param name="onRead">Called for each scanned record. It can throw to cancel the enumeration.</param>

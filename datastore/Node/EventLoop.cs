@@ -260,7 +260,7 @@ internal sealed class EventLoop
         if (error is not null)
             throw new IOException("Failed to write to the log.", error);
         if (write.Sequence == 0)
-            return; // the log reset during recovery needs no acknowledgement
+            return; // resetting the log during recovery does not need to be acknowledged
         _applyQueue.HandleWritten(write.Sequence);
         Consensus.Persisted(write.Sequence);
     });

@@ -90,7 +90,7 @@ public sealed class Node
     /// </summary>
     public void Stop() => _loop.Inbox.Post(_loop.RejectAll);
 
-    /// <summary>Stops the node if a condition is true. The node processes no message between the check and the stop.</summary>
+    /// <summary>Stops the node if a condition is true. The node does not process any messages between the check and the stop.</summary>
     /// <exception cref="RequestRejectedException">The node has already stopped.</exception>
     public Task<bool> StopIfAsync(Func<ConsensusStatus, bool> condition) => _loop.Inbox.CallAsync<bool>(call =>
     {

@@ -12,8 +12,8 @@ using Raft.Serving;
 namespace Raft.Node;
 
 /// <summary>
-/// Applies log entries to a store outside a cluster, with the same code as a running member. No time passes, so leases and sessions end
-/// only through commands in the log. Not thread-safe.
+/// Applies log entries to a store outside a cluster, with the same code as a running member. Time does not advance on its own, so leases
+/// and sessions expire only as a result of commands in the log. Not thread-safe.
 /// </summary>
 public sealed class OfflineStateMachine : IDisposable
 {
@@ -41,7 +41,7 @@ public sealed class OfflineStateMachine : IDisposable
 
     public long Revision => _store.Revision;
 
-    /// <summary>Whether this version knows the entry's kind and operation.</summary>
+    /// <summary>Whether this version supports the entry's kind and operation.</summary>
     public static bool IsSupported(LogEntry entry) =>
         Enum.IsDefined(entry.Kind) && ReadCommand(entry) is not { OperationCase: Command.OperationOneofCase.None };
 

@@ -15,7 +15,7 @@ namespace Raft.Server;
 
 /// <summary>
 /// The middleware between routing and the endpoints. Each endpoint has its own pipeline, which is built from its metadata on first use.
-/// A request therefore passes only through the middleware that applies to it, and needs no metadata lookups.
+/// A request therefore passes only through the middleware that applies to it, without any metadata lookups.
 /// </summary>
 internal sealed class RequestPipeline
 {
@@ -55,7 +55,7 @@ internal sealed class RequestPipeline
 
         pipeline.Use(Get<MetadataAdmission>().AdmitAsync);
 
-        // Request streams need no reservation, because gRPC reads their messages one at a time.
+        // Request streams do not need a reservation, because gRPC reads their messages one at a time.
         if (method?.Type is MethodType.Unary or MethodType.ServerStreaming)
         {
             var requests = Get<RequestBudget>();

@@ -24,7 +24,9 @@ namespace Raft.Server;
 /// <summary>Builds the web application of a member: services, middleware and endpoints.</summary>
 internal static class ServerApplication
 {
-    /// <summary>Additional size for restore messages, because the original cluster may have accepted larger requests.</summary>
+    /// <summary>
+    /// The margin added to the size limit for restore messages, in bytes, because the original cluster may have accepted larger requests.
+    /// </summary>
     private const int RestoreMarginBytes = 16 << 20;
 
     /// <exception cref="CertificateException">A certificate file cannot be used.</exception>

@@ -10,7 +10,9 @@ internal sealed class RangeCountCache : IRangeCountCache
 {
     private const int EntriesMax = 256;
 
-    /// <summary>Limits the entries for the pages of one range, so that a client that paginates does not evict all other entries.</summary>
+    /// <summary>
+    /// The maximum number of entries with the same range end, so that a paginating client does not evict all other entries.
+    /// </summary>
     private const int EntriesPerEndMax = 16;
 
     /// <summary>The maximum total size of an entry's two keys, in bytes. Clients choose the keys, so their size must be bounded.</summary>
@@ -54,7 +56,9 @@ internal sealed class RangeCountCache : IRangeCountCache
         }
     }
 
-    /// <summary>Compares revisions before keys, so that a client that paginates finds the entry for its own previous page.</summary>
+    /// <summary>
+    /// Compares entries by revision and then by first key, so that a paginating client finds the entry for its own previous page.
+    /// </summary>
     private static bool IsLater(RangeCount entry, RangeCount other) =>
         entry.Revision != other.Revision ? entry.Revision > other.Revision : entry.First.Span.SequenceCompareTo(other.First.Span) > 0;
 }

@@ -30,8 +30,8 @@ internal sealed class VersionCacheShard(int bytes)
     private const int HeaderBytes = 32;
 
     /// <summary>
-    /// Spare bytes after each version. Revisions have a variable-length encoding, so a version can grow although its value has the same
-    /// size. Appending it instead of overwriting the old version would evict another key.
+    /// Spare bytes after each version. Revisions have a variable-length encoding, so a version can grow even if the size of its value is
+    /// unchanged. Without spare bytes, it would have to be appended instead of overwritten in place, which would evict another key.
     /// </summary>
     private const int SpareBytes = 4;
 

@@ -154,7 +154,7 @@ public sealed class DataDirectory : IDisposable
     }
 
     /// <summary>
-    /// Starts to prepare new contents, with an empty log, while the current contents remain in use. Only one replacement can exist at a
+    /// Starts preparing new contents, with an empty log, while the current contents remain in use. Only one replacement can exist at a
     /// time.
     /// </summary>
     public DirectoryReplacement BeginReplacement(MemberIdentity identity, LogOptions options)

@@ -42,7 +42,7 @@ public sealed class DirectoryReplacement : IDisposable
         IdentityFile.Write(new RealDisk(Location), _identity);
     }
 
-    /// <summary>Moves a committed replacement into place. Continues where an interrupted call stopped.</summary>
+    /// <summary>Moves a committed replacement into place. Resumes where an interrupted call left off.</summary>
     internal static void InstallIfCommitted(string root)
     {
         if (!IsCommitted(root))

@@ -12,8 +12,8 @@ internal sealed class LogArchiver(
     ArchiveTask task, BackupRepository repository, Action<AgentStatus> report, TimeProvider time, ILogger logger)
 {
     /// <summary>
-    /// Maximum number of batches that wait for upload. Members keep only a short log, so the archiver continues to read while an upload is
-    /// slow.
+    /// Maximum number of batches waiting to be uploaded. Members keep only a short log, so the archiver continues to read while an upload
+    /// is slow.
     /// </summary>
     private const int QueuedBatchesMax = 8;
 
@@ -123,7 +123,7 @@ internal sealed class LogArchiver(
     /// <returns>The catalog that the status reflects, or null if the listing does not contain the chain yet.</returns>
     private async Task<BackupCatalog?> ListAsync(ulong start, BackupCatalog? previous, CancellationToken cancellationToken)
     {
-        // A week of log has tens of thousands of objects, so it is listed only when the backups have changed.
+        // A week's archive contains tens of thousands of objects, so list it only when the backups have changed.
         var catalog = await BackupCatalog.ReadAsync(repository, task.Cluster, previous, cancellationToken);
         if (ReferenceEquals(catalog, previous))
             return catalog;
@@ -165,7 +165,7 @@ internal sealed class LogArchiver(
         }
     }
 
-    /// <summary>Stops all loops as soon as one of them ends, so that a failure cannot leave a process that only appears to work.</summary>
+    /// <summary>Stops all loops as soon as one of them ends, so that the process does not appear healthy after a loop has failed.</summary>
     private static async Task RunTogetherAsync(Func<CancellationToken, Task>[] loops, CancellationToken cancellationToken)
     {
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);

@@ -15,7 +15,7 @@ internal sealed class LogFollower(
     ArchiveTask task, ChainPosition? resumeAt, ChannelWriter<ArchiveBatch> batches, ArchiveTracker tracker, TimeProvider time,
     ILogger logger)
 {
-    /// <summary>Minimum attempts before accepting a gap. A Service can route each connection to a different member.</summary>
+    /// <summary>Minimum number of attempts before a gap is accepted. A Service can route each connection to a different member.</summary>
     private const int GapAttemptsMin = 3;
 
     /// <summary>The maximum interval between two messages from a member.</summary>

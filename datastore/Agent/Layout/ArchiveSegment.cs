@@ -13,7 +13,7 @@ namespace Raft.Agent.Layout;
 /// <param name="Previous">The position of the chain before the first entry.</param>
 internal sealed record ArchiveSegment(ChainPosition Previous, IReadOnlyList<RaftEntry> Entries)
 {
-    /// <summary>The size of the entries at which the archiver completes a segment.</summary>
+    /// <summary>The total entry size, in bytes, at which the archiver completes a segment.</summary>
     public const int TargetBytes = 4 * 1024 * 1024;
 
     /// <summary>Maximum segment size. It allows for a 128 MiB request that is added to an almost full segment.</summary>

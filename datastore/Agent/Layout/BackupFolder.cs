@@ -36,7 +36,7 @@ internal sealed class BackupFolder(BackupRepository repository, BackupLocation l
             AgentFailureReason.BackupMissing,
             $"{repository.Store.GetUri(ManifestName)} does not exist. The backup has been deleted, or it was never completed.");
 
-    /// <summary>Returns the snapshot. The stream throws instead of ending if the data differs from the manifest.</summary>
+    /// <summary>Returns the snapshot. If the data does not match the manifest, the stream throws instead of reporting EOF.</summary>
     public async Task<Stream> OpenSnapshotAsync(BackupData data, CancellationToken cancellationToken) =>
         new CheckedSnapshotStream(await repository.OpenAsync(GetName(data), cancellationToken), GetName(data), data);
 
@@ -63,8 +63,8 @@ internal sealed class BackupFolder(BackupRepository repository, BackupLocation l
                 await compressed.WriteAsync(chunk, cancellationToken);
             }
 
-            // Dispose only on success, because disposal writes the end of the frame. After a failure, that write could hide the original
-            // exception.
+            // Dispose only on success, because disposal writes the end of the zstd frame. After a failure, that write could hide the
+            // original exception.
             await compressed.DisposeAsync();
         }
     }

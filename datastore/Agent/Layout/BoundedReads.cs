@@ -20,7 +20,7 @@ internal static class BoundedReads
             yield return buffer.AsMemory(0, read);
     }
 
-    /// <summary>Reads an object into memory. The limit prevents a hostile object from exhausting the memory.</summary>
+    /// <summary>Reads an object into memory. The limit prevents a maliciously large object from exhausting memory.</summary>
     public static async Task<ArraySegment<byte>> ReadToEndAsync(
         this Stream source, string name, int bytesMax, CancellationToken cancellationToken)
     {

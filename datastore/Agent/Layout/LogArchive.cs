@@ -5,7 +5,7 @@ using Raft.AgentApi;
 
 namespace Raft.Agent.Layout;
 
-/// <summary>The archived log of one cluster, according to the names of the segments and the heads of the chains.</summary>
+/// <summary>The archived log of one cluster, as described by the segment names and the chain heads.</summary>
 internal sealed record LogArchive(IReadOnlyList<LogChain> Chains)
 {
     private const int AttemptsMax = 3;
@@ -38,7 +38,7 @@ internal sealed record LogArchive(IReadOnlyList<LogChain> Chains)
         .DefaultIfEmpty(reached)
         .Min();
 
-    /// <summary>Returns the chain that extends furthest beyond an index, or null if the log was not archived there.</summary>
+    /// <summary>Returns the chain that extends furthest beyond an index, or null if no chain covers that index.</summary>
     /// <param name="backups">
     /// All backups. They distinguish expired segments from lost ones, because retention deletes the log only up to a backup.
     /// </param>
@@ -86,7 +86,9 @@ internal sealed record LogArchive(IReadOnlyList<LogChain> Chains)
         return new LogChain(start, segments, head, HeadFailure: null);
     }
 
-    /// <summary>Retries if the head is unreadable. The archiver replaces it often, and some stores expose partial writes.</summary>
+    /// <summary>
+    /// Reads a chain's head. Retries if it is unreadable, because the archiver replaces it often and some stores expose partial writes.
+    /// </summary>
     private static async Task<ChainHead?> FindHeadAsync(BackupRepository repository, string name, CancellationToken cancellationToken)
     {
         for (var attempt = 1; ; attempt++)

@@ -22,14 +22,14 @@ internal sealed record LogChain(ulong Start, IReadOnlyList<StoredSegment> Segmen
     public IEnumerable<StoredBackup> SelectBases(IReadOnlyList<StoredBackup> backups) => SelectAfterDamage(backups)
         .Where(backup => backup.Integrity != BackupIntegrity.Damaged && GetReach(backup.Manifest.LogIndex) >= Last);
 
-    /// <summary>Returns the backups whose replay needs no entry that a verification has found to be damaged.</summary>
+    /// <summary>Returns the backups that can be replayed without any entry that a verification has found to be damaged.</summary>
     public static IEnumerable<StoredBackup> SelectAfterDamage(IReadOnlyList<StoredBackup> backups)
     {
         var damaged = backups.Max(static backup => backup.DamagedLogIndex) ?? 0;
         return backups.Where(backup => backup.Manifest.LogIndex >= damaged);
     }
 
-    /// <summary>Throws if the head is unreadable, because the newest segments could then be missing unnoticed.</summary>
+    /// <summary>Throws if the head is unreadable, because the loss of the newest segments would then go unnoticed.</summary>
     public void CheckHead()
     {
         if (HeadFailure is { } failure)

@@ -8,7 +8,7 @@ using Raft.AgentApi;
 
 namespace Raft.Agent.Layout;
 
-/// <summary>Encodes JSON documents that anyone can read, but that cannot be changed or renamed unnoticed.</summary>
+/// <summary>Encodes JSON documents that anyone can read, but that cannot be changed or renamed without detection.</summary>
 /// <remarks>
 /// A checksum covers the name and the content. With encryption, the document also contains a seal, which is the encrypted checksum. Only
 /// the holder of a key can create a seal.
@@ -106,7 +106,7 @@ internal static class SealedDocuments
     private sealed record Envelope(JsonElement Content, string Sha256, byte[]? Seal = null);
 }
 
-/// <summary>The fields that every version of every document has.</summary>
+/// <summary>The fields common to all document types and versions.</summary>
 internal record StoredDocument
 {
     public int FormatVersion { get; init; } = ObjectFormat.Version;

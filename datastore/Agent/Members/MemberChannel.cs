@@ -8,14 +8,17 @@ using Raft.AgentApi;
 
 namespace Raft.Agent.Members;
 
-/// <summary>Creates channels that read the TLS files for each new connection, so that renewed certificates need no restart.</summary>
+/// <summary>
+/// Creates channels that read the TLS files for each new connection, so that renewed certificates take effect without a restart.
+/// </summary>
 internal static class MemberChannel
 {
     /// <summary>Maximum message size in bytes. It exceeds the highest value that a member accepts for <c>--max-request-bytes</c>.</summary>
     private const int MessageBytesMax = 136 * 1024 * 1024;
 
     /// <param name="tlsDirectory">
-    /// Without <c>ca.crt</c>, the channel trusts the system's root certificates. Without <c>tls.crt</c>, it presents no certificate.
+    /// Without <c>ca.crt</c>, the channel trusts the system's root certificates. Without <c>tls.crt</c>, it does not present a client
+    /// certificate.
     /// </param>
     public static GrpcChannel Create(AgentEndpoint endpoint, string? tlsDirectory)
     {
@@ -29,7 +32,7 @@ internal static class MemberChannel
         {
             ConnectCallback = (_, token) => ConnectAsync(url, endpoint.Address, tlsDirectory, token),
             ConnectTimeout = TimeSpan.FromSeconds(10),
-            // Snapshots have no deadline, so only pings detect the loss of a node.
+            // Snapshot calls have no deadline, so keepalive pings are the only way to detect a failed node.
             KeepAlivePingDelay = TimeSpan.FromSeconds(10),
             KeepAlivePingTimeout = TimeSpan.FromSeconds(20),
             KeepAlivePingPolicy = HttpKeepAlivePingPolicy.WithActiveRequests,

@@ -8,8 +8,8 @@ using Raft.Protocol.Etcd;
 namespace Raft.Agent.Mirroring;
 
 /// <summary>
-/// Copies users, roles and permissions. Idempotent. It does not enable authentication, because etcd does not expose password hashes, so
-/// no user could log in with a password.
+/// Copies users, roles and permissions. Idempotent. It does not enable authentication, because etcd does not expose password hashes, so the
+/// copied users cannot log in with their passwords.
 /// </summary>
 internal sealed class AuthCopy(MirrorConnection source, MirrorConnection target)
 {

@@ -12,18 +12,23 @@ internal sealed class ChangeFollower(MirrorConnection source, MirroredRange rang
 {
     private static readonly TimeSpan ProgressInterval = TimeSpan.FromSeconds(1);
 
-    /// <summary>The changes of <see cref="_revision"/> that have arrived. A fragmented response can end within a revision.</summary>
+    /// <summary>
+    /// The changes received so far for <see cref="_revision"/>. A fragmented response can end in the middle of a revision.
+    /// </summary>
     private readonly List<RequestOp> _writes = [];
     private long _revision;
 
-    /// <summary>Applies changes until the checkpoint reaches a revision. Returns false if the source has compacted them.</summary>
+    /// <summary>
+    /// Applies the source's changes until the checkpoint reaches revision <paramref name="until"/>. Returns false if the source has already
+    /// compacted the revision from which the watch must resume.
+    /// </summary>
     public async Task<bool> FollowAsync(long until, CancellationToken cancellationToken)
     {
         var token = (await source.GetOptionsAsync()).Headers;
         using var watch = new Watch.WatchClient(source.Invoker).Watch(token, cancellationToken: cancellationToken);
 
-        // The watch starts at a revision that has already been applied. Older versions of etcd omit the deletions of the first revision
-        // if the store is compacted exactly there.
+        // Start at the last applied revision rather than the next one. Older versions of etcd omit the deletions in a watch's first
+        // revision if the store was compacted at exactly that revision.
         var applied = writer.Checkpoint.Revision;
         await watch.RequestStream.WriteAsync(
             new() { CreateRequest = new() { Key = range.Start, RangeEnd = range.End, StartRevision = applied, Fragment = true } },
@@ -49,7 +54,7 @@ internal sealed class ChangeFollower(MirrorConnection source, MirroredRange rang
                 throw new AgentException(AgentFailureReason.MemberRejected, $"The source canceled the watch: {response.CancelReason}");
             await AddAsync(response, applied);
 
-            // Responses that arrive during a commit share the next transaction.
+            // Responses that arrive during a commit are batched into the next transaction.
             next = watch.ResponseStream.MoveNext(cancellationToken);
             if (!next.IsCompleted)
                 await writer.CommitAsync();

@@ -5,8 +5,8 @@ using Pair = Raft.Protocol.Etcd.KeyValue;
 namespace Raft.Agent.Mirroring;
 
 /// <summary>
-/// Makes the target's keys equal to a source range at one revision, without leases. It writes only the differences, so a repeated copy
-/// keeps the work of an interrupted one.
+/// Synchronizes the target's keys with a source range as of one revision, ignoring leases. Only the differences are written, so a retry
+/// does not repeat the writes of an interrupted copy.
 /// </summary>
 internal static class KeyCopy
 {

@@ -8,7 +8,7 @@ using Pair = Raft.Protocol.Etcd.KeyValue;
 namespace Raft.Agent.Mirroring;
 
 /// <summary>A connection to one member of the source or the target, for the duration of one attempt.</summary>
-/// <param name="userDirectory">A directory with the files <c>username</c> and <c>password</c>, or null to send no token.</param>
+/// <param name="userDirectory">A directory with the files <c>username</c> and <c>password</c>, or null to connect without a token.</param>
 /// <param name="cancellationToken">Cancels all calls.</param>
 internal sealed class MirrorConnection(CallInvoker invoker, string? userDirectory, CancellationToken cancellationToken)
 {
@@ -55,7 +55,10 @@ internal sealed class MirrorConnection(CallInvoker invoker, string? userDirector
     public async Task<ResponseHeader> ReadHeaderAsync(MirroredRange range) =>
         (await Keys.RangeAsync(new() { Key = range.Start, CountOnly = true }, await GetOptionsAsync())).Header;
 
-    /// <summary>Reads a range without the checkpoint key. The page size adapts, because the API limits keys rather than bytes.</summary>
+    /// <summary>
+    /// Reads a range, excluding the checkpoint key. The page size is adjusted dynamically, because the API limits the number of keys rather
+    /// than their size.
+    /// </summary>
     /// <param name="revision">The revision to read, or 0 to read each page at the current revision.</param>
     public async IAsyncEnumerable<Pair> ReadRangeAsync(MirroredRange range, long revision)
     {

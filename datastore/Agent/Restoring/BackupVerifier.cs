@@ -9,7 +9,7 @@ using Raft.Protocol.V1;
 
 namespace Raft.Agent.Restoring;
 
-/// <summary>Restores a backup with the same code as a member, but into a store that accepts no connections.</summary>
+/// <summary>Verifies a backup by restoring it into an offline store, using the same code as a member.</summary>
 internal sealed class BackupVerifier(
     VerifyTask task, BackupRepository repository, BackupSafeguards safeguards, TimeProvider time, ILogger logger)
 {

@@ -38,7 +38,10 @@ internal sealed class ChainReader(BackupRepository repository, BackupSafeguards 
         }
     }
 
-    /// <summary>Concurrent archivers write overlapping segments, so an intact segment can replace an unreadable one.</summary>
+    /// <summary>
+    /// Reads the first readable candidate segment. Concurrent archivers write overlapping segments, so an intact segment can replace an
+    /// unreadable one.
+    /// </summary>
     private async Task<IEnumerable<RaftEntry>> ReadAnyAsync(List<SegmentName> candidates, SegmentDownloads downloads)
     {
         AgentFailure? failure = null;

@@ -59,7 +59,7 @@ internal sealed class ClusterRestorer(
         var archive = await LogArchive.ReadAsync(repository, cluster, cancellationToken);
         var plans = new ReplayPlanner(catalog.Backups, archive).Plan(named: null, origin.Target).ToList();
 
-        // With an explicit target, all backups lead to the same state, so unreadable ones matter only if no other is left.
+        // With an explicit target, all backups lead to the same state, so unreadable ones matter only if none is usable.
         var isLatest = origin.Target is { Time: null, Revision: null, LogIndex: null };
         return await TryPlansAsync(member, plans, isLatest || plans.Count == 0 ? catalog.Unreadable : [], cancellationToken);
     }

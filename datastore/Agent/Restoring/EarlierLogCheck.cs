@@ -25,7 +25,7 @@ internal sealed class EarlierLogCheck(BackupRepository repository, BackupSafegua
                 return;
             }
 
-            // One more entry is read, so that the link between the two parts is checked too.
+            // Read one extra entry, so that the link between the two parts is checked too.
             if (archive.FindChain(backup.Manifest.LogIndex, catalog.Backups) is { } chain)
                 await CheckAsync(backup, chain, end + 1, catalog, cancellationToken);
             end = backup.Manifest.LogIndex;

@@ -8,7 +8,7 @@ namespace Raft.Agent.Restoring;
 
 /// <summary>One way to reach the target of a restore: a full backup and the log that follows it.</summary>
 /// <param name="Chain">Null if no archived log continues the backup.</param>
-/// <param name="LastIndex">No entry after this index is needed.</param>
+/// <param name="LastIndex">The index of the last entry that the replay may need.</param>
 internal sealed record ReplayPlan(StoredBackup Backup, LogChain? Chain, ReplayTarget Target, ulong LastIndex)
 {
     /// <summary>The last index that was archived after the backup without a gap.</summary>

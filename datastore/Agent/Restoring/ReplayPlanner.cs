@@ -6,7 +6,9 @@ using Raft.Protocol.V1;
 
 namespace Raft.Agent.Restoring;
 
-/// <summary>Lists the ways to reach a target, best first. Each plan has an explicit target, so it cannot stop early unnoticed.</summary>
+/// <summary>
+/// Lists the ways to reach a target, best first. Each plan has an explicit target, so a replay that ends too early is detected.
+/// </summary>
 /// <param name="backups">The backups, newest first.</param>
 internal sealed class ReplayPlanner(IReadOnlyList<StoredBackup> backups, LogArchive archive)
 {
@@ -46,7 +48,7 @@ internal sealed class ReplayPlanner(IReadOnlyList<StoredBackup> backups, LogArch
 
     private IEnumerable<ReplayPlan> ToRevision(long revision, bool exclusive)
     {
-        // Only the replay determines the entry that created the revision, but the first backup that contains it is an upper bound.
+        // The entry that created the revision is unknown until the replay, but the first backup with that revision gives an upper bound.
         var target = new ReplayTarget { Revision = revision, Exclusive = exclusive };
         var bound = backups.LastOrDefault(backup => backup.Manifest.Revision >= revision)?.Manifest.LogIndex ?? ulong.MaxValue;
         var earlier = backups.Where(backup => backup.Manifest.Revision < revision).Select(backup => Create(backup, target, bound));

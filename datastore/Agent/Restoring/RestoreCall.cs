@@ -8,7 +8,7 @@ using Raft.Protocol.V1;
 
 namespace Raft.Agent.Restoring;
 
-/// <summary>One call of <c>InitializeFrom</c>. The member stays uninitialized unless <see cref="CompleteAsync"/> is called.</summary>
+/// <summary>A single <c>InitializeFrom</c> call. The member stays uninitialized unless <see cref="CompleteAsync"/> is called.</summary>
 /// <param name="objectName">The name of the snapshot, for error messages.</param>
 internal sealed class RestoreCall(
     Bootstrap.BootstrapClient member, RestoreTask task, string objectName, Action<AgentStatus> report, CancellationToken cancellationToken)

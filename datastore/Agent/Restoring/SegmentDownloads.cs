@@ -4,7 +4,7 @@ using Raft.Agent.Layout;
 
 namespace Raft.Agent.Restoring;
 
-/// <summary>Downloads segments ahead of their use. Most segments are small, so the latency of the store would dominate a replay.</summary>
+/// <summary>Prefetches segments. Most segments are small, so the store's latency would otherwise dominate the replay time.</summary>
 /// <param name="expected">The segments that the reader is likely to request, in order.</param>
 internal sealed class SegmentDownloads(
     BackupRepository repository, IEnumerable<StoredSegment> expected, CancellationToken cancellationToken) : IAsyncDisposable

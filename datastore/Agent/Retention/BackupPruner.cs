@@ -9,7 +9,7 @@ namespace Raft.Agent.Retention;
 /// <summary>Deletes the objects that retention selects. After an interruption, all remaining backups can still be restored.</summary>
 internal sealed class BackupPruner(RetentionTask task, BackupRepository repository, BackupSafeguards safeguards, ILogger logger)
 {
-    /// <summary>Minimum age for deleting objects without a manifest. Newer ones may belong to a running backup.</summary>
+    /// <summary>Minimum age at which objects without a manifest are deleted. Newer ones may belong to a running backup.</summary>
     private static readonly TimeSpan AbandonedAfter = TimeSpan.FromDays(1);
 
     public async Task<RetentionResult> RunAsync(DateTimeOffset now, CancellationToken cancellationToken)
@@ -53,10 +53,10 @@ internal sealed class BackupPruner(RetentionTask task, BackupRepository reposito
 
     private bool IsProtected(StoredBackup backup) => task.ProtectedBackupIds.Contains(backup.Location.BackupId);
 
-    /// <summary>Returns the index from which the recovery window needs the log.</summary>
+    /// <summary>Returns the first log index that the recovery window requires.</summary>
     /// <remarks>
-    /// The base of the window can belong to a replaced schedule, or be unreadable because the encryption settings have changed. The entire
-    /// log is therefore kept until a readable backup is older than the window.
+    /// The window's base backup can belong to a replaced schedule, or be unreadable because the encryption settings have changed. The
+    /// entire log is therefore kept until a readable backup is older than the window.
     /// </remarks>
     private ulong GetWindowStartIndex(BackupCatalog catalog, DateTimeOffset now) => task.Policy.RecoveryWindowDays <= 0
         ? ulong.MaxValue

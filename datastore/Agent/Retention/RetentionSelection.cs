@@ -27,7 +27,7 @@ internal sealed record RetentionSelection(IReadOnlyList<StoredBackup> Expired, u
         if (safeguards.FindLastVerified(usable) is { } verified)
             kept.Add(verified);
 
-        // The remaining rules keep backups without their log. Otherwise, one monthly backup would retain months of log.
+        // The remaining rules keep backups without their log. Otherwise, one monthly backup would retain months of log segments.
         var firstNeededIndex = kept.Min(static backup => backup.Manifest.LogIndex);
         kept.UnionWith(SelectNewestPer(static day => (day.Year, day.DayOfYear), policy.Daily));
         kept.UnionWith(SelectNewestPer(static day => (ISOWeek.GetYear(day), ISOWeek.GetWeekOfYear(day)), policy.Weekly));

@@ -4,7 +4,7 @@ namespace Raft.Agent.Stores;
 
 /// <summary>Stores objects under names such as <c>a/b/c</c>, relative to the prefix of the store. Instances are thread-safe.</summary>
 /// <remarks>
-/// An object becomes visible completely or not at all. All methods and streams retry transient failures, and throw
+/// Objects become visible atomically. All methods and streams retry transient failures, and throw
 /// <see cref="ObjectStoreException"/> if a failure is permanent or persists. The streams support only asynchronous I/O.
 /// </remarks>
 internal interface IObjectStore : IDisposable
@@ -21,7 +21,9 @@ internal interface IObjectStore : IDisposable
     /// <summary>Creates or replaces a small object with a single request.</summary>
     Task PutAsync(string name, ReadOnlyMemory<byte> content, CancellationToken cancellationToken);
 
-    /// <summary>Creates a small object. Returns false if it exists, which can be the result of an earlier attempt of this call.</summary>
+    /// <summary>
+    /// Creates a small object. Returns false if it already exists, possibly because an earlier attempt within this call created it.
+    /// </summary>
     /// <remarks>Stores without conditional writes replace the object and return true, so do not use this method as a lock.</remarks>
     Task<bool> TryCreateAsync(string name, ReadOnlyMemory<byte> content, CancellationToken cancellationToken);
 
@@ -35,7 +37,7 @@ internal interface IObjectStore : IDisposable
     /// <summary>Deletes an object. An object that does not exist counts as deleted.</summary>
     Task<DeleteOutcome> DeleteAsync(string name, CancellationToken cancellationToken);
 
-    /// <summary>Removes the parts of uploads that were neither committed nor aborted, and returns the number of these uploads.</summary>
+    /// <summary>Removes the parts of uploads that were neither committed nor aborted, and returns the number of uploads removed.</summary>
     Task<int> AbortAbandonedUploadsAsync(string prefix, DateTimeOffset startedBefore, CancellationToken cancellationToken);
 }
 

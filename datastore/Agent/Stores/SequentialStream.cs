@@ -2,7 +2,9 @@
 
 namespace Raft.Agent.Stores;
 
-/// <summary>A stream without seeking and synchronous I/O. A subclass overrides the members for either reading or writing.</summary>
+/// <summary>
+/// A stream that supports neither seeking nor synchronous I/O. A subclass overrides the members for either reading or writing.
+/// </summary>
 internal abstract class SequentialStream : Stream
 {
     public override bool CanRead => false;

@@ -7,7 +7,9 @@ internal sealed record StoreLimits
     /// <summary>How long one request is retried. With the defaults, a probe reports an unresponsive store within one minute.</summary>
     public TimeSpan RetryPeriod { get; init; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>How long a request may transfer no data. A slow transfer does not time out as long as it makes progress.</summary>
+    /// <summary>
+    /// How long a request may go without transferring data. A slow transfer does not time out as long as it makes progress.
+    /// </summary>
     public TimeSpan SilenceTimeout { get; init; } = TimeSpan.FromSeconds(15);
 
     /// <summary>

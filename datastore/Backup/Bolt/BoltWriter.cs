@@ -9,7 +9,7 @@ namespace Raft.Backup.Bolt;
 internal sealed record BoltBucket(string Name, IEnumerable<BoltElement> Entries);
 
 /// <summary>
-/// Produces a bbolt file from front to back. The first pages refer to the root, which is the last page, so the constructor lays out the
+/// Writes a bbolt file sequentially. The first pages refer to the root, which is the last page, so the constructor lays out the
 /// file once without encoding it.
 /// </summary>
 internal sealed class BoltWriter

@@ -13,7 +13,7 @@ namespace Raft.Backup.Bolt;
 
 /// <summary>
 /// Converts a view of the store to an etcd snapshot: a bbolt file, followed by its SHA-256 checksum. The snapshot contains the keys with
-/// their history, the leases, users and roles. etcd's format has no place for client sessions.
+/// their history, the leases, users and roles. etcd's format cannot represent client sessions.
 /// </summary>
 public static class EtcdSnapshotExport
 {

@@ -78,7 +78,7 @@ internal static class Membership
         raft.Configure(raft.Configuration.Apply(change));
         if (raft.LeaderState is not { } leader)
         {
-            // Report the durable commit index, because the leader may be waiting for it. Round 0 confirms no reads.
+            // Report the durable commit index, because the leader may be waiting for it. Round 0 does not confirm any reads.
             if (raft.LeaderId != MemberId.None)
                 Heartbeats.Respond(raft, raft.LeaderId, readRound: 0);
             return;

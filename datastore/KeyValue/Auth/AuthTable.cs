@@ -148,7 +148,7 @@ internal sealed class AuthTable(Overlay overlay, AuthState state)
     }
 
     /// <summary>
-    /// Changes a user's password and revokes the user's tokens. As in etcd, the request succeeds but sets no password if the user was
+    /// Changes a user's password and revokes the user's tokens. As in etcd, the request succeeds without setting a password if the user was
     /// created without a password.
     /// </summary>
     private StoreError? ChangePassword(AuthUserChangePasswordRequest request)

@@ -5,7 +5,7 @@ using Google.Protobuf;
 namespace Raft.KeyValue.Ports;
 
 /// <summary>
-/// Remembers the number of keys in large ranges. Entries need no invalidation, because the count at a given revision never changes.
+/// Caches the number of keys in large ranges. Entries never have to be invalidated, because the count at a given revision never changes.
 /// Implementations must be thread-safe.
 /// </summary>
 internal interface IRangeCountCache

@@ -7,8 +7,8 @@ using Raft.KeyValue.Ports;
 namespace Raft.KeyValue.Reading;
 
 /// <summary>
-/// Counts the keys in a range by correcting a cached count. The corrections cover the changes since that count, and the keys between the
-/// starts of the two ranges. For a client that paginates, these keys are the previous page.
+/// Counts the keys in a range by correcting the cached count of a similar range. The corrections cover the changes since that count, and
+/// the keys between the starts of the two ranges. For a paginating client, those keys are the previous page.
 /// </summary>
 internal sealed class RangeCounter(MeteredReader reader, IRangeCountCache cache, long current, long compacted)
 {
@@ -25,7 +25,7 @@ internal sealed class RangeCounter(MeteredReader reader, IRangeCountCache cache,
     }
 
     /// <summary>
-    /// Spends equal effort on the scan and on the corrections until either is complete, because the cheaper one is not known in advance.
+    /// Interleaves the scan and the corrections, at equal cost, until one of them finishes. It is not known in advance which is cheaper.
     /// </summary>
     private long ScanOrCorrect(IPairScan scan, long scanned, IEnumerator<int>? corrections, long corrected)
     {

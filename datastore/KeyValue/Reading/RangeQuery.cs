@@ -23,7 +23,9 @@ internal sealed class RangeQuery
 
     private const int BytesPerComparison = 1_024;
 
-    /// <summary>The number of keys beyond the limit after which the count cache is used. Fewer keys are cheaper to scan.</summary>
+    /// <summary>
+    /// The number of keys to scan beyond the limit before using the count cache. For smaller ranges, scanning is cheaper.
+    /// </summary>
     private const int UncachedKeysMax = 32;
 
     private readonly RangeRequest _request;

@@ -12,7 +12,7 @@ public static class RequestShape
     private const int FewKeys = 8;
 
     /// <summary>
-    /// Whether the transaction contains no writes in any branch or nested transaction. Such a transaction needs no log entry.
+    /// Whether the transaction contains no writes in any branch or nested transaction. Such a transaction does not need a log entry.
     /// </summary>
     public static bool IsReadOnly(TxnRequest request) =>
         All(request, static op => op.RequestCase is RequestOneofCase.RequestRange);

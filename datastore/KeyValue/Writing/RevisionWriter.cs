@@ -68,7 +68,8 @@ internal sealed class RevisionWriter(Overlay overlay, ByteArena arena, List<Stor
     }
 
     /// <summary>
-    /// Writes a change from another cluster with its original numbers. They cannot be derived, because earlier changes may be compacted.
+    /// Writes a change from another cluster with its original revisions and version. These cannot be derived, because earlier changes may
+    /// have been compacted.
     /// </summary>
     public void Import(StoredPair pair, int sub, bool isTombstone)
     {

@@ -12,7 +12,7 @@ public interface IWriteAheadLog
     /// </summary>
     /// <param name="write">The data to write.</param>
     /// <param name="completed">
-    /// Called once, from any thread, when the write is durable or has failed. After a failure, the log accepts no further writes.
+    /// Called once, from any thread, when the write is durable or has failed. After a failure, the log rejects all further writes.
     /// </param>
     void Append(LogWrite write, Action<LogWrite, Exception?> completed);
 

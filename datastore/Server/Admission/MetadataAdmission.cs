@@ -9,7 +9,8 @@ namespace Raft.Server.Admission;
 internal sealed class MetadataAdmission(RequestBudget budget)
 {
     /// <summary>
-    /// Maximum size of metadata that needs no reservation, in bytes. <see cref="CallLimiter"/> already accounts for this amount.
+    /// Maximum size of metadata that is accepted without a reservation, in bytes. <see cref="CallLimiter"/> already accounts for this
+    /// amount.
     /// </summary>
     private const int SmallBytes = 8 * 1024;
 

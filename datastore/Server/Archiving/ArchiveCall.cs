@@ -6,7 +6,7 @@ using Raft.Server.Lifecycle;
 
 namespace Raft.Server.Archiving;
 
-/// <summary>An admitted call of the Archive service. It paces its work, and ends if the client stops reading.</summary>
+/// <summary>An admitted call to the Archive service. The call is throttled, and is aborted if the client stops reading.</summary>
 internal sealed class ArchiveCall : IDisposable
 {
     private const int BytesBetweenPauses = 512 * 1024;

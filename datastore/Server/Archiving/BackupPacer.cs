@@ -3,8 +3,8 @@
 namespace Raft.Server.Archiving;
 
 /// <summary>
-/// Determines how long one backup call pauses, so that it takes only a few percent of the CPU time from the clients of a busy member. An
-/// idle member works at full speed. Not thread-safe.
+/// Throttles a backup call by computing its pauses, so that the call uses only a few percent of a busy member's CPU time. On an idle
+/// member, the call runs at full speed. Not thread-safe.
 /// </summary>
 /// <param name="getLoad">Returns the number of writes and reads so far, and whether requests are queuing.</param>
 internal sealed class BackupPacer(Func<(long Requests, bool IsQueuing)> getLoad, int processors, TimeProvider time)

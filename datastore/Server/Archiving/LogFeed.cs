@@ -9,8 +9,8 @@ using Raft.Protocol.V1;
 namespace Raft.Server.Archiving;
 
 /// <summary>
-/// Sends committed entries to one caller of Archive/Follow. It polls the node, which does not know about the caller. A feed therefore adds
-/// no work to a write and cannot delay log compaction.
+/// Sends committed entries to one caller of Archive/Follow. It polls the node, which does not know about the caller. A feed therefore does
+/// not slow down writes and cannot delay log compaction.
 /// </summary>
 /// <param name="authorizeAsync">Throws if the caller has lost its permission since the call started.</param>
 internal sealed class LogFeed(
@@ -40,7 +40,7 @@ internal sealed class LogFeed(
         using var timer = new PeriodicTimer(PollInterval, time);
         do
         {
-            // Entries continue to flow while a confirmation is pending, because they could be compacted in the meantime.
+            // Keep sending entries while a confirmation is pending. Otherwise, they could be compacted before they are sent.
             (LogIndex Index, long UnixMs) confirmed = default;
             if (confirmation.IsCompleted)
             {

@@ -30,7 +30,7 @@ internal sealed class Readiness(MemberHost host)
     ];
 
     /// <summary>
-    /// The check for the pod's readiness probe. It sends no request to other members, so that an overloaded cluster does not make all
+    /// The check for the pod's readiness probe. It does not contact other members, so that an overloaded cluster does not make all
     /// members unready at the same time. For the same reason, it ignores alarms, which affect the whole cluster.
     /// </summary>
     public HealthCheck FollowsLeader => new("follows_leader", _ => new(GetReadinessError()));
@@ -61,8 +61,8 @@ internal sealed class Readiness(MemberHost host)
     }
 
     /// <summary>
-    /// Returns the reason why this member cannot serve requests, or null if it is ready. Uses only local state and sends no requests to
-    /// other members.
+    /// Returns the reason why this member cannot serve requests, or null if it is ready. Uses only local state and does not contact other
+    /// members.
     /// </summary>
     public string? GetReadinessError()
     {

@@ -135,7 +135,7 @@ internal sealed class MemberHost(
     /// identity. If a callback throws, the data directory remains unchanged.
     /// </summary>
     /// <param name="check">Throws if the current contents must not be replaced.</param>
-    /// <param name="prepareAsync">Creates the new store in the given directory, and finally stops the running node, if any.</param>
+    /// <param name="prepareAsync">Creates the new store in the given directory, and then stops the running node, if any.</param>
     public async Task FormClusterAsync(
         MemberIdentity identity, Action check, Func<string, Task> prepareAsync, CancellationToken cancellationToken)
     {
@@ -192,7 +192,7 @@ internal sealed class MemberHost(
                 _member = null;
                 await previous.DisposeAsync();
 
-                // The previous source is not disposed, because calls may still read its token.
+                // Do not dispose the previous token source, because calls may still read its token.
                 _stopping = CancellationTokenSource.CreateLinkedTokenSource(lifetime.ApplicationStopping);
             }
 

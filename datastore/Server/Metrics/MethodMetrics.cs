@@ -7,7 +7,7 @@ using Raft.Metrics;
 namespace Raft.Server.Metrics;
 
 /// <summary>
-/// The time series for one gRPC method. They are created once, so that recording a call needs no allocation or label lookup.
+/// The time series for one gRPC method. They are created once, so that recording a call does not require an allocation or a label lookup.
 /// </summary>
 internal sealed class MethodMetrics
 {

@@ -11,8 +11,8 @@ using Raft.Storage;
 namespace Raft.Server.Restoring;
 
 /// <summary>
-/// Implements Bootstrap/ForceNewCluster. It applies the log to a copy of the store while the member continues to run, so a failure or a
-/// returning leader leaves the member unchanged.
+/// Implements Bootstrap/ForceNewCluster. It applies the log to a copy of the store while the member continues to run, so the member remains
+/// unchanged if the operation fails or a leader reappears.
 /// </summary>
 internal sealed class ForcedCluster(MemberHost host, ServerOptions options, ILogger<ForcedCluster> logger)
 {

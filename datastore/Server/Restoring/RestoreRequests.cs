@@ -6,7 +6,9 @@ using Part = Raft.Protocol.V1.InitializeFromRequest.PartOneofCase;
 
 namespace Raft.Server.Restoring;
 
-/// <summary>Reads the messages of Bootstrap/InitializeFrom in order. As a stream, it returns the bytes of the snapshot messages.</summary>
+/// <summary>
+/// Reads the messages of Bootstrap/InitializeFrom in order. When read as a stream, it returns the snapshot data from those messages.
+/// </summary>
 internal sealed class RestoreRequests(IAsyncStreamReader<InitializeFromRequest> requests) : Stream
 {
     private InitializeFromRequest? _next;

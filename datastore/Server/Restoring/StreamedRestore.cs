@@ -14,7 +14,7 @@ using Part = Raft.Protocol.V1.InitializeFromRequest.PartOneofCase;
 namespace Raft.Server.Restoring;
 
 /// <summary>
-/// Implements Bootstrap/InitializeFrom. A new call cancels the previous one, so that a caller that hangs cannot block its replacement.
+/// Implements Bootstrap/InitializeFrom. A new call cancels the previous one, so that a hung caller cannot block a retry.
 /// </summary>
 internal sealed class StreamedRestore(MemberHost host, ServerOptions options, ILogger<StreamedRestore> logger)
 {

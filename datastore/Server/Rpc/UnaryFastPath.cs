@@ -8,10 +8,10 @@ using Microsoft.AspNetCore.Http.Features;
 namespace Raft.Server.Rpc;
 
 /// <summary>
-/// Serves the common form of a unary call: one uncompressed message that has arrived completely. All other requests pass through to gRPC
-/// for ASP.NET Core, which responds in the same way at a higher cost (see <c>docs/decisions/2026-12-25-unary-fast-path.md</c>).
+/// Serves the common form of a unary call: a single uncompressed message that has been fully received. All other requests pass through to
+/// gRPC for ASP.NET Core, which responds in the same way at a higher cost (see <c>docs/decisions/2026-12-25-unary-fast-path.md</c>).
 /// </summary>
-/// <param name="handler">Implements the method. Its task must not fail with anything but an <see cref="RpcException"/>.</param>
+/// <param name="handler">Implements the method. Its task may fail only with an <see cref="RpcException"/>.</param>
 /// <param name="bytesMax">The maximum size of a request, in bytes.</param>
 internal sealed class UnaryFastPath<TRequest, TResponse>(
     MessageParser<TRequest> parser, Func<TRequest, HttpContext, Task<TResponse>> handler, int bytesMax, TimeProvider time) : IMiddleware

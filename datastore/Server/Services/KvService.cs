@@ -127,7 +127,7 @@ internal sealed class KvService(
         var pages = new RangePages(request, PageBytes);
         while (!pages.IsComplete)
         {
-            // A single page has no size limit, so the scheduler reserves its memory as it grows.
+            // An unpaginated response has no size limit, so the scheduler reserves memory for it as it grows.
             using var reservation = pages.IsOnePage ? null : await responses.ReserveMessageAsync(http, PageBytes);
             var page = await reads.RunAsync(
                 http, (member, pages, identity), static (read, report) => NextPage(read.member, read.pages, read.identity, report));

@@ -5,7 +5,7 @@ using Microsoft.Win32.SafeHandles;
 namespace Raft.Storage.Rocks;
 
 /// <summary>
-/// A cache of uncompressed blocks in native memory (RocksDB's HyperClockCache, which needs no locks). Each database that uses the cache
+/// A cache of uncompressed blocks in native memory (RocksDB's HyperClockCache, which is lock-free). Each database that uses the cache
 /// holds a reference to it.
 /// </summary>
 internal sealed class BlockCache : SafeHandleZeroOrMinusOneIsInvalid

@@ -10,8 +10,8 @@ namespace Raft.Agent.Stores.Encryption;
 /// <summary>Encrypts or decrypts the chunks of one object in order and in place, with AES-256-GCM.</summary>
 /// <remarks>
 /// This is the STREAM construction (Hoang, Reyhanitabar, Rogaway and Vizár, 2015): the nonce contains the chunk number and a flag for the
-/// last chunk. Each object has its own key, derived from its name and its random salt, so no pair of key and nonce repeats. The last chunk
-/// is the only one with fewer than <see cref="ChunkBytes"/> bytes, and may be empty.
+/// last chunk. Each object has its own key, derived from its name and its random salt, so a nonce is never reused with the same key. The
+/// last chunk is the only one with fewer than <see cref="ChunkBytes"/> bytes, and may be empty.
 /// </remarks>
 internal sealed class ChunkCipher : IDisposable
 {

@@ -2,7 +2,10 @@
 
 namespace Raft.Agent.Stores.Encryption;
 
-/// <summary>Encrypts chunk by chunk. Disposal writes no last chunk, so the output of a failed writer never appears complete.</summary>
+/// <summary>
+/// A stream that encrypts an object one chunk at a time. Disposing the stream does not write the final chunk, so the output of a failed
+/// writer cannot be mistaken for a complete object.
+/// </summary>
 internal sealed class EncryptingStream(ChunkCipher cipher, Stream destination) : SequentialStream
 {
     private int _buffered;

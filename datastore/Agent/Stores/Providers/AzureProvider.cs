@@ -71,7 +71,9 @@ internal sealed class AzureProvider(AzureSettings settings, CredentialFiles? sec
         return new([.. objects], page.ContinuationToken);
     }
 
-    /// <summary>Returns no uploads, because Azure has no request to abort one. It discards uncommitted blocks after a week.</summary>
+    /// <summary>
+    /// Returns an empty list, because Azure has no API for aborting an upload. It discards uncommitted blocks after a week.
+    /// </summary>
     public Task<ListingPage<UnfinishedUpload>> ListUploadsAsync(ListingQuery query, CancellationToken cancellationToken) =>
         Task.FromResult(new ListingPage<UnfinishedUpload>([]));
 

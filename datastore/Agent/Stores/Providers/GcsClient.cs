@@ -20,7 +20,9 @@ internal sealed class GcsClient(CredentialFiles? secret, HttpClient http) : IDis
 
     private volatile Identity? _identity;
 
-    /// <exception cref="HttpRequestException">The request failed. The exception has the status and the message of the API.</exception>
+    /// <exception cref="HttpRequestException">
+    /// The request failed. The exception contains the API's status code and error message.
+    /// </exception>
     public async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
     {
         var credential = await GetCredentialAsync(cancellationToken);

@@ -75,7 +75,7 @@ internal sealed class GcsProvider(GcsSettings settings, GcsClient client) : ISto
         return new([.. objects ?? []], page.NextPageToken);
     }
 
-    /// <summary>Returns no uploads, because the API cannot list them. They expire after a week.</summary>
+    /// <summary>Returns an empty list, because the API cannot list unfinished uploads. They expire after a week.</summary>
     public Task<ListingPage<UnfinishedUpload>> ListUploadsAsync(ListingQuery query, CancellationToken cancellationToken) =>
         Task.FromResult(new ListingPage<UnfinishedUpload>([]));
 

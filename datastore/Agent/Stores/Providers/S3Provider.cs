@@ -15,7 +15,7 @@ namespace Raft.Agent.Stores.Providers;
 /// <summary>Amazon S3 and compatible stores.</summary>
 internal sealed class S3Provider(S3Settings settings, CredentialFiles? secret, HttpClient http) : IStoreProvider
 {
-    /// <summary>The metadata field with a random value that identifies the upload from which an object originates.</summary>
+    /// <summary>The metadata field whose random value identifies the upload that created an object.</summary>
     private const string UploadTokenField = "upload";
 
     private readonly AmazonS3Client _client = S3Clients.Create(settings, secret, http);
@@ -141,7 +141,7 @@ internal sealed class S3Provider(S3Settings settings, CredentialFiles? secret, H
         },
         AmazonClientException { InnerException: { } inner } => Classify(inner) ?? StoreFailure.Unavailable,
 
-        // The SDK has no specific exception for a credential chain without a result.
+        // The SDK does not throw a specific exception type when it cannot find credentials.
         AmazonClientException when exception.Message.Contains("credentials", StringComparison.OrdinalIgnoreCase) =>
             StoreFailure.AccessDenied,
         AmazonClientException or XmlException => StoreFailure.Unavailable,

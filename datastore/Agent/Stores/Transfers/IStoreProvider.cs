@@ -24,7 +24,7 @@ internal interface IStoreProvider : IDisposable
 
     Task<DeleteOutcome> DeleteAsync(string key, CancellationToken cancellationToken);
 
-    /// <summary>Returns the reason for an exception that is specific to this provider, and null for all others.</summary>
+    /// <summary>Returns the failure reason for a provider-specific exception, or null for any other exception.</summary>
     StoreFailure? Classify(Exception exception);
 }
 

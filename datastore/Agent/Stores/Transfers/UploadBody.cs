@@ -11,8 +11,8 @@ internal sealed class UploadBody(ReadOnlyMemory<byte> content, Action onProgress
 
     public Stream OpenRead() => new Reader(MemoryMarshal.TryGetArray(content, out var array) ? array : content.ToArray(), onProgress);
 
-    // A stream that reports read progress. In a subclass, MemoryStream implements all other bulk reads and copies with the overridden
-    // method.
+    // A stream that reports read progress. One override is enough: in a derived class, MemoryStream routes all other bulk reads and copies
+    // through it.
     private sealed class Reader(ArraySegment<byte> content, Action onProgress)
         : MemoryStream(content.Array!, content.Offset, content.Count, writable: false)
     {
