@@ -20,7 +20,7 @@ public static class BackupConditionTypes
     /// <summary>RaftBackupSchedule: the operator creates backups when they are due.</summary>
     public const string Scheduled = "Scheduled";
 
-    /// <summary>RaftBackupSchedule: the last retention run has succeeded in each store.</summary>
+    /// <summary>RaftBackupSchedule: the last retention run succeeded in every store.</summary>
     public const string RetentionApplied = "RetentionApplied";
 
     /// <summary>RaftBackupSchedule and RaftCluster: the archive keeps up with the log.</summary>

@@ -8,7 +8,7 @@ namespace Raft.Operator.Effects;
 
 internal static class NodeReadiness
 {
-    /// <summary>Whether a node is missing or not ready, or null if the operator may not read nodes.</summary>
+    /// <summary>Returns whether a node is missing or not ready, or null if the operator lacks permission to read nodes.</summary>
     public static async Task<bool?> IsLostAsync(IKubernetes kubernetes, string name, CancellationToken cancellationToken)
     {
         try

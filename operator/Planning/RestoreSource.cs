@@ -17,7 +17,7 @@ internal sealed record RestoreSource(string Store, RestoreOrigin Origin, long Bu
         ? cluster.Status.Recovery is { State: RecoveryStates.Reforming, Backup: not null }
         : cluster.Spec.Bootstrap is { Etcd: null } || cluster.Status?.Bootstrap?.StartedAt is not null;
 
-    /// <summary>Returns null if the spec names no data to restore, or if the RaftBackup is missing or incomplete.</summary>
+    /// <summary>Returns null if the spec does not specify data to restore, or if the RaftBackup is missing or incomplete.</summary>
     /// <param name="named">The RaftBackup that the spec refers to, if any.</param>
     public static RestoreSource? Find(RaftCluster cluster, RaftBackup? named)
     {
@@ -45,7 +45,7 @@ internal sealed record RestoreSource(string Store, RestoreOrigin Origin, long Bu
         };
     }
 
-    /// <summary>Returns how often the cluster ID has changed since a backup, or -1 if the backup belongs to another cluster.</summary>
+    /// <summary>Returns how many times the cluster ID has changed since a backup, or -1 if the backup belongs to another cluster.</summary>
     public static int CountRecoveriesSince(RecoveryBackup backup, RaftClusterStatus status)
     {
         List<string?> newestFirst = [status.ClusterId, .. (status.FormerClusterIds ?? []).Reverse()];

@@ -66,7 +66,7 @@ internal static class SlotMatcher
             return new MemberProbe.Unreachable("the pod does not exist");
         if (pod.ClusterUid is { } uid && uid != desired.Uid)
             return new MemberProbe.Unreachable("the pod belongs to an earlier cluster with the same name");
-        return observation.Probes.GetValueOrDefault(pod.Name) ?? new MemberProbe.Unreachable("no request was sent to the pod");
+        return observation.Probes.GetValueOrDefault(pod.Name) ?? new MemberProbe.Unreachable("the pod has not been queried");
     }
 
     /// <summary>

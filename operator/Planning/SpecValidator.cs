@@ -40,7 +40,7 @@ internal static partial class SpecValidator
                 problems.Add($"spec.clientService.externalNames contains '{name}', which is neither a DNS name nor an IP address");
         }
 
-        // An ignored field must not block repairs.
+        // spec.bootstrap is ignored after the bootstrap, so an invalid value must not block repairs.
         if (spec.Bootstrap is { } bootstrap && cluster.Status is not { Bootstrapped: true, Mirroring: not true })
             problems.AddRange(ValidateBootstrap(bootstrap));
         if (spec.ServerOptions is { } options)

@@ -4,5 +4,7 @@ using Raft.Operator.Planning.Agents;
 
 namespace Raft.Operator.Effects.Agents;
 
-/// <param name="Image">Null if backups are disabled. The operator then has no access to Jobs, Deployments and backup resources.</param>
+/// <param name="Image">
+/// The agent image, or null if backups are disabled. In that case, the operator cannot access Jobs, Deployments or backup resources.
+/// </param>
 internal sealed record AgentSettings(AgentImage? Image);

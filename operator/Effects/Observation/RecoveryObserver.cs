@@ -10,7 +10,9 @@ using Raft.Operator.Planning.Recovery;
 
 namespace Raft.Operator.Effects.Observation;
 
-/// <summary>Adds the inputs of a restore, a migration or a recovery to an observation. Makes no API requests for other clusters.</summary>
+/// <summary>
+/// Adds the inputs of a restore, a migration or a recovery to an observation. Makes no API requests for a cluster that needs none of them.
+/// </summary>
 internal sealed class RecoveryObserver(
     IKubernetesClient kubernetes,
     AgentSettings settings,

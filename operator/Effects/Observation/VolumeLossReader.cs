@@ -8,10 +8,12 @@ using KubeOps.KubernetesClient;
 
 namespace Raft.Operator.Effects.Observation;
 
-/// <summary>Determines whether a persistent volume can never be mounted again.</summary>
+/// <summary>Determines whether a persistent volume is permanently lost.</summary>
 internal sealed class VolumeLossReader(IKubernetesClient kubernetes)
 {
-    /// <summary>Suffixes of the node labels that tie a volume to one machine. Zone labels do not, because a zone can gain nodes.</summary>
+    /// <summary>
+    /// Suffixes of the node labels that tie a volume to one machine. Zone labels are excluded, because nodes can be added to a zone.
+    /// </summary>
     private static readonly string[] MachineLabels = ["/hostname", "/node", "/nodename", "/nodeid"];
 
     /// <summary>Returns the evidence that the volume is lost, or null if there is none.</summary>

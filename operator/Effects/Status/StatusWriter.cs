@@ -48,7 +48,7 @@ internal sealed class StatusWriter(IKubernetesClient kubernetes) : IStatusWriter
 
     /// <summary>
     /// Prepares a status for comparison. For a transient status, removes the informational fields, so that they do not cause a write
-    /// before every step. The member IDs and the condition reasons remain, because later plans depend on them.
+    /// before every step. The member IDs and the condition reasons remain, because later reconciliations depend on them.
     /// </summary>
     private static JsonObject Comparable(RaftClusterStatus status, bool isTransient)
     {

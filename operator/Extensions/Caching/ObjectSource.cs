@@ -41,7 +41,7 @@ internal sealed class ObjectSource<T>
             ?? throw new ArgumentException($"expected a {typeof(Kubernetes)}, got a {kubernetes.GetType()}", nameof(kubernetes));
         _scope = scope;
         _type = typeof(T).GetCustomAttribute<KubernetesEntityAttribute>()
-            ?? throw new InvalidOperationException($"{typeof(T)} has no [KubernetesEntity]");
+            ?? throw new InvalidOperationException($"{typeof(T)} has no [KubernetesEntity] attribute");
         _apiVersion = _type.ApiVersion;
         _fallbackVersions = new(scope.FallbackVersions);
     }

@@ -15,7 +15,7 @@ internal static class CustomResourceDefinition
     public static JsonObject Of(Type entity)
     {
         var resource = entity.GetCustomAttribute<KubernetesEntityAttribute>()
-            ?? throw new ArgumentException($"{entity} has no [KubernetesEntity]", nameof(entity));
+            ?? throw new ArgumentException($"{entity} has no [KubernetesEntity] attribute", nameof(entity));
         return new JsonObject
         {
             ["apiVersion"] = "apiextensions.k8s.io/v1",

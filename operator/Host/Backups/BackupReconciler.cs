@@ -17,7 +17,10 @@ using Raft.Operator.Planning.Backups;
 
 namespace Raft.Operator.Host.Backups;
 
-/// <summary>Carries out one plan for a store, backup or schedule. The watch event for each change triggers the next plan.</summary>
+/// <summary>
+/// Reconciles a store, backup or schedule: writes the planned status, publishes the events and executes the steps. The resulting watch
+/// events trigger the next reconciliation.
+/// </summary>
 [EntityRbac(typeof(RaftBackupStore), Verbs = Read | RbacVerb.Patch)]
 [EntityRbac(typeof(RaftBackupSchedule), Verbs = Read)]
 [EntityRbac(typeof(RaftBackup), typeof(V1Deployment), Verbs = Read | RbacVerb.Create | RbacVerb.Patch | RbacVerb.Delete)]

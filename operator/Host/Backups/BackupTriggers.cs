@@ -11,7 +11,7 @@ using Raft.Operator.Planning.Observation;
 
 namespace Raft.Operator.Host.Backups;
 
-/// <summary>Reconciles a resource when one of the other inputs of its planner changes.</summary>
+/// <summary>Reconciles a resource when another object that its planner reads has changed.</summary>
 internal sealed class BackupTriggers(IServiceProvider services)
 {
     private readonly Informer<RaftBackup> _backups = services.GetRequiredService<Informer<RaftBackup>>();

@@ -154,7 +154,8 @@ internal sealed class RaftClusterController(
             if (!await observer.WaitForCachesAsync(entity, cancellationToken))
                 return (null, CacheInterval);
 
-            // The next plan needs the new status. If a user has changed or deleted the cluster, start a new reconciliation instead.
+            // Reload the resource, so that the next step is planned from the updated status. If a user has changed or deleted the cluster
+            // in the meantime, start a new reconciliation instead.
             var current = await client.GetAsync<RaftCluster>(entity.Name(), entity.Namespace(), cancellationToken);
             if (current is null || current.Uid() != entity.Uid() || current.Generation() != entity.Generation())
                 return (null, TimeSpan.Zero);

@@ -22,7 +22,7 @@ internal sealed record OperatorOptions
 
     public int MaxRollingClusters { get; init; } = 5;
 
-    /// <summary>Null disables backups, restores and mirrors.</summary>
+    /// <summary>The image that runs backups, restores and mirrors, or null if these features are disabled.</summary>
     public AgentImage? AgentImage { get; init; }
 
     public Uri Listen { get; init; } = new("http://[::]:8080");

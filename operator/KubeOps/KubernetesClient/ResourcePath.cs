@@ -30,7 +30,7 @@ internal sealed record ResourcePath(string Group, string Version, string Kind, s
     {
         public static readonly ResourcePath Path = From(
             typeof(TEntity).GetCustomAttribute<KubernetesEntityAttribute>()
-            ?? throw new InvalidOperationException($"{typeof(TEntity)} has no [KubernetesEntity]"));
+            ?? throw new InvalidOperationException($"{typeof(TEntity)} has no [KubernetesEntity] attribute"));
 
         private static ResourcePath From(KubernetesEntityAttribute entity) =>
             new(entity.Group ?? string.Empty, entity.ApiVersion, entity.Kind, entity.PluralName);

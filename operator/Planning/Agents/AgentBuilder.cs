@@ -126,7 +126,9 @@ internal static class AgentBuilder
         };
     }
 
-    /// <summary>Prefers the node on which another agent has mounted the same claim, as a ReadWriteOnce volume requires.</summary>
+    /// <summary>
+    /// Prefers the node on which another agent has mounted the same claim, because a ReadWriteOnce volume can be attached to only one node.
+    /// </summary>
     private static V1Affinity? ClaimAffinity(AgentWorkload workload)
     {
         var terms = AgentMounts.Claims(workload).Select(claim => new V1WeightedPodAffinityTerm

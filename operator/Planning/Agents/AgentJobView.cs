@@ -8,7 +8,7 @@ namespace Raft.Operator.Planning.Agents;
 /// <summary>The state of an agent Job and its pod.</summary>
 internal sealed record AgentJobView(string Name, string Uid)
 {
-    /// <summary>Time after which a pod that has not started counts as a problem, even if Kubernetes reports none.</summary>
+    /// <summary>Time after which a pod that has not started is considered stuck, even if Kubernetes does not report a problem.</summary>
     private static readonly TimeSpan SlowStart = TimeSpan.FromSeconds(45);
 
     /// <summary>UID of the controlling owner. It can belong to an earlier resource with the same name.</summary>
@@ -23,7 +23,7 @@ internal sealed record AgentJobView(string Name, string Uid)
     /// <summary>The termination message of the agent, whether it has succeeded or failed.</summary>
     public AgentResult? Result { get; init; }
 
-    /// <summary>Set once the attempt has failed, with or without a <see cref="Result"/>.</summary>
+    /// <summary>Why the attempt failed, or null if it has not failed. An attempt can fail with or without a <see cref="Result"/>.</summary>
     public AgentProblem? Failure { get; init; }
 
     /// <summary>The reason why the pod has not started. It can still start later.</summary>
@@ -37,7 +37,7 @@ internal sealed record AgentJobView(string Name, string Uid)
 
     public bool Succeeded => Result is { Failure: null };
 
-    /// <summary>Selects the pod that decides the outcome. Before Kubernetes 1.26, a Job can replace a deleted pod.</summary>
+    /// <summary>Selects the pod that determines the Job's outcome. Before Kubernetes 1.26, a Job can replace a deleted pod.</summary>
     public static AgentPod? SelectPod(V1Job job, IEnumerable<AgentPod> pods) => pods
         .Where(pod => pod.GetController()?.Uid == job.Uid())
         .MaxBy(pod => (pod.FindContainer()?.State?.Terminated?.ExitCode == 0, pod.DeletionTimestamp() is null, pod.CreationTimestamp()));
@@ -82,7 +82,7 @@ internal sealed record AgentJobView(string Name, string Uid)
         {
             return exit.Reason == "OOMKilled"
                 ? new AgentProblem(exit.Reason, $"pod {pod.Name()} ran out of memory; raise its memory limit")
-                : new AgentProblem("AgentCrashed", $"pod {pod.Name()} exited with code {exit.ExitCode} and no result; see its logs");
+                : new AgentProblem("AgentCrashed", $"pod {pod.Name()} exited with code {exit.ExitCode} without a result; see its logs");
         }
 
         return isNodeLost ? new AgentProblem("NodeLost", $"node {pod.Spec?.NodeName} of pod {pod.Name()} is not ready") : null;

@@ -68,7 +68,8 @@ internal static class AgentMounts
 
         foreach (var (index, name) in workload.Secrets.Union(workload.StoreSpecs.SelectMany(Secrets)).Index())
         {
-            // With an optional mount, the agent starts and names the missing file. Otherwise, the pod would stay in ContainerCreating.
+            // With an optional mount, the agent starts and reports which file is missing. Otherwise, the pod would stay in
+            // ContainerCreating.
             var isOptional = !workload.Secrets.Contains(name);
             var secret = new V1SecretVolumeSource { SecretName = name, DefaultMode = GroupReadable, Optional = isOptional };
             yield return (new V1Volume { Name = $"secret-{index}", Secret = secret }, Secret(name));

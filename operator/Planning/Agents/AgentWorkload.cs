@@ -16,7 +16,9 @@ internal sealed record AgentImage(string Reference, string PullPolicy = "IfNotPr
 /// <param name="Work">The task. Its paths must come from <see cref="AgentMounts"/>.</param>
 internal sealed record AgentWorkload(IKubernetesObject<V1ObjectMeta> Owner, string Name, AgentTask Work)
 {
-    /// <summary>Provides the pull secrets and tolerations that the store does not set, and the user IDs if there is no store.</summary>
+    /// <summary>
+    /// The cluster that provides the pull secrets and tolerations that the store does not set, and the user IDs if there is no store.
+    /// </summary>
     public RaftCluster? Cluster { get; init; }
 
     /// <summary>The store whose Secrets and volume are mounted, and whose pod settings apply.</summary>
@@ -27,7 +29,7 @@ internal sealed record AgentWorkload(IKubernetesObject<V1ObjectMeta> Owner, stri
 
     public IEnumerable<RaftBackupStoreSpec> StoreSpecs => new[] { Store?.Spec, Destination?.Spec }.OfType<RaftBackupStoreSpec>();
 
-    /// <summary>Further Secrets, each of which is mounted at <see cref="AgentMounts.Secret"/>.</summary>
+    /// <summary>Additional Secrets, each of which is mounted at <see cref="AgentMounts.Secret"/>.</summary>
     public IReadOnlyList<string> Secrets { get; init; } = [];
 
     /// <summary>Overrides the resources and limits the size of <see cref="AgentMounts.Scratch"/>.</summary>

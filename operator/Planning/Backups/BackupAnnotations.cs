@@ -10,7 +10,10 @@ internal static class BackupAnnotations
     /// <summary>On a RaftBackup: each new value requests a verification.</summary>
     public const string Verify = "raft.io/verify";
 
-    /// <summary>On a RaftBackup: the name of its schedule. An owner reference would delete the backup with the schedule.</summary>
+    /// <summary>
+    /// On a RaftBackup: the name of its schedule. An owner reference is not used, because deleting the schedule would then delete the
+    /// backup.
+    /// </summary>
     public const string Schedule = "raft.io/schedule";
 
     /// <summary>On a RaftBackup: the time at which it was due.</summary>

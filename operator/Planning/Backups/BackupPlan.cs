@@ -16,7 +16,7 @@ internal sealed record BackupPlan<TStatus>(TStatus Status, params IReadOnlyList<
 {
     public IReadOnlyList<ClusterEvent> Events { get; init; } = [];
 
-    /// <summary>Time at which the plan can change even if no object does.</summary>
+    /// <summary>When to reconcile the resource again, even if no object has changed.</summary>
     public DateTime? RequeueAt { get; init; }
 
     public BackupPlan<TStatus> WithEvent(string reason, string message) => this with { Events = [.. Events, new(false, reason, message)] };
@@ -33,7 +33,7 @@ internal static class BackupPlanExtensions
         where TStatus : JobOwnerStatus => new(status);
 }
 
-/// <summary>An idempotent change of a Kubernetes object.</summary>
+/// <summary>An idempotent change to a Kubernetes object.</summary>
 internal abstract record BackupStep
 {
     public sealed record CreateJob(V1Job Job) : BackupStep;

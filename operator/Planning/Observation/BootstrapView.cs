@@ -6,7 +6,7 @@ using Raft.Operator.Planning.Agents;
 
 namespace Raft.Operator.Planning.Observation;
 
-/// <summary>The objects of a restore or a migration. They are read only while one is in progress.</summary>
+/// <summary>The objects of a restore or a migration. The operator reads them only while the restore or migration is in progress.</summary>
 internal sealed record BootstrapView
 {
     public static readonly BootstrapView None = new();

@@ -21,7 +21,7 @@ internal static class BackupPredicates
 
     public static bool IsUsable(this RaftBackup backup) => backup.Status.CompletedAt is not null && !backup.IsDamaged();
 
-    /// <summary>Returns the verification time, or null unless the last conclusive verification succeeded.</summary>
+    /// <summary>Returns the time of the last conclusive verification if it succeeded; otherwise, null.</summary>
     public static DateTime? VerifiedAt(this RaftBackup backup) =>
         backup.Status.Verification is { Result: BackupVerificationStatus.Verified } verification ? verification.At : null;
 }

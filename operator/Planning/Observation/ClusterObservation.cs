@@ -28,7 +28,7 @@ internal sealed record ClusterObservation
     /// <summary>The result of querying each pod for its identity, keyed by pod name.</summary>
     public ImmutableDictionary<string, MemberProbe> Probes { get; init; } = ImmutableDictionary<string, MemberProbe>.Empty;
 
-    public MemberList Members { get; init; } = new MemberList.Unknown("no request was sent to a member");
+    public MemberList Members { get; init; } = new MemberList.Unknown("no member has been queried");
 
     /// <summary>
     /// The existing Services, ServiceAccount and PodDisruptionBudget, looked up by name. The cluster does not necessarily own them.

@@ -42,7 +42,10 @@ internal sealed record VolumeView
     /// <summary>Name of the persistent volume, or null if the PVC has never been bound.</summary>
     public string? PersistentVolume { get; init; }
 
-    /// <summary>Why the persistent volume can never be mounted again. It is determined only while the cluster has no quorum.</summary>
+    /// <summary>
+    /// The evidence that the persistent volume is permanently lost, or null if there is none. It is determined only while the cluster has
+    /// no quorum.
+    /// </summary>
     public string? Loss { get; init; }
 
     /// <summary>Whether the storage class supports volume expansion; null if unknown.</summary>

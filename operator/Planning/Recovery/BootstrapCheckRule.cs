@@ -10,8 +10,8 @@ namespace Raft.Operator.Planning.Recovery;
 internal static class BootstrapCheckRule
 {
     /// <summary>
-    /// Waits while retained volumes would take the place of <c>spec.bootstrap</c>. This precedes the creation of the StatefulSet, so the
-    /// old data is never served, and no pod blocks the deletion of the PVCs.
+    /// Waits if the cluster would start from retained volumes instead of <c>spec.bootstrap</c>. This check runs before the StatefulSet is
+    /// created, so the old data is never served, and no pod blocks the deletion of the PVCs.
     /// </summary>
     public static Step? ExistingData(ClusterView view) => WaitFor(FindExistingData(view));
 

@@ -14,7 +14,7 @@ internal sealed record AssessedMember(string Name, MemberSlot? Slot, bool IsKnow
     public MemberReport? Report => Slot?.Identity?.Status;
 }
 
-/// <summary>Determines whether a quorum can return, and otherwise the best data from which the cluster can continue.</summary>
+/// <summary>Determines whether quorum can be restored. If it cannot, selects the best data from which to recover the cluster.</summary>
 internal sealed class QuorumAssessment(ClusterView view)
 {
     private readonly List<AssessedMember> _members = Assess(view);
@@ -24,7 +24,7 @@ internal sealed class QuorumAssessment(ClusterView view)
     /// <summary>The members that do not respond, but may still have their data.</summary>
     public IEnumerable<AssessedMember> Unreachable => Remaining.Where(member => member.Report is null);
 
-    /// <summary>Whether the members that are not lost can never form a quorum.</summary>
+    /// <summary>Whether the quorum loss is permanent, because too few members remain to form a quorum.</summary>
     public bool IsPermanent
     {
         get

@@ -36,8 +36,8 @@ internal static class QuorumRecoveryRule
     }
 
     /// <summary>
-    /// Like <see cref="Decide"/>, but never waits. It precedes <see cref="StuckPodRule"/>, which could wait forever for a lost member,
-    /// whereas a waiting recovery must let that rule repair pods.
+    /// Like <see cref="Decide"/>, but returns null instead of a wait step. It runs before <see cref="StuckPodRule"/>, which could wait
+    /// forever for a lost member. Skipping wait steps lets that rule repair pods while the recovery is waiting.
     /// </summary>
     public static Step? Advance(ClusterView view) => Decide(view) is { Changes: true } step ? step : null;
 
@@ -77,7 +77,8 @@ internal static class QuorumRecoveryRule
 
         var identity = view.Observation.FreshIdentity;
         return isApproved
-            ? new($"cluster {view.ClusterId} continues as {identity.ClusterId}", recovery with { State = RecoveryStates.Fencing }, identity)
+            ? new($"changing the cluster ID from {view.ClusterId} to {identity.ClusterId}",
+                recovery with { State = RecoveryStates.Fencing }, identity)
             : Publish(current);
     }
 
@@ -92,7 +93,7 @@ internal static class QuorumRecoveryRule
                 : new Step.Wait($"waiting for {survivor.Name} to lead the new cluster", RequeueIntervals.Short);
         }
 
-        // The step was interrupted before it annotated the PVC, which LostVolumeRule could otherwise mistake for a former member's.
+        // The step was interrupted before it annotated the PVC. Repeat it, or LostVolumeRule could mistake the PVC for a former member's.
         if (slot is { Identity: { } identity } && identity.ClusterId == view.ClusterId)
             return Force(view, slot);
 
@@ -100,7 +101,7 @@ internal static class QuorumRecoveryRule
         if (LossEvidence.Find(view, slot, former.ClusterId, former.MemberId) is { } loss)
             return Abandon($"{survivor.Name} is lost: {loss}", former);
         if (QuorumAssessment.Describe(slot!) is not { } current)
-            return new Step.Wait($"the recovery continues when {survivor.Name} responds", RequeueIntervals.Short);
+            return new Step.Wait($"the recovery is waiting for {survivor.Name} to respond", RequeueIntervals.Short);
         if (current != survivor)
             return Abandon($"the log of {survivor.Name} has changed since the approval", former);
         return Fence(view, recovery) ?? Force(view, slot!);
@@ -116,10 +117,13 @@ internal static class QuorumRecoveryRule
         ?? (recovery.State == RecoveryStates.Fencing ? Enter(recovery, RecoveryStates.Reforming, "the former members are fenced") : null);
 
     private static Step Force(ClusterView view, MemberSlot slot) => slot is { Pod.Ip: { } address, Volume: { } volume }
-        ? new RecoveryStep.ForceNewCluster($"{slot.Name} forms cluster {view.ClusterId}", address, volume.Name, volume.Uid)
+        ? new RecoveryStep.ForceNewCluster($"forming cluster {view.ClusterId} from {slot.Name}", address, volume.Name, volume.Uid)
         : new Step.Wait($"{slot.Name} has no volume claim", RequeueIntervals.Short);
 
-    /// <summary>Returns to the former cluster ID. Either the quorum has returned, or the next proposal needs its own approval.</summary>
+    /// <summary>
+    /// Abandons the recovery and reverts to the former cluster ID. If the cluster still has no quorum, the next proposal requires a new
+    /// approval.
+    /// </summary>
     private static RecoveryStep.RecordRecovery Abandon(string reason, FreshIdentity former) =>
         new($"abandoning the recovery, because {reason}", new RecoveryStatus(), former);
 

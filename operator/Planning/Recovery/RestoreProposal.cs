@@ -9,7 +9,7 @@ namespace Raft.Operator.Planning.Recovery;
 /// <summary>Selects the backup from which a cluster without survivors is restored.</summary>
 /// <remarks>
 /// The backup need not be verified: the last verification can be a week old, and the restore compares the same hashes. If the data turns
-/// out to be unusable, the next best state needs a new approval.
+/// out to be unusable, falling back to an earlier state requires a new approval.
 /// </remarks>
 internal static class RestoreProposal
 {

@@ -9,8 +9,8 @@ using Raft.Operator.Planning.Rules;
 namespace Raft.Operator.Planning.Recovery;
 
 /// <summary>
-/// Initializes the first member from a backup or an etcd snapshot. <see cref="BootstrapRule"/> records the IDs before and marks the cluster
-/// as bootstrapped afterwards. All attempts use the same IDs, and the member remains uninitialized unless an attempt succeeds.
+/// Initializes the first member from a backup or an etcd snapshot. <see cref="BootstrapRule"/> records the IDs before the restore and marks
+/// the cluster as bootstrapped after it. All attempts use the same IDs, and the member remains uninitialized unless an attempt succeeds.
 /// </summary>
 internal static class RestoreRule
 {
@@ -82,7 +82,7 @@ internal static class RestoreRule
 
         return view.Now - (job.FinishedAt ?? job.CreatedAt) < RetryDelay
             ? new Step.Wait($"the restore failed ({failure.Reason}) and will be retried", RequeueIntervals.Short)
-            : new BootstrapStep.DeleteRestoreJob($"retrying the restore after: {failure.Message}", job.Uid);
+            : new BootstrapStep.DeleteRestoreJob($"retrying the failed restore: {failure.Message}", job.Uid);
     }
 
     /// <summary>Deletes the Job before other members join. A later attempt could form a second cluster with the same ID.</summary>
@@ -106,7 +106,7 @@ internal static class RestoreRule
         if (RestoreSource.Find(cluster, observed.Backup) is { } source)
             return StoreValidator.FindProblem(source.Store, observed.Store);
         if (cluster.Spec.Bootstrap?.Backup?.Name is not { } name)
-            return new("SourceRemoved", "spec.bootstrap no longer names the data to restore: set it again, or recreate the RaftCluster");
+            return new("SourceRemoved", "spec.bootstrap no longer specifies data to restore: set it again, or recreate the RaftCluster");
         return new(nameof(AgentFailureReason.BackupMissing), observed.Backup is { } backup
             ? $"RaftBackup {name} has not completed; its phase is {backup.Status?.Phase ?? BackupPhases.Pending}"
             : $"RaftBackup {name} does not exist; to restore without it, set spec.bootstrap.backup.storeRef instead");

@@ -150,7 +150,7 @@ internal static class ConditionReport
             return new Finding(false, "QuorumHealthy", CountHealthy(view));
         return view.Now - QuorumMissingSince(view) >= QuorumGrace || QuorumAssessment.IsDue(view.Desired.Cluster, view.Now)
             ? new Finding(true, "TooFewVoters", $"{quorumProblem}; {ListSurvivors(view)}")
-            : new Finding(false, "Interrupted", $"{quorumProblem}; for less than {QuorumGrace.TotalSeconds} s");
+            : new Finding(false, "Interrupted", $"{quorumProblem}; the outage has lasted less than {QuorumGrace.TotalSeconds} s");
     }
 
     private static Finding NoSpace(ClusterView view)

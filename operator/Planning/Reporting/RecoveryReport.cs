@@ -17,7 +17,7 @@ internal static class RecoveryReport
             new(false, "Approved", $"recovery {recovery.Proposal} is in progress"),
         _ when !view.MembersKnown && (quorumLost || QuorumAssessment.IsDue(view.Desired.Cluster, view.Now)) => ExplainAbsence(view),
         null => null,
-        _ => new(false, "NotNeeded", "the cluster needs no recovery"),
+        _ => new(false, "NotNeeded", "the cluster does not need a recovery"),
     };
 
     private static Finding ExplainAbsence(ClusterView view)
@@ -34,7 +34,7 @@ internal static class RecoveryReport
         if (!QuorumAssessment.IsDue(view.Desired.Cluster, view.Now) || assessment.Propose() is not null)
             return new(false, "Pending", $"waiting for spec.recovery.proposeAfterSeconds; lost members: {ListLost(assessment)}");
         return missing.Length > 0
-            ? new(false, "SurvivorsUnreachable", $"the quorum cannot return, and a recovery needs one of these members: {missing}")
+            ? new(false, "SurvivorsUnreachable", $"quorum is permanently lost; a recovery requires one of these members: {missing}")
             : new(
                 false, "NoBackup",
                 "no voter has usable data, and the cluster has no intact RaftBackup; to restore directly from a store, create a "
@@ -44,7 +44,7 @@ internal static class RecoveryReport
     private static IEnumerable<string> Describe(ClusterView view, RecoveryStatus recovery)
     {
         var (assessment, names) = (new QuorumAssessment(view), view.Desired.Names);
-        yield return $"The quorum cannot return. Lost members: {ListLost(assessment)}.";
+        yield return $"Quorum cannot be restored without a recovery. Lost members: {ListLost(assessment)}.";
         yield return recovery.Survivor is { } survivor ? DescribeLoss(view, survivor) : DescribeLoss(recovery.Backup!);
 
         var unreachable = assessment.Unreachable.Where(member => member.Name != recovery.Survivor?.Name).ToList();
@@ -76,7 +76,8 @@ internal static class RecoveryReport
     }
 
     private static string DescribeLoss(RecoveryBackup backup) => backup.TargetIndex is { } target
-        ? $"The previous restore found unusable data. Backup {backup.Name} can be tried up to index {target}. Later writes will be lost."
+        ? $"The previous restore found unusable data. The next attempt restores backup {backup.Name} up to index {target}. "
+            + "Later writes will be lost."
         : $"The cluster can be restored from backup {backup.Name} and the log archived after it. Later writes will be lost.";
 
     /// <summary>Returns the node on which a member may still be running, unless another pod on that node responds.</summary>

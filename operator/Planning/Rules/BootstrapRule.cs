@@ -40,7 +40,7 @@ internal static class BootstrapRule
         if (initialized.FirstOrDefault(slot => slot.Identity!.ClusterId != identity.ClusterId) is { } other)
         {
             return new Step.Wait(
-                $"{first.Name} contains data of cluster {identity.ClusterId}, but {other.Name} of cluster {other.Identity!.ClusterId}: "
+                $"{first.Name} belongs to cluster {identity.ClusterId}, but {other.Name} belongs to cluster {other.Identity!.ClusterId}: "
                 + "delete the volume claims of the cluster that you do not need",
                 RequeueIntervals.Long);
         }
@@ -81,14 +81,14 @@ internal static class BootstrapRule
         if (view.ClusterId is not { } clusterId || MemberId.Parse(view.Status.FirstMemberId) is not { } memberId)
         {
             var (newClusterId, newMemberId) = view.Observation.FreshIdentity;
-            return new Step.RecordClusterIdentity($"the new cluster gets the ID {newClusterId}", newClusterId, newMemberId);
+            return new Step.RecordClusterIdentity($"assigning ID {newClusterId} to the new cluster", newClusterId, newMemberId);
         }
 
         if (RestoreSource.IsRequired(view.Desired.Cluster))
             return new Step.Wait($"{first.Name} is waiting to be restored", RequeueIntervals.Short);
         return first.Volume is { Terminating: false } volume
             ? new Step.InitializeMember(
-                $"{first.Name} bootstraps cluster {clusterId} as member {memberId}",
+                $"bootstrapping cluster {clusterId} with {first.Name} as member {memberId}",
                 first.Name, first.Pod!.Uid, volume.Name, volume.Uid, clusterId, memberId, FormNewCluster: true)
             : new Step.Wait($"{first.Name} has no volume claim yet", RequeueIntervals.Short);
     }

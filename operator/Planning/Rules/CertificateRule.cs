@@ -41,7 +41,7 @@ internal static class CertificateRule
 
     private static Step.Wait? WaitForMissingSecret(ClusterView view, CertificateNames names) =>
         names.Leaves.FirstOrDefault(name => FindSecret(view, name)?.Certificate is null) is { } missing
-            ? new Step.Wait($"secret {missing} with tls.crt, tls.key and ca.crt does not exist", RequeueIntervals.Medium)
+            ? new Step.Wait($"waiting for secret {missing}, which must contain tls.crt, tls.key and ca.crt", RequeueIntervals.Medium)
             : null;
 
     private static Step.IssueCertificates? Issue(ClusterView view, TrustDomain domain)

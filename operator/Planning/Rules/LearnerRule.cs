@@ -53,7 +53,7 @@ internal static class LearnerRule
     private static Step Initialize(ClusterView view, MemberSlot slot, ListedMember learner) =>
         slot is { Volume: { Terminating: false } volume, Pod: { } pod }
             ? new Step.InitializeMember(
-                $"{slot.Name} joins as member {learner.Id}",
+                $"initializing {slot.Name} as member {learner.Id}",
                 slot.Name, pod.Uid, volume.Name, volume.Uid, view.ClusterId!.Value, learner.Id, FormNewCluster: false)
             : new Step.Wait($"{slot.Name} has no volume claim yet", RequeueIntervals.Short);
 

@@ -10,7 +10,7 @@ internal static class PreconditionRule
         view.Desired.Cluster.Metadata.DeletionTimestamp is null ? null : new Step.Nothing("the cluster is being deleted");
 
     public static Step? Paused(ClusterView view) => view.Desired.Cluster.Spec.Paused
-        ? new Step.Wait("spec.paused is true, so the operator changes nothing", RequeueIntervals.Long)
+        ? new Step.Wait("spec.paused is true, so the operator does not modify the cluster", RequeueIntervals.Long)
         : null;
 
     public static Step? InvalidSpec(ClusterView view) => FindProblems(view) is [var first, ..]

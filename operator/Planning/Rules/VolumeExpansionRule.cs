@@ -26,7 +26,8 @@ internal static class VolumeExpansionRule
         && size.ToDecimal() < view.Desired.StorageSize.ToDecimal()
         && !FindSmallClaims(view).Any()
             ? new Step.RecreateStatefulSet(
-                $"new volumes get {view.Desired.StorageSize}; the pods continue to run", existing.Metadata.Name, existing.Metadata.Uid)
+                $"recreating the StatefulSet with a volume size of {view.Desired.StorageSize}; the pods continue to run",
+                existing.Metadata.Name, existing.Metadata.Uid)
             : null;
 
     /// <summary>Returns the PVCs that request less storage than the spec requires.</summary>

@@ -29,8 +29,8 @@ internal static class VolumeRetentionRule
             volume => !volume.Terminating && (volume.ClusterUid != view.Desired.Uid || volume.OwnerUid != ownerUid));
         if (claim is null)
             return null;
-        var effect = deleteWithCluster ? "deletes" : "retains";
+        var effect = deleteWithCluster ? "deleted" : "retained";
         return new Step.AdoptVolumeClaim(
-            $"deleting the cluster {effect} {claim.Name}", claim.Name, claim.Uid, Owned: deleteWithCluster);
+            $"{claim.Name} will be {effect} when the cluster is deleted", claim.Name, claim.Uid, Owned: deleteWithCluster);
     }
 }

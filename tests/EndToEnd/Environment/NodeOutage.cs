@@ -4,7 +4,7 @@ using k8s;
 
 namespace Raft.EndToEnd.Tests.Environment;
 
-/// <summary>Takes nodes out of service until it is disposed.</summary>
+/// <summary>Keeps nodes out of service until this object is disposed.</summary>
 internal sealed class NodeOutage(KubernetesAccess kubernetes, params string[] nodes) : IAsyncDisposable
 {
     /// <summary>Cordons the nodes and moves the operator away, because Kubernetes would move it only after five minutes.</summary>
@@ -24,7 +24,7 @@ internal sealed class NodeOutage(KubernetesAccess kubernetes, params string[] no
 
     public async ValueTask DisposeAsync()
     {
-        // A deleted Node object returns when its kubelet starts.
+        // The kubelet recreates a deleted Node object when it starts.
         foreach (var node in (await kubernetes.Client.CoreV1.ListNodeAsync()).Items.Select(node => node.Metadata.Name).Intersect(nodes))
             await kubernetes.KubectlAsync("uncordon", node);
         foreach (var node in nodes)

@@ -11,7 +11,7 @@ public sealed class LosingNodes(RunningCluster running) : IClassFixture<RunningC
     private readonly KubernetesAccess _kubernetes = running.Environment.Kubernetes;
 
     [Fact]
-    public async Task Draining_the_leader_node_causes_no_failed_writes()
+    public async Task Draining_the_leader_node_does_not_cause_failed_writes()
     {
         var node = await LeadersNodeAsync();
         try

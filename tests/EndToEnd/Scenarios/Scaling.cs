@@ -6,7 +6,7 @@ namespace Raft.EndToEnd.Tests.Scenarios;
 public sealed class Scaling(RunningCluster running) : IClassFixture<RunningCluster>
 {
     [Fact]
-    public async Task Scaling_up_and_down_loses_no_writes()
+    public async Task Scaling_up_and_down_does_not_lose_writes()
     {
         var size = 3;
         foreach (var next in (int[])[5, 3, 1, 3])

@@ -185,7 +185,7 @@ public sealed class MemberTests
         await ObserveUntil(probe => probe is MemberProbe.Uninitialized);
         await membership.InitializeAsync(cluster, new("test", "store-0", "", "", "", Id, First, FormNewCluster: true), Address, default);
         await ObserveUntil(_ => observation.Members is MemberList.Known { Members: [{ Started: true }] });
-        // A second voter that never starts takes the quorum away.
+        // Add a second voter that never starts, so that the cluster loses quorum.
         using var addition = new Cluster.ClusterClient(channel).MemberAddAsync(new() { PeerURLs = { "http://127.0.0.84:2380" } });
         await ObserveUntil(probe => probe is MemberProbe.Initialized { Status.Leader: null });
         var survivor = QuorumAssessment.Describe(new() { Ordinal = 0, Name = "store-0", Probe = observation.Probes["store-0"] })!;

@@ -41,7 +41,7 @@ public sealed class MirrorRuleTests
     }
 
     [Fact]
-    public void Copies_nothing_into_an_existing_cluster()
+    public void Does_not_copy_data_into_an_existing_cluster()
     {
         _builder.PlanStep<Step.Nothing>();
         Assert.Equal("Ignored", _builder.Plan().Status.Condition(ConditionTypes.Restoring).Reason);

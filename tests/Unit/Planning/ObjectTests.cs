@@ -12,7 +12,7 @@ namespace Raft.Operator.Planning.Tests;
 public sealed class ObjectTests
 {
     [Fact]
-    public void Plans_no_step_for_a_cluster_that_matches_its_spec() => Cluster().PlanStep<Step.Nothing>();
+    public void Does_not_modify_a_cluster_that_matches_its_spec() => Cluster().PlanStep<Step.Nothing>();
 
     [Fact]
     public void Waits_for_the_deletion_of_an_earlier_cluster_with_the_same_name()
@@ -33,7 +33,7 @@ public sealed class ObjectTests
         Assert.Equal(expected, MaxUnavailable(Cluster(replicas)));
 
     [Fact]
-    public void Permits_no_eviction_during_a_membership_change() =>
+    public void Blocks_evictions_during_a_membership_change() =>
         Assert.Equal(0, MaxUnavailable(Cluster().WithMember(2, learner: true)));
 
     [Fact]

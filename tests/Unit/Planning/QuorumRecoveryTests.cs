@@ -75,7 +75,7 @@ public sealed class QuorumRecoveryTests
 
     [Fact]
     [Trait("Scenario", "Q2")]
-    public void Proposes_nothing_during_a_partition()
+    public void Does_not_propose_a_recovery_during_a_partition()
     {
         var pods = _simulation.Kubernetes.Pods.Values.Skip(1).ToList();
         pods.ForEach(pod => pod.NodeLost = true);
@@ -140,7 +140,7 @@ public sealed class QuorumRecoveryTests
     [InlineData(RecoveryStates.Proposed)]
     [InlineData(RecoveryStates.Approved)]
     [InlineData(RecoveryStates.Fencing)]
-    public void Keeps_the_cluster_if_its_quorum_returns_after_the_approval(string state)
+    public void Abandons_the_recovery_if_quorum_is_restored_after_the_approval(string state)
     {
         var id = Status.ClusterId;
         _simulation.Approve(LoseQuorum());
@@ -182,7 +182,7 @@ public sealed class QuorumRecoveryTests
     [Trait("Scenario", "Q5")]
     [InlineData(true)]
     [InlineData(false)]
-    public void Completes_although_every_step_is_interrupted_and_the_survivor_crashes(bool crashesBeforeItsCommit)
+    public void Completes_even_if_every_step_is_interrupted_and_the_survivor_crashes(bool crashesBeforeItsCommit)
     {
         var survivor = DiskOf(0);
         _simulation.Approve(LoseQuorum());
@@ -213,7 +213,7 @@ public sealed class QuorumRecoveryTests
     {
         _simulation.ChangeSpec(spec => spec.Replicas = 5);
         _simulation.Settle();
-        // The leader appends entries that never commit, while the others elect a new leader.
+        // The leader appends entries that never commit, while the other members elect a new leader.
         _simulation.Kubernetes.Pods[0].StartsInTicks = 20;
         DiskOf(0).Writes = DiskOf(0).Writes.AddRange(Enumerable.Range(-100, 100));
         _simulation.Run(10);
@@ -353,7 +353,7 @@ public sealed class QuorumRecoveryTests
     public void Detects_a_rule_that_counts_unreachable_members_as_lost()
     {
         _simulation.Rules = BrokenRecoveryRules.UnreachableCountsAsLost;
-        AssertFails("a recovery was proposed", Proposes_nothing_during_a_partition);
+        AssertFails("a recovery was proposed", Does_not_propose_a_recovery_during_a_partition);
     }
 
     [Fact]

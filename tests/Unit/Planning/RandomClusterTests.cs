@@ -55,7 +55,7 @@ public sealed class RandomClusterTests(ITestOutputHelper output)
         }));
 
     [Fact]
-    public void Routine_operations_cause_no_warning_events() =>
+    public void Routine_operations_do_not_cause_warning_events() =>
         Parallel.ForEach(Seeds().Take(300), seed => Simulate(seed, simulation =>
         {
             simulation.Settle();

@@ -52,7 +52,7 @@ public sealed class RecoveryTests
     }
 
     [Fact]
-    public void Changes_nothing_without_a_quorum_and_reports_its_loss_only_if_it_persists()
+    public void Makes_no_changes_without_a_quorum_and_reports_its_loss_only_if_it_persists()
     {
         var builder = Cluster(3).WithUnreachableMember(1).WithUnreachableMember(2)
             .WithStatus(0, knowsLeader: false).WithUnknownMemberList();

@@ -41,7 +41,7 @@ public sealed class RestoreRuleTests
     [InlineData(AgentFailureReason.VersionTooNew)]
     [InlineData(AgentFailureReason.BackupDamaged)]
     [InlineData(AgentFailureReason.TargetUnreachable)]
-    public void Forms_no_cluster_from_unusable_data_and_retries_with_a_corrected_spec(AgentFailureReason defect)
+    public void Does_not_form_a_cluster_from_unusable_data_and_retries_with_a_corrected_spec(AgentFailureReason defect)
     {
         var simulation = Create();
         simulation.Agent.Defect = defect;
@@ -109,7 +109,7 @@ public sealed class RestoreRuleTests
     }
 
     [Fact]
-    public void Starts_no_pod_on_the_retained_volumes_of_an_earlier_cluster()
+    public void Does_not_start_pods_on_the_retained_volumes_of_an_earlier_cluster()
     {
         var simulation = Create();
         var retained = simulation.Rebind(1, new Disk());

@@ -20,7 +20,7 @@ public sealed class StatusTests
     }
 
     [Fact]
-    public void An_invalid_spec_is_reported_and_changes_nothing()
+    public void An_invalid_spec_is_reported_and_not_applied()
     {
         var builder = Cluster(spec => spec.ServerOptions = new ServerOptionsSpec
         {

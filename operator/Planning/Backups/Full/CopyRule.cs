@@ -8,7 +8,7 @@ using Raft.Operator.Planning.Observation;
 
 namespace Raft.Operator.Planning.Backups.Full;
 
-/// <summary>Copies a completed backup to further stores. A failing store does not block the others.</summary>
+/// <summary>Copies a completed backup to additional stores. A failing store does not block the others.</summary>
 internal sealed class CopyRule() : JobRule<BackupView, RaftBackupStatus>(Name)
 {
     public const string Name = "copy";

@@ -9,7 +9,7 @@ internal static class SourceMembers
     /// <summary>
     /// Returns the healthy voters in order of preference. A cluster that has run out of space is not available, but can be backed up.
     /// </summary>
-    /// <param name="failures">Number of failed attempts. Each retry starts with another follower.</param>
+    /// <param name="failures">Number of failed attempts. Each retry starts with a different follower.</param>
     public static IReadOnlyList<string> Select(RaftCluster? cluster, string source = RaftBackupSpec.PreferFollower, int failures = 0)
     {
         if (cluster?.Status is not { Bootstrapped: true, ClusterId: not null, Leader: not null, Members: { } members })

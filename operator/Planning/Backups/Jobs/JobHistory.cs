@@ -25,7 +25,7 @@ internal static class JobHistory
     public static TStatus WithActiveJob<TStatus>(this TStatus status, ActiveJobStatus? job)
         where TStatus : JobOwnerStatus => status with { Jobs = status.Jobs! with { Active = job } };
 
-    /// <summary>Ends the active Job. Its outcome replaces the previous failure of the same task.</summary>
+    /// <summary>Records the outcome of the active Job. This outcome replaces the previous failure of the same task.</summary>
     public static TStatus WithOutcome<TStatus>(this TStatus status, ActiveJobStatus job, FailedJobStatus? failure)
         where TStatus : JobOwnerStatus
     {

@@ -52,7 +52,7 @@ internal abstract class JobOwnerView<TStatus>(IKubernetesObject<V1ObjectMeta> ow
             ?? (planned.FindFailure(purpose, store) is { } failure ? new AgentProblem(failure.Reason, failure.Message) : null);
     }
 
-    /// <summary>Completes a status with its conditions. A condition without a finding does not apply and is omitted.</summary>
+    /// <summary>Adds the conditions to a status. A condition without a finding does not apply and is omitted.</summary>
     public TStatus WithConditions(TStatus planned, params (string Type, Finding? Finding)[] findings) => planned with
     {
         ObservedGeneration = owner.Generation(),

@@ -7,8 +7,9 @@ using Raft.Operator.Planning.Agents;
 namespace Raft.Operator.Planning.Backups.Jobs;
 
 /// <summary>
-/// Runs the Jobs of one resource, one at a time. Each Job passes through five plans: record its name, create it, record its UID, record its
-/// outcome, delete it. Because of this order, a restart of the operator neither starts a second Job nor loses a result.
+/// Runs the Jobs of one resource, one at a time. Each Job goes through five steps, in separate reconciliations: record its name, create it,
+/// record its UID, record its outcome, and delete it. This order ensures that an operator restart neither starts a second Job nor loses a
+/// result.
 /// </summary>
 /// <param name="rules">The kinds of Jobs, in order of priority.</param>
 internal sealed class JobSequence<TView, TStatus>(params JobRule<TView, TStatus>[] rules)

@@ -51,7 +51,7 @@ internal static class ArchiveReport
             new(false, Gap, $"the log after index {archive.Index} was compacted before it was archived; waiting for a full backup"),
         { State: nameof(ArchiverState.AwaitingBackup) } => new(false, archive.State, "waiting for the first full backup"),
         { LagSeconds: > LagSecondsMax } => new(false, Lagging, $"the archive is more than {LagSecondsMax} seconds behind the cluster"),
-        { State: nameof(ArchiverState.Archiving) } => new(true, archive.State, "the archive keeps up with the log"),
+        { State: nameof(ArchiverState.Archiving) } => new(true, archive.State, "the archive is keeping up with the log"),
         _ => new(null, archive.State, "the archiver is starting"),
     };
 

@@ -6,7 +6,9 @@ using Raft.Operator.Planning.Agents;
 
 namespace Raft.Operator.Planning.Backups.Schedules;
 
-/// <summary>Maintains the Deployment that archives the log. An invalid or missing store does not stop a running archiver.</summary>
+/// <summary>
+/// Maintains the Deployment that archives the log. A running archiver is left in place if its store becomes invalid or is deleted.
+/// </summary>
 internal static class ArchiverRule
 {
     public static BackupStep? Decide(ScheduleView view)

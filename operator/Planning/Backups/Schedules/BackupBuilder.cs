@@ -6,7 +6,9 @@ using Raft.Operator.Planning.Agents;
 
 namespace Raft.Operator.Planning.Backups.Schedules;
 
-/// <summary>Builds the RaftBackups of a schedule. Their names are deterministic, so a repeated step creates no second backup.</summary>
+/// <summary>
+/// Builds the RaftBackups of a schedule. Their names are deterministic, so a repeated step does not create a duplicate backup.
+/// </summary>
 internal static class BackupBuilder
 {
     public static RaftBackup Due(ScheduleView view, DateTime time) =>

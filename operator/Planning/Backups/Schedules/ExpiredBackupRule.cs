@@ -5,7 +5,9 @@ using Raft.Operator.Api;
 
 namespace Raft.Operator.Planning.Backups.Schedules;
 
-/// <summary>Deletes the RaftBackups whose objects retention has removed, and all but the latest failed ones.</summary>
+/// <summary>
+/// Deletes RaftBackups whose objects have been removed by retention. Also deletes failed RaftBackups, except the most recent ones.
+/// </summary>
 internal static class ExpiredBackupRule
 {
     private const int FailedBackupsMax = 3;

@@ -54,7 +54,7 @@ internal static class ExtraBackupRule
     {
         if (archive.State is nameof(ArchiverState.Gap) or nameof(ArchiverState.AwaitingBackup))
         {
-            // A backup that started after the gap should close it, so another one is only a last resort.
+            // A backup that started after the gap should close it, so wait longer before taking another one.
             var pause = newest.StartedAt < archive.Since ? ArchiverPause : DefectPause;
             return archive.ObservedAt >= newest.CompletedAt + pause ? Gap : null;
         }

@@ -27,7 +27,7 @@ internal static class PeriodicVerifyRule
         var newest = view.Current.LastOrDefault(backup => backup.Status.CompletedAt is not null);
         if (newest is null || newest.HasFoundDamage() || VerifyRule.IsPending(newest, newest.Status))
             return null;
-        // The value does not depend on the current time, so a repeated step requests no second restore.
+        // The value does not depend on the current time, so a repeated step does not request a second restore.
         var request = $"after-{newest.VerifiedAt() ?? newest.Status.CompletedAt:s}Z";
         return new BackupStep.RequestVerification(newest.Name(), request);
     }

@@ -11,7 +11,7 @@ using Raft.Operator.Planning.Observation;
 namespace Raft.Operator.Planning.Backups.Schedules;
 
 /// <summary>
-/// Runs retention in each store after a backup, a verification or a change of the policy, when the store is full, and daily. The agent
+/// Runs retention in each store after a backup, a verification or a policy change, when the store is full, and daily. The agent
 /// selects the objects, because only it can read the manifests.
 /// </summary>
 internal sealed class RetentionRule() : JobRule<ScheduleView, RaftBackupScheduleStatus>(Name)

@@ -66,6 +66,6 @@ internal static class ScheduleReport
 
         return status.Retention is null
             ? new Finding(null, "NotRunYet", "retention runs after the first backup")
-            : new Finding(true, "Applied", "the last retention run has succeeded");
+            : new Finding(true, "Applied", "the last retention run succeeded");
     }
 }

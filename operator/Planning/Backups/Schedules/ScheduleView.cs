@@ -57,7 +57,9 @@ internal sealed class ScheduleView(RaftBackupSchedule schedule, IEnumerable<Raft
 
     public RaftBackup? LastVerified => Current.Where(backup => backup.VerifiedAt() is not null).MaxBy(backup => backup.VerifiedAt());
 
-    /// <summary>The cluster's location in the store, or null unless the cluster exists and has been bootstrapped.</summary>
+    /// <summary>
+    /// The cluster's location in the store, or null if the cluster does not exist, is being deleted or has not been bootstrapped.
+    /// </summary>
     public ClusterLocation? Location => Cluster is { Metadata.DeletionTimestamp: null, Status: { Bootstrapped: true, ClusterId: { } id } }
         ? new ClusterLocation(Cluster.Namespace(), Cluster.Name(), id)
         : null;

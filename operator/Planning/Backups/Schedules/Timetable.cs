@@ -21,8 +21,8 @@ internal sealed class Timetable(CronExpression expression, TimeZoneInfo zone)
         : null;
 
     /// <summary>
-    /// Returns the longest interval between backups. It considers at least a week and twelve backups, so that planned pauses raise no
-    /// alert.
+    /// Returns the longest interval between backups. It considers at least a week and twelve backups, so that planned pauses do not trigger
+    /// an alert.
     /// </summary>
     public TimeSpan LongestInterval(DateTime now)
     {

@@ -106,7 +106,7 @@ public sealed class BackupControllerTests(ApiServer server) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Without_an_agent_image_the_operator_needs_no_permissions_for_backups()
+    public async Task Without_an_agent_image_the_operator_does_not_need_backup_permissions()
     {
         var requests = new ConcurrentQueue<string>();
         var recorder = new RequestInterceptor(request =>
@@ -141,7 +141,7 @@ public sealed class BackupControllerTests(ApiServer server) : IAsyncLifetime
         Spec = { ClusterRef = { Name = "db" }, StoreRef = { Name = LongName }, DeletionPolicy = RaftBackupSpec.Delete },
     });
 
-    /// <summary>Fails each write after it has taken effect. To the planners, this equals a crash after every write.</summary>
+    /// <summary>Fails each write after it has taken effect. For the planners, this is equivalent to a crash after every write.</summary>
     private sealed class LostResponses : DelegatingHandler
     {
         protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)

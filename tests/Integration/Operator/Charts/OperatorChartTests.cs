@@ -185,7 +185,7 @@ public sealed class OperatorChartTests(ApiServer server)
     }
 
     [Fact]
-    public async Task Creates_nothing_if_the_watched_namespace_does_not_exist()
+    public async Task Does_not_create_objects_if_the_watched_namespace_does_not_exist()
     {
         var space = await server.NewNamespaceAsync();
         var error = await Assert.ThrowsAsync<InvalidOperationException>(() => InstallAsync(space, "--set", "watchNamespaces={missing}"));

@@ -37,7 +37,7 @@ public sealed class FaultTests(ApiServer server)
     private static CancellationToken Stop => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task Stale_caches_cause_no_duplicate_or_unsafe_steps()
+    public async Task Stale_caches_do_not_cause_duplicate_or_unsafe_steps()
     {
         var @namespace = await server.NewNamespaceAsync();
         await server.PermitLeasesAsync(@namespace);

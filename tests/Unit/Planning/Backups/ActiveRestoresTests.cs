@@ -13,7 +13,7 @@ public sealed class ActiveRestoresTests
     [InlineData("is paused")]
     [InlineData("hangs")]
     [InlineData("uses another store")]
-    public void Retention_is_postponed_until_the_restore(string outcome)
+    public void Retention_is_postponed_only_while_a_restore_is_using_the_store(string outcome)
     {
         var world = new BackupWorld();
         var source = new BackupBootstrapSpec { Name = world.AddBackup().Metadata.Name };

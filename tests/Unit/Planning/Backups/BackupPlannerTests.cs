@@ -58,7 +58,7 @@ public sealed class BackupPlannerTests
     [InlineData("DeadlineExceeded", 61)]
     [InlineData("ImagePullBackOff", 11)]
     [InlineData("JobDeleted", 1)]
-    public void Replaces_a_Job_that_reports_no_result(string reason, int minutes)
+    public void Replaces_a_Job_that_does_not_report_a_result(string reason, int minutes)
     {
         _world.Hangs = task => task is BackupTask && Uploads.Count() == 1;
         _world.StartProblem = reason == "ImagePullBackOff" ? new(reason, "no such image") : null;
@@ -76,7 +76,7 @@ public sealed class BackupPlannerTests
     }
 
     [Fact]
-    public void Waits_for_its_store_and_cluster_without_using_an_attempt()
+    public void Waits_for_its_store_and_cluster_without_consuming_an_attempt()
     {
         var cluster = _world.Cluster!;
         var backup = _world.AddBackup(spec => spec.StoreRef.Name = "late");

@@ -50,7 +50,7 @@ internal sealed class BackupWorld
 
     public List<string> Events { get; } = [];
 
-    /// <summary>Selects the new Jobs that never end.</summary>
+    /// <summary>Selects which new Jobs hang instead of finishing.</summary>
     public Func<AgentTask, bool> Hangs { get; set; } = _ => false;
 
     public Func<AgentTask, AgentFailureReason?> Fails { get; set; } = _ => null;

@@ -149,7 +149,7 @@ public sealed class SchedulePlannerTests
     }
 
     [Fact]
-    public void Deletes_nothing_while_the_cluster_is_down_and_starts_a_new_history_after_a_recovery()
+    public void Does_not_delete_backups_while_the_cluster_is_down_and_starts_a_new_history_after_a_recovery()
     {
         var schedule = _world.AddSchedule(spec => spec.Verification.Enabled = false);
         _world.Run(minutes: 61);
@@ -251,7 +251,7 @@ public sealed class SchedulePlannerTests
     }
 
     [Fact]
-    public void Verifications_that_never_end_neither_accumulate_nor_block_retention()
+    public void Stuck_verifications_neither_accumulate_nor_block_retention()
     {
         _world.Hangs = task => task is VerifyTask;
         _world.AddSchedule(spec => (spec.Schedule, spec.DeadlineSeconds, spec.Retention.Last) = ("*/10 * * * *", 900, 1));

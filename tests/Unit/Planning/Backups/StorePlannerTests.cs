@@ -24,7 +24,7 @@ public sealed class StorePlannerTests
 
     [Fact]
     [Trait("Scenario", "B11")]
-    public void The_daily_probe_reports_a_missing_key_until_it_returns_and_backups_continue()
+    public void The_daily_probe_reports_a_missing_key_until_it_is_restored_and_backups_continue()
     {
         _world.Run();
         _world.Fails = task => task is ProbeTask ? AgentFailureReason.KeyMissing : null;
@@ -65,7 +65,7 @@ public sealed class StorePlannerTests
     }
 
     [Fact]
-    public void Starts_no_Job_for_a_store_with_two_locations()
+    public void Does_not_start_a_Job_for_a_store_with_two_locations()
     {
         _world.Store.Spec.Volume = new() { ClaimName = "backups" };
         _world.AddBackup();

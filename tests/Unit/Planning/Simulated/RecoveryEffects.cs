@@ -82,7 +82,7 @@ internal sealed class RecoveryEffects(OperatorSimulation simulation)
         Status.Recovery = step.Next;
     }
 
-    /// <summary>Applies the preconditions of the member. Returns whether the request succeeds.</summary>
+    /// <summary>Checks the same preconditions as a real member. Returns whether the request succeeds.</summary>
     private bool Force(Claim claim)
     {
         var (disk, expected) = (claim.Disk, Status.Recovery!.Survivor!);
