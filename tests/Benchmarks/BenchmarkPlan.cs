@@ -19,7 +19,7 @@ internal sealed record BenchmarkPlan
     /// <summary>Overrides the number of rounds of all measurements.</summary>
     public required int? Rounds { get; init; }
 
-    /// <summary>Overrides the duration of all loads.</summary>
+    /// <summary>Overrides the duration of all workloads.</summary>
     public required double? Seconds { get; init; }
 
     /// <summary>How many times the leader is killed. A value of 0 also skips the restart measurement.</summary>

@@ -14,8 +14,8 @@ internal sealed class LoadCommand
     private readonly Option<Part> _part = new("--part") { Description = "The part of the benchmark to run (default: workloads)." };
     private readonly Option<bool> _quick = new("--quick") { Description = "Run a single short round with a small data set." };
     private readonly Option<int?> _rounds = new("--rounds") { Description = "Number of rounds. The report contains medians." };
-    private readonly Option<double?> _seconds = new("--seconds") { Description = "Measured duration of each load, in seconds." };
-    private readonly Option<string> _only = new("--only") { Description = "Names or prefixes of the loads to run: put-,get-1000." };
+    private readonly Option<double?> _seconds = new("--seconds") { Description = "Measured duration of each workload, in seconds." };
+    private readonly Option<string> _only = new("--only") { Description = "Names or prefixes of the workloads to run: put-,get-1000." };
     private readonly Option<string> _servers = new("--servers") { Description = "The servers to run: raft,etcd,newer-etcd,ceiling." };
     private readonly Option<int?> _keys = new("--keys") { Description = "Number of keys before the measurement, a multiple of 1000." };
     private readonly Option<Target> _target = new("--target") { Description = "The members that receive requests (default: all)." };

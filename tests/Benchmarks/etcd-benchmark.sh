@@ -19,7 +19,8 @@ need_packages golang-go golang-etcd-server-dev
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 unpack_source bookworm "$work/source" etcd
-# Use only the tool from the upstream files, because the installed libraries include Debian's patches. They are not modules, hence GOPATH.
+# Use only the tool from the upstream files, because the installed libraries include Debian's patches. Those libraries are not Go modules,
+# so build in GOPATH mode.
 mkdir -p "$work/src/go.etcd.io/etcd" "$(dirname "$program")"
 mv "$work/source/tools" "$work/src/go.etcd.io/etcd"
 with_progress "building etcd's benchmark tool" env -u GOFLAGS -u GOROOT GOPATH="$work:/usr/share/gocode" GO111MODULE=off CGO_ENABLED=0 \

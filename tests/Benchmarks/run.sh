@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 
-# Runs the same loads against this server, etcd and a no-op server. Each runs as three local processes that sync their writes.
+# Runs the same workloads against this server, etcd and a no-op server. Each runs as three local processes that sync their writes.
 # Prints the results. Without options other than --part, also replaces that part's results in docs/benchmarks.md.
 #   run.sh                     runs the workloads, which takes about 20 minutes, or 29 with NEWER_ETCD
 #   run.sh --part large        measures the memory usage and the restart time with 10 million keys
@@ -9,7 +9,7 @@
 #   run.sh --part tool         compares this server and etcd with etcd's own benchmark tool
 #   run.sh --quick             runs one short round, which takes about three minutes
 #   run.sh --baseline PATH     also runs another build of this server
-#   run.sh --only put-,get-64  selects loads; --servers raft,etcd selects servers; --help lists all options
+#   run.sh --only put-,get-64  selects workloads; --servers raft,etcd selects servers; --help lists all options
 #   run.sh micro [OPTIONS]     runs the microbenchmarks with BenchmarkDotNet options, such as --filter '*Read*'
 #   run.sh backup              measures a restore of 1 GiB, and the write throughput during backups
 #   DATA         the directory for the members' data (default .run/bench in the repository)

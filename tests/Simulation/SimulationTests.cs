@@ -9,7 +9,7 @@ public class SimulationTests
 
     [Theory]
     [MemberData(nameof(Batches))]
-    public void Random_runs_violate_no_invariants(int batch)
+    public void Random_runs_do_not_violate_any_invariant(int batch)
     {
         var seeds = RandomCases.Scale(20);
         for (var seed = (ulong)(batch * seeds); seed < (ulong)((batch + 1) * seeds); seed++)

@@ -33,8 +33,8 @@ internal sealed class BackupBenchmark(ServerKind server, MeasuredAgent agent, Di
     }
 
     /// <summary>
-    /// Compares the throughput during each backup with a run of the same duration without a backup. A shorter run would be too fast,
-    /// because it would end before the store starts to merge files.
+    /// Compares the throughput during each backup with a run of the same duration without a backup. A shorter run would overstate the
+    /// baseline, because it would end before the store starts to merge files.
     /// </summary>
     public async Task MeasureThroughputAsync(CancellationToken cancellationToken)
     {

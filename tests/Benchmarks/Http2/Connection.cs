@@ -9,7 +9,7 @@ using System.Runtime.InteropServices;
 namespace Raft.Benchmarks.Http2;
 
 /// <summary>
-/// An HTTP/2 connection to a member, shared by several clients. A single thread serves it, and requests allocate no memory. If the
+/// An HTTP/2 connection to a member, shared by several clients. A single thread serves it, and requests do not allocate memory. If the
 /// connection is lost, all its calls fail, and the next call reconnects.
 /// </summary>
 internal sealed unsafe class Connection : IDisposable

@@ -8,9 +8,9 @@ using Raft.Processes;
 namespace Raft.Benchmarks.Loads;
 
 /// <summary>
-/// The HTTP/2 connections that all clients of a load share, and the thread that serves them. The thread reads all available responses from
-/// a connection, then sends those clients' next requests in one batch. This minimizes the CPU usage of the load generator, which runs on
-/// the same machine as the servers.
+/// The HTTP/2 connections that all clients of a workload share, and the thread that serves them. The thread reads all available responses
+/// from a connection, then sends those clients' next requests in one batch. This minimizes the CPU usage of the load generator, which runs
+/// on the same machine as the servers.
 /// </summary>
 internal sealed class Connections : IDisposable
 {
@@ -18,7 +18,7 @@ internal sealed class Connections : IDisposable
 
     private const int BufferBytes = 256 * 1024;
 
-    // How often to check whether the load has finished while no responses arrive.
+    // How often to check whether the workload has finished while no responses arrive.
     private const int CheckIntervalMs = 50;
 
     private static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(60);
@@ -61,7 +61,7 @@ internal sealed class Connections : IDisposable
     public void StartAfter(TimeSpan pause, LoadCall call) =>
         _paused.Enqueue(call, Stopwatch.GetTimestamp() + (long)(pause.TotalSeconds * Stopwatch.Frequency));
 
-    /// <summary>Starts the calls and serves them on a separate thread until the load has finished.</summary>
+    /// <summary>Starts the calls and serves them on a separate thread until the workload has finished.</summary>
     public Task RunAsync(IEnumerable<LoadCall> calls, Func<bool> hasEnded, CancellationToken stop) => Task.Factory.StartNew(
         () => Run(calls, hasEnded, stop), stop, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 

@@ -2,7 +2,7 @@
 
 namespace Raft.Benchmarks.Loads;
 
-/// <summary>A load in which each client sends its requests sequentially.</summary>
+/// <summary>A workload in which each client sends its requests sequentially.</summary>
 /// <param name="Name">The name for <c>--only</c>.</param>
 /// <param name="Title">The title in the report.</param>
 /// <param name="Clients">The number of concurrent clients.</param>
@@ -11,7 +11,7 @@ namespace Raft.Benchmarks.Loads;
 /// </param>
 internal sealed record Load(string Name, string Title, int Clients, Func<int, RequestTemplate[]> NewRequests)
 {
-    /// <summary>Long enough to include flushes and merges in every measurement.</summary>
+    /// <summary>A duration that is long enough for every measurement to include flushes and merges.</summary>
     public const double LongSeconds = 20;
 
     public const double ShortSeconds = 2;
@@ -19,10 +19,12 @@ internal sealed record Load(string Name, string Title, int Clients, Func<int, Re
     /// <summary>The measured duration.</summary>
     public double Seconds { get; init; } = ShortSeconds;
 
-    /// <summary>Whether the table of targets refers to this load, which then runs in several rounds.</summary>
+    /// <summary>Whether the table of targets refers to this workload, which then runs in several rounds.</summary>
     public bool HasTarget { get; init; }
 
-    /// <summary>Whether a request covers many keys but has a small result. The ceiling does not run these loads.</summary>
+    /// <summary>
+    /// Whether a request covers many keys but has a small result. These workloads are skipped for the no-op (ceiling) server.
+    /// </summary>
     public bool IsScan { get; init; }
 
     /// <summary>The number of keys after the selected key that a request also accesses.</summary>
@@ -31,6 +33,6 @@ internal sealed record Load(string Name, string Title, int Clients, Func<int, Re
     /// <summary>Whether a client repeats its requests in order. All requests of a cycle use the same key.</summary>
     public bool IsCycle { get; init; }
 
-    /// <summary>The number of watchers for <see cref="WatchFanOut"/>, or 0 for a load that sends only unary requests.</summary>
+    /// <summary>The number of watchers for <see cref="WatchFanOut"/>, or 0 for a workload that sends only unary requests.</summary>
     public int Watchers { get; init; }
 }

@@ -6,10 +6,12 @@ using Raft.Protocol.Etcd;
 
 namespace Raft.Benchmarks.Loads;
 
-/// <summary>All loads, in the order in which they run. Reads come first, because a faster writer would have more data to read.</summary>
+/// <summary>
+/// All workloads, in the order in which they run. Reads run first; otherwise, a server that writes faster would have more data to read.
+/// </summary>
 internal static class LoadList
 {
-    /// <summary>The only load with a target relative to the ceiling.</summary>
+    /// <summary>The only workload whose target is relative to the no-op (ceiling) server.</summary>
     public const string CeilingLoad = "get-serializable-1000";
 
     public const int PreparationRequests = 20_000;
@@ -35,12 +37,12 @@ internal static class LoadList
         Of("watch", "watch, delivered events", Watchers, _ => []) with { Watchers = Watchers },
     ];
 
-    /// <summary>A mixed load that runs first, and warms up the caches of a new cluster.</summary>
+    /// <summary>A mixed workload that warms up a new cluster's caches before the measurements.</summary>
     public static Load Preparation { get; } = Of(
         "prepare", "preparation", 64, number => [Put(number), Get(isSerializable: false), Get(isSerializable: true), Transaction(number)]);
 
-    /// <summary>Selects loads.</summary>
-    /// <param name="names">Comma-separated names, or prefixes ending in a dash. Null selects all loads.</param>
+    /// <summary>Returns the workloads that match the given names.</summary>
+    /// <param name="names">Comma-separated names, or prefixes ending in a dash. Null selects all workloads.</param>
     public static IReadOnlyList<Load> Matching(string? names) =>
         [.. All.Where(load => names is null || names.Split(',').Any(name => IsSelected(load.Name, name)))];
 
@@ -59,7 +61,9 @@ internal static class LoadList
     private static Load SerializableGets(int clients) =>
         Of("get-serializable", "get, serializable", clients, _ => [Get(isSerializable: true)]);
 
-    /// <summary>Creates loads for small ranges and for all keys. The last one varies the end of the range to avoid cached counts.</summary>
+    /// <summary>
+    /// Creates workloads for small ranges and for all keys. The last one varies the end of the range to avoid cached counts.
+    /// </summary>
     private static Load[] Scans(string name, string title, RangeRequest request)
     {
         var unbounded = ByteString.CopyFrom(0);
@@ -105,7 +109,7 @@ internal static class LoadList
 
     /// <summary>
     /// Creates the requests for one lease lifecycle. Revoking the lease deletes its keys, so those keys are outside the ranges that other
-    /// loads read.
+    /// workloads read.
     /// </summary>
     private static RequestTemplate[] LeaseCycle(int client)
     {

@@ -5,7 +5,7 @@ using Raft.Benchmarks.Http2;
 
 namespace Raft.Benchmarks.Loads;
 
-/// <summary>Runs a load against a cluster: first a warm-up, then the measurement.</summary>
+/// <summary>Runs a workload against a cluster: first a warm-up, then the measurement.</summary>
 internal sealed class LoadRun
 {
     private static readonly TimeSpan PauseAfterFailure = TimeSpan.FromMilliseconds(10);
@@ -26,7 +26,7 @@ internal sealed class LoadRun
     public LoadRun(Load load, int keys, Connections connections, MeasurementWindow observation) =>
         (_load, _keys, _connections, _observation) = (load, keys, connections, observation);
 
-    /// <summary>Runs the load without a warm-up until the clients have sent the given number of requests.</summary>
+    /// <summary>Runs the workload without a warm-up until the clients have sent the given number of requests.</summary>
     public Task<Measurement> RunAsync(int requests, CancellationToken stop)
     {
         _remaining = requests;
@@ -46,7 +46,7 @@ internal sealed class LoadRun
 
         _active = clients.Count;
         clients.ForEach(static client => client.Choose());
-        // Wait for all calls, so that they do not affect the next load.
+        // Wait for all calls, so that they do not affect the next workload.
         var calling = _connections.RunAsync(clients, () => _active == 0, stop);
         var sample = await _observation.RunAsync(warmUp, () => waitForEnd(calling), stop);
         await calling;
@@ -91,7 +91,7 @@ internal sealed class LoadRun
         public override byte[] Request => _requests[_current].Bytes;
 
         /// <summary>Selects the next request.</summary>
-        /// <returns>False if the load has ended.</returns>
+        /// <returns>False if the workload has ended.</returns>
         public bool Choose()
         {
             var isCycle = _run._load.IsCycle;

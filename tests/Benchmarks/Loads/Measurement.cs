@@ -14,7 +14,7 @@ namespace Raft.Benchmarks.Loads;
 internal sealed record ResourceSample(
     TimeSpan Time, IReadOnlyList<Usage> Before, IReadOnlyList<Usage> After, TimeSpan GeneratorCpu, long? WrittenBytes);
 
-/// <summary>The results of a load in one round.</summary>
+/// <summary>The results of a workload in one round.</summary>
 internal sealed record Measurement(LatencyHistogram Latencies, ResourceSample Resources, int Failures)
 {
     public string? FirstFailure { get; init; }

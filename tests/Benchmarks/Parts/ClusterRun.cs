@@ -31,12 +31,12 @@ internal sealed class ClusterRun(BenchmarkPlan plan, ServerKind kind, Results re
     /// <summary>Sends a fixed number of requests, so that all servers have done the same work when their memory is compared.</summary>
     public Task PrepareAsync() => MeasureAsync(LoadList.Preparation, (connections, window) =>
     {
-        // The ceiling is JIT-compiled, and needs several seconds to reach its full speed.
+        // The no-op server is JIT-compiled and needs several seconds to reach its full speed.
         var requests = LoadList.PreparationRequests * (kind.IsDurable ? 1 : 15);
         return new LoadRun(LoadList.Preparation, plan.Keys, connections, window).RunAsync(requests, stop);
     });
 
-    /// <summary>Runs a load for its duration, after a warm-up.</summary>
+    /// <summary>Runs a workload for its duration, after a warm-up.</summary>
     public Task MeasureAsync(Load load)
     {
         var seconds = plan.Seconds ?? load.Seconds;

@@ -8,7 +8,7 @@ using Raft.Benchmarks.Servers;
 
 namespace Raft.Benchmarks.Parts;
 
-/// <summary>Repeats the loads that have a throughput target with etcd's own load generator, as an independent check.</summary>
+/// <summary>Repeats the workloads that have a throughput target with etcd's own load generator, as an independent check.</summary>
 internal sealed class ToolPart(BenchmarkPlan plan, string tool, CancellationToken stop)
 {
     private const double DefaultSeconds = 2.5;

@@ -7,7 +7,7 @@ using Raft.Benchmarks.Servers;
 
 namespace Raft.Benchmarks.Parts;
 
-/// <summary>Compares the servers in three stages: the loads that have a target, the other loads, and failures.</summary>
+/// <summary>Compares the servers in three stages: the workloads that have a target, the other workloads, and failures.</summary>
 internal sealed class WorkloadsPart(BenchmarkPlan plan, CancellationToken stop)
 {
     private readonly Results _results = new();
@@ -17,7 +17,7 @@ internal sealed class WorkloadsPart(BenchmarkPlan plan, CancellationToken stop)
         foreach (var kind in plan.Alternate(defaultRounds: 3))
             await MeasureLoadsAsync(kind, [.. plan.Loads.Where(load => HasTarget(kind, load))]);
 
-        // The newer etcd runs only the first stage, which keeps the total below half an hour.
+        // Run only the first stage against the newer etcd, to keep the total duration below half an hour.
         foreach (var kind in plan.Alternate(defaultRounds: 1).Where(static kind => kind.Name != ServerKind.NewerEtcd))
         {
             var others = plan.Loads.Where(load => !HasTarget(kind, load) && (kind.IsDurable || !load.IsScan));

@@ -6,7 +6,7 @@ using Raft.Benchmarks.Servers;
 
 namespace Raft.Benchmarks.Reports;
 
-/// <summary>Creates <c>docs/benchmarks.svg</c>: a bar chart of each load's throughput relative to etcd.</summary>
+/// <summary>Creates <c>docs/benchmarks.svg</c>: a bar chart of each workload's throughput relative to etcd.</summary>
 internal static class RatioPlot
 {
     private const int LabelWidth = 250;
@@ -16,7 +16,7 @@ internal static class RatioPlot
 
     public static string Draw(BenchmarkPlan plan, Results results)
     {
-        // The ratios of the scans depend on the number of keys, and could dwarf the other bars.
+        // Omit the scans: their ratios depend on the number of keys and could dwarf the other bars.
         var bars = plan.Loads
             .Where(static load => !load.IsScan)
             .Select(load => (load, Ratio: results.RatioTo(ServerKind.Etcd, load.Name, static one => one.PerSecond).Median))

@@ -16,7 +16,7 @@ internal sealed class Series(IEnumerable<double> values)
 
     public Series Highest => new(_values.OrderDescending().Take(1));
 
-    /// <summary>Divides the values of the same round, which reduces the effect of gradual changes in the speed of the machine.</summary>
+    /// <summary>Returns the ratio to another series for each round, which reduces the effect of drift in machine speed.</summary>
     public Series RelativeTo(Series other) => new(_values.Zip(other._values, static (value, reference) => value / reference));
 
     public string FormatMedian(string format) => Format(Median, format);

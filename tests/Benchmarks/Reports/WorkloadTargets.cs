@@ -34,7 +34,10 @@ internal sealed class WorkloadTargets(Results results)
         AtMost(0.5, $"puts, {clients:N0} clients: p99.9", ToEtcd($"put-{clients}", static one => one.P999Ms)),
     ];
 
-    /// <summary>All ranges have results of the same size. A cost that follows the range would grow by a factor of up to 100.</summary>
+    /// <summary>
+    /// Returns the targets for range cost. All results have the same size; a cost proportional to the range size would grow by a factor of
+    /// up to 100.
+    /// </summary>
     private TargetRow[] RangeCost(string name, string title)
     {
         Series Cpu(string load) => results.Of(ServerKind.Raft, $"{load}-{LoadList.ScanClients}", static one => one.ServerCpuUs);

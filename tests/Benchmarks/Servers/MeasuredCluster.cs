@@ -9,7 +9,7 @@ using Raft.Protocol.Etcd;
 namespace Raft.Benchmarks.Servers;
 
 /// <summary>
-/// A cluster that runs one of the servers under test. Requests sent by this class are not part of the measured load.
+/// A cluster that runs one of the servers under test. Requests sent by this class are not part of the measured workload.
 /// </summary>
 internal sealed class MeasuredCluster(ServerKind kind, DirectoryInfo data, int size = 3) : IAsyncDisposable
 {
@@ -42,7 +42,7 @@ internal sealed class MeasuredCluster(ServerKind kind, DirectoryInfo data, int s
 
     public static async Task WaitUntilWritableAsync(LocalMember member)
     {
-        // The default backoff of a second or more would count as part of the member's start.
+        // The default backoff of a second or more would count towards the member's startup time.
         using var channel = GrpcChannel.ForAddress(
             member.ClientUrl, new() { InitialReconnectBackoff = ReconnectBackoff, MaxReconnectBackoff = ReconnectBackoff });
         await LocalCluster.WaitUntilAsync($"member {member.Name} acknowledges a write", member, async () =>

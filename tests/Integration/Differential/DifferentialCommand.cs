@@ -9,7 +9,7 @@ using Raft.Differential.Tests.Servers;
 
 namespace Raft.Differential.Tests;
 
-/// <summary>The command line of the differential tests. See <c>run.sh</c> for the options.</summary>
+/// <summary>The command-line interface of the differential tests. See <c>run.sh</c> for the options.</summary>
 internal sealed class DifferentialCommand
 {
     private int _seed = 1;

@@ -123,7 +123,7 @@ internal sealed class ServerPair : IAsyncDisposable
     }
 
     /// <summary>
-    /// Waits until all watchers are synced. etcd sends no progress notification to a new watcher before the next change, so this
+    /// Waits until all watchers are synced. etcd does not send a progress notification to a new watcher before the next change, so this
     /// method writes a key.
     /// </summary>
     private async Task<Difference?> CatchUpAsync()

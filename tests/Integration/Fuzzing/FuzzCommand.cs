@@ -7,7 +7,7 @@ using Raft.Fuzzing.Tests.Targets;
 
 namespace Raft.Fuzzing.Tests;
 
-/// <summary>The command line of the fuzzer. See <c>run.sh</c> for the options.</summary>
+/// <summary>The command-line interface of the fuzzer. See <c>run.sh</c> for the options.</summary>
 internal sealed class FuzzCommand
 {
     private double _minutes;

@@ -3,7 +3,7 @@
 
 # Fuzzes all components that read data from outside the process. Failing inputs are added to Corpus/, and the tests replay them.
 #   run.sh --minutes 10 --seed 1      fuzzes for ten minutes, divided among the targets
-#   run.sh --minutes 1 --target log   fuzzes one target: log, snapshot, peer, request, record, gateway, restore, token or metadata
+#   run.sh --minutes 1 --target log   fuzzes one target: log, snapshot, peer, request, record, gateway, restore, token, metadata or bolt
 #   run.sh --write-corpus             regenerates the seed inputs after a format change
 set -euo pipefail
 CDPATH='' cd "$(dirname "$0")"

@@ -20,14 +20,14 @@ public sealed partial class PortabilityTests
 
     [Theory]
     [MemberData(nameof(Scripts))]
-    public void Uses_no_features_of_newer_bash_versions(string script) =>
+    public void Scripts_do_not_use_features_of_newer_bash_versions(string script) =>
         Assert.DoesNotMatch(LaterBash(), SimulatedMachine.Read(script));
 
     /// <summary>
     /// Bash 3.2 mistakes the parenthesis after a case pattern for the end of the substitution and reports a syntax error.
     /// </summary>
     [Fact]
-    public void Uses_no_case_statement_in_a_command_substitution() =>
+    public void Scripts_do_not_use_case_statements_in_command_substitutions() =>
         Assert.DoesNotContain(AllScripts(), static script => SubstitutedCase().IsMatch(SimulatedMachine.Read(script)));
 
     /// <summary>

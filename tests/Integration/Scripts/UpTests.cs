@@ -46,7 +46,7 @@ public sealed class UpTests : IDisposable
 
     /// <summary>Regression test: Docker assigns a new image ID on every build, so every run used to roll out new images.</summary>
     [Fact]
-    public async Task A_second_run_without_changes_loads_no_image_and_keeps_the_versions()
+    public async Task A_second_run_without_changes_does_not_reload_images_or_change_versions()
     {
         await _machine.UpAsync();
         var versions = Versions();
@@ -62,7 +62,7 @@ public sealed class UpTests : IDisposable
     }
 
     [Fact]
-    public async Task A_second_run_needs_no_network()
+    public async Task A_second_run_works_offline()
     {
         await _machine.UpAsync();
         _machine.Set("is-offline");

@@ -65,7 +65,7 @@ public sealed class RecorderTests
     }
 
     [Fact]
-    public void The_page_loads_no_external_resources()
+    public void The_page_does_not_load_external_resources()
     {
         var html = new TimelineRecorder(1, "").ToHtml();
 

@@ -183,7 +183,7 @@ class Lab {
     return this.open(known ?? { ...freePlay, link: `rule=${id}&${example}` });
   }
 
-  /** Tries random scripts until one causes damage. Another search or a change to the scenario cancels the search. */
+  /** Tries random scripts until one produces a counterexample. Another search or a change to the scenario cancels the search. */
   async search() {
     const { rule, scenario: original } = this;
     this.pause();

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Runs the WebAssembly runtime off the main thread, so that the page stays responsive. This is a classic worker, because browsers do not
-// start a module worker on a page that was opened from a local file. The script declares no globals, because the runtime inspects
+// start a module worker on a page that was opened from a local file. The script does not declare globals, because the runtime inspects
 // global names to detect its environment.
 (() => {
 let engine;

@@ -5,7 +5,7 @@ using System.Security.Cryptography;
 
 namespace Raft.ObjectStores;
 
-/// <summary>Microsoft's emulator of Azure Blob Storage.</summary>
+/// <summary>Microsoft's Azure Blob Storage emulator.</summary>
 public sealed class AzuriteServer : IAsyncDisposable
 {
     public const string Account = "raft";
@@ -14,7 +14,7 @@ public sealed class AzuriteServer : IAsyncDisposable
 
     private AzuriteServer(StoreProcess process) => _process = process;
 
-    /// <summary>The URL of the server. The URL of the account has the account name as its path.</summary>
+    /// <summary>The server URL. Append the account name to get the account URL.</summary>
     public string Endpoint => _process.Endpoint;
 
     public string AccountKey { get; } = Convert.ToBase64String(RandomNumberGenerator.GetBytes(64));

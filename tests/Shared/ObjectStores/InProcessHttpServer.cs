@@ -12,7 +12,7 @@ namespace Raft.ObjectStores;
 
 internal static class InProcessHttpServer
 {
-    /// <summary>Starts Kestrel on a free port, without limits for the size and the speed of transfers.</summary>
+    /// <summary>Starts Kestrel on a free port, without limits on request size or data rate.</summary>
     public static async Task<WebApplication> StartAsync(RequestDelegate handle, IPAddress? address, X509Certificate2? certificate)
     {
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());

@@ -7,7 +7,7 @@ using Amazon.S3.Model;
 
 namespace Raft.ObjectStores;
 
-/// <summary>A server with the S3 API. It listens on the loopback interface unless an address is given.</summary>
+/// <summary>An S3-compatible server. It listens on the loopback interface unless an address is given.</summary>
 public sealed class S3Server : IAsyncDisposable
 {
     public const string Region = "us-east-1";

@@ -2,7 +2,7 @@
 
 namespace Raft.ObjectStores;
 
-/// <summary>The faults of <see cref="StoreFaultProxy"/>. Error responses have the format of S3.</summary>
+/// <summary>The faults that <see cref="StoreFaultProxy"/> can inject. Error responses use the S3 format.</summary>
 public enum StoreFault
 {
     /// <summary>Responds with 503 SlowDown.</summary>

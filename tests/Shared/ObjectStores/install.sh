@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 
-# Installs object stores for tests. Starts no service, and works offline after the first run.
+# Installs object stores for tests. Does not start any services, and works offline after the first run.
 #   install.sh [swift] [moto] [s3rver] [azurite]   without arguments, installs all of them
 set -euo pipefail
 
@@ -29,9 +29,9 @@ from_debian() { unpack_packages "$2" "$3" "python3-$1"; }
 packages=()
 for store in "$@"; do
   case $store in
-    # This package has only the library. The packages of the Swift servers would start system services.
+    # Install only the library, because the Swift server packages would start system services.
     swift) packages+=(python3-swift) ;;
-    # The moto release of Debian 12 has no conditional writes.
+    # Debian 12's version of moto does not support conditional writes.
     moto) packages+=(python3-{boto3,cryptography,flask,flask-cors,responses,xmltodict,yaml}); cached moto trixie from_debian ;;
     s3rver) need_npm; cached s3rver 3.7.1 from_npm ;;
     azurite) need_npm; cached azurite 3.37.0 from_npm ;;

@@ -109,7 +109,7 @@ internal sealed class MemberMonitor(ClusterUnderTest cluster, SimulatedMember me
             SafetyChecker.Verify(
                 last == _applied, SafetyRule.ApplyOrder, $"member {member.Id} applies entry {last.Index} after entry {_applied.Index}",
                 member.Id);
-            return; // The batch applied no entries; compaction steps write such batches.
+            return; // The batch did not apply any entries, as is the case for a compaction step.
         }
 
         for (var index = _applied.Index.Next; index <= last.Index; index = index.Next)

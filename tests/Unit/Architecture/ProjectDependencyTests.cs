@@ -75,7 +75,7 @@ public sealed class ProjectDependencyTests
     [InlineData("Raft.KeyValue")]
     [InlineData("Raft.Serving")]
     [InlineData("Raft.Node")]
-    public void Core_projects_reference_no_packages(string name)
+    public void Core_projects_do_not_reference_packages(string name)
     {
         var project = SourceTree.Projects().Single(project => SourceTree.NameOf(project) == name);
 

@@ -14,7 +14,7 @@ public sealed partial class PureProjectTests
     [InlineData("datastore/Consensus")]
     [InlineData("datastore/KeyValue")]
     [InlineData("operator/Planning")]
-    public void Pure_projects_use_no_clocks_randomness_threads_locks_or_IO(string project)
+    public void Pure_projects_do_not_use_clocks_randomness_threads_locks_or_IO(string project)
     {
         var violations =
             from file in SourceTree.Sources(project)

@@ -6,7 +6,7 @@ namespace Raft.Consensus.Tests;
 public class ElectionTests
 {
     [Fact]
-    public void A_member_campaigns_if_it_hears_from_no_leader_for_an_election_timeout_section_5_2()
+    public void A_member_campaigns_if_it_does_not_hear_from_a_leader_within_the_election_timeout_section_5_2()
     {
         var cluster = new ModuleCluster(3);
 

@@ -21,7 +21,7 @@ public sealed class CommitBatchingTests
     }
 
     [Fact]
-    public void Frequent_writes_need_no_separate_commit_index_updates()
+    public void Frequent_writes_do_not_need_separate_commit_index_updates()
     {
         _cluster.Tick();
         var single = CountMessages(() => _cluster.Complete(_cluster.Leader.Put("a", "1")));

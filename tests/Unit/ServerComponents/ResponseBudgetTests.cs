@@ -38,7 +38,7 @@ public sealed class ResponseBudgetTests : IDisposable
 
     /// <summary>Most responses are small and should not incur the overhead of a reservation.</summary>
     [Fact]
-    public async Task Small_responses_need_no_reservation()
+    public async Task Small_responses_do_not_need_a_reservation()
     {
         const int SmallBytesMax = ResponseBudget.LargeBytes - ReadProgress.PartOverheadBytes - 1;
         var call = new Call();

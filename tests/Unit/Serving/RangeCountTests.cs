@@ -63,7 +63,7 @@ public sealed class RangeCountTests : IDisposable
     }
 
     [Fact]
-    public void A_range_is_scanned_if_the_changes_since_the_last_count_are_larger()
+    public void A_range_is_rescanned_if_that_is_cheaper_than_reading_the_changes_since_the_last_count()
     {
         var request = new RangeRequest { Key = Key(0), RangeEnd = Key(200), CountOnly = true };
         Read(request);

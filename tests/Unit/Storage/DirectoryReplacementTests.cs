@@ -44,7 +44,7 @@ public sealed class DirectoryReplacementTests : IDisposable
 
         var expected = isCommitted ? 2UL : 1UL;
         Assert.Equal(expected, directory.Identity!.ClusterId);
-        directory.OpenLog(Options).Log.Dispose(); // rejects the log of another identity
+        directory.OpenLog(Options).Log.Dispose(); // throws if the log belongs to another member
         directory.OpenStore(new()).Dispose();
         Assert.Equal([GetPath($"store/generation-{expected:x16}")], Directory.GetDirectories(GetPath("store")));
         Assert.Equal(isCommitted, directory.ReadPeerDirectories().Count == 0);

@@ -73,7 +73,7 @@ public sealed class PeerDirectoriesTests
     }
 
     [Fact]
-    public void Rejects_a_member_whose_directory_could_not_be_recorded()
+    public void Rejects_a_member_whose_directory_ID_could_not_be_recorded()
     {
         var isFull = true;
         var directories = new PeerDirectories(new Dictionary<ulong, ulong>(), _ =>

@@ -26,7 +26,7 @@ public sealed class ExperimentTests
 
     [Theory]
     [MemberData(nameof(All))]
-    public void An_experiment_causes_no_violation_with_its_rule_intact(string id)
+    public void An_experiment_does_not_cause_a_violation_when_its_rule_is_intact(string id)
     {
         var cluster = Cluster.Run(Experiment.Find(id).Scenario with { Rule = "" });
 

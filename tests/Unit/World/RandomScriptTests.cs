@@ -12,7 +12,7 @@ public sealed class RandomScriptTests
     private const int AttemptsMax = 40;
 
     [Fact]
-    public void Random_scripts_cause_no_violation_if_all_rules_hold()
+    public void Random_scripts_do_not_cause_violations_when_all_rules_are_intact()
     {
         for (var seed = 1UL; seed <= (ulong)RandomCases.Scale(2_000); seed++)
         {

@@ -44,7 +44,7 @@ public sealed class FullBackupTests
     }
 
     [Fact]
-    public async Task Concurrent_and_repeated_attempts_result_in_one_backup_of_the_right_cluster()
+    public async Task Concurrent_and_repeated_attempts_produce_one_backup_of_the_correct_cluster()
     {
         await using var scenario = await BackupScenario.StartAsync();
 
@@ -59,7 +59,7 @@ public sealed class FullBackupTests
     }
 
     [Fact]
-    public async Task A_copy_needs_neither_the_original_nor_its_key()
+    public async Task A_copied_backup_can_be_restored_without_the_original_or_its_key()
     {
         await using var scenario = await BackupScenario.StartAsync();
         await using var offsite = await TestBucket.CreateAsync(StoreKind.Volume);

@@ -100,7 +100,9 @@ internal sealed class BackupScenario : IAsyncDisposable
         return backup;
     }
 
-    /// <summary>Restores into a new member, and compares it with the acknowledged writes and with the original cluster.</summary>
+    /// <summary>
+    /// Restores a backup into a new member, and compares its data with the acknowledged writes and with the original cluster.
+    /// </summary>
     public async Task<RestoreResult> RestoreAsync(RestoreOrigin origin)
     {
         await using var destination = await RestoreDestination.StartAsync();

@@ -30,7 +30,9 @@ internal sealed class RecordingWriters : IAsyncDisposable
         return Until.TrueAsync($"{count} more writes are acknowledged", () => _acknowledged.Count >= expected);
     }
 
-    /// <summary>Checks that a member has each acknowledged write up to a revision, applied exactly once, and no later one.</summary>
+    /// <summary>
+    /// Checks that a member has applied each acknowledged write up to a revision exactly once, and none after that revision.
+    /// </summary>
     public async Task AssertContainedAsync(GrpcChannel member, long revision)
     {
         var acknowledged = _acknowledged.ToList();
@@ -68,7 +70,7 @@ internal sealed class RecordingWriters : IAsyncDisposable
             }
             catch (RpcException)
             {
-                // A write without an acknowledgement may or may not exist.
+                // An unacknowledged write may or may not have been applied.
             }
         }
     }

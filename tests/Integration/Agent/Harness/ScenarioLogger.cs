@@ -4,7 +4,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Raft.Agent.Tests.Harness;
 
-/// <summary>Adds the log of the agent to the output of the current test.</summary>
+/// <summary>Writes the agent's log to the output of the current test.</summary>
 internal sealed class ScenarioLogger : ILogger
 {
     public IDisposable? BeginScope<TState>(TState state)

@@ -122,7 +122,7 @@ public sealed class MirrorTests
     [Theory]
     [InlineData("app")]
     [InlineData("root")]
-    public async Task Copies_a_prefix_using_password_authentication_and_reports_the_users(string user)
+    public async Task Copies_a_prefix_using_password_authentication_and_reports_users_without_passwords(string user)
     {
         await using var clusters = new MirroredClusters();
         await clusters.StartAsync();

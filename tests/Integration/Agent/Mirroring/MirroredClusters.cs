@@ -29,7 +29,7 @@ internal sealed class MirroredClusters(int targetSize = 1) : IAsyncDisposable
 
     public static ByteString Bytes(string text) => ByteString.CopyFromUtf8(text);
 
-    /// <summary>Returns a line with the key, the value and the lease for each key before the given end.</summary>
+    /// <summary>Lists the keys that sort before <paramref name="end"/>, each with its value and lease.</summary>
     public static async Task<List<string>> ListAsync(KV.KVClient keys, string end = "\0") =>
     [
         .. (await keys.RangeAsync(new() { Key = Bytes("\0"), RangeEnd = Bytes(end) })).Kvs

@@ -34,7 +34,7 @@ public sealed class DamagedBackupTests
         var head = ChainHead.GetName(scenario.Location, segments[0].Chain);
         await DamageAsync(head, $"{scenario.Location}/full/older/manifest.json", BackupScenario.Newest());
 
-        // With an archive, the older backup leads to exactly the same state.
+        // With an archive, restoring from the older backup produces exactly the same state.
         File.Delete(scenario.GetPath(Assert.Single(await scenario.ListAsync("full/newer/data"))));
         var restored = await scenario.RestoreAsync(scenario.Named("newer"), destination);
         Assert.Equal((older.Uri, newer.Revision), (restored.Uri, restored.Revision));

@@ -42,10 +42,10 @@ public sealed class StoreOutageTests(ITestOutputHelper output)
         await scenario.BackUpAsync("base");
         await scenario.WaitUntilArchivedAsync(archiver);
 
-        // Only the last fault reaches the server behind the proxy, so the other faults run against Swift alone unless LONG=1.
+        // Only the last fault reaches the backing store, so without LONG=1 the other faults are tested only with Swift.
         foreach (var (fault, reason) in ScenarioSize.Select(kind == StoreKind.Swift ? Outages : Outages[^1..], Outages))
         {
-            // The truncated upload consists of several parts.
+            // Write enough data for the truncated upload to have several parts.
             if (fault == StoreFault.TruncatedUpload)
                 await scenario.FillAsync(ScenarioSize.Select(6, 20));
             await RunOutageAsync(scenario, proxy, fault, reason);

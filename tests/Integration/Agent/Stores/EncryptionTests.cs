@@ -38,7 +38,7 @@ public sealed class EncryptionTests : IDisposable
     /// Decrypts an object that was created with Python's <c>cryptography</c> package, to detect accidental format changes.
     /// </summary>
     [Fact]
-    public Task Reads_version_1_as_written_by_another_implementation() => DecryptAsync(
+    public Task Decrypts_a_version_1_object_written_by_another_implementation() => DecryptAsync(
         _keys,
         Convert.FromBase64String("UkFGVEVOQwFRjU2quRV1piAhIiMkJSYnKCkqKywtLi8wMTIzNDU2Nzg5Ojs8PT4/mCbxvbZpQ83MpeOuxDmThf600wiwyd3XLg=="),
         [.. "hello"u8]);
@@ -75,7 +75,7 @@ public sealed class EncryptionTests : IDisposable
     }
 
     [Fact]
-    public async Task An_object_cannot_be_exchanged_for_another_one_or_for_plaintext()
+    public async Task An_object_cannot_be_replaced_with_another_object_or_with_plaintext()
     {
         await AssertDamagedAsync(await EncryptAsync(_keys, new byte[100], "b/data"));
         await AssertDamagedAsync(await EncryptAsync(KeyRing.Load(null), new byte[100]));

@@ -16,7 +16,7 @@ public sealed class StoreCleanupTests
     [InlineData(StoreKind.Moto)]
     [InlineData(StoreKind.Azurite)]
     [InlineData(StoreKind.FakeGcs)]
-    public async Task An_object_remains_visible_until_its_hold_is_released(StoreKind kind)
+    public async Task An_object_cannot_be_deleted_until_its_hold_is_released(StoreKind kind)
     {
         await using var bucket = await TestBucket.CreateAsync(kind, objectLock: true);
         using var store = bucket.Open();
@@ -69,7 +69,7 @@ public sealed class StoreCleanupTests
     }
 
     [Fact]
-    public async Task A_volume_keeps_neither_abandoned_files_nor_empty_directories()
+    public async Task Abandoned_files_and_empty_directories_are_removed_from_a_volume()
     {
         await using var bucket = await TestBucket.CreateAsync(StoreKind.Volume);
         using var store = bucket.Open();
@@ -109,7 +109,7 @@ public sealed class StoreCleanupTests
                 gcs.SetHold(bucket.Name, name, isHeld);
                 break;
             default:
-                // Azurite has no legal holds, but a lease also prevents the deletion.
+                // Azurite does not support legal holds, but a lease also prevents the deletion.
                 var lease = bucket.AzureContainer!.GetBlobClient(name).GetBlobLeaseClient();
                 await (isHeld ? lease.AcquireAsync(BlobLeaseClient.InfiniteLeaseDuration) : lease.BreakAsync(TimeSpan.Zero));
                 break;

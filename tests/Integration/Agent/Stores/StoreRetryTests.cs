@@ -33,7 +33,7 @@ public sealed class StoreRetryTests
         var proxy = await bucket.StartProxyAsync();
         using var store = bucket.Open();
 
-        // S3 has a request to start the upload and one to commit it. The first has no body that could be truncated.
+        // S3 needs one request to start the upload and another to commit it. The first has no body to truncate.
         var requests = kind == StoreKind.Swift && fault != StoreFault.TruncatedUpload ? 4 : 3;
         for (var skip = 0; skip < requests; skip++)
         {
@@ -180,7 +180,7 @@ public sealed class StoreRetryTests
 
     [Theory]
     [MemberData(nameof(Kinds))]
-    public async Task A_silent_store_is_reported_as_unavailable(StoreKind kind)
+    public async Task An_unresponsive_store_is_reported_as_unavailable(StoreKind kind)
     {
         await using var bucket = await TestBucket.CreateAsync(kind);
         var proxy = await bucket.StartProxyAsync();

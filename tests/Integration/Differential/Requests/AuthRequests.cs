@@ -10,7 +10,7 @@ internal sealed class AuthRequests(RandomChoices random, KvRequests keys)
 {
     public const string Root = "root";
 
-    /// <summary>A user with a token that no server has issued.</summary>
+    /// <summary>A user with a token that neither server has issued.</summary>
     public const string UnknownToken = "?";
 
     private static readonly string[] Users = ["alice", "bob", "eve"];

@@ -8,8 +8,8 @@ namespace Raft.Robustness.Tests.Workload;
 
 /// <summary>
 /// A client that sends requests continuously and records them. One client is pinned to each member, to detect stale responses while that
-/// member is isolated. The other clients switch members after a failure. Most of them write with sessions, so that all attempts of a write
-/// count as a single operation.
+/// member is isolated. The other clients switch members after a failure. Most of them write within sessions, so that all attempts of a
+/// write count as a single operation.
 /// </summary>
 internal sealed class RecordingClient : IDisposable
 {

@@ -84,7 +84,7 @@ public sealed class LimitsTests
     }
 
     [Fact]
-    public async Task Hashes_count_as_expensive_reads()
+    public async Task Hash_requests_count_as_expensive_reads()
     {
         await using var server = await InProcessServer.StartAsync();
         using var channel = GrpcChannel.ForAddress(server.ClientUrl);

@@ -90,7 +90,7 @@ public sealed class CorruptionTests
     }
 
     [Fact]
-    public async Task Reports_no_corruption_during_writes_and_compactions()
+    public async Task Does_not_report_corruption_during_writes_and_compactions()
     {
         await using var cluster = await FilledAsync("--corrupt-check-time=1s");
         var leader = await cluster.WaitForLeaderAsync();

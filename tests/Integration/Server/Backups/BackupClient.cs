@@ -8,7 +8,7 @@ using Raft.Protocol.V1;
 
 namespace Raft.Server.Tests.Backups;
 
-/// <summary>Calls one member as the backup agent and the operator do.</summary>
+/// <summary>A client for one member that makes the same calls as the backup agent and the operator.</summary>
 internal sealed class BackupClient(LocalMember member) : IDisposable
 {
     private readonly GrpcChannel _client = Connect(member.ClientUrl);

@@ -75,7 +75,7 @@ public sealed class ForceNewClusterTests
         await survivor.Process!.KillAsync();
         Directory.Move(survivor.DataDirectory, saved);
 
-        // The member is killed as soon as it has created one of these paths. DirectoryReplacementTests covers each rename exactly.
+        // Kill the member as soon as it creates one of these paths. DirectoryReplacementTests covers a crash at each individual rename.
         string[] steps = IsFullSize
             ? ["", "log", "store", "store/CURRENT", "staging", "identity.tmp", "identity", "log.replaced", "store.replaced"]
             : ["identity"];
@@ -108,7 +108,7 @@ public sealed class ForceNewClusterTests
     }
 
     [Fact]
-    public async Task A_learner_can_form_a_cluster_only_after_its_leader_has_become_silent()
+    public async Task A_learner_can_form_a_cluster_only_after_losing_contact_with_its_leader()
     {
         await using var cluster = await LocalCluster.StartAsync(size: 1, "--heartbeat-interval=20", "--election-timeout=300");
         using var leader = new BackupClient(cluster.Members[0]);

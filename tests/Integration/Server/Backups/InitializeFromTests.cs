@@ -36,7 +36,7 @@ public sealed class InitializeFromTests : IAsyncLifetime
 
     [Fact]
     [Trait("Scenario", "R1")]
-    public async Task A_restore_that_is_interrupted_at_each_message_forms_one_cluster_with_all_writes()
+    public async Task A_restore_interrupted_at_any_message_still_produces_one_cluster_with_all_writes()
     {
         await using var original = await LocalCluster.StartAsync(size: 1);
         using var source = new BackupClient(original.Members[0]);

@@ -66,7 +66,7 @@ public sealed class GatewayTests
         Assert.Equal("MQ==", result["kvs"]?[0]!["value"]!.GetValue<string>());
     }
 
-    /// <summary>The metrics listener requires no certificate, so that probes can use it.</summary>
+    /// <summary>The metrics listener does not require a certificate, so that probes can use it.</summary>
     [Fact]
     public async Task The_metrics_listener_does_not_serve_the_JSON_gateway()
     {

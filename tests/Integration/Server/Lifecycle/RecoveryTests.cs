@@ -12,7 +12,7 @@ namespace Raft.Server.Tests.Lifecycle;
 public sealed class RecoveryTests
 {
     [Fact]
-    public async Task Killing_the_leader_loses_no_acknowledged_write()
+    public async Task Acknowledged_writes_survive_when_the_leader_is_killed()
     {
         await using var cluster = await LocalCluster.StartAsync(3);
         var leader = await cluster.WaitForLeaderAsync();

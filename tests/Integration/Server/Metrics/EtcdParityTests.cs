@@ -11,7 +11,7 @@ namespace Raft.Server.Tests.Metrics;
 
 /// <summary>
 /// Verifies that the metrics used by etcd's published dashboards and alerts have the same names, types and labels as in etcd 3.5, and
-/// that the same load produces the same numbers of calls, messages and operations.
+/// that the same workload produces the same numbers of calls, messages and operations.
 /// </summary>
 public sealed partial class EtcdParityTests
 {
@@ -44,7 +44,7 @@ public sealed partial class EtcdParityTests
     private static CancellationToken Stop => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task Metrics_match_etcd_under_the_same_load()
+    public async Task Metrics_match_etcd_for_the_same_workload()
     {
         var starting = LocalCluster.StartAsync(ServerProgram.Etcd.With("--metrics=extensive"), size: 2);
         await using var ours = await LocalCluster.StartAsync(2);
@@ -126,7 +126,7 @@ public sealed partial class EtcdParityTests
         metrics.SeriesOf(metric).Select(static series => LabelValue().Replace(series, "")).Distinct().Order(StringComparer.Ordinal);
 
     /// <summary>
-    /// Returns the counters that depend only on the load. This excludes response sizes, which depend on IDs, and the range count, which
+    /// Returns the counters that depend only on the workload. This excludes response sizes, which depend on IDs, and the range count, which
     /// includes etcd's own health checks.
     /// </summary>
     private static IEnumerable<string> Counts(Scrape metrics) => metrics.Samples

@@ -20,7 +20,7 @@ public sealed class PrometheusTests
     [
         $"sum(etcd_server_has_leader{{{Of}}})",
         $"sum(rate(grpc_server_started_total{{{Of}, grpc_type=\"unary\"}}[5s]))",
-        $"sum(rate(grpc_server_handled_total{{{Of}, grpc_type=\"unary\", {Failures}}}[5s])) > 0", // the load contains such failures
+        $"sum(rate(grpc_server_handled_total{{{Of}, grpc_type=\"unary\", {Failures}}}[5s])) > 0", // the workload includes such failures
         OpenStreams("etcdserverpb.Watch"),
         OpenStreams("etcdserverpb.Lease"),
         $"etcd_mvcc_db_total_size_in_bytes{{{Of}}}",

@@ -37,7 +37,7 @@ public sealed class EtcdSnapshotTests : IAsyncDisposable
     [Theory]
     [MemberData(nameof(Seeds))]
     [Trait("Scenario", "RoundTrip")]
-    public async Task A_history_survives_the_move_to_etcd_and_back(int seed)
+    public async Task History_survives_a_round_trip_through_etcd(int seed)
     {
         var history = new RandomHistory(seed);
         for (var i = 0; i < history.Length; i++)
@@ -108,7 +108,7 @@ public sealed class EtcdSnapshotTests : IAsyncDisposable
         await AssertSameAsync(await ImportAsync());
     }
 
-    /// <summary>Applies a command and a small part of any compaction, so that exports also encounter unfinished compactions.</summary>
+    /// <summary>Applies a command and one small compaction step, so that exports also encounter unfinished compactions.</summary>
     private static void Apply(KeyValueStore store, Command command)
     {
         var transaction = store.Begin();

@@ -12,7 +12,7 @@ public sealed class MalformedBoltTests
 {
     private const int PageBytes = 4096;
 
-    // Two meta pages, the freelist and five small buckets precede the bucket of the keys, which has two leaves with two entries each.
+    // Two meta pages, the freelist and five small buckets precede the key bucket, which has two leaves with two entries each.
     private const int Leaf = 8;
     private const int Branch = 10;
 
@@ -27,7 +27,7 @@ public sealed class MalformedBoltTests
     [InlineData(Leaf, 31, 0xFF, "Page 8 is damaged")] // the length of the first value
     [InlineData(Leaf, 55, 3, "invalid key-value pair")] // the first revision
     [InlineData(Leaf + 1, 55, 2, "not sorted")] // the third revision
-    public void Rejects_a_changed_byte(int page, int offset, byte value, string expected)
+    public void Rejects_a_file_with_a_corrupted_byte(int page, int offset, byte value, string expected)
     {
         var store = new KeyValueStore(new InMemoryOrderedStore());
         var transaction = store.Begin();

@@ -230,7 +230,7 @@ public sealed class RestoreTests : IDisposable
     }
 
     [Fact]
-    public async Task Also_restores_the_format_of_backups()
+    public async Task Restores_a_snapshot_in_the_native_backup_format()
     {
         await using (var source = await LocalCluster.StartAsync(1))
         {
@@ -246,7 +246,7 @@ public sealed class RestoreTests : IDisposable
     }
 
     [Fact]
-    public async Task The_help_names_the_program() =>
+    public async Task The_help_text_includes_the_program_name() =>
         Assert.Contains("Raft.Server snapshot [", (await ServerCommand.RunAsync("snapshot", "--help")).Output, StringComparison.Ordinal);
 
     [Fact]
