@@ -137,14 +137,21 @@ cache_tool() (
   with_progress "installing $(package_of "$1") from conda-forge" install_tool "$1"
 )
 
-# Installs a tool and keeps only its binary, which does not depend on the rest of the conda environment.
 install_tool() {
-  local folder=$raft_cache/conda-forge/$1 work code=0
+  local folder=$raft_cache/conda-forge/$1
+  install_programs "$(package_of "$1")" "$folder" "$1" && package_of "$1" > "$folder/package"
+}
+
+# install_programs PACKAGE FOLDER PROGRAM...: keeps only these binaries, which do not depend on the rest of the conda environment.
+install_programs() {
+  local package=$1 folder=$2 program work code=0
+  shift 2
   mkdir -p "$folder" && work=$(mktemp -d) || return 1
-  micromamba create --yes --root-prefix "$work/root" --prefix "$work/environment" \
-    --override-channels -c conda-forge "$(package_of "$1")" &&
-    cp "$work/environment/bin/$1" "$folder/new" && chmod 755 "$folder/new" && mv "$folder/new" "$folder/$1" &&
-    package_of "$1" > "$folder/package" || code=1
+  micromamba create --yes --root-prefix "$work/root" --prefix "$work/environment" --override-channels -c conda-forge "$package" || code=1
+  for program in "$@"; do
+    [ $code -eq 0 ] && cp "$work/environment/bin/$program" "$folder/new" && chmod 755 "$folder/new" &&
+      mv "$folder/new" "$folder/$program" || code=1
+  done
   rm -rf "$work"
   return $code
 }

@@ -67,13 +67,13 @@ failures_in() {
   grep -m 1 -F '#recording=' "$1" || true # The lab link of the first failed consensus test, which follows its stack trace.
 }
 
-# The operator tests need a full kube-apiserver, and a CRD-only API server from a current Kubernetes release. Both are built from Debian
-# packages. On other systems, they must already exist.
+# The operator tests need a full kube-apiserver, and a CRD-only API server from a current Kubernetes release. The scripts install both on
+# Debian. On other systems, they must already exist.
 need_api_servers() {
   command -v apt-get > /dev/null || return 0
   if [ "$(id -u)" = 0 ]; then
     need_packages etcd-server
-    tests/EndToEnd/cluster/plain/build-kubernetes.sh
+    tests/EndToEnd/cluster/plain/install-kubernetes.sh
   fi
   tests/Integration/Operator/crd-server/build.sh
 }

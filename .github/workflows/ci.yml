@@ -24,6 +24,7 @@ jobs:
       - uses: actions/checkout@v4
       - uses: actions/setup-dotnet@v4
         with: {global-json-file: global.json}
+      - uses: mamba-org/setup-micromamba@v2
       - run: make build
       - run: sudo --preserve-env=PATH,CI,DOTNET_ROOT make test
       - uses: actions/upload-artifact@v4
@@ -38,6 +39,7 @@ jobs:
       - uses: actions/checkout@v4
       - uses: actions/setup-dotnet@v4
         with: {global-json-file: global.json}
+      - uses: mamba-org/setup-micromamba@v2
       - run: make build
       - run: sudo --preserve-env=PATH,CI,DOTNET_ROOT,UseKubeOpsPackage make test PROJECT="Extensions Planning Operator"
       - uses: actions/upload-artifact@v4

@@ -23,6 +23,8 @@ cluster_nodes() { :; }
 cluster_stop_node() { progress 'cannot stop the nodes of a given cluster'; return "$unsupported"; }
 cluster_start_node() { progress 'cannot start the nodes of a given cluster'; return "$unsupported"; }
 cluster_kill() { progress 'cannot access the nodes of a given cluster'; return "$unsupported"; }
+cluster_block_peers() { progress 'cannot access the nodes of a given cluster'; return "$unsupported"; }
+cluster_unblock_peers() { progress 'cannot access the nodes of a given cluster'; return "$unsupported"; }
 cluster_damage() { progress 'cannot access the nodes of a given cluster'; return "$unsupported"; }
 cluster_kill_store_leader() { echo 'cannot access the store of a given cluster' >&2; return "$unsupported"; }
 cluster_isolate_node() { echo 'cannot disconnect the nodes of a given cluster' >&2; return "$unsupported"; }

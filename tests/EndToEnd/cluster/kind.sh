@@ -103,6 +103,8 @@ on_processes() {
 }
 # shellcheck disable=SC2016
 cluster_kill() { on_processes "$1" "$2" 'kill -9 $pid'; }
+cluster_block_peers() { on_processes "$1" "$2" "$block_peers"; }
+cluster_unblock_peers() { on_processes "$1" "$2" "$unblock_peers"; }
 cluster_damage() { on_processes "$1" "$2" "$damage_log"; }
 cluster_kill_store_leader() { echo 'the store of a kind cluster is etcd' >&2; return "$unsupported"; }
 cluster_isolate_node() { echo 'cannot disconnect the nodes of a kind cluster' >&2; return "$unsupported"; }

@@ -28,11 +28,12 @@ cluster_problems() {
     missing_kubernetes_tools
     echo "  or install micromamba, with which this script fetches kubectl and helm: $(instructions_for micromamba)"
   fi
+  has_kubernetes || missing micromamba "fetches Kubernetes: $(instructions_for micromamba)"
   [ "${STORE:-$(store)}" = "$(store)" ] || echo "  STORE=$STORE is not possible, because the cluster was created with STORE=$(store); to delete it: make down WIPE=1"
 }
 
 cluster_up() {
-  "$plain/build-kubernetes.sh"
+  "$plain/install-kubernetes.sh"
   need_packages "${runtime_packages[@]}"
   mkdir -p "$state"
   network_up
@@ -77,4 +78,6 @@ on_processes() {
 }
 # shellcheck disable=SC2016
 cluster_kill() { on_processes "$1" "$2" 'kill -KILL $pid'; }
+cluster_block_peers() { on_processes "$1" "$2" "$block_peers"; }
+cluster_unblock_peers() { on_processes "$1" "$2" "$unblock_peers"; }
 cluster_damage() { on_processes "$1" "$2" "$damage_log"; }

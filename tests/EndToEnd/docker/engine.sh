@@ -91,7 +91,7 @@ up() {
   with_progress 'fetching Docker and kind' fetch_programs
   docker_answers || with_progress 'starting Docker' start_engine
   need_kubernetes_tools
-  "$here/../cluster/plain/build-kubernetes.sh"
+  "$here/../cluster/plain/install-kubernetes.sh"
   has_image "$sdk_image" || with_progress 'making the image of the .NET SDK' import_sdk
   has_image "$base_image" || with_progress 'making the base image' import_base
   with_progress 'making the node image' build_node_image

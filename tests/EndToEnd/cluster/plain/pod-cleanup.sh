@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 
-# Completes the deletion of pods whose containers have stopped. Kubelet 1.20.2 often keeps such a pod until its next garbage collection, up
+# Completes the deletion of pods whose containers have stopped. Kubelet 1.20 often keeps such a pod until its next garbage collection, up
 # to a minute later (kubernetes/kubernetes#97288), which would delay every restart in the end-to-end tests. Requires KUBECONFIG.
 set -uo pipefail
 

@@ -4,10 +4,10 @@
 # shellcheck shell=bash
 # shellcheck disable=SC2034,SC2154
 
-kubernetes_version=1.20.2
-kubernetes_recipe=2                  # increment whenever the build changes, to invalidate the cached binaries
+kubernetes_version=1.20.3            # the oldest minor version that the charts support
+kubernetes_programs=(kube-apiserver kube-controller-manager kube-scheduler kubelet kube-proxy)
 kubernetes_home=${XDG_CACHE_HOME:-$HOME/.cache}/raft-kubernetes
-binaries=$kubernetes_home/$kubernetes_version-$kubernetes_recipe
+binaries=$kubernetes_home/$kubernetes_version
 state=$kubernetes_home/run
 admin_kubeconfig=$state/admin.kubeconfig
 
@@ -20,8 +20,12 @@ first_service_address=10.96.0.1
 bridge=raft0
 pause_image=localhost/pause:3.2
 
-build_packages=(dpkg-dev golang-go golang-github-modern-go-reflect2-dev rsync jq make gcc libc6-dev buildah)
 runtime_packages=(etcd-server containerd runc containernetworking-plugins iptables iproute2 openssl jq dnsmasq-base util-linux procps)
+
+has_kubernetes() {
+  local program
+  for program in "${kubernetes_programs[@]}"; do [ -x "$binaries/$program" ] || return 1; done
+}
 
 node_numbers() { seq "$node_count"; }
 node_address() { echo "$node_network.$((10 + $1))"; }

@@ -11,7 +11,7 @@ namespace Raft.Operator.Host.Tests.Kubernetes;
 
 /// <summary>
 /// A real kube-apiserver without nodes or controllers. The operator chart is installed, so the operator has only the permissions that the
-/// chart grants. The server is version 1.20, the latest in Debian's source packages; <see cref="CustomResourceServer"/> covers newer
+/// chart grants. The server is version 1.20, the oldest that the charts support; <see cref="CustomResourceServer"/> covers newer
 /// validation.
 /// </summary>
 public sealed class ApiServer : IAsyncLifetime
@@ -39,7 +39,7 @@ public sealed class ApiServer : IAsyncLifetime
         var binaries = Environment.GetEnvironmentVariable("RAFT_KUBERNETES_BIN") ?? await BuiltProgramsAsync();
         var apiServer = ServerProcesses.Find(
             "kube-apiserver", Path.Combine(binaries, "kube-apiserver"),
-            "run tests/EndToEnd/cluster/plain/build-kubernetes.sh, or set RAFT_KUBERNETES_BIN to the directory that contains it");
+            "run tests/EndToEnd/cluster/plain/install-kubernetes.sh, or set RAFT_KUBERNETES_BIN to the directory that contains it");
         var etcd = _processes.StartEtcd();
         using (var key = RSA.Create(2048)) await File.WriteAllTextAsync(_processes.Inside("accounts.key"), key.ExportRSAPrivateKeyPem());
         await File.WriteAllTextAsync(
