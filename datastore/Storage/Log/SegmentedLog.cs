@@ -10,8 +10,8 @@ namespace Raft.Storage.Log;
 
 /// <summary>
 /// The synchronous core of the write-ahead log: when a method returns, its changes are durable. The simulator uses it directly;
-/// <see cref="WriteAheadLog"/> adds a thread and group commit. Not thread-safe, except for <see cref="PrepareNextSegment"/>. Do not use the
-/// log after a method has thrown an exception.
+/// <see cref="WriteAheadLog"/> adds a thread and group commit. Not thread-safe, except for <see cref="PrepareNextSegment"/> and
+/// <see cref="DeleteSegments"/>. Do not use the log after a method has thrown an exception.
 /// </summary>
 public sealed class SegmentedLog : IDisposable
 {
@@ -108,7 +108,13 @@ public sealed class SegmentedLog : IDisposable
 
     /// <summary>Deletes the segments that contain no entries after the given entry.</summary>
     /// <exception cref="IOException">The segments could not be deleted.</exception>
-    public void CompactUpTo(EntryId last)
+    public void CompactUpTo(EntryId last) => DeleteSegments(ReleaseSegments(last));
+
+    /// <summary>
+    /// Removes the segments that contain no entries after the given entry from the log, and returns the names of their files.
+    /// </summary>
+    /// <exception cref="IOException">A write or sync failed.</exception>
+    internal string[] ReleaseSegments(EntryId last)
     {
         if (last.Index > _tail.Base.Index)
         {
@@ -123,21 +129,31 @@ public sealed class SegmentedLog : IDisposable
 
         if (count == 0)
         {
-            return;
+            return [];
         }
 
         // Persist the compaction record before deleting segments. Otherwise, recovery would report the deleted entries as missing.
         _frame.Begin();
         _frame.AddCompaction(_tail.Base);
         WriteFrame();
-        foreach (var segment in _segments[..count])
+        string[] released = [.. _segments[..count].Select(static segment => LogFormat.SegmentName(segment.Number))];
+        _segments.RemoveRange(0, count);
+        return released;
+    }
+
+    /// <summary>
+    /// Deletes the files of released segments. This method can run concurrently with the other methods, but the segments must be deleted in
+    /// the order of their release.
+    /// </summary>
+    /// <exception cref="IOException">A segment could not be deleted. Later segments must not be deleted.</exception>
+    internal void DeleteSegments(string[] names)
+    {
+        foreach (var name in names)
         {
             // Each deletion is made durable before the next one, so that a crash cannot leave a gap between segments.
-            _disk.Delete(LogFormat.SegmentName(segment.Number));
+            _disk.Delete(name);
             _disk.SyncDirectory();
         }
-
-        _segments.RemoveRange(0, count);
     }
 
     /// <summary>

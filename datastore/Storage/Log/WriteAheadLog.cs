@@ -47,6 +47,7 @@ public sealed class WriteAheadLog : IWriteAheadLog, IDisposable
     private readonly List<LogWrite> _writes = [];
     private List<PendingWrite> _batch = [];
     private EntryId _compacted = EntryId.Zero;
+    private Task _deletion = Task.CompletedTask;
 
     private long _lastWriteTicks;
     private Task _preparation = Task.CompletedTask;
@@ -114,6 +115,7 @@ public sealed class WriteAheadLog : IWriteAheadLog, IDisposable
 
         _writer.Join();
         _preparation.Wait();
+        _deletion.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing).GetAwaiter().GetResult();
         _log.Dispose();
     }
 
@@ -202,6 +204,7 @@ public sealed class WriteAheadLog : IWriteAheadLog, IDisposable
     {
         try
         {
+            ThrowIfDeletionFailed();
             _writes.AddRange(_batch.Select(static pending => pending.Write));
             Write(_writes);
             Complete(_batch, null);
@@ -215,20 +218,40 @@ public sealed class WriteAheadLog : IWriteAheadLog, IDisposable
         }
     }
 
-    /// <summary>Deletes compacted segments. Only the writer thread calls this, because a deletion can block for seconds.</summary>
+    /// <summary>
+    /// Compacts the log. The segments are deleted in the background, because a deletion can block for seconds, for example while the file
+    /// system discards the blocks.
+    /// </summary>
     private void Compact(EntryId last)
     {
         try
         {
-            if (_failure is null && last != _compacted)
+            if (_failure is not null || last == _compacted)
             {
-                _log.CompactUpTo(last);
-                _compacted = last;
+                return;
             }
+
+            if (_log.ReleaseSegments(last) is { Length: > 0 } released)
+            {
+                // Waiting for the previous deletion keeps the order, and applies backpressure before the disk fills up.
+                _deletion.GetAwaiter().GetResult();
+                _deletion = Task.Factory.StartNew(
+                    () => _log.DeleteSegments(released), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+            }
+
+            _compacted = last;
         }
         catch (Exception cause)
         {
             Fail([], new LogFailedException(cause));
+        }
+    }
+
+    private void ThrowIfDeletionFailed()
+    {
+        if (_deletion.IsFaulted)
+        {
+            _deletion.GetAwaiter().GetResult();
         }
     }
 

@@ -25,6 +25,9 @@ public sealed class InMemoryDisk : IDisk
     /// <summary>Called during each successful file sync.</summary>
     public Action OnSync { get; set; } = static () => { };
 
+    /// <summary>Called before each deletion. Other operations can run during the call.</summary>
+    public Action OnDelete { get; set; } = static () => { };
+
     /// <summary>The total disk capacity, in bytes.</summary>
     public long CapacityBytes { get; set; } = long.MaxValue;
 
@@ -81,6 +84,7 @@ public sealed class InMemoryDisk : IDisk
 
     public void Delete(string name)
     {
+        OnDelete();
         lock (_lock)
         {
             CountChange();

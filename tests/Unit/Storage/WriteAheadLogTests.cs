@@ -126,6 +126,61 @@ public sealed class WriteAheadLogTests
     }
 
     [Fact]
+    public async Task Writes_complete_while_a_segment_is_being_deleted()
+    {
+        var (log, _) = WriteAheadLog.Open(_disk, Options, Identity);
+        var deleting = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        using var resume = new ManualResetEventSlim();
+        _disk.OnDelete = () =>
+        {
+            deleting.TrySetResult();
+            resume.Wait();
+        };
+        await FillSegmentAsync(log, 1);
+        await FillSegmentAsync(log, 2);
+        log.CompactUpTo(new(new(1), new(1)));
+        await deleting.Task;
+
+        await FillSegmentAsync(log, 3);
+        await FillSegmentAsync(log, 4);
+        var crashed = _disk.Crash(new Random(5).Next);
+        resume.Set();
+        log.Dispose();
+
+        Assert.Equal(3, _disk.List().Count);
+        foreach (var disk in new[] { _disk, crashed })
+        {
+            var entries = SegmentedLog.Open(disk, Options, Identity).Recovered.Entries;
+            Assert.Equal([2UL, 3UL, 4UL], entries.Select(entry => entry.Id.Index.Value));
+        }
+    }
+
+    [Fact]
+    public async Task A_failed_deletion_fails_the_log_and_does_not_leave_a_gap_between_segments()
+    {
+        var (log, _) = WriteAheadLog.Open(_disk, Options, Identity);
+        var deletions = 0;
+        _disk.OnDelete = () =>
+        {
+            if (++deletions == 1) throw new IOException("deletion failed");
+        };
+        ulong last = 0;
+        var failure = await Assert.ThrowsAsync<LogFailedException>(async () =>
+        {
+            while (true)
+            {
+                await FillSegmentAsync(log, ++last);
+                log.CompactUpTo(new(new(1), new(last - 1)));
+            }
+        });
+        log.Dispose();
+
+        Assert.Contains("deletion failed", failure.Message, StringComparison.Ordinal);
+        Assert.Equal(1, deletions);
+        Assert.Equal(last - 1, SegmentedLog.Open(_disk, Options, Identity).Recovered.Entries[^1].Id.Index.Value);
+    }
+
+    [Fact]
     public void Inline_writes_complete_on_the_calling_thread_and_in_order()
     {
         var (log, _) = WriteAheadLog.Open(_disk, Options, Identity);
@@ -221,6 +276,18 @@ public sealed class WriteAheadLogTests
         WriteAndWait(log, 1, []);
         Assert.False(log.TryWriteInline());
         log.Dispose();
+    }
+
+    /// <summary>Writes an entry that is too large to share a segment with another one.</summary>
+    private static Task FillSegmentAsync(WriteAheadLog log, ulong index)
+    {
+        var completed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        log.Append(Write(index, 40_000), (_, error) =>
+        {
+            if (error is null) completed.SetResult();
+            else completed.SetException(error);
+        });
+        return completed.Task.WaitAsync(TimeSpan.FromSeconds(30), TestContext.Current.CancellationToken);
     }
 
     private static void WriteAndWait(WriteAheadLog log, ulong index, List<(ulong Sequence, int Thread)> done)
