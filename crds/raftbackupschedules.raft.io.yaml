@@ -117,7 +117,7 @@ spec:
                     last:
                       type: integer
                       format: int32
-                      description: Number of newest backups.
+                      description: Number of most recent backups to keep.
                       minimum: 0
                       default: 8
                     daily:

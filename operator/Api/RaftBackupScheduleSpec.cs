@@ -69,7 +69,7 @@ public sealed class RaftBackupScheduleSpec
 
 public sealed class BackupRetentionSpec
 {
-    [Description("Number of newest backups.")]
+    [Description("Number of most recent backups to keep.")]
     [RangeMinimum(0)]
     [DefaultValue(8)]
     public int Last { get; set; } = 8;

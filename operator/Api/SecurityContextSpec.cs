@@ -16,11 +16,11 @@ public sealed class SecurityContextSpec
     /// <summary>The IDs that apply if the spec has no <see cref="SecurityContextSpec"/>.</summary>
     public static readonly SecurityContextSpec Default = new() { RunAsUser = NonRootId, RunAsGroup = NonRootId, FsGroup = NonRootId };
 
-    [Description("User ID that the server runs as. Must not be 0.")]
+    [Description("User ID that the containers run as. Must not be 0.")]
     [RangeMinimum(1)]
     public long? RunAsUser { get; set; }
 
-    [Description("Group ID that the server runs as.")]
+    [Description("Group ID that the containers run as.")]
     [RangeMinimum(0)]
     public long? RunAsGroup { get; set; }
 

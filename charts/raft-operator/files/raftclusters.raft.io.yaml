@@ -871,12 +871,12 @@ spec:
                     runAsUser:
                       type: integer
                       format: int64
-                      description: User ID that the server runs as. Must not be 0.
+                      description: User ID that the containers run as. Must not be 0.
                       minimum: 1
                     runAsGroup:
                       type: integer
                       format: int64
-                      description: Group ID that the server runs as.
+                      description: Group ID that the containers run as.
                       minimum: 0
                     fsGroup:
                       type: integer
