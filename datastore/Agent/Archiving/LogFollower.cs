@@ -18,6 +18,9 @@ internal sealed class LogFollower(
     /// <summary>Minimum number of attempts before a gap is accepted. A Service can route each connection to a different member.</summary>
     private const int GapAttemptsMin = 3;
 
+    /// <summary>The fraction of the maximum delay that is reserved for uploading a batch.</summary>
+    private const double UploadFraction = 0.2;
+
     /// <summary>The maximum interval between two messages from a member.</summary>
     private static readonly TimeSpan MessageInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan SilenceTimeout = TimeSpan.FromSeconds(15);
@@ -115,9 +118,9 @@ internal sealed class LogFollower(
         if (_flushedAt is not { } flushedAt)
             return _completeAt is not null;
 
-        // Flush early if waiting for the next message could exceed the maximum delay.
+        // Flush early if waiting for the next message could leave too little time for the upload.
         var elapsed = time.GetElapsedTime(flushedAt);
-        return elapsed >= task.DelayMax - MessageInterval && elapsed >= task.DelayMax / 2;
+        return elapsed >= (task.DelayMax * (1 - UploadFraction)) - MessageInterval && elapsed >= task.DelayMax / 2;
     }
 
     private async Task HandleFailureAsync(AgentEndpoint member, Exception error, CancellationToken cancellationToken)
