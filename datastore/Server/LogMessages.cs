@@ -60,6 +60,9 @@ internal static partial class LogMessages
         "Initial corruption check completed at revision {Revision}; compared hashes with {Responses} of {Peers} peers")]
     public static partial void CheckedAtStart(this ILogger logger, long revision, int responses, int peers);
 
+    [LoggerMessage(27, LogLevel.Information, "Skipped the initial corruption check: the store has {Bytes} bytes, and the limit is {Limit}")]
+    public static partial void InitialCheckSkipped(this ILogger logger, long bytes, long limit);
+
     [LoggerMessage(17, LogLevel.Critical, "This member's data matches the majority, but some peers may be corrupt: {Differences}")]
     public static partial void PeersDiffer(this ILogger logger, string differences);
 
@@ -122,4 +125,8 @@ internal static partial class LogMessages
         "Leaving cluster {ClusterId:x} to form cluster {NewClusterId:x} from the log up to index {Index}, including {Entries} entries that "
         + "had not been applied; later writes are lost")]
     public static partial void ForcingNewCluster(this ILogger logger, ulong clusterId, ulong newClusterId, ulong index, int entries);
+
+    [LoggerMessage(83, LogLevel.Warning,
+        "The data directory {Directory} belongs to the fenced cluster {ClusterId:x}; waiting for the pod and its volume to be replaced")]
+    public static partial void Fenced(this ILogger logger, string directory, ulong clusterId);
 }

@@ -22,6 +22,12 @@ internal sealed class CorruptionCheck(Node.Node node, StateHashing hashing, Peer
     private const long EmptyRevision = 1;
 
     /// <summary>
+    /// Maximum size of a store that is checked at startup, in bytes. Peers cannot hash a larger store within <see cref="StartTimeout"/>, so
+    /// the check would only delay the start.
+    /// </summary>
+    private const long StartStoreBytesMax = 1L << 30;
+
+    /// <summary>
     /// How long to wait for the peers' hashes at startup. The timeout is long enough to hash several hundred thousand keys; larger stores
     /// are left to the periodic check. Without the timeout, a restart with ten million keys took twenty seconds longer.
     /// </summary>
@@ -39,9 +45,16 @@ internal sealed class CorruptionCheck(Node.Node node, StateHashing hashing, Peer
     public long Found => Interlocked.Read(ref _found);
 
     /// <summary>Compares this member's data with the data on every peer that responds in time.</summary>
+    /// <param name="storeBytes">The size of the live data in this member's store.</param>
     /// <exception cref="CannotStartException">This member's data may be corrupt.</exception>
-    public async Task CheckBeforeServingAsync(CancellationToken cancellation)
+    public async Task CheckBeforeServingAsync(long storeBytes, CancellationToken cancellation)
     {
+        if (storeBytes > StartStoreBytesMax)
+        {
+            logger.InitialCheckSkipped(storeBytes, StartStoreBytesMax);
+            return;
+        }
+
         using var view = node.Store.OpenView();
         if (view.Revision <= EmptyRevision)
         {

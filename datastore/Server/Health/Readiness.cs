@@ -36,8 +36,12 @@ internal sealed class Readiness(MemberHost host)
     public HealthCheck FollowsLeader => new("follows_leader", _ => new(GetReadinessError()));
 
     /// <summary>Describes why the member is not running.</summary>
-    private string NotRunning =>
-        host.IsRemoved ? "this member has been removed from the cluster" : "waiting for raft.v1.Bootstrap/Initialize";
+    private string NotRunning => host switch
+    {
+        { IsRemoved: true } => "this member has been removed from the cluster",
+        { IsFenced: true } => "this member belongs to a cluster that a recovery has replaced",
+        _ => "waiting for raft.v1.Bootstrap/Initialize",
+    };
 
     /// <summary>
     /// Returns the problem that <c>/health</c> reports, or null if the member is healthy. As in etcd, a healthy member has a leader and no

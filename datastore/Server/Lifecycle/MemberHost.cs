@@ -13,8 +13,8 @@ using Raft.Transport;
 namespace Raft.Server.Lifecycle;
 
 /// <summary>
-/// Manages the lifecycle of the member in this process: uninitialized, running, or removed from the cluster. The data directory is the only
-/// record of the identity.
+/// Manages the lifecycle of the member in this process: uninitialized, running, removed from the cluster, or fenced. The data directory is
+/// the only record of the identity.
 /// </summary>
 /// <remarks>
 /// A member that has been removed stops serving immediately and exits with code 0, as etcd does. With <c>--initial-cluster-state=await</c>,
@@ -59,15 +59,26 @@ internal sealed class MemberHost(
     public bool IsRemoved => _removal.Task.IsCompletedSuccessfully;
 
     /// <summary>
+    /// Whether the data directory belongs to a cluster that a recovery has replaced. A fenced member does not run, because a majority of
+    /// the former members could otherwise elect a second leader.
+    /// </summary>
+    public bool IsFenced => Identity is { } identity && options.FencedClusterIds.Contains(identity.ClusterId);
+
+    /// <summary>
     /// Canceled when the member stops serving clients, because the process is shutting down or the member has left its cluster. A member
     /// that forms a new cluster gets a new token, so read this property once per call.
     /// </summary>
     public CancellationToken Stopping => _stopping.Token;
 
     /// <summary>Returns the running member.</summary>
-    /// <exception cref="Grpc.Core.RpcException">The member is uninitialized or has been removed.</exception>
-    public RunningMember Require() => Running
-        ?? throw (IsRemoved ? RpcErrors.Removed() : Identity is null ? RpcErrors.Uninitialized() : RpcErrors.Create(NodeError.Stopped));
+    /// <exception cref="Grpc.Core.RpcException">The member is uninitialized, removed or fenced.</exception>
+    public RunningMember Require() => Running ?? throw (this switch
+    {
+        { IsRemoved: true } => RpcErrors.Removed(),
+        { IsFenced: true } => RpcErrors.Fenced(),
+        { Identity: null } => RpcErrors.Uninitialized(),
+        _ => RpcErrors.Create(NodeError.Stopped),
+    });
 
     /// <summary>Opens the data directory and starts the member, or waits for an identity to be assigned.</summary>
     /// <exception cref="CannotStartException">The settings do not match the state of the cluster.</exception>
@@ -208,6 +219,12 @@ internal sealed class MemberHost(
 
     private async Task RunAsync()
     {
+        if (IsFenced)
+        {
+            ReportFenced();
+            return;
+        }
+
         _member = await RunningMember.StartAsync(
             options, CreatePeerOptions(), _directory!, endpoint, Fail, source => _removal.TrySetResult(source), time, loggers);
         Volatile.Write(ref _running, _member);
@@ -216,6 +233,19 @@ internal sealed class MemberHost(
         {
             await _retirement; // stop the removed member before the listeners start
         }
+    }
+
+    /// <summary>Under the operator, the process keeps running, so that it can report which cluster its volume belongs to.</summary>
+    private void ReportFenced()
+    {
+        if (options.InitialClusterState != InitialClusterState.Await)
+        {
+            throw new CannotStartException(
+                $"The data directory '{options.DataDirectory}' belongs to cluster {Identity!.ClusterId:x}, which is listed in "
+                + "--fenced-cluster-ids. Add the member to the recovered cluster with an empty data directory.");
+        }
+
+        _logger.Fenced(options.DataDirectory, Identity!.ClusterId);
     }
 
     private async Task RetireWhenRemovedAsync()

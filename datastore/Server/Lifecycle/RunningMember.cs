@@ -88,7 +88,7 @@ internal sealed class RunningMember : IAsyncDisposable
         {
             if (options.InitialCorruptCheck && !node.Status.IsRemoved)
             {
-                await member.Corruption.CheckBeforeServingAsync(CancellationToken.None);
+                await member.Corruption.CheckBeforeServingAsync(store.SizeBytes.InUse, CancellationToken.None);
             }
         }
         catch

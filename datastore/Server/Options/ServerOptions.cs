@@ -43,6 +43,8 @@ internal sealed record ServerOptions
 
     public string InitialClusterToken { get; init; } = "etcd-cluster";
 
+    public IReadOnlyList<ulong> FencedClusterIds { get; init; } = [];
+
     public TimeSpan HeartbeatInterval { get; init; }
 
     public TimeSpan ElectionTimeout { get; init; }

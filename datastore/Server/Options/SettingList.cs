@@ -61,6 +61,10 @@ internal static class SettingList
             "initial-cluster-token", "etcd-cluster", "Token that distinguishes clusters bootstrapped with the same initial members.",
             (o, v) => o with { InitialClusterToken = v }),
         new(
+            "fenced-cluster-ids", "",
+            "Comma-separated hexadecimal IDs of clusters that a recovery has replaced. A member of such a cluster does not start.",
+            (o, v) => o with { FencedClusterIds = ClusterIds(v) }),
+        new(
             "heartbeat-interval", "100", "Interval between heartbeats, in milliseconds or as a duration such as 100ms.",
             (o, v) => o with { HeartbeatInterval = Milliseconds(v) }),
         new(
@@ -121,7 +125,8 @@ internal static class SettingList
             Alias = "experimental-watch-progress-notify-interval",
         },
         new(
-            "initial-corrupt-check", "true", "Check this member's data against its peers for corruption before serving clients.",
+            "initial-corrupt-check", "true",
+            "Check this member's data against its peers for corruption before serving clients. Stores larger than 1 GiB are not checked.",
             (o, v) => o with { InitialCorruptCheck = Flag(v) })
         {
             Alias = "experimental-initial-corrupt-check",
@@ -289,6 +294,11 @@ internal static class SettingList
         [.. Names(text).Select(name => Uri.CheckHostName(name) is UriHostNameType.Dns or UriHostNameType.IPv4 or UriHostNameType.IPv6
             ? name
             : throw new SettingException($"invalid name '{name}': expected a host name or an IP address"))];
+
+    private static ulong[] ClusterIds(string text) =>
+        [.. Names(text).Select(name => ulong.TryParse(name, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var id)
+            ? id
+            : throw new SettingException($"invalid cluster ID '{name}': expected 1 to 16 hexadecimal digits"))];
 
     private static TimeSpan Milliseconds(string text) => NumberOrDuration(text, TimeSpan.FromMilliseconds(1));
 

@@ -31,6 +31,9 @@ internal static class RpcErrors
     public static RpcException Removed() =>
         new(new Status(StatusCode.Unavailable, "raftserver: this member has been removed from the cluster"));
 
+    public static RpcException Fenced() =>
+        new(new Status(StatusCode.Unavailable, "raftserver: this member belongs to a cluster that a recovery has replaced"));
+
     /// <exception cref="RpcException">The store returned an error.</exception>
     public static void ThrowIfError(StoreError? error)
     {

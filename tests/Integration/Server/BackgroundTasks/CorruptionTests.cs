@@ -63,6 +63,23 @@ public sealed class CorruptionTests
     }
 
     [Fact]
+    public async Task The_initial_corruption_check_skips_a_store_that_is_too_large_to_hash_in_time()
+    {
+        await using var cluster = await LocalCluster.StartAsync(size: 1);
+        var member = cluster.Members[0];
+        var incompressible = ByteString.CopyFrom(System.Security.Cryptography.RandomNumberGenerator.GetBytes(1 << 20));
+        for (var key = 0; key < 1200; key++)
+            await KvOf(cluster, member).PutAsync(new() { Key = ByteString.CopyFromUtf8($"{key:D4}"), Value = incompressible });
+        await MaintenanceOf(cluster, member).DefragmentAsync(new());
+        await member.Process!.TerminateAsync();
+
+        cluster.Start(member);
+
+        await cluster.WaitUntilReadyAsync(member);
+        await Until.TrueAsync("the check is skipped", () => member.Process.Output.Contains("Skipped the initial corruption check"));
+    }
+
+    [Fact]
     public async Task Detects_a_corrupt_member_and_stops_all_writes()
     {
         await using var cluster = await FilledAsync("--corrupt-check-time=1s");

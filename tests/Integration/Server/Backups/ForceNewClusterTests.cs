@@ -39,7 +39,7 @@ public sealed class ForceNewClusterTests
         await AssertRecoveredAsync(client, request, writers);
         await RejectAsync(client, new(request) { NewClusterId = NewClusterId + 1 });
 
-        // The former members return one at a time. Together they would have a quorum, which only the operator's fencing prevents.
+        // The former members return one at a time. Together they would have a quorum, which only fencing prevents.
         foreach (var former in cluster.Members.Where(member => member != survivor))
         {
             using var probe = new BackupClient(former);
@@ -61,6 +61,36 @@ public sealed class ForceNewClusterTests
         var commit = (await client.GetStatusAsync()).CommitIndex;
         await learner.WaitForStatusAsync("a new member catches up", status => status.AppliedIndex >= commit);
         Assert.Equal(0, await survivor.Process!.TerminateAsync());
+    }
+
+    [Fact]
+    [Trait("Scenario", "Q4")]
+    public async Task A_member_of_a_fenced_cluster_does_not_run_and_keeps_its_data()
+    {
+        await using var cluster = await LocalCluster.StartAsync(size: 1);
+        var member = cluster.Members[0];
+        using var client = new BackupClient(member);
+        await client.PutAsync("key");
+        var identity = (await client.GetStatusAsync()).Identity;
+        var fence = $"--fenced-cluster-ids=c2,{identity.ClusterId:x}";
+        await member.Process!.KillAsync();
+
+        cluster.Start(member, options: fence);
+        Assert.Equal(65, await member.Process.WaitForExitAsync());
+        Assert.Contains("--fenced-cluster-ids", member.Process.Output);
+
+        // Under the operator, the process keeps running and reports its identity.
+        cluster.Start(member, "await", fence);
+        await client.WaitUntilListeningAsync();
+        var status = await client.GetStatusAsync();
+        Assert.Equal((identity, 0UL), (status.Identity, status.Term));
+        Assert.Contains("a recovery has replaced", (await AssertFailsAsync(StatusCode.Unavailable, client.ListAsync())).Status.Detail);
+        await member.Process.KillAsync();
+
+        cluster.Start(member, options: "--fenced-cluster-ids=c2");
+        await cluster.WaitUntilReadyAsync();
+        await client.WaitUntilListeningAsync();
+        Assert.Contains("key", await client.ListAsync());
     }
 
     [Fact]
