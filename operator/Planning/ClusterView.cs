@@ -42,6 +42,16 @@ internal sealed class ClusterView
     /// <summary>Whether this cluster had the given ID before a recovery assigned it a new ID.</summary>
     public bool IsFormerCluster(ClusterId id) => Status.FormerClusterIds?.Contains(id.ToString()) == true;
 
+    /// <summary>
+    /// The former cluster IDs with which no member may start. The survivor's ID is excluded until the survivor has formed the new cluster,
+    /// because it must be able to restart with its data, and because the recovery can still be abandoned.
+    /// </summary>
+    public IReadOnlyList<string> FencedClusterIds =>
+        Status.Recovery is { State: RecoveryStates.Fencing or RecoveryStates.Reforming, Survivor: { } survivor }
+        && !Slots.Any(slot => slot.Name == survivor.Name && (slot.Identity?.ClusterId == ClusterId || slot.Volume?.ClusterId == ClusterId))
+            ? [.. (Status.FormerClusterIds ?? []).Where(id => id != survivor.ClusterId)]
+            : [.. Status.FormerClusterIds ?? []];
+
     /// <summary>Whether the cluster has been bootstrapped. A cluster is never bootstrapped twice.</summary>
     public bool Bootstrapped => Status.Bootstrapped == true;
 

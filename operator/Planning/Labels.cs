@@ -34,6 +34,11 @@ internal static class Labels
     /// </summary>
     public const string RestartedAt = "kubectl.kubernetes.io/restartedAt";
 
+    /// <summary>
+    /// Pod annotation: comma-separated IDs of the clusters that a recovery has replaced. The server does not run with their data.
+    /// </summary>
+    public const string FencedClusterIds = "raft.io/fenced-cluster-ids";
+
     /// <summary>PVC annotation: hexadecimal ID of the member whose data the volume contains.</summary>
     public const string MemberId = "raft.io/member-id";
 

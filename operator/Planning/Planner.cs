@@ -45,6 +45,7 @@ internal static class Planner
         new("volumes grow", VolumeExpansionRule.ExpandClaim),
         new("claim template", VolumeExpansionRule.ReplaceClaimTemplate),
         new("stateful set", StatefulSetRule.Decide),
+        new("unfenced pod", FencingRule.ReplaceUnfencedPod, Phases.Healing),
         new("pod without claim", StuckPodRule.DeletePodWithoutClaim),
         new("pod of an earlier cluster", StuckPodRule.DeletePodOfEarlierCluster),
         new("quorum recovery", QuorumRecoveryRule.Advance, Phases.Healing),

@@ -39,6 +39,21 @@ internal static class PodTemplateBuilder
         return template;
     }
 
+    /// <summary>
+    /// Adds the IDs of the fenced clusters to a template. The hash does not change, so the running members are not restarted. They do not
+    /// need the IDs, because a scheduled pod cannot switch to another volume.
+    /// </summary>
+    public static V1PodTemplateSpec WithFencedClusters(V1PodTemplateSpec template, IReadOnlyList<string> clusterIds)
+    {
+        if (clusterIds.Count == 0)
+            return template;
+        var annotations = new Dictionary<string, string>(template.Metadata.Annotations ?? new Dictionary<string, string>())
+        {
+            [Labels.FencedClusterIds] = string.Join(',', clusterIds),
+        };
+        return template with { Metadata = template.Metadata with { Annotations = annotations } };
+    }
+
     private static string Hash(V1PodTemplateSpec template)
     {
         var bytes = SHA256.HashData(Encoding.UTF8.GetBytes(KubernetesJson.Serialize(template)));
@@ -90,7 +105,12 @@ internal static class PodTemplateBuilder
         Image = $"{cluster.Spec.Image}:{cluster.Spec.Version}",
         ImagePullPolicy = cluster.Spec.ImagePullPolicy,
         Args = [.. ServerFlags.Of(cluster)],
-        Env = [FieldVariable("POD_NAME", "metadata.name"), FieldVariable("POD_NAMESPACE", "metadata.namespace")],
+        Env =
+        [
+            FieldVariable("POD_NAME", "metadata.name"),
+            FieldVariable("POD_NAMESPACE", "metadata.namespace"),
+            FieldVariable("RAFT_FENCED_CLUSTER_IDS", $"metadata.annotations['{Labels.FencedClusterIds}']"),
+        ],
         Ports =
         [
             new V1ContainerPort { Name = "client", ContainerPort = ClusterNames.ClientPort, Protocol = "TCP" },

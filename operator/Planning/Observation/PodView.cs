@@ -19,6 +19,9 @@ internal sealed record PodView
     /// <inheritdoc cref="Labels.RestartedAt"/>
     public string? RestartedAt { get; init; }
 
+    /// <inheritdoc cref="Labels.FencedClusterIds"/>
+    public string? FencedClusterIds { get; init; }
+
     public string? Image { get; init; }
 
     public string? Ip { get; init; }
@@ -69,6 +72,7 @@ internal sealed record PodView
             Uid = pod.Metadata.Uid,
             TemplateHash = pod.GetAnnotation(Labels.TemplateHash),
             RestartedAt = pod.GetAnnotation(Labels.RestartedAt),
+            FencedClusterIds = pod.GetAnnotation(Labels.FencedClusterIds),
             Image = pod.Spec?.Containers?.FirstOrDefault(container => container.Name == ClusterNames.Container)?.Image,
             Ip = pod.Status?.PodIP,
             Node = pod.Spec?.NodeName,

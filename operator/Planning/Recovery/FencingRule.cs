@@ -18,6 +18,16 @@ internal static class FencingRule
         return steps.Find(step => step.Changes) ?? steps.FirstOrDefault();
     }
 
+    /// <summary>
+    /// Replaces an unscheduled pod that was created before a cluster was fenced. Its PVC may still be unbound, so the pod could otherwise
+    /// start a former member from a retained volume.
+    /// </summary>
+    public static Step? ReplaceUnfencedPod(ClusterView view) =>
+        view.Slots.Select(slot => slot.Pod).FirstOrDefault(pod => pod is { Node: null, Terminating: false }
+            && view.FencedClusterIds.Except(pod.FencedClusterIds?.Split(',') ?? []).Any()) is { } unfenced
+            ? new Step.DeletePod($"{unfenced.Name} was created before the former cluster was fenced", unfenced.Name, unfenced.Uid)
+            : null;
+
     private static Step? Fence(ClusterView view, MemberSlot slot)
     {
         // During a restore in place, the first member already belongs to the new cluster.

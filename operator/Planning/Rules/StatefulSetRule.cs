@@ -18,7 +18,7 @@ internal static class StatefulSetRule
             var replicas = Math.Max(desired.Replicas, requiredReplicas);
             return new Step.CreateObject(
                 string.Create(CultureInfo.InvariantCulture, $"creating StatefulSet {desired.Names.StatefulSet} with {replicas} pods"),
-                desired.StatefulSet(replicas, view.Template, desired.StorageSize));
+                desired.StatefulSet(replicas, WithFencing(view.Template), desired.StorageSize));
         }
 
         var name = existing.Metadata.Name;
@@ -28,13 +28,15 @@ internal static class StatefulSetRule
                 $"{desired.Names.Pod(requiredReplicas - 1)} is a member and needs its pod", name, existing.Metadata.Uid, requiredReplicas);
         }
 
-        var template = desired.Cluster.Spec.Updates.Hold ? existing.Spec.Template : view.Template;
+        var template = WithFencing(desired.Cluster.Spec.Updates.Hold ? existing.Spec.Template : view.Template);
         // Keep the existing size, because the claim template is immutable. VolumeExpansionRule recreates the StatefulSet to change the
         // size.
         var target = desired.StatefulSet(view.StatefulSetReplicas, template, StatefulSetBuilder.ClaimSize(existing) ?? desired.StorageSize);
         return Differs(target, existing)
             ? new Step.UpdateObject($"updating StatefulSet {name}, which differs from its desired state", target, existing.Metadata.Uid)
             : null;
+
+        V1PodTemplateSpec WithFencing(V1PodTemplateSpec pod) => PodTemplateBuilder.WithFencedClusters(pod, view.FencedClusterIds);
     }
 
     /// <summary>

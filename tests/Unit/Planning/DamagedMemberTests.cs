@@ -193,6 +193,7 @@ public sealed class DamagedMemberTests
         builder.PlanStep<Step.Wait>();
 
         builder.Cluster.Status.FormerClusterIds = [former.ToString()];
+        builder.StatefulSet!.Spec.Template = ((k8s.Models.V1StatefulSet)builder.PlanStep<Step.UpdateObject>().Target).Spec.Template;
         Assert.Equal("volume-2", builder.PlanStep<Step.RetainVolume>().ClaimUid);
         builder.WithVolume(2, volume => volume with { Retained = true });
         Assert.Equal("volume-2", builder.PlanStep<Step.DeleteVolumeClaim>().Uid);

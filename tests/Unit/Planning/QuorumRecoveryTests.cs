@@ -179,6 +179,59 @@ public sealed class QuorumRecoveryTests
     }
 
     [Theory]
+    [Trait("Scenario", "Q4")]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_former_majority_that_returns_at_the_same_time_cannot_elect_a_leader(bool holdsUpdates)
+    {
+        var disks = new[] { DiskOf(1), DiskOf(2) };
+        var survivor = _simulation.Kubernetes.Pods[0];
+        _simulation.ChangeSpec(spec => spec.Updates.Hold = holdsUpdates);
+        _simulation.Approve(LoseQuorum());
+        _simulation.Settle();
+        Assert.Same(survivor, _simulation.Kubernetes.Pods[0]);
+
+        // The recovered cluster needs a quorum without the two ordinals, so that it continues to accept writes.
+        _simulation.ChangeSpec(spec => spec.Replicas = 5);
+        _simulation.Settle();
+        Array.ForEach(disks, disk => disk.ExitCode = 0);
+        _simulation.ChangeSpec(spec => spec.Paused = true);
+        Claim[] rebound = [_simulation.Rebind(1, disks[0]), _simulation.Rebind(2, disks[1])];
+        _simulation.Run(30);
+        _simulation.ChangeSpec(spec => spec.Paused = false);
+        _simulation.Settle();
+
+        Assert.All(rebound, claim => Assert.True(claim.Retained));
+        Assert.Empty(_simulation.Raft.LostWrites);
+    }
+
+    [Fact]
+    [Trait("Scenario", "Q4")]
+    public void Pods_that_were_pending_during_the_recovery_cannot_start_former_members()
+    {
+        var kubernetes = _simulation.Kubernetes;
+        var disks = new[] { DiskOf(1), DiskOf(2) };
+        _simulation.Approve(LoseQuorum());
+        kubernetes.LacksVolumes = true;
+        RunUntil(RecoveryStates.Rebuilding);
+        _simulation.Run(20);
+
+        // An administrator makes the retained volumes available, and Kubernetes binds them to the pending claims.
+        foreach (var (index, disk) in disks.Index())
+        {
+            disk.ExitCode = 0;
+            kubernetes.Claims[index + 1] = new Claim(index + 1, kubernetes.NextUid(), _simulation.Desired.StorageSize) { Disk = disk };
+        }
+
+        kubernetes.LacksVolumes = false;
+        for (var second = 0; second < 20; second++)
+            _simulation.Tick();
+        _simulation.Settle();
+
+        Assert.Empty(_simulation.Raft.LostWrites);
+    }
+
+    [Theory]
     [Trait("Scenario", "Q5")]
     [InlineData(true)]
     [InlineData(false)]
@@ -370,6 +423,22 @@ public sealed class QuorumRecoveryTests
     {
         _simulation.Rules = BrokenRecoveryRules.NoFencing;
         AssertFails("two clusters accept writes", Fenced_members_keep_their_volumes_but_cannot_elect_a_leader_when_they_return);
+    }
+
+    [Fact]
+    [Trait("Scenario", "Q4")]
+    public void Detects_a_rule_that_omits_the_fenced_cluster_IDs()
+    {
+        _simulation.Rules = BrokenRecoveryRules.NoFencedClusterIds;
+        AssertFails("two clusters accept writes", () => A_former_majority_that_returns_at_the_same_time_cannot_elect_a_leader(false));
+    }
+
+    [Fact]
+    [Trait("Scenario", "Q4")]
+    public void Detects_a_missing_rule_for_unfenced_pods()
+    {
+        _simulation.Rules = Planner.Rules.RemoveAll(rule => rule.Name == "unfenced pod");
+        AssertFails("two clusters accept writes", Pods_that_were_pending_during_the_recovery_cannot_start_former_members);
     }
 
     private static void AssertFails(string message, Action scenario) =>

@@ -58,6 +58,14 @@ internal sealed class Pod(int ordinal, string uid, V1PodTemplateSpec template, D
     public string Uid => uid;
     public string Hash { get; } = TemplateHash.Of(template)!;
     public string? RestartedAt { get; } = template.Metadata.Annotations.TryGetValue(Labels.RestartedAt, out var time) ? time : null;
+
+    /// <summary>The value of the server's <c>--fenced-cluster-ids</c>, which the kubelet resolves from an annotation.</summary>
+    public string? FencedClusterIds { get; } = template.Metadata.Annotations
+        .Where(annotation => template.Spec.Containers[0].Env.Any(variable => variable.Name == "RAFT_FENCED_CLUSTER_IDS"
+            && variable.ValueFrom.FieldRef.FieldPath == $"metadata.annotations['{annotation.Key}']"))
+        .Select(annotation => annotation.Value).SingleOrDefault();
+
+    public bool IsFenced => FencedClusterIds?.Split(',').Contains(Claim?.Disk.Cluster.ToString()) == true;
     public string Image => template.Spec.Containers[0].Image;
 
     /// <summary>Whether the image exists.</summary>
@@ -85,6 +93,9 @@ internal sealed class Kubernetes(Random random, ClusterNames names)
     public SortedDictionary<int, Claim> Claims { get; } = [];
     public List<IKubernetesObject<V1ObjectMeta>> Objects { get; } = [];
 
+    /// <summary>Whether pods remain unscheduled, because no volume is available for their claims.</summary>
+    public bool LacksVolumes { get; set; }
+
     /// <summary>Removes the objects that the cluster does not own.</summary>
     public void RemoveForeignObjects() => Objects.RemoveAll(existing => existing.Metadata.OwnerReferences is null);
 
@@ -111,8 +122,12 @@ internal sealed class Kubernetes(Random random, ClusterNames names)
         foreach (var pod in Pods.Values)
         {
             // A pod whose PVC was deleted remains pending. The controller creates a new PVC only with a new pod.
-            if (pod.Claim is null && Claims.TryGetValue(pod.Ordinal, out var claim) && !claim.Terminating && !claim.Disk.NodeDeleted)
+            if (pod.Claim is null && !LacksVolumes
+                && Claims.TryGetValue(pod.Ordinal, out var claim) && !claim.Terminating && !claim.Disk.NodeDeleted)
+            {
                 pod.Claim = claim;
+            }
+
             if (pod.Scheduled && pod.StartsInTicks > 0)
                 pod.StartsInTicks--;
         }
@@ -157,6 +172,7 @@ internal sealed class Kubernetes(Random random, ClusterNames names)
         Uid = pod.Uid,
         TemplateHash = pod.Hash,
         RestartedAt = pod.RestartedAt,
+        FencedClusterIds = pod.FencedClusterIds,
         Image = pod.Image,
         Ip = pod.Running ? "10.0.0.1" : null,
         Node = pod.Scheduled ? $"node-{pod.Ordinal}" : null,

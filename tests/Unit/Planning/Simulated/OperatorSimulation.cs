@@ -74,8 +74,12 @@ internal sealed class OperatorSimulation
     /// <summary>Replaces existing objects with equal desired objects, so that the planner can skip the slow deep comparison.</summary>
     private void ReuseEqualObjects()
     {
-        if (Kubernetes.StatefulSet is { } set && TemplateHash.Of(set.Spec.Template) == TemplateHash.Of(Desired.Template))
+        if (Kubernetes.StatefulSet is { } set && TemplateHash.Of(set.Spec.Template) == TemplateHash.Of(Desired.Template)
+            && !set.Spec.Template.Metadata.Annotations.ContainsKey(Labels.FencedClusterIds))
+        {
             set.Spec.Template = Desired.Template;
+        }
+
         foreach (var desired in (IKubernetesObject<V1ObjectMeta>[])[Desired.ServiceAccount, Desired.PeerService, Desired.ClientService])
         {
             var index = Kubernetes.Objects.FindIndex(

@@ -45,7 +45,7 @@ internal sealed class RaftGroup(Random random, Kubernetes kubernetes, ClusterNam
     public bool IsRunning(GroupMember member) => IsRunning(member, Id);
 
     private bool IsRunning(GroupMember member, ClusterId? cluster) => kubernetes.Pods.TryGetValue(member.Ordinal, out var pod)
-        && pod.Running && pod.Claim!.Disk.Member == member.Id && pod.Claim.Disk.Cluster == cluster;
+        && pod is { Running: true, IsFenced: false } && pod.Claim!.Disk.Member == member.Id && pod.Claim.Disk.Cluster == cluster;
 
     public void Tick()
     {
@@ -121,6 +121,8 @@ internal sealed class RaftGroup(Random random, Kubernetes kubernetes, ClusterNam
         var disk = pod.Claim!.Disk;
         if (disk is not { Member: { } id, Cluster: { } cluster })
             return new MemberProbe.Uninitialized();
+        if (pod.IsFenced)
+            return new MemberProbe.Initialized(cluster, id, "1", null);
         // A member stops as soon as it learns of its removal.
         var leader = cluster == Id ? LeaderId : null;
         return leader is not null && Members.All(member => member.Id != id)
