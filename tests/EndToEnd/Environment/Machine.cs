@@ -30,6 +30,11 @@ internal sealed class Machine(string repository)
     /// <summary>Overwrites part of a datastore pod's write-ahead log, then kills its process.</summary>
     public Task DamageAsync(string ns, string pod) => RunAsync("damage", ns, pod);
 
+    /// <summary>Drops a datastore pod's peer traffic until <see cref="UnblockPeersAsync"/> is called.</summary>
+    public Task BlockPeersAsync(string ns, string pod) => RunAsync("block", ns, pod);
+
+    public Task UnblockPeersAsync(string ns, string pod) => RunAsync("unblock", ns, pod);
+
     /// <summary>Returns the address at which pods reach this machine.</summary>
     public async Task<IPAddress> GetHostAddressAsync() => IPAddress.Parse((await RunAsync("host-address")).Trim());
 

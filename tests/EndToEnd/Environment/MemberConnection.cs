@@ -91,5 +91,14 @@ internal sealed class MemberConnection : IDisposable
 
     public Archive.ArchiveClient Archive => new(_channel);
 
+    /// <summary>Returns the status that the operator reads. It is available even if the member does not run.</summary>
+    public async Task<WatchStatusResponse> GetStatusAsync()
+    {
+        using var call = new MemberStatus.MemberStatusClient(_channel)
+            .Watch(new() { Once = true }, deadline: DateTime.UtcNow.AddSeconds(5));
+        Assert.True(await call.ResponseStream.MoveNext(CancellationToken.None));
+        return call.ResponseStream.Current;
+    }
+
     public void Dispose() => _channel.Dispose();
 }

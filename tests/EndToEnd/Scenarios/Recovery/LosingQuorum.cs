@@ -2,10 +2,12 @@
 
 using System.Diagnostics;
 using System.Text.Json.Nodes;
+using Google.Protobuf;
 using k8s;
 using k8s.Models;
 using Raft.EndToEnd.Tests.Backups;
 using Raft.EndToEnd.Tests.Environment;
+using Raft.ObjectStores;
 
 namespace Raft.EndToEnd.Tests.Scenarios.Recovery;
 
@@ -17,7 +19,6 @@ public sealed class LosingQuorum(SampleCluster shared) : RecoveryScenario(shared
     private const string Survivor = "sample-1";
     private const string Approval = "raft.io/approve-recovery";
     private const int MaxDelaySeconds = 10;
-    private const int UploadMarginSeconds = 3;
     private static readonly string[] Majority = ["sample-0", "sample-2"];
     private static readonly TimeSpan DefaultProposalDelay = TimeSpan.FromMinutes(5);
 
@@ -53,12 +54,12 @@ public sealed class LosingQuorum(SampleCluster shared) : RecoveryScenario(shared
         var nodes = await GetNodesOfMajorityAsync();
         await using var outage = new NodeOutage(Kubernetes, nodes);
         await outage.EvacuateOperatorAsync();
-        await MoveLeaderToSurvivorAsync();
+        await MoveLeaderAsync(Survivor);
         var before = await GetIdentitiesAsync(Survivor);
         var sinceLoss = Stopwatch.StartNew();
         await outage.StopAsync();
         await Kubernetes.KubectlAsync(["delete", "node", .. nodes]);
-        await Sample.KubectlAsync(["delete", "pvc", "--wait=false", .. Majority.Select(pod => $"data-{pod}")]);
+        await DeleteClaimsAsync(Majority);
 
         var proposed = await Cluster.WaitAsync("a proposal", IsProposed, DefaultProposalDelay + Timeout);
         Environment.Table.AddMeasurement("Q1 from the loss to the proposal", sinceLoss.Elapsed);
@@ -101,28 +102,37 @@ public sealed class LosingQuorum(SampleCluster shared) : RecoveryScenario(shared
     [Fact]
     [Trait("Duration", "long")]
     [Trait("Scenario", "Q4")]
-    public Task A_member_that_returns_with_its_old_disk_is_rejected() => UnderLoadAsync("Q4 return an old disk", async client =>
+    public Task Members_that_return_with_their_old_disks_never_elect_a_leader() => UnderLoadAsync("Q4 return two old disks", async client =>
     {
         var clusterId = await GetClusterIdAsync();
-        var claim = await Kubernetes.Client.CoreV1.ReadNamespacedPersistentVolumeClaimAsync("data-sample-2", Namespace);
-        await PatchVolumeAsync(claim, "persistentVolumeReclaimPolicy: Retain");
+        var claims = await Task.WhenAll(Majority.Select(pod =>
+            Kubernetes.Client.CoreV1.ReadNamespacedPersistentVolumeClaimAsync($"data-{pod}", Namespace)));
+        await Task.WhenAll(claims.Select(claim => PatchVolumeAsync(claim, "persistentVolumeReclaimPolicy: Retain")));
         await LoseVolumesAsync(Majority);
         await FollowGuideAsync();
 
+        // With five members, the new cluster keeps its quorum while the former majority occupies two of the pods.
+        await ScaleAsync(5);
         await SetPausedAsync(true);
-        var returned = await StartWithOldVolumeAsync(claim);
-        var writing = client.WaitForWritesAsync(1000, Timeout);
+        var returned = await StartWithOldVolumesAsync(claims);
+        var writing = client.WaitForWritesAsync(2000, Timeout);
         for (; !writing.IsCompleted; await Task.Delay(100))
         {
-            var status = await returned.Maintenance.StatusAsync(new());
-            Assert.Equal((clusterId, 0UL), ($"{status.Header.ClusterId:x}", status.Leader));
+            // Term 0 means that the member does not run.
+            foreach (var status in await Task.WhenAll(returned.Select(member => member.GetStatusAsync())))
+                Assert.Equal((clusterId, 0UL, 0UL), ($"{status.Identity.ClusterId:x}", status.Term, status.Leader));
         }
 
         await writing;
         await SetPausedAsync(false);
-        await Sample.WaitUntilStableAsync(3);
-        var kept = await Kubernetes.Client.CoreV1.ReadPersistentVolumeAsync(claim.Spec.VolumeName);
-        Assert.Equal(("Released", "Retain"), (kept.Status.Phase, kept.Spec.PersistentVolumeReclaimPolicy));
+        await Sample.WaitUntilStableAsync(5);
+        foreach (var claim in claims)
+        {
+            var kept = await Kubernetes.Client.CoreV1.ReadPersistentVolumeAsync(claim.Spec.VolumeName);
+            Assert.Equal(("Released", "Retain"), (kept.Status.Phase, kept.Spec.PersistentVolumeReclaimPolicy));
+        }
+
+        await ScaleAsync(3);
     });
 
     /// <summary>This test can miss short-lived recovery states. The planner simulation covers a crash at every step.</summary>
@@ -157,21 +167,62 @@ public sealed class LosingQuorum(SampleCluster shared) : RecoveryScenario(shared
 
     [Fact]
     [Trait("Duration", "long")]
+    [Trait("Scenario", "Q6")]
+    public Task The_survivor_with_the_higher_last_term_is_proposed() => UnderLoadAsync("Q6 lose three of five members", async client =>
+    {
+        const string Deposed = "sample-0";
+        string[] lost = ["sample-2", "sample-3", "sample-4"];
+        await ScaleAsync(5);
+        await SetPausedAsync(true);
+        await DeleteClaimsAsync(lost);
+        var (deposed, survivor) = (await ConnectAsync(Deposed), await ConnectAsync(Survivor));
+
+        // Until the isolated leader steps down, it appends entries that never commit.
+        await MoveLeaderAsync(Deposed);
+        await Kubernetes.Machine.BlockPeersAsync(Namespace, Deposed);
+        var uncommitted = Task.WhenAll(Enumerable.Range(0, 2000).Select(_ => deposed.KeyValue.PutAsync(
+            new() { Key = ByteString.CopyFromUtf8("uncommitted") }, deadline: DateTime.UtcNow.AddSeconds(5)).ResponseAsync));
+        await Until.TrueAsync("the other members have elected a leader", Timeout, async () =>
+            await deposed.GetStatusAsync() is { Leader: 0 } old && await survivor.GetStatusAsync() is { Leader: not 0 } current
+            && current.Term > old.Term);
+        await MoveLeaderAsync(Survivor);
+        await client.WaitForWritesAsync(10, Timeout);
+        await Sample.KubectlAsync(["delete", "pod", "--now", .. lost]);
+        await Assert.ThrowsAsync<Grpc.Core.RpcException>(() => uncommitted);
+        await Until.TrueAsync("the survivor has stepped down", Timeout, async () => await survivor.GetStatusAsync() is { Leader: 0 });
+        await Kubernetes.Machine.UnblockPeersAsync(Namespace, Deposed);
+        await SetPausedAsync(false);
+
+        var proposal = await ReadProposalAsync();
+        var (longer, newer) = (await deposed.GetStatusAsync(), await survivor.GetStatusAsync());
+        Assert.True(longer.LastLogTerm < newer.LastLogTerm && longer.LastLogIndex > newer.LastLogIndex, $"{longer} and {newer}");
+        Assert.EndsWith($"/{Survivor}/{newer.LastLogTerm}/{newer.LastLogIndex}", proposal);
+        await FollowGuideAsync();
+        await ScaleAsync(3);
+    });
+
+    [Fact]
+    [Trait("Duration", "long")]
     [Trait("Scenario", "Q7")]
     public Task A_cluster_without_survivors_is_restored_in_place() => UnderLoadAsync("Q7 lose all members", async _ =>
     {
-        await CreateSwiftStoreAsync();
+        var bucket = await CreateSwiftStoreAsync();
         await Schedule.ApplyAsync($"{References}, schedule: '@yearly', archiving: {{enabled: true, maxDelaySeconds: {MaxDelaySeconds}}}");
         await Schedule.WaitForConditionAsync("Verified");
         await WaitUntilArchivedAsync();
 
-        Dictionary<string, string> expected = [];
-        await LoseVolumesAsync([Survivor, .. Majority], beforeLoss: () =>
-        {
-            // The delay is the loss bound under test, so it must not depend on the progress of the archiver.
-            expected = Sample.Acknowledged.ToDictionary();
-            return Task.Delay(TimeSpan.FromSeconds(MaxDelaySeconds + UploadMarginSeconds));
-        });
+        // The delay is the loss bound under test. When it has elapsed, the store rejects all uploads until the archiver is lost too.
+        string[] members = [Survivor, .. Majority];
+        await SetPausedAsync(true);
+        await DeleteClaimsAsync(members);
+        var expected = Sample.Acknowledged.ToDictionary();
+        await Task.Delay(TimeSpan.FromSeconds(MaxDelaySeconds));
+        bucket.Proxy.Inject(StoreFault.ConnectionReset);
+        await Sample.KubectlAsync(["delete", "pod", "--now", .. members]);
+        await Sample.KubectlAsync("delete", "pod", "--now", "--selector", "raft.io/agent=sample-archiver");
+        bucket.Proxy.Heal();
+        await SetPausedAsync(false);
+
         Assert.StartsWith("restore/", await ReadProposalAsync());
         Sample.Expect(expected);
         await FollowGuideAsync();
@@ -215,27 +266,38 @@ public sealed class LosingQuorum(SampleCluster shared) : RecoveryScenario(shared
         return await Task.WhenAll(Majority.Select(Sample.Membership.NodeOfAsync));
     }
 
-    private async Task MoveLeaderToSurvivorAsync()
+    private async Task MoveLeaderAsync(string target)
     {
         var leader = await Sample.Membership.LeaderAsync();
         var members = (await leader.Members.MemberListAsync(new())).Members;
-        await leader.Maintenance.MoveLeaderAsync(new() { TargetID = members.Single(member => member.Name == Survivor).ID });
+        await leader.Maintenance.MoveLeaderAsync(new() { TargetID = members.Single(member => member.Name == target).ID });
     }
 
     /// <summary>
     /// Deletes the members' volumes. The operator is paused in the meantime, so that it cannot replace one member before the next one is
     /// lost.
     /// </summary>
-    private async Task LoseVolumesAsync(string[] pods, Func<Task>? beforeLoss = null)
+    private async Task LoseVolumesAsync(string[] pods)
     {
         await SetPausedAsync(true);
-        await Sample.KubectlAsync(["delete", "pvc", "--wait=false", .. pods.Select(pod => $"data-{pod}")]);
-        await MoveLeaderToSurvivorAsync();
-        if (beforeLoss is not null)
-            await beforeLoss();
+        await DeleteClaimsAsync(pods);
+        await MoveLeaderAsync(Survivor);
         await Sample.KubectlAsync(["delete", "pod", "--now", .. pods]);
         await SetPausedAsync(false);
     }
+
+    /// <summary>Marks the claims for deletion. Kubernetes deletes each claim when its pod has been deleted.</summary>
+    private Task<string> DeleteClaimsAsync(string[] pods) =>
+        Sample.KubectlAsync(["delete", "pvc", "--wait=false", .. pods.Select(pod => $"data-{pod}")]);
+
+    private async Task ScaleAsync(int replicas)
+    {
+        await Sample.ScaleAsync(replicas);
+        await Sample.WaitUntilStableAsync(replicas);
+    }
+
+    private async Task<MemberConnection> ConnectAsync(string pod) =>
+        Sample.Membership.GetConnection(await Kubernetes.Client.CoreV1.ReadNamespacedPodAsync(pod, Namespace));
 
     private async Task SetPausedAsync(bool paused)
     {
@@ -246,27 +308,29 @@ public sealed class LosingQuorum(SampleCluster shared) : RecoveryScenario(shared
     private Task<string> PatchVolumeAsync(V1PersistentVolumeClaim claim, string field) =>
         Kubernetes.KubectlAsync("patch", "pv", claim.Spec.VolumeName, "--patch", $"spec: {{{field}}}");
 
-    /// <summary>Restarts the last pod with the retained volume of a deleted claim. The operator must be paused.</summary>
-    private async Task<MemberConnection> StartWithOldVolumeAsync(V1PersistentVolumeClaim claim)
+    /// <summary>Restarts five pods, and binds the given deleted claims to their retained volumes. The operator must be paused.</summary>
+    private async Task<MemberConnection[]> StartWithOldVolumesAsync(V1PersistentVolumeClaim[] claims)
     {
-        await Sample.KubectlAsync("scale", "statefulset", "sample", "--replicas=2");
-        await Sample.KubectlAsync("delete", "pvc", claim.Name());
-        await PatchVolumeAsync(claim, "claimRef: null");
-        await Kubernetes.Client.CoreV1.CreateNamespacedPersistentVolumeClaimAsync(
-            new() { Metadata = new() { Name = claim.Name(), Labels = claim.Labels() }, Spec = claim.Spec }, Namespace);
-        await Sample.KubectlAsync("scale", "statefulset", "sample", "--replicas=3");
-
-        MemberConnection member = null!;
-        await Until.NoProblemAsync("the old member", Timeout, async cancellationToken =>
+        await Sample.KubectlAsync("scale", "statefulset", "sample", "--replicas=0");
+        await Sample.KubectlAsync(["delete", "pvc", .. claims.Select(claim => claim.Name())]);
+        foreach (var claim in claims)
         {
-            member = Sample.Membership.GetConnection(await Kubernetes.Client.CoreV1.ReadNamespacedPodAsync(
-                "sample-2", Namespace, cancellationToken: cancellationToken));
-            await member.Maintenance.StatusAsync(new(), cancellationToken: cancellationToken);
+            await PatchVolumeAsync(claim, "claimRef: null");
+            await Kubernetes.Client.CoreV1.CreateNamespacedPersistentVolumeClaimAsync(
+                new() { Metadata = new() { Name = claim.Name(), Labels = claim.Labels() }, Spec = claim.Spec }, Namespace);
+        }
+
+        await Sample.KubectlAsync("scale", "statefulset", "sample", "--replicas=5");
+        MemberConnection[] members = [];
+        await Until.NoProblemAsync("the former members", Timeout, async _ =>
+        {
+            members = await Task.WhenAll(Majority.Select(ConnectAsync));
+            await Task.WhenAll(members.Select(member => member.GetStatusAsync()));
             return null;
         });
 
-        // From now on, only the operator can prevent the deletion of the volume.
-        await PatchVolumeAsync(claim, "persistentVolumeReclaimPolicy: Delete");
-        return member;
+        // From now on, only the operator can prevent the deletion of the volumes.
+        await Task.WhenAll(claims.Select(claim => PatchVolumeAsync(claim, "persistentVolumeReclaimPolicy: Delete")));
+        return members;
     }
 }
