@@ -114,7 +114,8 @@ if [ "${1:-}" = --scenarios ]; then
   for folder in "${all_projects[@]}"; do
     if grep -rqF --include='*.cs' 'Trait("Scenario"' "$folder"; then names+=("${folder##*/}"); fi
   done
-  set -- ${names[@]+"${names[@]}"} -- -trait 'Scenario=*'
+  # The output of the tests contains their measurements.
+  set -- ${names[@]+"${names[@]}"} -- -trait 'Scenario=*' -showLiveOutput
 fi
 
 folders=() quick=
