@@ -31,7 +31,7 @@ internal sealed class LargePart(BenchmarkPlan plan, CancellationToken stop)
         var text = $"""
             The keys are written once. Each round runs {_load.Clients} clients ({_load.Title}) for {_load.Seconds} s, records the highest
             memory usage of any member, and kills all members. The restart lasts until the first acknowledged write, and includes the
-            election. The page cache stays warm.
+            election. The benchmark does not clear the page cache.
 
             {Markdown.Table(["server", "writing, ms", "peak MiB while writing", "requests/s", "resident MiB", "restart, ms"], rows)}
             """;

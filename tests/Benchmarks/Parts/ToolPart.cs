@@ -11,10 +11,10 @@ namespace Raft.Benchmarks.Parts;
 /// <summary>Repeats the workloads that have a throughput target with etcd's own load generator, as an independent check.</summary>
 internal sealed class ToolPart(BenchmarkPlan plan, string tool, CancellationToken stop)
 {
-    private const double DefaultSeconds = 2.5;
+    private const double DefaultSeconds = 4;
 
     private readonly List<Load> _loads = [.. plan.Loads.Where(static load => load.HasTarget && !load.IsScan)];
-    private readonly List<(string Server, Load Load, string Output)> _outputs = [];
+    private readonly List<(string Server, Load Load, string Output, TimeSpan ServerCpu)> _outputs = [];
 
     public async Task<PartReport> RunAsync()
     {
@@ -24,8 +24,9 @@ internal sealed class ToolPart(BenchmarkPlan plan, string tool, CancellationToke
             await run.StartAsync();
             foreach (var load in _loads)
             {
+                var cpuBefore = GetCpuTime(run.Cluster);
                 var output = await RunToolAsync(run.Cluster, load);
-                _outputs.Add((kind.Name, load, output));
+                _outputs.Add((kind.Name, load, output, GetCpuTime(run.Cluster) - cpuBefore));
                 run.Print(load.Name, $"{Parse(output, "Requests/sec:"),9:N0}/s");
             }
         }
@@ -33,12 +34,16 @@ internal sealed class ToolPart(BenchmarkPlan plan, string tool, CancellationToke
         var text = $"""
             The `benchmark` tool of etcd 3.4, built from Debian's source package, sends the same number of requests to each server in
             alternating rounds, without a warm-up. It reads a single key, and writes the same value to random keys. It needs more CPU than
-            this project's load generator, which leaves less for the servers and moves the ratios towards 1.
+            this project's load generator, which leaves less for the servers and moves the throughput ratios towards 1. The ratio of server
+            CPU time excludes the tool's own cost.
 
             {string.Join("\n\n", plan.Servers.Where(static kind => kind.Name != ServerKind.Raft).Select(kind => Compare(kind.Name)))}
             """;
         return new([], text, HasFailures: false);
     }
+
+    private static TimeSpan GetCpuTime(MeasuredCluster cluster) =>
+        cluster.Members.Aggregate(TimeSpan.Zero, static (sum, member) => sum + Usage.Of(member.Process!).Cpu);
 
     private static bool IsPut(Load load) => load.Name.StartsWith("put-", StringComparison.Ordinal);
 
@@ -75,7 +80,10 @@ internal sealed class ToolPart(BenchmarkPlan plan, string tool, CancellationToke
     }
 
     private string Compare(string other) => Markdown.Table(
-        ["workload", "clients", "requests", $"seconds, raft / {other}", $"requests/s, raft / {other}", "throughput", "p99", "p99.9"],
+        [
+            "workload", "clients", "requests", $"seconds, raft / {other}", $"requests/s, raft / {other}", "throughput", "p99", "p99.9",
+            "server CPU",
+        ],
         _loads.Select(load => Compare(other, load)));
 
     private string[] Compare(string other, Load load)
@@ -84,10 +92,13 @@ internal sealed class ToolPart(BenchmarkPlan plan, string tool, CancellationToke
         [
             load.Title, $"{load.Clients}", $"{Of(other, "Total:").Rounds} × {CountRequests(load):N0}",
             Both("Total:", "0.0"), Both("Requests/sec:", "N0"), Ratio("Requests/sec:"), Ratio("99% in"), Ratio("99.9% in"),
+            CpuOf(ServerKind.Raft).RelativeTo(CpuOf(other)).FormatSpread(TargetRow.Ratio),
         ];
 
         Series Of(string server, string label) =>
             new(_outputs.Where(one => one.Server == server && one.Load == load).Select(one => Parse(one.Output, label)));
+        Series CpuOf(string server) =>
+            new(_outputs.Where(one => one.Server == server && one.Load == load).Select(static one => one.ServerCpu.TotalSeconds));
         string Both(string label, string format) =>
             $"{Of(ServerKind.Raft, label).FormatMedian(format)} / {Of(other, label).FormatMedian(format)}";
         string Ratio(string label) => Of(ServerKind.Raft, label).RelativeTo(Of(other, label)).FormatSpread(TargetRow.Ratio);
