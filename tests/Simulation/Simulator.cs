@@ -139,7 +139,7 @@ internal sealed class Simulator
     private bool IsAbandoned(long lease) => !_holders.Exists(holder => holder.Keeps(lease));
 
     /// <summary>
-    /// Starts all stopped members. This repeats every second, because a member may notice an earlier disk failure and stop later.
+    /// Starts all stopped members. This repeats every second, because a member may detect a disk failure and stop only later.
     /// </summary>
     private void StartStoppedMembers()
     {

@@ -62,7 +62,7 @@ internal sealed class Cluster
     public ClusterMember? Leader =>
         _members.Values.Where(static member => member.Core?.Role == Role.Leader).MaxBy(static member => member.Core!.Term.Value);
 
-    /// <summary>Runs a scenario to its end.</summary>
+    /// <summary>Runs a scenario to completion.</summary>
     public static Cluster Run(Scenario scenario)
     {
         var cluster = new Cluster(scenario.Members, scenario.Seed, BrokenRules.Find(scenario.Rule));

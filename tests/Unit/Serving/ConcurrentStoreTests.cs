@@ -34,7 +34,7 @@ public sealed class ConcurrentStoreTests
     }
 
     [Fact]
-    public void Disposing_of_a_view_twice_releases_it_once()
+    public void Disposing_a_view_twice_releases_it_once()
     {
         var disk = new CountingStore();
         using var store = new ConcurrentStore(disk);

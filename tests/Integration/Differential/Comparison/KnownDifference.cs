@@ -8,7 +8,8 @@ namespace Raft.Differential.Tests.Comparison;
 
 /// <summary>A known and accepted difference from etcd. <c>docs/reference/compatibility.md</c> describes each difference by name.</summary>
 /// <param name="Covers">
-/// Whether the difference explains the results that etcd and this server returned for a request. It must not match any other difference.
+/// Whether the difference explains the results that etcd and this server returned for a request. The predicate must return false
+/// if the results differ in any other way.
 /// </param>
 internal sealed record KnownDifference(string Name, Func<IMessage, RpcResult, RpcResult, bool> Covers)
 {
