@@ -10,12 +10,12 @@ using static Raft.Protocol.Etcd.Compare.Types;
 namespace Raft.KeyValue;
 
 /// <summary>
-/// Splits the revocation of a lease with a very large number of keys into batches. Deleting all keys in a single command would block other
+/// Splits the revocation of a lease with many keys or large keys into batches. Deleting all keys in a single command would block other
 /// writes for seconds, so most keys are deleted beforehand, one batch per revision.
 /// </summary>
 public static class LeaseRevocation
 {
-    /// <summary>Maximum number of keys that one command deletes.</summary>
+    /// <summary>Maximum number of keys that one command deletes. A large key-value pair counts as several keys.</summary>
     public const int KeysMax = 5_000;
 
     /// <summary>An auth revision that is never rejected as too old.</summary>
@@ -31,11 +31,14 @@ public static class LeaseRevocation
     /// </summary>
     public static Command? NextBatch(StoreView view, long lease)
     {
-        if (view.CountLeaseKeys(lease, KeysMax + 1) <= KeysMax)
+        if (view.GetRevocationCost(lease, KeysMax + 1) <= KeysMax)
             return null;
         var batch = new TxnRequest();
-        foreach (var key in LeaseTable.Keys(view.Reader, lease, KeysMax, BatchBytes))
+        var (cost, keyBytes) = (0, 0);
+        foreach (var key in LeaseTable.Keys(view.Reader, lease).TakeWhile(_ => cost < KeysMax && keyBytes < BatchBytes))
         {
+            cost += LeaseTable.GetDeletionCost(view.Reader, key);
+            keyBytes += key.Length;
             var storedKey = ByteString.CopyFrom(key);
             batch.Success.Add(new RequestOp
             {

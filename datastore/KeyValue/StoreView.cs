@@ -159,10 +159,10 @@ public sealed class StoreView : IDisposable
     public long? LeaseTtl(long id) => LeaseTable.Ttl(Reader, id);
 
     /// <summary>Returns the keys attached to a lease, sorted.</summary>
-    public IReadOnlyList<byte[]> LeaseKeys(long id) => LeaseTable.Keys(Reader, id);
+    public IReadOnlyList<byte[]> LeaseKeys(long id) => [.. LeaseTable.Keys(Reader, id)];
 
-    /// <summary>Counts the keys attached to a lease, stopping at the given maximum.</summary>
-    public int CountLeaseKeys(long id, int max) => LeaseTable.CountKeys(Reader, id, max);
+    /// <summary>Returns the cost of revoking a lease, measured in small keys, or the given maximum if that is less.</summary>
+    public int GetRevocationCost(long id, int max) => LeaseTable.GetRevocationCost(Reader, id, max);
 
     /// <summary>Checks whether the caller can revoke a lease and attach keys to it.</summary>
     /// <returns>The error, or null if the caller has permission or the lease does not exist.</returns>

@@ -18,6 +18,9 @@ internal static class LeaseTable
     /// <summary>Maximum TTL, in seconds (<c>MaxLeaseTTL</c> in etcd's lessor).</summary>
     public const long LargestTtl = 9_000_000_000;
 
+    /// <summary>The number of bytes that cost as much to delete as a small key.</summary>
+    private const int BytesPerKey = 2 * 1024;
+
     /// <summary>Creates a lease. The proposer has already assigned the lease ID and enforced the minimum TTL.</summary>
     public static StoreError? Grant(Overlay overlay, LeaseGrantRequest request)
     {
@@ -38,7 +41,7 @@ internal static class LeaseTable
     {
         if (!Exists(overlay, id))
             return StoreError.LeaseNotFound;
-        foreach (var key in Keys(overlay, id))
+        foreach (var key in Keys(overlay, id).ToList())
             writer.Delete(key);
         overlay.Delete(KeyLayout.LeaseKey(id));
         return null;
@@ -50,22 +53,13 @@ internal static class LeaseTable
     public static long? Ttl(IStateReader reader, long id) =>
         reader.TryGet(KeyLayout.LeaseKey(id), out var ttl) ? BinaryPrimitives.ReadInt64BigEndian(ttl.Span) : null;
 
-    /// <summary>Returns the keys attached to a lease in key order, up to a maximum count and total size.</summary>
-    public static List<byte[]> Keys(IStateReader reader, long id, int maxKeys = int.MaxValue, long maxBytes = long.MaxValue)
+    /// <summary>Enumerates the keys attached to a lease in key order. The data must not change during the enumeration.</summary>
+    public static IEnumerable<byte[]> Keys(IStateReader reader, long id)
     {
-        var keys = new List<byte[]>();
-        var bytes = 0L;
         var prefix = KeyLayout.AttachedKey(id, []);
         using var cursor = reader.OpenCursor();
-        for (var hasCurrent = cursor.SeekAtOrAfter(prefix);
-            hasCurrent && keys.Count < maxKeys && bytes < maxBytes && cursor.Key.StartsWith(prefix);
-            hasCurrent = cursor.MoveNext())
-        {
-            keys.Add(cursor.Key[prefix.Length..].ToArray());
-            bytes += keys[^1].Length;
-        }
-
-        return keys;
+        for (var hasCurrent = cursor.SeekAtOrAfter(prefix); hasCurrent && cursor.Key.StartsWith(prefix); hasCurrent = cursor.MoveNext())
+            yield return cursor.Key[prefix.Length..].ToArray();
     }
 
     /// <summary>Returns the first key attached to the lease at or after the given key, or null if there is none.</summary>
@@ -76,21 +70,22 @@ internal static class LeaseTable
         return cursor.SeekAtOrAfter(first) && cursor.Key.StartsWith(prefix) ? ByteString.CopyFrom(cursor.Key[prefix.Length..]) : null;
     }
 
-    /// <summary>Counts the keys attached to a lease, stopping at the given maximum.</summary>
-    public static int CountKeys(IStateReader reader, long id, int max)
+    /// <summary>Returns the total <see cref="GetDeletionCost"/> of a lease's keys, or the given maximum if that is less.</summary>
+    public static int GetRevocationCost(IStateReader reader, long id, int max)
     {
-        var count = 0;
-        var prefix = KeyLayout.AttachedKey(id, []);
-        using var cursor = reader.OpenCursor();
-        for (var hasCurrent = cursor.SeekAtOrAfter(prefix);
-            count < max && hasCurrent && cursor.Key.StartsWith(prefix);
-            hasCurrent = cursor.MoveNext())
+        var cost = 0L;
+        foreach (var key in Keys(reader, id))
         {
-            count++;
+            if (cost + 1 >= max || (cost += GetDeletionCost(reader, key)) >= max)
+                return max;
         }
 
-        return count;
+        return (int)cost;
     }
+
+    /// <summary>Returns the cost of deleting a key. A small key costs 1; a large key-value pair costs more, because it is copied.</summary>
+    public static int GetDeletionCost(IStateReader reader, ReadOnlySpan<byte> key) =>
+        1 + (PairLookup.TryGetCurrentVersion(reader, key, out var version) ? version.Length / BytesPerKey : 0);
 
     /// <summary>Returns all leases, sorted by ID.</summary>
     public static List<GrantedLease> List(IStateReader reader)

@@ -17,6 +17,12 @@ public interface IOrderedStore : IOrderedReader
 
 public interface IOrderedReader : IDisposable
 {
+    /// <summary>
+    /// A running total of the bytes that reads on the calling thread have loaded from files. A read loads whole blocks, so this includes
+    /// entries next to the requested keys.
+    /// </summary>
+    long LoadedBytes => 0;
+
     /// <summary>Returns a copy of the value, or null if the key does not exist.</summary>
     byte[]? Get(ReadOnlySpan<byte> key);
 

@@ -8,6 +8,9 @@ namespace Raft.KeyValue.Reading;
 /// </summary>
 internal interface IStateReader
 {
+    /// <inheritdoc cref="Ports.IOrderedReader.LoadedBytes"/>
+    long LoadedBytes => 0;
+
     /// <summary>Looks up a value. The returned memory remains valid and unchanged.</summary>
     bool TryGet(ReadOnlySpan<byte> key, out ReadOnlyMemory<byte> value);
 

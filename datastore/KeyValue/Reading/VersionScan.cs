@@ -11,6 +11,7 @@ internal sealed class VersionScan(IStateReader reader, KeyRange range) : IDispos
     private readonly byte[] _end = range.CurrentEnd();
     private readonly IForwardCursor _cursor = reader.OpenCursor();
     private bool _isStarted;
+    private bool _hasEntry;
 
     /// <summary>The current version. Valid until the cursor moves.</summary>
     public ReadOnlySpan<byte> Version => _cursor.Value;
@@ -18,11 +19,16 @@ internal sealed class VersionScan(IStateReader reader, KeyRange range) : IDispos
     /// <inheritdoc cref="Ports.IOrderedCursor.SkippedEntries"/>
     public long SkippedEntries => _cursor.SkippedEntries;
 
+    /// <summary>
+    /// The size of the entry that the last move has read, in bytes. At the end of the scan, this is the first entry after the range.
+    /// </summary>
+    public int EntryBytes => _hasEntry ? Math.Max(_cursor.Key.Length, _cursor.Value.Length) : 0;
+
     public bool MoveNext()
     {
-        var hasNext = _isStarted ? _cursor.MoveNext() : _cursor.SeekAtOrAfter(_first);
+        _hasEntry = _isStarted ? _cursor.MoveNext() : _cursor.SeekAtOrAfter(_first);
         _isStarted = true;
-        return hasNext && _cursor.Key.SequenceCompareTo(_end) < 0;
+        return _hasEntry && _cursor.Key.SequenceCompareTo(_end) < 0;
     }
 
     public void Dispose() => _cursor.Dispose();

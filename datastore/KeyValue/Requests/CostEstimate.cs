@@ -33,6 +33,12 @@ internal ref struct CostEstimate
     private const int SkippedEntriesPerKey = 4;
 
     /// <summary>
+    /// The number of bytes that count as one key if the store loads them but the command does not copy them. Even a search that finds
+    /// nothing loads the adjacent entries, which can be large.
+    /// </summary>
+    private const int LoadedBytesPerKey = 8 * 1024;
+
+    /// <summary>
     /// The cost factor for a value returned by a range. The value is copied into the response, and copied again when the leader sends the
     /// response to the member that forwarded the request.
     /// </summary>
@@ -52,13 +58,15 @@ internal ref struct CostEstimate
     private readonly IStateReader _reader;
     private readonly long _compacted;
     private long _remaining;
+    private long _chargedLoadedBytes;
 
     /// <summary>
     /// The sizes of the transaction's puts. Null if the sizes of single keys are ignored (see <see cref="RequestShape.TouchesFewKeys"/>).
     /// </summary>
     private PutSizes? _puts;
 
-    private CostEstimate(IStateReader reader, long compacted, long max) => (_reader, _compacted, _remaining) = (reader, compacted, max);
+    private CostEstimate(IStateReader reader, long compacted, long max) =>
+        (_reader, _compacted, _remaining, _chargedLoadedBytes) = (reader, compacted, max, reader.LoadedBytes);
 
     /// <summary>Whether the command costs more than the given number of keys.</summary>
     /// <param name="reader">The data before the command.</param>
@@ -77,7 +85,7 @@ internal ref struct CostEstimate
                 estimate.Add(command.Txn);
                 break;
             case Command.OperationOneofCase.LeaseRevoke:
-                estimate._remaining -= LeaseTable.CountKeys(reader, command.LeaseRevoke.ID, (int)Math.Min(max + 1, int.MaxValue));
+                estimate._remaining -= LeaseTable.GetRevocationCost(reader, command.LeaseRevoke.ID, (int)Math.Min(max + 1, int.MaxValue));
                 break;
         }
 
@@ -90,6 +98,7 @@ internal ref struct CostEstimate
         {
             _remaining--;
             AddPairs(compare.Key, compare.RangeEnd);
+            AddLoadedBytes();
         }
 
         Add(request.Success);
@@ -124,8 +133,24 @@ internal ref struct CostEstimate
                     Add(operations[i].RequestTxn);
                     break;
             }
+
+            AddLoadedBytes();
         }
     }
+
+    private void AddLoadedBytes()
+    {
+        var keys = (_reader.LoadedBytes - _chargedLoadedBytes) / LoadedBytesPerKey;
+        _remaining -= keys;
+        _chargedLoadedBytes += keys * LoadedBytesPerKey;
+    }
+
+    /// <summary>
+    /// Adds the cost of the entries that a completed scan has read without returning them. The entry after the range matters only in a
+    /// transaction, which can read many such entries.
+    /// </summary>
+    private void AddOverhead(VersionScan scan) =>
+        _remaining -= (scan.SkippedEntries / SkippedEntriesPerKey) + (_puts is null ? 0 : scan.EntryBytes / LoadedBytesPerKey);
 
     /// <summary>Adds the cost of the transaction's own puts within the range. These keys are not in the store yet.</summary>
     private void AddPuts(ByteString key, ByteString end)
@@ -148,8 +173,8 @@ internal ref struct CostEstimate
 
         using var scan = new VersionScan(_reader, range);
         while (_remaining >= scan.SkippedEntries / SkippedEntriesPerKey && scan.MoveNext())
-            _remaining -= 1 + CostOf(scan.Version.Length, copies);
-        _remaining -= scan.SkippedEntries / SkippedEntriesPerKey;
+            _remaining -= 1 + CostOf(scan.EntryBytes, copies);
+        AddOverhead(scan);
     }
 
     /// <summary>Returns the cost of copying a key-value pair, rounded to whole keys.</summary>
@@ -175,13 +200,13 @@ internal ref struct CostEstimate
         using var scan = new VersionScan(_reader, range);
         while (_remaining >= scan.SkippedEntries / SkippedEntriesPerKey && scan.MoveNext())
         {
-            reader.Bytes = scan.Version.Length;
+            reader.Bytes = scan.EntryBytes;
             if (StoredVersion.PositionOf(scan.Version).Main > revision)
                 PairLookup.TryGetAsOf(reader, scan.Version.ToArray(), ChangePosition.EndOf(revision), out _);
             _remaining -= VersionsPerKey + (reader.Bytes / BytesPerKey);
         }
 
-        _remaining -= scan.SkippedEntries / SkippedEntriesPerKey;
+        AddOverhead(scan);
     }
 
     /// <summary>Measures the total size of the values that are read.</summary>

@@ -89,7 +89,7 @@ internal sealed class LeaseExpiry
         var keysLeft = LeaseRevocation.KeysMax;
         foreach (var lease in expired)
         {
-            var keys = view.CountLeaseKeys(lease, keysLeft + 1);
+            var keys = view.GetRevocationCost(lease, keysLeft + 1);
             if (keys <= keysLeft)
             {
                 Propose(new Command { LeaseRevoke = new() { ID = lease }, Identity = new AuthIdentity { User = AuthState.Root } });

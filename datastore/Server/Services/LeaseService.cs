@@ -128,7 +128,7 @@ internal sealed class LeaseService(
     }
 
     /// <summary>
-    /// If a lease has a very large number of keys, deletes most of them in batches. Revoking the lease then deletes the remaining keys (see
+    /// If a lease has many keys or large keys, deletes most of them in batches. Revoking the lease then deletes the remaining keys (see
     /// <see cref="LeaseRevocation"/>).
     /// </summary>
     private async Task DeleteManyKeysAsync(RunningMember member, ServerCallContext context, long lease)

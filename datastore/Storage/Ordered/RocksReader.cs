@@ -19,6 +19,8 @@ internal sealed class RocksView : IOrderedReader
         _snapshot = generation.Database.CreateSnapshot();
     }
 
+    public long LoadedBytes => PerformanceCounters.LoadedBytes;
+
     public byte[]? Get(ReadOnlySpan<byte> key)
     {
         ObjectDisposedException.ThrowIf(_disposed != 0, this);

@@ -189,6 +189,52 @@ public sealed class CostTests
     }
 
     [Fact]
+    public void The_cost_estimate_includes_large_entries_next_to_an_empty_range()
+    {
+        var store = new TestStore();
+        store.Put("c", new string('v', 400_000));
+        using var view = store.Store.OpenView();
+
+        Assert.Null(view.CheckCost(new() { Txn = new() { Success = { Many(1, Delete("a", "b")) } } }, 100));
+        Assert.Equal(StoreError.TooManyKeys(100), view.CheckCost(new() { Txn = new() { Success = { Many(3, Delete("a", "b")) } } }, 100));
+    }
+
+    [Fact]
+    public void The_cost_estimate_includes_the_blocks_that_lookups_load()
+    {
+        using var view = new KeyValueStore(new StoreWithDeletedEntries(0) { BlockBytes = 40 * 1024 }).OpenView();
+
+        Assert.Null(view.CheckCost(new() { Txn = new() { Success = { Many(10, Delete("a")) } } }, 100));
+        Assert.Equal(StoreError.TooManyKeys(100), view.CheckCost(new() { Txn = new() { Success = { Many(20, Delete("a")) } } }, 100));
+    }
+
+    [Theory]
+    [InlineData(1_000_000, 1)]
+    [InlineData(1, 1_000_000)]
+    public void Deletes_a_few_large_keys_of_a_lease_in_batches(int keyBytes, int valueBytes)
+    {
+        const int Keys = 30, BatchKeysMax = 11;
+        var store = new TestStore();
+        store.Do<LeaseGrantResponse>(new LeaseGrantRequest { ID = 7, TTL = 60 });
+        var value = ByteString.CopyFrom(new byte[valueBytes]);
+        for (var i = 0; i < Keys; i++)
+            store.Do<PutResponse>(new PutRequest { Key = Bytes($"{i:d2}".PadRight(keyBytes)), Value = value, Lease = 7 });
+
+        var deleted = new List<int>();
+        while (NextBatch(store) is { } batch)
+        {
+            Assert.Null(store.Apply(batch).Error);
+            deleted.Add(store.LastEvents.Count);
+        }
+
+        store.Do<LeaseRevokeResponse>(new LeaseRevokeRequest { ID = 7 });
+        deleted.Add(store.LastEvents.Count);
+
+        Assert.Equal(Keys, deleted.Sum());
+        Assert.InRange(deleted.Max(), 1, BatchKeysMax);
+    }
+
+    [Fact]
     public void Accepts_transactions_with_few_operations_even_if_their_values_are_large()
     {
         var store = new TestStore();
@@ -228,19 +274,19 @@ public sealed class CostTests
             .Select(static i => new RequestOp { RequestPut = new() { Key = Bytes($"{i:d6}"), Lease = 7 } });
         store.Txn(new TxnRequest { Success = { keys } });
 
-        var batch = NextBatch()!;
+        var batch = NextBatch(store)!;
         store.Put("000000", "moved");
         Assert.Null(store.Apply(batch).Error);
         Assert.Equal("moved", store.Get("000000"));
         Assert.Equal(LeaseRevocation.KeysMax + 2, store.Range("0", "\0").Count);
-        Assert.Null(store.Apply(NextBatch()!).Error);
-        Assert.Null(NextBatch());
+        Assert.Null(store.Apply(NextBatch(store)!).Error);
+        Assert.Null(NextBatch(store));
+    }
 
-        Protocol.V1.Command? NextBatch()
-        {
-            using var view = store.Store.OpenView();
-            return LeaseRevocation.NextBatch(view, 7);
-        }
+    private static Protocol.V1.Command? NextBatch(TestStore store)
+    {
+        using var view = store.Store.OpenView();
+        return LeaseRevocation.NextBatch(view, 7);
     }
 
     private static long StepsToApply(TxnRequest request)
@@ -296,7 +342,16 @@ public sealed class CostTests
     {
         private readonly InMemoryOrderedStore _store = new();
 
-        public byte[]? Get(ReadOnlySpan<byte> key) => _store.Get(key);
+        /// <summary>The number of bytes that each lookup loads.</summary>
+        public int BlockBytes { get; init; }
+
+        public long LoadedBytes { get; private set; }
+
+        public byte[]? Get(ReadOnlySpan<byte> key)
+        {
+            LoadedBytes += BlockBytes;
+            return _store.Get(key);
+        }
 
         public IOrderedCursor OpenCursor() => new Cursor(_store.OpenCursor(), count);
 

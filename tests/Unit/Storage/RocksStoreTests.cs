@@ -179,6 +179,24 @@ public sealed class RocksStoreTests : OrderedStoreContract, IDisposable
     }
 
     [Fact]
+    public async Task Reports_the_large_neighbour_that_a_lookup_loads()
+    {
+        using var store = Open("s");
+        Write(store, batch =>
+        {
+            batch.Put(B("a"), B("small"));
+            batch.Put(B("b"), System.Security.Cryptography.RandomNumberGenerator.GetBytes(1 << 20));
+        });
+        await store.FlushAsync();
+        using var view = store.OpenView();
+        var before = view.LoadedBytes;
+
+        view.Get(B("a"));
+
+        Assert.InRange(view.LoadedBytes - before, 1 << 20, 2 << 20);
+    }
+
+    [Fact]
     public void Using_a_disposed_or_unpositioned_cursor_throws()
     {
         using var store = Open("s");
