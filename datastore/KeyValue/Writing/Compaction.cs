@@ -15,6 +15,9 @@ namespace Raft.KeyValue.Writing;
 /// </remarks>
 internal static class Compaction
 {
+    /// <summary>The size of the changes after which a step ends, in bytes. Other writes wait while a step reads the changes.</summary>
+    private const int StepBytes = 4 * 1024 * 1024;
+
     /// <summary>Processes up to the given number of changes and returns the position of the next unprocessed change.</summary>
     public static ChangePosition Step(Overlay overlay, StoreState state, int maxChanges)
     {
@@ -28,7 +31,7 @@ internal static class Compaction
     private static ChangePosition FindObsolete(Overlay overlay, StoreState state, int maxChanges, List<byte[]> obsolete)
     {
         using var cursor = overlay.OpenCursor();
-        var processed = 0;
+        var (processed, bytes) = (0, 0L);
         for (var hasCurrent = cursor.SeekAtOrAfter(KeyLayout.ChangeKey(state.NextCompaction));
             hasCurrent && cursor.Key[0] == KeyLayout.Changes;
             hasCurrent = cursor.MoveNext())
@@ -36,9 +39,10 @@ internal static class Compaction
             var position = KeyLayout.PositionOf(cursor.Key);
             if (position.Main >= state.CompactedRevision)
                 break;
-            if (processed++ == maxChanges)
+            if (processed++ == maxChanges || bytes >= StepBytes)
                 return position;
 
+            bytes += cursor.Value.Length;
             var change = new StoredChange(cursor.Value);
             if (change.IsDelete && IsCurrent(overlay, change.Key, position))
                 obsolete.Add(KeyLayout.CurrentKey(change.Key));

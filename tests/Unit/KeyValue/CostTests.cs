@@ -235,6 +235,26 @@ public sealed class CostTests
     }
 
     [Fact]
+    public void Compacts_large_changes_in_several_steps()
+    {
+        var store = new TestStore();
+        var large = new string('v', 1 << 20);
+        for (var i = 0; i < 20; i++)
+            store.Put("large", large);
+        store.Compact(store.Revision);
+
+        var steps = 0;
+        for (; store.Store.HasCompactionWork; steps++)
+        {
+            var transaction = store.Store.Begin();
+            transaction.CompactStep(1000);
+            store.Store.Commit(transaction);
+        }
+
+        Assert.Equal(5, steps);
+    }
+
+    [Fact]
     public void Accepts_transactions_with_few_operations_even_if_their_values_are_large()
     {
         var store = new TestStore();
