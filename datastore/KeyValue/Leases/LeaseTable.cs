@@ -76,7 +76,9 @@ internal static class LeaseTable
         var cost = 0L;
         foreach (var key in Keys(reader, id))
         {
-            if (cost + 1 >= max || (cost += GetDeletionCost(reader, key)) >= max)
+            // Skip the lookup if even a small key would reach the maximum.
+            cost += cost + 1 >= max ? 1 : GetDeletionCost(reader, key);
+            if (cost >= max)
                 return max;
         }
 
