@@ -66,7 +66,7 @@ public sealed record VerifyResult(DateTimeOffset At, double Seconds, long LogInd
 /// <param name="PendingBackupIds">
 /// Expired backups that an object lock protects, followed by those that expire after the next backup.
 /// </param>
-/// <param name="RecoverableFrom">Start of the most recent continuously recoverable period, or null if there is no backup.</param>
+/// <param name="RecoverableFrom">Start of the most recent continuously recoverable period, or null if the store has no backups.</param>
 public sealed record RetentionResult(
     int DeletedBackups,
     int DeletedSegments,

@@ -17,7 +17,7 @@ internal sealed record AgentImage(string Reference, string PullPolicy = "IfNotPr
 internal sealed record AgentWorkload(IKubernetesObject<V1ObjectMeta> Owner, string Name, AgentTask Work)
 {
     /// <summary>
-    /// The cluster that provides the pull secrets and tolerations that the store does not set, and the user IDs if there is no store.
+    /// The cluster that provides the default pull secrets and tolerations. Workloads without a store also use its user IDs.
     /// </summary>
     public RaftCluster? Cluster { get; init; }
 
