@@ -72,6 +72,9 @@ public sealed record StoreError(StoreErrorKind Kind, string Message)
     /// <summary>The request exceeds the size limit.</summary>
     public static readonly StoreError RequestTooLarge = Invalid("request is too large");
 
+    public static readonly StoreError KeyTooLarge =
+        new(StoreErrorKind.InvalidArgument, OwnPrefix + "key is too large: use a shorter key, or raise --max-key-bytes");
+
     public static readonly StoreError RevisionTooLarge = Invalid("the revision must be at most 2^61");
 
     public static readonly StoreError Compacted = OutOfRange("mvcc: required revision has been compacted");

@@ -13,7 +13,7 @@ internal static class ObjectFormat
     public const string OldestReader = "0.1.0";
 
     /// <summary>
-    /// The zstd compression level. Most table files are already compressed, so higher levels cost CPU time for little gain.
+    /// The zstd compression level. It is low because the agent can share its node with a member that serves clients.
     /// </summary>
     public const int CompressionLevel = 1;
 

@@ -158,7 +158,7 @@ internal sealed class MirrorWriter
             throw new AgentException(
                 AgentFailureReason.MemberRejected,
                 $"The target rejected {_writes.Count} writes with {request.CalculateSize()} bytes: {error.Status.Detail}. Check its "
-                + "--max-request-bytes, --max-txn-ops and --quota-backend-bytes.",
+                + "--max-request-bytes, --max-key-bytes, --max-txn-ops and --quota-backend-bytes.",
                 error);
         }
 

@@ -21,6 +21,9 @@ internal static class LeaseTable
     /// <summary>The number of bytes that cost as much to delete as a small key.</summary>
     private const int BytesPerKey = 2 * 1024;
 
+    /// <summary>The number of loaded bytes that cost as much as deleting a small key. A block of small entries is smaller.</summary>
+    private const int LoadedBytesPerKey = 16 * 1024;
+
     /// <summary>Creates a lease. The proposer has already assigned the lease ID and enforced the minimum TTL.</summary>
     public static StoreError? Grant(Overlay overlay, LeaseGrantRequest request)
     {
@@ -85,9 +88,16 @@ internal static class LeaseTable
         return (int)cost;
     }
 
-    /// <summary>Returns the cost of deleting a key. A small key costs 1; a large key-value pair costs more, because it is copied.</summary>
-    public static int GetDeletionCost(IStateReader reader, ReadOnlySpan<byte> key) =>
-        1 + (PairLookup.TryGetCurrentVersion(reader, key, out var version) ? version.Length / BytesPerKey : 0);
+    /// <summary>
+    /// Returns the cost of deleting a key. A small key costs 1. The cost is higher if the key-value pair is large, because it is copied, or
+    /// if the lookup loads a large adjacent entry.
+    /// </summary>
+    public static int GetDeletionCost(IStateReader reader, ReadOnlySpan<byte> key)
+    {
+        var loadedBefore = reader.LoadedBytes;
+        PairLookup.TryGetCurrentVersion(reader, key, out var version);
+        return 1 + Math.Max(version.Length / BytesPerKey, (int)((reader.LoadedBytes - loadedBefore) / LoadedBytesPerKey));
+    }
 
     /// <summary>Returns all leases, sorted by ID.</summary>
     public static List<GrantedLease> List(IStateReader reader)

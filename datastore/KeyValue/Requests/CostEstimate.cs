@@ -73,6 +73,8 @@ internal ref struct CostEstimate
     /// <param name="max">The cost limit, in keys.</param>
     public static bool Exceeds(Command command, IStateReader reader, long compacted, long max)
     {
+        if (command.OperationCase == Command.OperationOneofCase.Put)
+            return false;
         var estimate = new CostEstimate(reader, compacted, max);
         switch (command.OperationCase)
         {
@@ -146,6 +148,17 @@ internal ref struct CostEstimate
     }
 
     /// <summary>
+    /// Advances a scan unless the limit has been reached. The store also loads overwritten values that it has not yet removed from its
+    /// files, so a range of small values can be expensive.
+    /// </summary>
+    private bool MoveNext(VersionScan scan)
+    {
+        var hasEntry = _remaining >= scan.SkippedEntries / SkippedEntriesPerKey && scan.MoveNext();
+        AddLoadedBytes();
+        return hasEntry;
+    }
+
+    /// <summary>
     /// Adds the cost of the entries that a completed scan has read without returning them. The entry after the range matters only in a
     /// transaction, which can read many such entries.
     /// </summary>
@@ -172,7 +185,7 @@ internal ref struct CostEstimate
         }
 
         using var scan = new VersionScan(_reader, range);
-        while (_remaining >= scan.SkippedEntries / SkippedEntriesPerKey && scan.MoveNext())
+        while (MoveNext(scan))
             _remaining -= 1 + CostOf(scan.EntryBytes, copies);
         AddOverhead(scan);
     }
@@ -198,7 +211,7 @@ internal ref struct CostEstimate
         }
 
         using var scan = new VersionScan(_reader, range);
-        while (_remaining >= scan.SkippedEntries / SkippedEntriesPerKey && scan.MoveNext())
+        while (MoveNext(scan))
         {
             reader.Bytes = scan.EntryBytes;
             if (StoredVersion.PositionOf(scan.Version).Main > revision)

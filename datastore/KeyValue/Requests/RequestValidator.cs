@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using Google.Protobuf;
+using Google.Protobuf.Collections;
 using Raft.Protocol.Etcd;
 using static Raft.Protocol.Etcd.RequestOp;
 
@@ -39,6 +40,32 @@ public static class RequestValidator
     /// <param name="maxBytes">Maximum size of the encoded request.</param>
     public static StoreError? ValidateSize(IMessage request, int maxBytes = DefaultMaxRequestBytes) =>
         request.CalculateSize() > maxBytes ? StoreError.RequestTooLarge : null;
+
+    /// <summary>
+    /// Rejects a put of a key that is longer than the limit. The ordered store copies keys into its indexes, so very long keys would slow
+    /// down the lookups of all other keys. Existing keys of any length can still be read and deleted.
+    /// </summary>
+    public static StoreError? ValidateKeySize(PutRequest request, int maxBytes) =>
+        request.Key.Length > maxBytes ? StoreError.KeyTooLarge : null;
+
+    /// <summary>Applies <see cref="ValidateKeySize(PutRequest, int)"/> to the puts at all nesting levels.</summary>
+    public static StoreError? ValidateKeySize(TxnRequest request, int maxBytes)
+    {
+        return Check(request.Success) ?? Check(request.Failure);
+
+        StoreError? Check(RepeatedField<RequestOp> operations)
+        {
+            StoreError? error = null;
+            for (var i = 0; i < operations.Count && error is null; i++)
+            {
+                error = operations[i].RequestPut is { } put ? ValidateKeySize(put, maxBytes)
+                    : operations[i].RequestTxn is { } nested ? ValidateKeySize(nested, maxBytes)
+                    : null;
+            }
+
+            return error;
+        }
+    }
 
     /// <summary>Rejects an empty key and undefined sort options.</summary>
     public static StoreError? Validate(RangeRequest request) =>

@@ -18,6 +18,9 @@ internal static class Compaction
     /// <summary>The size of the changes after which a step ends, in bytes. Other writes wait while a step reads the changes.</summary>
     private const int StepBytes = 4 * 1024 * 1024;
 
+    /// <summary>The number of loaded bytes after which a step ends. The lookup of a small key also loads the adjacent entries.</summary>
+    private const int StepLoadedBytes = 16 * 1024 * 1024;
+
     /// <summary>Processes up to the given number of changes and returns the position of the next unprocessed change.</summary>
     public static ChangePosition Step(Overlay overlay, StoreState state, int maxChanges)
     {
@@ -31,7 +34,7 @@ internal static class Compaction
     private static ChangePosition FindObsolete(Overlay overlay, StoreState state, int maxChanges, List<byte[]> obsolete)
     {
         using var cursor = overlay.OpenCursor();
-        var (processed, bytes) = (0, 0L);
+        var (processed, bytes, loadedBefore) = (0, 0L, overlay.LoadedBytes);
         for (var hasCurrent = cursor.SeekAtOrAfter(KeyLayout.ChangeKey(state.NextCompaction));
             hasCurrent && cursor.Key[0] == KeyLayout.Changes;
             hasCurrent = cursor.MoveNext())
@@ -39,7 +42,8 @@ internal static class Compaction
             var position = KeyLayout.PositionOf(cursor.Key);
             if (position.Main >= state.CompactedRevision)
                 break;
-            if (processed++ == maxChanges || bytes >= StepBytes)
+            var hasReadEnough = bytes >= StepBytes || (processed > 0 && overlay.LoadedBytes - loadedBefore >= StepLoadedBytes);
+            if (processed++ == maxChanges || hasReadEnough)
                 return position;
 
             bytes += cursor.Value.Length;

@@ -35,6 +35,8 @@ internal sealed class Overlay : IStateReader
 
     public bool IsEmpty => _writes.Count == 0;
 
+    public long LoadedBytes => _committed.LoadedBytes;
+
     /// <summary>
     /// The total number of lookups, key comparisons and cursor moves. Tests use this count to verify that the cost is O(n log n).
     /// </summary>

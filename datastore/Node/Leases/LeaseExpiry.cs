@@ -99,10 +99,10 @@ internal sealed class LeaseExpiry
 
             _deadlines.Retry(lease, _clock.Now + 1);
             if (applied.Index >= _lastBatch && LeaseRevocation.NextBatch(view, lease) is { } batch)
-            {
                 _lastBatch = Propose(batch).Entry.Index;
-                keysLeft = 0;
-            }
+
+            // Measuring a large lease reads its keys, so it uses up the budget even if no batch was proposed.
+            keysLeft = 0;
         }
     }
 

@@ -61,6 +61,8 @@ internal sealed record ServerOptions
     /// </summary>
     public int ReceivedBytesMax => MaxRequestBytes + (512 * 1024);
 
+    public int MaxKeyBytes { get; init; }
+
     public int MaxTxnOps { get; init; }
 
     /// <summary>Maximum estimated cost of a write request, where each key accessed adds 1 to the cost. 0 means no limit.</summary>

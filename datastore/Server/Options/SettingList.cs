@@ -86,6 +86,10 @@ internal static class SettingList
             "max-request-bytes", "1572864", "Maximum size of a request, in bytes.",
             (o, v) => o with { MaxRequestBytes = (int)Number(v, 1024, 128 << 20) }),
         new(
+            "max-key-bytes", "8192",
+            "Maximum size of a key in a put, in bytes. Many keys above the default size can slow down all reads and writes.",
+            (o, v) => o with { MaxKeyBytes = (int)Number(v, 1024, 128 << 20) }),
+        new(
             "max-txn-ops", "128",
             "Maximum number of operations in a transaction. Applies separately to the compare, success and failure lists. The total "
             + "across all lists, including nested transactions, is limited to eight times this value.",

@@ -175,6 +175,7 @@ internal sealed class KvService(
             RpcErrors.ThrowIfError(invalid);
             command.Identity = await callers.AuthenticateAsync(member, context);
             RpcErrors.ThrowIfError(RequestValidator.ValidateSize(request, options.MaxRequestBytes));
+            RpcErrors.ThrowIfError(ValidateKeySize(request));
             if (command.OperationCase is Command.OperationOneofCase.Txn or Command.OperationOneofCase.DeleteRange)
             {
                 var rejection = CheckCost(member, command);
@@ -200,6 +201,13 @@ internal sealed class KvService(
             throw errors.Convert(error, context);
         }
     }
+
+    private StoreError? ValidateKeySize(IMessage request) => request switch
+    {
+        PutRequest put => RequestValidator.ValidateKeySize(put, options.MaxKeyBytes),
+        TxnRequest txn => RequestValidator.ValidateKeySize(txn, options.MaxKeyBytes),
+        _ => null,
+    };
 
     /// <summary>
     /// Checks the request for overlapping writes and excessive cost. These checks can be expensive, so they are skipped for unknown users,

@@ -11,11 +11,15 @@ internal sealed class RocksSettings : IDisposable
     private const int Warnings = 2;
     private const int BinaryAndHash = 1; // a hash index in each block speeds up point lookups
     private const int Uncompressed = 0;
-    private const int Lz4 = 4;
+    private const int PartitionedIndex = 2;
     private const double FilterBitsPerKey = 10; // gives a Bloom filter false-positive rate of about 1%
     private const int TableFormat = 5;
 
     private const int BlockBytes = 8 * 1024;
+
+    // With long keys, the index of a file can be half as large as the file. A lookup loads only one partition of the index. With short
+    // keys, the whole index fits into one or two partitions.
+    private const int IndexPartitionBytes = 128 * 1024;
     private const int MaxWriteBuffers = 3;
     private const int TargetFileBytes = 64 * 1024 * 1024;
 
@@ -61,7 +65,10 @@ internal sealed class RocksSettings : IDisposable
         NativeRocks.SetLevelBaseBytes(Options, LevelBaseBytes);
         NativeRocks.SetDynamicLevelBytes(Options, On); // limits space amplification to about 10%
         NativeRocks.CompactOnDeletion(Options, DeletionWindow, DeletionsMax);
-        SetCompression();
+
+        // Without compression, the quota and the cost limit count the bytes that the member has to process. With it, a client could store
+        // values that expand to 250 times their size on disk.
+        NativeRocks.SetCompression(Options, Uncompressed);
         SetTables(cache);
     }
 
@@ -71,22 +78,14 @@ internal sealed class RocksSettings : IDisposable
     /// <summary>Frees the options. A database that was opened with them has its own copy.</summary>
     public void Dispose() => NativeRocks.DestroyOptions(Options);
 
-    /// <summary>Disables compression for level 0, because its files are soon merged into the next level.</summary>
-    private unsafe void SetCompression()
-    {
-        ReadOnlySpan<int> levels = [Uncompressed, Lz4, Lz4, Lz4, Lz4, Lz4, Lz4];
-        fixed (int* first = levels)
-        {
-            NativeRocks.SetCompressionPerLevel(Options, first, (nuint)levels.Length);
-        }
-    }
-
     private void SetTables(BlockCache cache)
     {
         var tables = NativeRocks.CreateTableOptions();
         NativeRocks.SetBlockCache(tables, cache.DangerousGetHandle());
         NativeRocks.SetBlockSize(tables, BlockBytes);
         NativeRocks.SetDataBlockIndex(tables, BinaryAndHash);
+        NativeRocks.SetIndexType(tables, PartitionedIndex);
+        NativeRocks.SetMetadataBlockSize(tables, IndexPartitionBytes);
         NativeRocks.SetFormatVersion(tables, TableFormat);
         NativeRocks.SetFilterPolicy(tables, NativeRocks.CreateBloomFilter(FilterBitsPerKey));
         NativeRocks.SetWholeKeyFiltering(tables, On);

@@ -61,6 +61,8 @@ public sealed class RocksStore : IStateStore, ISnapshotReceiver
         }
     }
 
+    public long LoadedBytes => PerformanceCounters.LoadedBytes;
+
     /// <summary>
     /// Opens the store, or creates it if the directory is empty. Deletes files left by interrupted snapshot installations.
     /// </summary>

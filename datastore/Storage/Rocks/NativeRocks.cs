@@ -83,8 +83,8 @@ internal static unsafe partial class NativeRocks
     [LibraryImport(Library, EntryPoint = "rocksdb_options_add_compact_on_deletion_collector_factory")]
     internal static partial void CompactOnDeletion(nint options, nuint window, nuint deletions);
 
-    [LibraryImport(Library, EntryPoint = "rocksdb_options_set_compression_per_level")]
-    internal static partial void SetCompressionPerLevel(nint options, int* kinds, nuint levels);
+    [LibraryImport(Library, EntryPoint = "rocksdb_options_set_compression")]
+    internal static partial void SetCompression(nint options, int kind);
 
     // Table options
     [LibraryImport(Library, EntryPoint = "rocksdb_block_based_options_create")]
@@ -101,6 +101,12 @@ internal static unsafe partial class NativeRocks
 
     [LibraryImport(Library, EntryPoint = "rocksdb_block_based_options_set_data_block_index_type")]
     internal static partial void SetDataBlockIndex(nint tables, int kind);
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_block_based_options_set_index_type")]
+    internal static partial void SetIndexType(nint tables, int kind);
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_block_based_options_set_metadata_block_size")]
+    internal static partial void SetMetadataBlockSize(nint tables, ulong bytes);
 
     [LibraryImport(Library, EntryPoint = "rocksdb_block_based_options_set_format_version")]
     internal static partial void SetFormatVersion(nint tables, int version);

@@ -208,6 +208,52 @@ public sealed class CostTests
         Assert.Equal(StoreError.TooManyKeys(100), view.CheckCost(new() { Txn = new() { Success = { Many(20, Delete("a")) } } }, 100));
     }
 
+    [Fact]
+    public void The_cost_estimate_includes_the_blocks_that_a_range_delete_loads()
+    {
+        var (store, disk) = CreateStoreWithLeasedKeys(20);
+        var delete = Command(new DeleteRangeRequest { Key = Bytes("0"), RangeEnd = Bytes("\0") });
+        using var view = store.OpenView();
+        Assert.Null(view.CheckCost(delete, 100));
+
+        disk.ScannedBytes = 80 * 1024;
+
+        Assert.Equal(StoreError.TooManyKeys(100), view.CheckCost(delete, 100));
+        Assert.True(store.Begin().IsExpensive(delete, 100));
+    }
+
+    [Fact]
+    public void Deletes_the_keys_of_a_lease_in_batches_if_their_lookups_load_large_blocks()
+    {
+        var (store, disk) = CreateStoreWithLeasedKeys(200);
+        using var view = store.OpenView();
+        disk.BlockBytes = 10 * 1024;
+        Assert.Null(LeaseRevocation.NextBatch(view, 7));
+
+        disk.BlockBytes = 1 << 20;
+
+        Assert.InRange(LeaseRevocation.NextBatch(view, 7)!.Txn.Success.Count, 1, 100);
+    }
+
+    [Fact]
+    public void Compacts_deletions_in_several_steps_if_their_lookups_load_large_blocks()
+    {
+        var (store, disk) = CreateStoreWithLeasedKeys(100);
+        Commit(store, new LeaseRevokeRequest { ID = 7 }, new PutRequest { Key = Bytes("a") });
+        Commit(store, new CompactionRequest { Revision = store.Revision });
+        disk.BlockBytes = 1 << 20;
+
+        var steps = 0;
+        for (; store.HasCompactionWork; steps++)
+        {
+            var transaction = store.Begin();
+            transaction.CompactStep(1000);
+            store.Commit(transaction);
+        }
+
+        Assert.Equal(7, steps);
+    }
+
     [Theory]
     [InlineData(1_000_000, 1)]
     [InlineData(1, 1_000_000)]
@@ -303,6 +349,22 @@ public sealed class CostTests
         Assert.Null(NextBatch(store));
     }
 
+    private static (KeyValueStore Store, StoreWithDeletedEntries Disk) CreateStoreWithLeasedKeys(int count)
+    {
+        var disk = new StoreWithDeletedEntries(0);
+        var store = new KeyValueStore(disk);
+        var puts = Enumerable.Range(0, count).Select(static i => new PutRequest { Key = Bytes($"{i:d3}"), Lease = 7 });
+        Commit(store, [new LeaseGrantRequest { ID = 7, TTL = 60 }, .. puts]);
+        return (store, disk);
+    }
+
+    private static void Commit(KeyValueStore store, params IMessage[] requests)
+    {
+        var transaction = store.Begin();
+        Assert.All(requests, request => Assert.Null(transaction.Apply(Command(request)).Error));
+        store.Commit(transaction);
+    }
+
     private static Protocol.V1.Command? NextBatch(TestStore store)
     {
         using var view = store.Store.OpenView();
@@ -363,7 +425,10 @@ public sealed class CostTests
         private readonly InMemoryOrderedStore _store = new();
 
         /// <summary>The number of bytes that each lookup loads.</summary>
-        public int BlockBytes { get; init; }
+        public int BlockBytes { get; set; }
+
+        /// <summary>The number of bytes that each step of a scan loads.</summary>
+        public int ScannedBytes { get; set; }
 
         public long LoadedBytes { get; private set; }
 
@@ -373,7 +438,7 @@ public sealed class CostTests
             return _store.Get(key);
         }
 
-        public IOrderedCursor OpenCursor() => new Cursor(_store.OpenCursor(), count);
+        public IOrderedCursor OpenCursor() => new Cursor(this, _store.OpenCursor(), count);
 
         public IOrderedReader OpenView() => this;
 
@@ -383,7 +448,7 @@ public sealed class CostTests
         {
         }
 
-        private sealed class Cursor(IOrderedCursor cursor, long count) : IOrderedCursor
+        private sealed class Cursor(StoreWithDeletedEntries store, IOrderedCursor cursor, long count) : IOrderedCursor
         {
             public long SkippedEntries { get; private set; }
 
@@ -399,7 +464,11 @@ public sealed class CostTests
 
             public bool SeekAtOrBefore(ReadOnlySpan<byte> key) => cursor.SeekAtOrBefore(key);
 
-            public bool MoveNext() => cursor.MoveNext();
+            public bool MoveNext()
+            {
+                store.LoadedBytes += store.ScannedBytes;
+                return cursor.MoveNext();
+            }
 
             public bool MovePrevious() => cursor.MovePrevious();
 

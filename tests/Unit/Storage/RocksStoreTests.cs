@@ -197,6 +197,45 @@ public sealed class RocksStoreTests : OrderedStoreContract, IDisposable
     }
 
     [Fact]
+    public async Task Compressible_values_count_towards_the_size_in_full()
+    {
+        using var store = Open("s");
+        Write(store, batch => batch.Put(B("b"), new byte[1 << 20]));
+        await store.FlushAsync();
+
+        // A file with an overlapping key range makes the defragmentation rewrite the value.
+        Write(store, batch =>
+        {
+            batch.Put(B("a"), B(""));
+            batch.Put(B("c"), B(""));
+        });
+
+        await store.DefragmentAsync();
+
+        Assert.InRange(store.SizeBytes.Total, 1 << 20, 2 << 20);
+    }
+
+    [Fact]
+    public async Task A_lookup_among_long_keys_loads_only_a_part_of_the_index()
+    {
+        var options = new StoreOptions { BlockCacheBytes = 1 << 20 };
+        using var store = RocksStore.Open(_folder.Sub("s"), _folder.Sub("staging"), options);
+        static byte[] Key(int number) => B($"{number:d4}".PadLeft(8192, 'k'));
+        for (var file = 0; file < 2; file++)
+        {
+            Write(store, batch => { for (var i = 0; i < 1000; i++) batch.Put(Key(i), B("value")); });
+            await store.FlushAsync();
+        }
+
+        await store.DefragmentAsync();
+        var before = store.LoadedBytes;
+
+        Assert.NotNull(store.Get(Key(500)));
+
+        Assert.InRange(store.LoadedBytes - before, 1, 1 << 20);
+    }
+
+    [Fact]
     public void Using_a_disposed_or_unpositioned_cursor_throws()
     {
         using var store = Open("s");

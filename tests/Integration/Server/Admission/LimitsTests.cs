@@ -84,6 +84,31 @@ public sealed class LimitsTests
     }
 
     [Fact]
+    public async Task Rejects_puts_of_keys_that_exceed_the_size_limit()
+    {
+        await using var server = await InProcessServer.StartAsync();
+        using var channel = GrpcChannel.ForAddress(server.ClientUrl);
+        var kv = new KV.KVClient(channel);
+        var put = new PutRequest { Key = Bytes(new string('k', 8193)) };
+        var nested = new RequestOp { RequestTxn = new() { Failure = { new RequestOp { RequestPut = put } } } };
+
+        await TooLargeAsync(kv.PutAsync(put, cancellationToken: Stop).ResponseAsync);
+        await TooLargeAsync(kv.TxnAsync(new() { Success = { nested } }, cancellationToken: Stop).ResponseAsync);
+        await kv.PutAsync(new() { Key = Bytes(new string('k', 8192)) }, cancellationToken: Stop);
+
+        // A restored store can contain longer keys, so reads and deletes must accept them.
+        Assert.Equal(0, (await kv.RangeAsync(new() { Key = put.Key }, cancellationToken: Stop)).Count);
+        Assert.Equal(0, (await kv.DeleteRangeAsync(new() { Key = put.Key }, cancellationToken: Stop)).Deleted);
+
+        static async Task TooLargeAsync(Task call)
+        {
+            var error = await Assert.ThrowsAsync<RpcException>(() => call);
+            Assert.Equal(StatusCode.InvalidArgument, error.StatusCode);
+            Assert.Contains("raise --max-key-bytes", error.Status.Detail, StringComparison.Ordinal);
+        }
+    }
+
+    [Fact]
     public async Task Hash_requests_count_as_expensive_reads()
     {
         await using var server = await InProcessServer.StartAsync();
