@@ -2,9 +2,9 @@
 
 using System.Security.Cryptography;
 using Raft.Consensus;
-using Raft.Serving.Watching;
 using Raft.Node;
 using Raft.Server.Options;
+using Raft.Serving.Watching;
 using Raft.Storage;
 using Raft.Transport;
 

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
-using System.Collections.Concurrent;
 using Grpc.Core;
 using k8s;
 using Microsoft.AspNetCore.Builder;
