@@ -26,6 +26,9 @@ internal static class AdmissionErrors
     public static readonly Status TooManyLogins = new(
         StatusCode.ResourceExhausted, "raftserver: too many logins are pending, most of them from this client; retry later");
 
+    public static Status ResponseTooLarge(long bytesMax) => new(
+        StatusCode.ResourceExhausted, $"raftserver: the response would need more than {bytesMax >> 20} MiB of memory; request fewer keys");
+
     /// <summary>
     /// The status for a write that was applied but whose response exceeds the budget. The status code must not suggest that the write was
     /// rejected.

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using Grpc.Core;
+using Raft.Server.Options;
+
 namespace Raft.Server.Admission;
 
 /// <summary>Tracks the cost of a running read and reserves memory as its response grows.</summary>
@@ -36,6 +39,7 @@ internal sealed class ReadProgress(ResponseBudget budget, HttpContext context)
     /// <param name="bytes">The size of the part, or 0 if the read has scanned more keys without adding to the response.</param>
     /// <exception cref="ExpensiveReadException">The read must run in the background.</exception>
     /// <exception cref="BudgetExceededException">There is not enough memory for the response.</exception>
+    /// <exception cref="RpcException">RESOURCE_EXHAUSTED: the response would be too large even if no other call needed memory.</exception>
     /// <exception cref="OperationCanceledException">The client has canceled the call.</exception>
     public void Report(int bytes)
     {
@@ -61,6 +65,11 @@ internal sealed class ReadProgress(ResponseBudget budget, HttpContext context)
         }
 
         var needed = NeededBytes;
+        if (needed > MemoryLimits.SingleResponseBytes)
+        {
+            throw new RpcException(AdmissionErrors.ResponseTooLarge(MemoryLimits.SingleResponseBytes));
+        }
+
         if (needed >= ResponseBudget.LargeBytes && needed > ReservedBytes
             && !GetReservation().TryReserve(needed - ReservedBytes + StepBytes))
         {

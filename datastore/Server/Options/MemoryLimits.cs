@@ -37,5 +37,11 @@ internal static class MemoryLimits
     /// </summary>
     public static long ResponseBytes { get; } = Math.Min(1L << 30, Available / 8);
 
+    /// <summary>
+    /// Maximum size of one response to a read, in bytes. It can exceed <see cref="ResponseBytes"/> while no other large response is in
+    /// flight. Protobuf cannot encode a message of 2 GiB or more.
+    /// </summary>
+    public static long SingleResponseBytes { get; } = Math.Min(int.MaxValue, Available / 3);
+
     private static int Count(long bytes, int bytesEach) => (int)Math.Clamp(bytes / bytesEach, 1000, int.MaxValue);
 }

@@ -78,6 +78,23 @@ public sealed class OverloadTests
             "memory is available again", member, async () => (await unlimited.RangeAsync(everything)).Count == 40);
     }
 
+    [Fact]
+    public async Task Rejects_a_single_read_whose_response_would_exhaust_the_memory()
+    {
+        await using var cluster = await LocalCluster.StartAsync(LimitedHeap);
+        var client = new KV.KVClient(cluster.GetChannel(cluster.Members[0]));
+        for (var number = 0; number < 10; number++)
+            await client.PutAsync(new() { Key = Key(number), Value = UnsafeByteOperations.UnsafeWrap(new byte[1_000_000]) });
+        var everything = new RequestOp { RequestRange = new() { Key = Key(0), RangeEnd = ByteString.CopyFromUtf8("l") } };
+
+        var error = await Assert.ThrowsAsync<RpcException>(
+            () => client.TxnAsync(new() { Success = { Enumerable.Repeat(everything, 128) } }).ResponseAsync);
+
+        Assert.Equal(StatusCode.ResourceExhausted, error.StatusCode);
+        Assert.Contains("would need more than 256 MiB", error.Status.Detail, StringComparison.Ordinal);
+        Assert.Equal(1, (await client.RangeAsync(new() { Key = Key(7), KeysOnly = true })).Count);
+    }
+
     /// <summary>Sends a range request and returns once the response headers arrive, without reading the body.</summary>
     private static Task<HttpResponseMessage> SendAsync(HttpClient http, LocalMember member, RangeRequest range)
     {
