@@ -25,6 +25,25 @@ public static class LeaseRevocation
     private const int BatchBytes = 512 * 1024;
 
     /// <summary>
+    /// The cost limit of a batch, as a multiple of its deletion cost. A batch is a transaction, so each key also needs a comparison.
+    /// </summary>
+    private const int BatchCostFactor = 20;
+
+    /// <summary>
+    /// Returns the command that revokes a lease whose remaining keys need no further batch. If pending writes attach many more keys to the
+    /// lease, the command is rejected (see <see cref="IsRetryable"/>).
+    /// </summary>
+    public static Command Revoke(StoreView view, long lease, AuthIdentity? identity) => new()
+    {
+        LeaseRevoke = new() { ID = lease },
+        Identity = identity,
+        CostLimit = new() { Keys = 2 * KeysMax, CheckedRevision = view.Revision },
+    };
+
+    /// <summary>Whether a command of this class was rejected because the lease's keys had grown since the command was created.</summary>
+    public static bool IsRetryable(Command command, StoreError? error) => error == StoreError.TooManyKeys(command.CostLimit.Keys);
+
+    /// <summary>
     /// Returns the command that deletes the next batch of keys, or null if the revocation itself can delete the remaining keys. The command
     /// does not delete keys that have been attached to another lease in the meantime. It is executed as the root user, so check the
     /// caller's permissions first.
@@ -53,6 +72,11 @@ public static class LeaseRevocation
             });
         }
 
-        return new Command { Txn = batch, Identity = new AuthIdentity { User = AuthState.Root, AuthRevision = AnyRevision } };
+        return new Command
+        {
+            Txn = batch,
+            Identity = new AuthIdentity { User = AuthState.Root, AuthRevision = AnyRevision },
+            CostLimit = new() { Keys = BatchCostFactor * Math.Max(cost, KeysMax), CheckedRevision = view.Revision },
+        };
     }
 }

@@ -133,6 +133,10 @@ public sealed record StoreError(StoreErrorKind Kind, string Message)
     public static readonly StoreError TooManyResponses = new(
         StoreErrorKind.ResourceExhausted, OwnPrefix + "too many stored responses: acknowledge received responses and retry");
 
+    /// <summary>The history that is needed to check the cost of the request has been compacted. This attempt had no effect.</summary>
+    public static readonly StoreError CostCheckOutdated = new(
+        StoreErrorKind.ResourceExhausted, OwnPrefix + "the history was compacted while the request was pending; retry");
+
     private const string OwnPrefix = "raftserver: ";
 
     private const string Prefix = "etcdserver: ";

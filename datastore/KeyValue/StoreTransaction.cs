@@ -103,7 +103,8 @@ public sealed class StoreTransaction
 
             // Ignore the session stamp, because granting a second token on a retry is harmless.
             Command.OperationOneofCase.GrantToken => _auth.Apply(command),
-            _ => command.Session is null ? Execute(command) : _sessions.ExecuteOnce(command, user, Execute),
+            _ when command.Session is not null => _sessions.ExecuteOnce(command, user, CheckCost, Execute),
+            _ => CheckCost(command) is { } expensive ? new CommandResult(null, expensive) : Execute(command),
         };
     }
 
@@ -166,6 +167,8 @@ public sealed class StoreTransaction
             _overlay.Put(KeyLayout.State, state.Encode());
         return _overlay.IsEmpty ? null : _overlay.TakeBatch();
     }
+
+    private StoreError? CheckCost(Command command) => CostEstimate.Recheck(command, _overlay, _state);
 
     private CommandResult Execute(Command command)
     {

@@ -34,6 +34,13 @@ internal static class StoredVersion
     /// <summary>Whether the version represents a live key, that is, it is neither empty nor a tombstone.</summary>
     public static bool Exists(ReadOnlySpan<byte> version) => !version.IsEmpty && !IsTombstone(version);
 
+    /// <summary>
+    /// Whether the version is a tombstone that is older than the compacted revision. Commands must ignore such a tombstone even if it is
+    /// still on disk, because compaction progress differs between members.
+    /// </summary>
+    public static bool IsCompactedTombstone(ReadOnlySpan<byte> version, long compacted) =>
+        !version.IsEmpty && IsTombstone(version) && PositionOf(version).Main < compacted;
+
     public static int AgeOf(ReadOnlySpan<byte> version) => version[^1] & ~TombstoneFlag;
 
     public static ChangePosition PositionOf(ReadOnlySpan<byte> version) =>

@@ -54,13 +54,18 @@ internal static class PairLookup
                 return true;
             if (steps == StoredVersion.IndexInterval && FindIndexedAfter(reader, current, change) is { } indexed)
                 position = indexed;
-            if (!reader.TryGet(KeyLayout.ChangeKey(position), out var record))
-                throw new InvalidDataException($"Change {position.Sub} of revision {position.Main} is missing from the history.");
-            version = StoredChange.ReplacedBy(record);
+            version = GetReplaced(reader, position);
         }
 
         return false;
     }
+
+    /// <summary>Returns the version that a change replaced, or an empty buffer if the key had no version.</summary>
+    /// <exception cref="InvalidDataException">The change is missing from the history.</exception>
+    public static ReadOnlyMemory<byte> GetReplaced(IStateReader reader, ChangePosition change) =>
+        reader.TryGet(KeyLayout.ChangeKey(change), out var record)
+            ? StoredChange.ReplacedBy(record)
+            : throw new InvalidDataException($"Change {change.Sub} of revision {change.Main} is missing from the history.");
 
     /// <summary>Returns the key-value pair of a version. Returns false for tombstones and for an empty version.</summary>
     public static bool TryGetPair(ReadOnlyMemory<byte> version, out ReadOnlyMemory<byte> pair)

@@ -16,6 +16,11 @@ namespace Raft.KeyValue.Requests;
 /// or deletes and each key attached to a revoked lease. Counting stops at the limit, so the estimate itself has a bounded cost. A
 /// transaction that accesses only a few single keys is always cheap and needs no lookups (see <see cref="RequestShape.TouchesFewKeys"/>).
 /// </summary>
+/// <remarks>
+/// The proposer calls <see cref="Exceeds"/>, which also counts the work that depends on its own files. The data can grow before the command
+/// is applied, so the state machine calls <see cref="Recheck"/>. The result of that check is replicated state: a change to the costs in
+/// this type changes how existing log entries are applied.
+/// </remarks>
 internal ref struct CostEstimate
 {
     /// <summary>The number of bytes that count as one key. Large key-value pairs cost more because the command has to copy them.</summary>
@@ -57,6 +62,11 @@ internal ref struct CostEstimate
 
     private readonly IStateReader _reader;
     private readonly long _compacted;
+
+    /// <summary>The revision of the proposer's check. Null unless this is a <see cref="Recheck"/>.</summary>
+    private readonly long? _checkedRevision;
+
+    private bool _isOutdated;
     private long _remaining;
     private long _chargedLoadedBytes;
 
@@ -65,10 +75,13 @@ internal ref struct CostEstimate
     /// </summary>
     private PutSizes? _puts;
 
-    private CostEstimate(IStateReader reader, long compacted, long max) =>
-        (_reader, _compacted, _remaining, _chargedLoadedBytes) = (reader, compacted, max, reader.LoadedBytes);
+    private CostEstimate(IStateReader reader, long compacted, long max, long? checkedRevision = null)
+    {
+        (_reader, _compacted, _checkedRevision) = (reader, compacted, checkedRevision);
+        (_remaining, _chargedLoadedBytes) = (max, reader.LoadedBytes);
+    }
 
-    /// <summary>Whether the command costs more than the given number of keys.</summary>
+    /// <summary>Whether the command costs more than the given number of keys on this member.</summary>
     /// <param name="reader">The data before the command.</param>
     /// <param name="max">The cost limit, in keys.</param>
     public static bool Exceeds(Command command, IStateReader reader, long compacted, long max)
@@ -76,22 +89,40 @@ internal ref struct CostEstimate
         if (command.OperationCase == Command.OperationOneofCase.Put)
             return false;
         var estimate = new CostEstimate(reader, compacted, max);
+        estimate.Add(command);
+        return estimate._remaining < 0;
+    }
+
+    /// <summary>
+    /// Rejects a command that exceeds its <see cref="Command.CostLimit"/> because of changes since the proposer's check. All members
+    /// return the same result, regardless of the layout of their files and the progress of their compactions.
+    /// </summary>
+    public static StoreError? Recheck(Command command, IStateReader reader, in StoreState state)
+    {
+        if (command.CostLimit is not { } limit || limit.CheckedRevision == state.Revision)
+            return null;
+        var estimate = new CostEstimate(
+            new ReplicatedReader(reader, state.CompactedRevision), state.CompactedRevision, limit.Keys, limit.CheckedRevision);
+        estimate.Add(command);
+        return estimate._isOutdated ? StoreError.CostCheckOutdated : estimate._remaining < 0 ? StoreError.TooManyKeys(limit.Keys) : null;
+    }
+
+    private void Add(Command command)
+    {
         switch (command.OperationCase)
         {
             case Command.OperationOneofCase.DeleteRange:
-                estimate.AddPairs(command.DeleteRange.Key, command.DeleteRange.RangeEnd, CopiesOfReplacedValue);
+                AddPairs(command.DeleteRange.Key, command.DeleteRange.RangeEnd, CopiesOfReplacedValue);
                 break;
             case Command.OperationOneofCase.Txn:
                 if (!RequestShape.TouchesFewKeys(command.Txn))
-                    estimate._puts = new PutSizes(command.Txn, BytesPerKey);
-                estimate.Add(command.Txn);
+                    _puts = new PutSizes(command.Txn, BytesPerKey);
+                Add(command.Txn);
                 break;
             case Command.OperationOneofCase.LeaseRevoke:
-                estimate._remaining -= LeaseTable.GetRevocationCost(reader, command.LeaseRevoke.ID, (int)Math.Min(max + 1, int.MaxValue));
+                _remaining -= LeaseTable.GetRevocationCost(_reader, command.LeaseRevoke.ID, (int)Math.Min(_remaining + 1, int.MaxValue));
                 break;
         }
-
-        return estimate._remaining < 0;
     }
 
     private void Add(TxnRequest request)
@@ -153,17 +184,49 @@ internal ref struct CostEstimate
     /// </summary>
     private bool MoveNext(VersionScan scan)
     {
+        if (_checkedRevision is { } checkedRevision)
+            return MoveNextReplicated(scan, checkedRevision);
         var hasEntry = _remaining >= scan.SkippedEntries / SkippedEntriesPerKey && scan.MoveNext();
         AddLoadedBytes();
         return hasEntry;
     }
 
     /// <summary>
+    /// Advances the scan of a recheck. The proposer has counted the deleted and overwritten entries that existed at the time of its check.
+    /// The history reveals the ones that have been added since then.
+    /// </summary>
+    private bool MoveNextReplicated(VersionScan scan, long checkedRevision)
+    {
+        if (checkedRevision + 1 < _compacted)
+            (_isOutdated, _remaining) = (true, -1);
+        while (_remaining >= 0 && scan.MoveNext())
+        {
+            if (StoredVersion.IsCompactedTombstone(scan.Version, _compacted))
+                continue;
+            for (var version = scan.Version; !version.IsEmpty && _remaining >= 0;)
+            {
+                var position = StoredVersion.PositionOf(version);
+                if (position.Main <= checkedRevision)
+                    break;
+                version = PairLookup.GetReplaced(_reader, position).Span;
+                _remaining -= version.IsEmpty ? 0 : 1 + (version.Length / LoadedBytesPerKey);
+            }
+
+            return true;
+        }
+
+        return false;
+    }
+
+    /// <summary>
     /// Adds the cost of the entries that a completed scan has read without returning them. The entry after the range matters only in a
     /// transaction, which can read many such entries.
     /// </summary>
-    private void AddOverhead(VersionScan scan) =>
-        _remaining -= (scan.SkippedEntries / SkippedEntriesPerKey) + (_puts is null ? 0 : scan.EntryBytes / LoadedBytesPerKey);
+    private void AddOverhead(VersionScan scan)
+    {
+        if (_checkedRevision is null)
+            _remaining -= (scan.SkippedEntries / SkippedEntriesPerKey) + (_puts is null ? 0 : scan.EntryBytes / LoadedBytesPerKey);
+    }
 
     /// <summary>Adds the cost of the transaction's own puts within the range. These keys are not in the store yet.</summary>
     private void AddPuts(ByteString key, ByteString end)
@@ -220,6 +283,20 @@ internal ref struct CostEstimate
         }
 
         AddOverhead(scan);
+    }
+
+    /// <summary>Hides what differs between members from lookups: the loaded bytes, and the tombstones that await deletion.</summary>
+    private sealed class ReplicatedReader(IStateReader reader, long compacted) : IStateReader
+    {
+        public bool TryGet(ReadOnlySpan<byte> key, out ReadOnlyMemory<byte> value)
+        {
+            var exists = reader.TryGet(key, out value);
+            if (exists && key[0] == KeyLayout.Current && StoredVersion.IsCompactedTombstone(value.Span, compacted))
+                (exists, value) = (false, default);
+            return exists;
+        }
+
+        public IForwardCursor OpenCursor() => reader.OpenCursor();
     }
 
     /// <summary>Measures the total size of the values that are read.</summary>

@@ -104,7 +104,8 @@ internal sealed class SessionTable(Overlay overlay, SessionState state, SessionL
     /// Executes a command, or returns the stored response if the command has already been executed. Store errors are recorded like any
     /// other response. Session errors are not recorded, because the command was not executed and the client can retry it.
     /// </summary>
-    public CommandResult ExecuteOnce(Command command, string user, Func<Command, CommandResult> execute)
+    /// <param name="admit">Can reject a command that has not been executed yet. This error is not recorded either.</param>
+    public CommandResult ExecuteOnce(Command command, string user, Func<Command, StoreError?> admit, Func<Command, CommandResult> execute)
     {
         var stamp = command.Session;
         if (stamp.Session == 0 || stamp.Sequence == 0 || stamp.Acknowledged >= stamp.Sequence)
@@ -114,12 +115,13 @@ internal sealed class SessionTable(Overlay overlay, SessionState state, SessionL
         if (!TryClaim(session, user))
             return Reject(AuthError.PermissionDenied);
         Use(stamp.Session, session, stamp.Acknowledged);
-        var result = ExecuteOnce(command, session, execute);
+        var result = ExecuteOnce(command, session, admit, execute);
         Write(stamp.Session, session);
         return result;
     }
 
-    private CommandResult ExecuteOnce(Command command, SessionRecord session, Func<Command, CommandResult> execute)
+    private CommandResult ExecuteOnce(
+        Command command, SessionRecord session, Func<Command, StoreError?> admit, Func<Command, CommandResult> execute)
     {
         var stamp = command.Session;
         if (stamp.Sequence <= session.Acknowledged)
@@ -132,6 +134,8 @@ internal sealed class SessionTable(Overlay overlay, SessionState state, SessionL
 
         if (IsFull(session))
             return Reject(StoreError.TooManyResponses);
+        if (admit(command) is { } rejection)
+            return Reject(rejection);
 
         var result = execute(command);
         StoreResponse(command, session, result);

@@ -32,7 +32,7 @@ internal sealed class RevisionWriter(Overlay overlay, ByteArena arena, List<Stor
         var storeKey = CurrentKey(key);
         overlay.TryGet(storeKey.Span, out var replaced);
         var exists = StoredVersion.Exists(replaced.Span);
-        if (!exists && IsCompacted(replaced.Span))
+        if (StoredVersion.IsCompactedTombstone(replaced.Span, compacted))
             replaced = default;
         var previous = exists ? StoredVersion.PairOf(replaced) : default;
         var old = new StoredPair(previous.Span);
@@ -132,12 +132,6 @@ internal sealed class RevisionWriter(Overlay overlay, ByteArena arena, List<Stor
 
         return versions;
     }
-
-    /// <summary>
-    /// Whether the tombstone is older than the compacted revision. Writes must ignore such a tombstone even if it is still on disk, because
-    /// compaction progress differs between members.
-    /// </summary>
-    private bool IsCompacted(ReadOnlySpan<byte> tombstone) => !tombstone.IsEmpty && StoredVersion.PositionOf(tombstone).Main < compacted;
 
     /// <summary>Creates a version without its trailer, which <see cref="Write"/> adds.</summary>
     private Memory<byte> CreateVersion(ReadOnlySpan<byte> key, long created, long version, ReadOnlySpan<byte> value, long lease)

@@ -92,7 +92,7 @@ internal sealed class LeaseExpiry
             var keys = view.GetRevocationCost(lease, keysLeft + 1);
             if (keys <= keysLeft)
             {
-                Propose(new Command { LeaseRevoke = new() { ID = lease }, Identity = new AuthIdentity { User = AuthState.Root } });
+                Propose(LeaseRevocation.Revoke(view, lease, new AuthIdentity { User = AuthState.Root }));
                 keysLeft -= keys;
                 continue;
             }

@@ -31,6 +31,9 @@ internal sealed class KvService(
     /// <summary>The page size for RangeStream responses, in bytes. It equals the default maximum request size.</summary>
     private const int PageBytes = RequestValidator.DefaultMaxRequestBytes;
 
+    /// <summary>How often a write is proposed if compactions keep invalidating its cost check.</summary>
+    private const int CostCheckAttempts = 10;
+
     public override Task<RangeResponse> Range(RangeRequest request, ServerCallContext context) =>
         RangeAsync(request, context.GetHttpContext());
 
@@ -162,7 +165,7 @@ internal sealed class KvService(
 
     /// <summary>Proposes a write and returns its response.</summary>
     /// <remarks>
-    /// The whole write path, including error conversion, is in one method, because every additional async method would allocate on each
+    /// The whole path of a put, including error conversion, is in one method, because every additional async method would allocate on each
     /// write. The checks run in the same order as in etcd, except that checks with superlinear cost run after authentication.
     /// </remarks>
     private async Task<TResponse> WriteAsync<TResponse>(HttpContext context, IMessage request, StoreError? invalid, Command command)
@@ -176,21 +179,10 @@ internal sealed class KvService(
             command.Identity = await callers.AuthenticateAsync(member, context);
             RpcErrors.ThrowIfError(RequestValidator.ValidateSize(request, options.MaxRequestBytes));
             RpcErrors.ThrowIfError(ValidateKeySize(request));
-            if (command.OperationCase is Command.OperationOneofCase.Txn or Command.OperationOneofCase.DeleteRange)
-            {
-                var rejection = CheckCost(member, command);
-                if (rejection == AuthError.PermissionDenied || rejection == AuthError.UserEmpty)
-                {
-                    // This member's permissions may be stale. Catch up with the leader before rejecting the request.
-                    await member.Node.ReadBarrierAsync();
-                    rejection = CheckCost(member, command);
-                }
-
-                RpcErrors.ThrowIfError(rejection);
-            }
-
             command.TimeUnixMs = time.GetUtcNow().ToUnixTimeMilliseconds();
-            var result = await member.Node.ProposeAsync(command);
+            var result = command.OperationCase is Command.OperationOneofCase.Txn or Command.OperationOneofCase.DeleteRange
+                ? await ProposeWithCostLimitAsync(member, command)
+                : await member.Node.ProposeAsync(command);
             RpcErrors.ThrowIfError(result.Error);
             var response = (TResponse)result.Response!;
             await responses.ReserveAsync(context, ResponseSize.Of(response), isWrite: true);
@@ -199,6 +191,29 @@ internal sealed class KvService(
         catch (Exception error) when (error is not RpcException)
         {
             throw errors.Convert(error, context);
+        }
+    }
+
+    private async Task<CommandResult> ProposeWithCostLimitAsync(RunningMember member, Command command)
+    {
+        for (var attempt = 1; ; attempt++)
+        {
+            var rejection = CheckCost(member, command);
+            if (rejection == AuthError.PermissionDenied || rejection == AuthError.UserEmpty)
+            {
+                // This member's permissions may be stale. Catch up with the leader before rejecting the request.
+                await member.Node.ReadBarrierAsync();
+                rejection = CheckCost(member, command);
+            }
+
+            RpcErrors.ThrowIfError(rejection);
+            var result = await member.Node.ProposeAsync(command);
+            if (result.Error != StoreError.CostCheckOutdated || attempt == CostCheckAttempts)
+            {
+                return result;
+            }
+
+            await member.Node.ReadBarrierAsync();
         }
     }
 
@@ -211,7 +226,7 @@ internal sealed class KvService(
 
     /// <summary>
     /// Checks the request for overlapping writes and excessive cost. These checks can be expensive, so they are skipped for unknown users,
-    /// whose requests are rejected without being evaluated.
+    /// whose requests are rejected without being evaluated. Adds the cost limit to the command, because pending writes can raise its cost.
     /// </summary>
     private StoreError? CheckCost(RunningMember member, Command command)
     {
@@ -229,6 +244,7 @@ internal sealed class KvService(
         }
 
         using var view = store.OpenView();
+        command.CostLimit = new() { Keys = options.MaxRequestKeys, CheckedRevision = view.Revision };
         return view.CheckCost(command, options.MaxRequestKeys);
     }
 

@@ -42,11 +42,27 @@ internal sealed class LeaseService(
     public override async Task<LeaseRevokeResponse> LeaseRevoke(LeaseRevokeRequest request, ServerCallContext context)
     {
         var member = host.Require();
-        await DeleteManyKeysAsync(member, context, request.ID);
-        var response = await ProposeAsync<LeaseRevokeResponse>(
-            member, context, new Command { LeaseRevoke = request, Session = SessionMetadata.Stamp(context.GetHttpContext()) });
-        response.Header = member.CompleteHeader(response.Header);
-        return response;
+        var session = SessionMetadata.Stamp(context.GetHttpContext());
+        while (true)
+        {
+            context.CancellationToken.ThrowIfCancellationRequested();
+            var command = NextRevocationStep(member, await callers.AuthenticateAsync(member, context), request.ID);
+            command.Session = command.LeaseRevoke is null ? null : session;
+            command.TimeUnixMs = time.GetUtcNow().ToUnixTimeMilliseconds();
+            var result = await member.Node.ProposeAsync(command);
+            if (LeaseRevocation.IsRetryable(command, result.Error))
+            {
+                await member.Node.ReadBarrierAsync();
+                continue;
+            }
+
+            RpcErrors.ThrowIfError(result.Error);
+            if (result.Response is LeaseRevokeResponse response)
+            {
+                response.Header = member.CompleteHeader(response.Header);
+                return response;
+            }
+        }
     }
 
     public override async Task LeaseKeepAlive(
@@ -128,28 +144,14 @@ internal sealed class LeaseService(
     }
 
     /// <summary>
-    /// If a lease has many keys or large keys, deletes most of them in batches. Revoking the lease then deletes the remaining keys (see
-    /// <see cref="LeaseRevocation"/>).
+    /// Returns the next batch of deletes if the lease has many keys or large keys, and otherwise the revocation itself (see
+    /// <see cref="LeaseRevocation"/>). If the caller lacks permission, the revocation reports the error.
     /// </summary>
-    private async Task DeleteManyKeysAsync(RunningMember member, ServerCallContext context, long lease)
-    {
-        var identity = await callers.AuthenticateAsync(member, context);
-        while (CreateBatch(member, identity, lease) is { } batch)
-        {
-            context.CancellationToken.ThrowIfCancellationRequested();
-            batch.TimeUnixMs = time.GetUtcNow().ToUnixTimeMilliseconds();
-            RpcErrors.ThrowIfError((await member.Node.ProposeAsync(batch)).Error);
-        }
-    }
-
-    /// <summary>
-    /// Returns the next batch of deletes, or null if no batch is needed. Also returns null if the caller lacks permission, in which case
-    /// the revocation itself reports the error.
-    /// </summary>
-    private static Command? CreateBatch(RunningMember member, AuthIdentity? identity, long lease)
+    private static Command NextRevocationStep(RunningMember member, AuthIdentity? identity, long lease)
     {
         using var view = member.Node.Store.OpenView();
-        return view.CheckLease(lease, identity) is null ? LeaseRevocation.NextBatch(view, lease) : null;
+        var batch = view.CheckLease(lease, identity) is null ? LeaseRevocation.NextBatch(view, lease) : null;
+        return batch ?? LeaseRevocation.Revoke(view, lease, identity);
     }
 
     private async Task<TResponse> ProposeAsync<TResponse>(RunningMember member, ServerCallContext context, Command command)
