@@ -31,7 +31,7 @@ public static class LeaseRevocation
 
     /// <summary>
     /// Returns the command that revokes a lease whose remaining keys need no further batch. If pending writes attach many more keys to the
-    /// lease, the command is rejected (see <see cref="IsRetryable"/>).
+    /// lease, the command is rejected (see <see cref="Requests.CostRecheck"/>).
     /// </summary>
     public static Command Revoke(StoreView view, long lease, AuthIdentity? identity) => new()
     {
@@ -39,9 +39,6 @@ public static class LeaseRevocation
         Identity = identity,
         CostLimit = new() { Keys = 2 * KeysMax, CheckedRevision = view.Revision },
     };
-
-    /// <summary>Whether a command of this class was rejected because the lease's keys had grown since the command was created.</summary>
-    public static bool IsRetryable(Command command, StoreError? error) => error == StoreError.TooManyKeys(command.CostLimit.Keys);
 
     /// <summary>
     /// Returns the command that deletes the next batch of keys, or null if the revocation itself can delete the remaining keys. The command

@@ -72,6 +72,7 @@ public sealed record StoreError(StoreErrorKind Kind, string Message)
     /// <summary>The request exceeds the size limit.</summary>
     public static readonly StoreError RequestTooLarge = Invalid("request is too large");
 
+    /// <summary>The key of a put exceeds the size limit.</summary>
     public static readonly StoreError KeyTooLarge =
         new(StoreErrorKind.InvalidArgument, OwnPrefix + "key is too large: use a shorter key, or raise --max-key-bytes");
 

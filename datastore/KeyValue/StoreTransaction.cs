@@ -80,7 +80,8 @@ public sealed class StoreTransaction
     /// Whether applying a command costs more than reading the given number of keys (see <see cref="CostEstimate"/>). The same limit bounds
     /// the cost of the check itself.
     /// </summary>
-    public bool IsExpensive(Command command, int keysMax) => CostEstimate.Exceeds(command, _overlay, CompactedRevision, keysMax);
+    public bool IsExpensive(Command command, int keysMax) =>
+        CostEstimate.Exceeds(command, _overlay, CompactedRevision, keysMax) || CostRecheck.IsExpensive(command, _overlay, _state, keysMax);
 
     /// <summary>
     /// Applies a command. A rejected command does not change any client data. A command with a session stamp takes effect only once; when
@@ -168,7 +169,7 @@ public sealed class StoreTransaction
         return _overlay.IsEmpty ? null : _overlay.TakeBatch();
     }
 
-    private StoreError? CheckCost(Command command) => CostEstimate.Recheck(command, _overlay, _state);
+    private StoreError? CheckCost(Command command) => CostRecheck.Run(command, _overlay, _state);
 
     private CommandResult Execute(Command command)
     {

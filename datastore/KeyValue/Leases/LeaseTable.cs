@@ -21,7 +21,7 @@ internal static class LeaseTable
     /// <summary>The number of bytes that cost as much to delete as a small key.</summary>
     private const int BytesPerKey = 2 * 1024;
 
-    /// <summary>The number of loaded bytes that cost as much as deleting a small key. A block of small entries is smaller.</summary>
+    /// <summary>The number of loaded bytes that cost as much as deleting a small key. This exceeds the size of a regular block.</summary>
     private const int LoadedBytesPerKey = 16 * 1024;
 
     /// <summary>Creates a lease. The proposer has already assigned the lease ID and enforced the minimum TTL.</summary>

@@ -17,9 +17,8 @@ namespace Raft.KeyValue.Requests;
 /// transaction that accesses only a few single keys is always cheap and needs no lookups (see <see cref="RequestShape.TouchesFewKeys"/>).
 /// </summary>
 /// <remarks>
-/// The proposer calls <see cref="Exceeds"/>, which also counts the work that depends on its own files. The data can grow before the command
-/// is applied, so the state machine calls <see cref="Recheck"/>. The result of that check is replicated state: a change to the costs in
-/// this type changes how existing log entries are applied.
+/// <see cref="Exceeds"/> also counts work that depends on this member's files. <see cref="CheckReplicated"/> decides whether a log entry
+/// takes effect (see <see cref="CostRecheck"/>), so a change to the costs changes how existing entries are applied.
 /// </remarks>
 internal ref struct CostEstimate
 {
@@ -63,7 +62,7 @@ internal ref struct CostEstimate
     private readonly IStateReader _reader;
     private readonly long _compacted;
 
-    /// <summary>The revision of the proposer's check. Null unless this is a <see cref="Recheck"/>.</summary>
+    /// <summary>The revision of the proposer's check. Set only by <see cref="CheckReplicated"/>.</summary>
     private readonly long? _checkedRevision;
 
     private bool _isOutdated;
@@ -94,17 +93,14 @@ internal ref struct CostEstimate
     }
 
     /// <summary>
-    /// Rejects a command that exceeds its <see cref="Command.CostLimit"/> because of changes since the proposer's check. All members
-    /// return the same result, regardless of the layout of their files and the progress of their compactions.
+    /// Returns an error if the command costs more than the given number of keys, counting only data that is identical on all members.
     /// </summary>
-    public static StoreError? Recheck(Command command, IStateReader reader, in StoreState state)
+    /// <param name="checkedRevision">The revision at which the proposer checked the command.</param>
+    public static StoreError? CheckReplicated(Command command, IStateReader reader, long compacted, int max, long checkedRevision)
     {
-        if (command.CostLimit is not { } limit || limit.CheckedRevision == state.Revision)
-            return null;
-        var estimate = new CostEstimate(
-            new ReplicatedReader(reader, state.CompactedRevision), state.CompactedRevision, limit.Keys, limit.CheckedRevision);
+        var estimate = new CostEstimate(new ReplicatedReader(reader, compacted), compacted, max, checkedRevision);
         estimate.Add(command);
-        return estimate._isOutdated ? StoreError.CostCheckOutdated : estimate._remaining < 0 ? StoreError.TooManyKeys(limit.Keys) : null;
+        return estimate._isOutdated ? StoreError.CostCheckOutdated : estimate._remaining < 0 ? StoreError.TooManyKeys(max) : null;
     }
 
     private void Add(Command command)
@@ -193,7 +189,7 @@ internal ref struct CostEstimate
 
     /// <summary>
     /// Advances the scan of a recheck. The proposer has counted the deleted and overwritten entries that existed at the time of its check.
-    /// The history reveals the ones that have been added since then.
+    /// This method uses the history to count those added since then.
     /// </summary>
     private bool MoveNextReplicated(VersionScan scan, long checkedRevision)
     {
@@ -288,6 +284,8 @@ internal ref struct CostEstimate
     /// <summary>Hides what differs between members from lookups: the loaded bytes, and the tombstones that await deletion.</summary>
     private sealed class ReplicatedReader(IStateReader reader, long compacted) : IStateReader
     {
+        public long LoadedBytes => 0;
+
         public bool TryGet(ReadOnlySpan<byte> key, out ReadOnlyMemory<byte> value)
         {
             var exists = reader.TryGet(key, out value);

@@ -104,7 +104,7 @@ internal sealed class SessionTable(Overlay overlay, SessionState state, SessionL
     /// Executes a command, or returns the stored response if the command has already been executed. Store errors are recorded like any
     /// other response. Session errors are not recorded, because the command was not executed and the client can retry it.
     /// </summary>
-    /// <param name="admit">Can reject a command that has not been executed yet. This error is not recorded either.</param>
+    /// <param name="admit">Can reject a command before its execution. Like a session error, this error is not recorded.</param>
     public CommandResult ExecuteOnce(Command command, string user, Func<Command, StoreError?> admit, Func<Command, CommandResult> execute)
     {
         var stamp = command.Session;

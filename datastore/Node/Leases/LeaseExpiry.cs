@@ -90,19 +90,24 @@ internal sealed class LeaseExpiry
         foreach (var lease in expired)
         {
             var keys = view.GetRevocationCost(lease, keysLeft + 1);
-            if (keys <= keysLeft)
+            var isLarge = keys > keysLeft;
+
+            // Measuring a large lease reads its keys, so only one such lease is processed per tick.
+            var mustWait = isLarge && (keysLeft == 0 || applied.Index < _lastBatch);
+            keysLeft = Math.Max(0, keysLeft - keys);
+            if (mustWait)
+            {
+                _deadlines.Retry(lease, _clock.Now + 1);
+            }
+            else if (isLarge && LeaseRevocation.NextBatch(view, lease) is { } batch)
+            {
+                _deadlines.Retry(lease, _clock.Now + 1);
+                _lastBatch = Propose(batch).Entry.Index;
+            }
+            else
             {
                 Propose(LeaseRevocation.Revoke(view, lease, new AuthIdentity { User = AuthState.Root }));
-                keysLeft -= keys;
-                continue;
             }
-
-            _deadlines.Retry(lease, _clock.Now + 1);
-            if (applied.Index >= _lastBatch && LeaseRevocation.NextBatch(view, lease) is { } batch)
-                _lastBatch = Propose(batch).Entry.Index;
-
-            // Measuring a large lease reads its keys, so it uses up the budget even if no batch was proposed.
-            keysLeft = 0;
         }
     }
 

@@ -58,6 +58,11 @@ internal sealed class ForwardedProposals(IForwarder forwarder, Inbox inbox, Prop
         {
             proposal.Reject(NodeError.ConnectionLost, isDefiniteError: false);
         }
+        else if (error is CommandRejectedException rejection)
+        {
+            // Return the state machine's error in the same way as on the leader.
+            proposal.Complete(new(null, rejection.Error));
+        }
         else
         {
             proposal.Fail(error);

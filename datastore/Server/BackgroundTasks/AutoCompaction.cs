@@ -97,10 +97,6 @@ internal sealed class NodeCompactionTarget(Node.Node node) : ICompactionTarget
             });
             return GetProblem(result.Error);
         }
-        catch (CommandRejectedException rejection)
-        {
-            return GetProblem(rejection.Error);
-        }
         catch (Exception error) when (error is RequestRejectedException or RpcException)
         {
             return error.Message;

@@ -31,7 +31,7 @@ internal sealed class KvService(
     /// <summary>The page size for RangeStream responses, in bytes. It equals the default maximum request size.</summary>
     private const int PageBytes = RequestValidator.DefaultMaxRequestBytes;
 
-    /// <summary>How often a write is proposed if compactions keep invalidating its cost check.</summary>
+    /// <summary>Maximum number of attempts for a write whose cost check is invalidated by other writes or by compactions.</summary>
     private const int CostCheckAttempts = 10;
 
     public override Task<RangeResponse> Range(RangeRequest request, ServerCallContext context) =>
@@ -208,7 +208,7 @@ internal sealed class KvService(
 
             RpcErrors.ThrowIfError(rejection);
             var result = await member.Node.ProposeAsync(command);
-            if (result.Error != StoreError.CostCheckOutdated || attempt == CostCheckAttempts)
+            if (!CostRecheck.HasRejected(command, result.Error) || attempt == CostCheckAttempts)
             {
                 return result;
             }

@@ -5,6 +5,7 @@ using Google.Protobuf;
 using Grpc.Core;
 using Raft.KeyValue;
 using Raft.KeyValue.Auth;
+using Raft.KeyValue.Requests;
 using Raft.Node;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
@@ -50,7 +51,7 @@ internal sealed class LeaseService(
             command.Session = command.LeaseRevoke is null ? null : session;
             command.TimeUnixMs = time.GetUtcNow().ToUnixTimeMilliseconds();
             var result = await member.Node.ProposeAsync(command);
-            if (LeaseRevocation.IsRetryable(command, result.Error))
+            if (CostRecheck.HasRejected(command, result.Error))
             {
                 await member.Node.ReadBarrierAsync();
                 continue;

@@ -67,7 +67,7 @@ internal sealed class RocksSettings : IDisposable
         NativeRocks.CompactOnDeletion(Options, DeletionWindow, DeletionsMax);
 
         // Without compression, the quota and the cost limit count the bytes that the member has to process. With it, a client could store
-        // values that expand to 250 times their size on disk.
+        // values that are 250 times larger in memory than on disk.
         NativeRocks.SetCompression(Options, Uncompressed);
         SetTables(cache);
     }

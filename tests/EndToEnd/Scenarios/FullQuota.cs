@@ -59,7 +59,7 @@ public sealed class FullQuota(EndToEndEnvironment environment)
         var value = new byte[ValueBytes];
         for (var number = 0; number < 10 * QuotaBytes / ValueBytes; number++)
         {
-            Random.Shared.NextBytes(value); // random, so that the store cannot compress it
+            Random.Shared.NextBytes(value);
             try
             {
                 await leader.KeyValue.PutAsync(new PutRequest { Key = Text($"fill/{number}"), Value = ByteString.CopyFrom(value) });

@@ -65,8 +65,6 @@ internal sealed class ClientConnection(ClusterUnderTest cluster, SeededRandom ra
                 onFailure(false, "connection lost");
             else if (sent.Exception?.InnerException is RequestRejectedException rejection)
                 onFailure(rejection.IsDefiniteError, rejection.Message);
-            else if (sent.Exception?.InnerException is CommandRejectedException rejected)
-                onResponse(new CommandResult(null, rejected.Error));
             else
                 onResponse(sent.Result);
         }));

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using Google.Protobuf;
+using Raft.KeyValue.Requests;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
 using static Raft.KeyValue.Tests.TestCommands;
@@ -46,6 +47,40 @@ public sealed class CostRecheckTests
         Assert.Equal(StoreError.TooManyKeys(Limit), _store.Apply(command).Error);
     }
 
+    /// <summary>A different cost would change how existing log entries are applied.</summary>
+    [Fact]
+    public void The_cost_of_a_command_is_part_of_the_log_format()
+    {
+        _store.Do<LeaseGrantResponse>(new LeaseGrantRequest { ID = 7, TTL = 60 });
+        foreach (var key in new[] { "a1", "a2", "a1" })
+            _store.Do<PutResponse>(new PutRequest { Key = Bytes(key), Value = Bytes(new string('v', 20_000)), Lease = 7 });
+
+        IMessage[] requests =
+        [
+            Ranges(9, "a1", ""), Ranges(1, "a", "b"), Ranges(1, "a", "b", revision: 3), new LeaseRevokeRequest { ID = 7 },
+            new DeleteRangeRequest { Key = Bytes("a"), RangeEnd = Bytes("b") },
+        ];
+
+        Assert.Equal([361, 85, 127, 20, 123], requests.Select(CostOf));
+
+        int CostOf(IMessage request) => Enumerable.Range(0, 1_000).First(limit =>
+        {
+            var command = Command(request);
+            command.CostLimit = new() { Keys = limit, CheckedRevision = 1 };
+            return _store.Store.Begin().Apply(command).Error is null;
+        });
+    }
+
+    [Fact]
+    public void A_command_is_expensive_if_its_recheck_reads_many_changes()
+    {
+        var command = WithLimit(Ranges(1, "a", "b"));
+        for (var i = 0; i < 50; i++)
+            _store.Put("a", "");
+
+        Assert.True(_store.Store.Begin().IsExpensive(command, keysMax: 20));
+    }
+
     [Fact]
     public void Rejects_a_range_if_the_changes_since_the_check_have_been_compacted()
     {
@@ -77,7 +112,7 @@ public sealed class CostRecheckTests
     }
 
     [Fact]
-    public void A_revocation_is_retried_if_many_keys_were_attached_after_the_check()
+    public void Rejects_a_revocation_if_many_keys_were_attached_after_the_check()
     {
         _store.Do<LeaseGrantResponse>(new LeaseGrantRequest { ID = 7, TTL = 60 });
         using var view = _store.Store.OpenView();
@@ -86,7 +121,7 @@ public sealed class CostRecheckTests
             .Select(static i => new RequestOp { RequestPut = new() { Key = Bytes($"{i}"), Lease = 7 } });
         _store.Txn(new TxnRequest { Success = { puts } });
 
-        Assert.True(LeaseRevocation.IsRetryable(command, _store.Apply(command).Error));
+        Assert.True(CostRecheck.HasRejected(command, _store.Apply(command).Error));
         Assert.Equal("", _store.Get("0"));
     }
 
@@ -103,7 +138,7 @@ public sealed class CostRecheckTests
             var result = _store.Apply(command);
             Assert.Equal(result, other.Apply(command));
             other.DeleteCompacted();
-            rejections += result.Error?.Kind == StoreErrorKind.ResourceExhausted ? 1 : 0;
+            rejections += result.Error == StoreError.TooManyKeys(command.CostLimit?.Keys ?? 0) ? 1 : 0;
         }
 
         Assert.NotEqual(0, rejections);

@@ -25,9 +25,7 @@ public sealed class ForwardingTests
     {
         var cluster = new TestCluster().Elect();
         var write = cluster.Follower.Put("", "1");
-        cluster.Settle();
-        var rejection = Assert.IsType<CommandRejectedException>(write.Exception?.InnerException);
-        Assert.Equal("etcdserver: key is not provided", rejection.Error.Message);
+        Assert.Equal("etcdserver: key is not provided", cluster.Complete(write).Error?.Message);
     }
 
     /// <summary>

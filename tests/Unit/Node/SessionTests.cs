@@ -79,8 +79,7 @@ public sealed class SessionTests
         cluster.Complete(cluster.Follower.Node.ProposeAsync(new Command { CloseSession = new() { Session = session } }));
 
         var late = Put(cluster.Follower, session, 1, "first");
-        cluster.Settle();
-        Assert.Equal(StoreError.SessionNotFound, Assert.IsType<CommandRejectedException>(late.Exception?.InnerException).Error);
+        Assert.Equal(StoreError.SessionNotFound, cluster.Complete(late).Error);
         Assert.Equal(2, cluster.Leader.Node.Store.Revision);
     }
 

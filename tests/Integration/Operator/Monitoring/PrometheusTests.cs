@@ -147,7 +147,7 @@ public sealed partial class PrometheusTests(ApiServer server) : IAsyncLifetime
         var value = new byte[1024 * 1024];
         while (true)
         {
-            Random.Shared.NextBytes(value); // random data, because the store compresses values
+            Random.Shared.NextBytes(value);
             try
             {
                 await kv.PutAsync(new() { Key = Key, Value = ByteString.CopyFrom(value) }, cancellationToken: Stop);

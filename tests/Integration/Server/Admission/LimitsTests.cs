@@ -84,31 +84,6 @@ public sealed class LimitsTests
     }
 
     [Fact]
-    public async Task Pending_writes_do_not_let_a_request_exceed_the_cost_limit()
-    {
-        await using var cluster = await LocalCluster.StartAsync(1, "--max-request-keys=100");
-        var kv = new KV.KVClient(cluster.GetChannel(cluster.Members[0]));
-        for (var round = 10; round < 50; round++)
-        {
-            var prefix = $"{round}/";
-            var puts = Enumerable.Range(0, 200)
-                .Select(i => kv.PutAsync(new() { Key = Bytes($"{prefix}{i}") }, cancellationToken: Stop).ResponseAsync);
-            var written = Task.WhenAll(puts);
-            try
-            {
-                var response = await kv.DeleteRangeAsync(new() { Key = Bytes(prefix), RangeEnd = Bytes("\0") }, cancellationToken: Stop);
-                Assert.InRange(response.Deleted, 0, 100);
-            }
-            catch (RpcException error) when (error.StatusCode == StatusCode.ResourceExhausted)
-            {
-                // More than 100 puts preceded the delete.
-            }
-
-            await written;
-        }
-    }
-
-    [Fact]
     public async Task Rejects_puts_of_keys_that_exceed_the_size_limit()
     {
         await using var server = await InProcessServer.StartAsync();

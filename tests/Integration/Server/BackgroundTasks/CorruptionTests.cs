@@ -67,9 +67,9 @@ public sealed class CorruptionTests
     {
         await using var cluster = await LocalCluster.StartAsync(size: 1);
         var member = cluster.Members[0];
-        var incompressible = ByteString.CopyFrom(System.Security.Cryptography.RandomNumberGenerator.GetBytes(1 << 20));
+        var large = ByteString.CopyFrom(System.Security.Cryptography.RandomNumberGenerator.GetBytes(1 << 20));
         for (var key = 0; key < 1200; key++)
-            await KvOf(cluster, member).PutAsync(new() { Key = ByteString.CopyFromUtf8($"{key:D4}"), Value = incompressible });
+            await KvOf(cluster, member).PutAsync(new() { Key = ByteString.CopyFromUtf8($"{key:D4}"), Value = large });
         await MaintenanceOf(cluster, member).DefragmentAsync(new());
         await member.Process!.TerminateAsync();
 

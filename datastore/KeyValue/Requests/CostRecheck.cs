@@ -1,0 +1,35 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using Raft.KeyValue.Layout;
+using Raft.KeyValue.Reading;
+using Raft.Protocol.V1;
+
+namespace Raft.KeyValue.Requests;
+
+/// <summary>
+/// Enforces a command's <see cref="Command.CostLimit"/> when the command is applied. The proposer has checked the cost against its own
+/// data, but the log entries in between can add any number of keys to a range or a lease. All members make the same decision, regardless
+/// of the layout of their files and the progress of their compactions.
+/// </summary>
+public static class CostRecheck
+{
+    /// <summary>
+    /// Whether the error is a rejection by this check. The command had no effect. The proposer can catch up with the leader, check the cost
+    /// again and retry.
+    /// </summary>
+    public static bool HasRejected(Command command, StoreError? error) =>
+        error is not null && command.CostLimit is { } limit
+        && (error == StoreError.CostCheckOutdated || error == StoreError.TooManyKeys(limit.Keys));
+
+    internal static StoreError? Run(Command command, IStateReader reader, in StoreState state) =>
+        command.CostLimit is { } limit ? Check(command, reader, state, limit.Keys) : null;
+
+    /// <summary>Whether the check itself would read more than the given number of keys.</summary>
+    internal static bool IsExpensive(Command command, IStateReader reader, in StoreState state, int keysMax) =>
+        command.CostLimit is not null && Check(command, reader, state, keysMax) is { } error && error != StoreError.CostCheckOutdated;
+
+    private static StoreError? Check(Command command, IStateReader reader, in StoreState state, int keysMax) =>
+        command.CostLimit.CheckedRevision == state.Revision
+            ? null
+            : CostEstimate.CheckReplicated(command, reader, state.CompactedRevision, keysMax, command.CostLimit.CheckedRevision);
+}
