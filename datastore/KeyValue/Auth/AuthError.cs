@@ -74,6 +74,10 @@ public static class AuthError
     public static readonly StoreError TooManyPermissions =
         new(StoreErrorKind.ResourceExhausted, "raftserver: the role has too many permissions; use larger ranges or several roles");
 
+    /// <summary>The total size of all users and roles has reached its limit.</summary>
+    public static readonly StoreError TooMuchData =
+        new(StoreErrorKind.ResourceExhausted, "raftserver: users and roles are limited to 16 MiB in total; delete unused ones");
+
     private const string Prefix = "etcdserver: ";
 
     private static StoreError Invalid(string text) => new(StoreErrorKind.InvalidArgument, Prefix + text);

@@ -23,8 +23,11 @@ public sealed class AuthState
     private ImmutableDictionary<string, UserAccess> _access = ImmutableDictionary.Create<string, UserAccess>(StringComparer.Ordinal);
 
     internal AuthState(
-        AuthVersion version, ImmutableSortedDictionary<string, UserRecord> users, ImmutableSortedDictionary<string, RoleRecord> roles) =>
-        (Version, UserRecords, RoleRecords) = (version, users, roles);
+        AuthVersion version,
+        ImmutableSortedDictionary<string, UserRecord> users,
+        ImmutableSortedDictionary<string, RoleRecord> roles,
+        long bytes) =>
+        (Version, UserRecords, RoleRecords, Bytes) = (version, users, roles, bytes);
 
     public bool IsEnabled => Version.IsEnabled;
 
@@ -38,6 +41,9 @@ public sealed class AuthState
     public IEnumerable<string> Roles => RoleRecords.Keys;
 
     internal AuthVersion Version { get; }
+
+    /// <summary>The total size of all users and roles (see <see cref="AuthSize"/>).</summary>
+    internal long Bytes { get; }
 
     internal ImmutableSortedDictionary<string, UserRecord> UserRecords { get; }
 
@@ -123,7 +129,8 @@ public sealed class AuthState
             Read(reader, KeyLayout.RolePrefix.Span, RoleRecord.Parser, static role => role.Name, roles);
         }
 
-        return new AuthState(version, users.ToImmutable(), roles.ToImmutable());
+        var bytes = users.Values.Sum(AuthSize.Of) + roles.Values.Sum(AuthSize.Of);
+        return new AuthState(version, users.ToImmutable(), roles.ToImmutable(), bytes);
     }
 
     private static ImmutableSortedDictionary<string, T>.Builder CreateBuilder<T>() =>

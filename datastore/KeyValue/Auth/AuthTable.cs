@@ -16,10 +16,7 @@ namespace Raft.KeyValue.Auth;
 /// </summary>
 internal sealed class AuthTable(Overlay overlay, AuthState state)
 {
-    /// <summary>
-    /// Maximum sizes of the stored user and role records, in bytes. The sizes are limited because deleting a role rewrites the record of
-    /// every user with that role, which delays other writes.
-    /// </summary>
+    /// <summary>Maximum sizes of the stored user and role records, in bytes. Each change rewrites a whole record.</summary>
     private const int UserBytesMax = 64 * 1024;
     private const int RoleBytesMax = 1024 * 1024;
 
@@ -86,7 +83,7 @@ internal sealed class AuthTable(Overlay overlay, AuthState state)
             return AuthError.RootUserMissing;
         if (!root.Roles.Contains(AuthState.Root))
             return AuthError.RootRoleMissing;
-        State = new AuthState(State.Version with { IsEnabled = true }, State.UserRecords, State.RoleRecords);
+        State = new AuthState(State.Version with { IsEnabled = true }, State.UserRecords, State.RoleRecords, State.Bytes);
         return null;
     }
 
@@ -94,7 +91,7 @@ internal sealed class AuthTable(Overlay overlay, AuthState state)
     {
         if (!State.IsEnabled)
             return null;
-        State = new AuthState(State.Version.Next with { IsEnabled = false }, State.UserRecords, State.RoleRecords);
+        State = new AuthState(State.Version.Next with { IsEnabled = false }, State.UserRecords, State.RoleRecords, State.Bytes);
         AddTokenChange(new TokenChange.AllRevoked());
         return null;
     }
@@ -131,18 +128,17 @@ internal sealed class AuthTable(Overlay overlay, AuthState state)
             user.PasswordHash = hash;
         }
 
-        Change(users: Put(State.UserRecords, user));
-        return null;
+        return Store(user);
     }
 
     private StoreError? DeleteUser(string name)
     {
         if (State.IsEnabled && name == AuthState.Root)
             return AuthError.InvalidManagement;
-        if (State.FindUser(name) is null)
+        if (State.FindUser(name) is not { } user)
             return AuthError.UserNotFound;
         overlay.Delete(KeyLayout.UserKey(name));
-        Change(users: State.UserRecords.Remove(name));
+        Change(-AuthSize.Of(user), users: State.UserRecords.Remove(name));
         AddTokenChange(new TokenChange.UserRevoked(name));
         return null;
     }
@@ -163,7 +159,8 @@ internal sealed class AuthTable(Overlay overlay, AuthState state)
             changed.PasswordHash = hash;
         }
 
-        Change(users: Put(State.UserRecords, changed));
+        if (Store(changed) is { } error)
+            return error;
         AddTokenChange(new TokenChange.UserRevoked(request.Name));
         return null;
     }
@@ -182,8 +179,7 @@ internal sealed class AuthTable(Overlay overlay, AuthState state)
         var changed = WithRoles(user, user.Roles.Append(request.Role).Order(StringComparer.Ordinal));
         if (changed.CalculateSize() > UserBytesMax)
             return AuthError.TooManyRoles;
-        Change(users: Put(State.UserRecords, changed));
-        return null;
+        return Store(changed);
     }
 
     private StoreError? Revoke(AuthUserRevokeRoleRequest request)
@@ -194,8 +190,7 @@ internal sealed class AuthTable(Overlay overlay, AuthState state)
             return AuthError.UserNotFound;
         if (!user.Roles.Contains(request.Role))
             return AuthError.RoleNotGranted;
-        Change(users: Put(State.UserRecords, WithRoles(user, user.Roles.Where(role => role != request.Role))));
-        return null;
+        return Store(WithRoles(user, user.Roles.Where(role => role != request.Role)));
     }
 
     private StoreError? AddRole(string name)
@@ -206,8 +201,7 @@ internal sealed class AuthTable(Overlay overlay, AuthState state)
             return AuthError.NameTooLong;
         if (State.FindRole(name) is not null)
             return AuthError.RoleExists;
-        Change(roles: Put(State.RoleRecords, new RoleRecord { Name = name }));
-        return null;
+        return Store(new RoleRecord { Name = name });
     }
 
     /// <summary>Deletes a role and revokes it from all users.</summary>
@@ -215,17 +209,18 @@ internal sealed class AuthTable(Overlay overlay, AuthState state)
     {
         if (State.IsEnabled && name == AuthState.Root)
             return AuthError.InvalidManagement;
-        if (State.FindRole(name) is null)
+        if (State.FindRole(name) is not { } deleted)
             return AuthError.RoleNotFound;
         overlay.Delete(KeyLayout.RoleKey(name));
-        var users = State.UserRecords;
-        foreach (var user in State.UserRecords.Values)
+        var (users, growth) = (State.UserRecords, -AuthSize.Of(deleted));
+        foreach (var user in State.UserRecords.Values.Where(user => user.Roles.Contains(name)))
         {
-            if (user.Roles.Contains(name))
-                users = Put(users, WithRoles(user, user.Roles.Where(role => role != name)));
+            var changed = WithRoles(user, user.Roles.Where(role => role != name));
+            growth += AuthSize.Of(changed) - AuthSize.Of(user);
+            users = Put(users, changed);
         }
 
-        Change(users, State.RoleRecords.Remove(name));
+        Change(growth, users, State.RoleRecords.Remove(name));
         return null;
     }
 
@@ -248,8 +243,7 @@ internal sealed class AuthTable(Overlay overlay, AuthState state)
             changed.Permissions.Insert(InsertionIndex(changed.Permissions, permission.Key), permission.Clone());
         if (changed.CalculateSize() > RoleBytesMax)
             return AuthError.TooManyPermissions;
-        Change(roles: Put(State.RoleRecords, changed));
-        return null;
+        return Store(changed);
     }
 
     private StoreError? Revoke(AuthRoleRevokePermissionRequest request)
@@ -261,8 +255,7 @@ internal sealed class AuthTable(Overlay overlay, AuthState state)
             return AuthError.PermissionNotGranted;
         var changed = role.Clone();
         changed.Permissions.RemoveAt(index);
-        Change(roles: Put(State.RoleRecords, changed));
-        return null;
+        return Store(changed);
     }
 
     private static bool ContainsKeys(Permission permission) =>
@@ -315,16 +308,30 @@ internal sealed class AuthTable(Overlay overlay, AuthState state)
         return users.SetItem(name, user);
     }
 
-    private ImmutableSortedDictionary<string, RoleRecord> Put(ImmutableSortedDictionary<string, RoleRecord> roles, RoleRecord role)
+    private StoreError? Store(UserRecord user)
     {
-        var name = role.Name;
-        overlay.Put(KeyLayout.RoleKey(name), role.ToByteArray());
-        return roles.SetItem(name, role);
+        var growth = AuthSize.Of(user) - AuthSize.Of(State.FindUser(user.Name));
+        if (!AuthSize.Fits(State.Bytes, growth))
+            return AuthError.TooMuchData;
+        Change(growth, users: Put(State.UserRecords, user));
+        return null;
+    }
+
+    private StoreError? Store(RoleRecord role)
+    {
+        var growth = AuthSize.Of(role) - AuthSize.Of(State.FindRole(role.Name));
+        if (!AuthSize.Fits(State.Bytes, growth))
+            return AuthError.TooMuchData;
+        overlay.Put(KeyLayout.RoleKey(role.Name), role.ToByteArray());
+        Change(growth, roles: State.RoleRecords.SetItem(role.Name, role));
+        return null;
     }
 
     private void Change(
-        ImmutableSortedDictionary<string, UserRecord>? users = null, ImmutableSortedDictionary<string, RoleRecord>? roles = null) =>
-        State = new AuthState(State.Version.Next, users ?? State.UserRecords, roles ?? State.RoleRecords);
+        long growth,
+        ImmutableSortedDictionary<string, UserRecord>? users = null,
+        ImmutableSortedDictionary<string, RoleRecord>? roles = null) =>
+        State = new AuthState(State.Version.Next, users ?? State.UserRecords, roles ?? State.RoleRecords, State.Bytes + growth);
 
     private void AddTokenChange(TokenChange change) => (_tokenChanges ??= []).Add(change);
 }

@@ -21,6 +21,9 @@ internal static class LeaseTable
     /// <summary>The number of bytes that cost as much to delete as a small key.</summary>
     private const int BytesPerKey = 2 * 1024;
 
+    /// <summary>The key length that adds the cost of a small key. A deletion writes the key four times, and the value once.</summary>
+    private const int KeyBytesPerKey = 512;
+
     /// <summary>The number of loaded bytes that cost as much as deleting a small key. This exceeds the size of a regular block.</summary>
     private const int LoadedBytesPerKey = 16 * 1024;
 
@@ -96,7 +99,8 @@ internal static class LeaseTable
     {
         var loadedBefore = reader.LoadedBytes;
         PairLookup.TryGetCurrentVersion(reader, key, out var version);
-        return 1 + Math.Max(version.Length / BytesPerKey, (int)((reader.LoadedBytes - loadedBefore) / LoadedBytesPerKey));
+        var loaded = (int)((reader.LoadedBytes - loadedBefore) / LoadedBytesPerKey);
+        return 1 + (key.Length / KeyBytesPerKey) + Math.Max(version.Length / BytesPerKey, loaded);
     }
 
     /// <summary>Returns all leases, sorted by ID.</summary>

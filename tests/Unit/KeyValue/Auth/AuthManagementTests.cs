@@ -61,6 +61,31 @@ public sealed class AuthManagementTests
             Enumerable.Range(0, 100).Select(i => _fixture.GetError("", request(i))).FirstOrDefault(static error => error is not null);
     }
 
+    /// <summary>Deleting a role rewrites all its users in one command, so their total size must be limited.</summary>
+    [Fact]
+    public void The_total_size_of_users_and_roles_is_limited()
+    {
+        const int UsersMax = 277;
+        var store = new TestStore();
+        var hash = Convert.ToBase64String(new byte[60_000]);
+        AuthUserAddRequest User(int number) => new() { Name = $"user{number}", HashedPassword = hash };
+        store.Do<AuthRoleAddResponse>(new AuthRoleAddRequest { Name = "role" });
+        store.Do<AuthRoleGrantPermissionResponse>(new AuthRoleGrantPermissionRequest { Name = "role", Perm = new() { Key = Bytes("a") } });
+        for (var i = 0; i < UsersMax; i++)
+        {
+            store.Do<AuthUserAddResponse>(User(i));
+            store.Do<AuthUserGrantRoleResponse>(new AuthUserGrantRoleRequest { User = $"user{i}", Role = "role" });
+        }
+
+        Assert.Equal(AuthError.TooMuchData, store.GetError(User(UsersMax)));
+        store.Do<AuthUserDeleteResponse>(new AuthUserDeleteRequest { Name = "user0" });
+        Assert.Null(store.GetError(User(UsersMax)));
+
+        // A restarted member must calculate the same size, or it would make different decisions.
+        store.Do<AuthRoleDeleteResponse>(new AuthRoleDeleteRequest { Role = "role" });
+        Assert.Equal(store.Store.Begin().Auth.Bytes, new KeyValueStore(store.Disk).Begin().Auth.Bytes);
+    }
+
     public static TheoryData<string, IMessage, string?> Changes => new()
     {
         { "add a user without a name", new AuthUserAddRequest(), "user name is empty" },
