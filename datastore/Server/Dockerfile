@@ -22,6 +22,8 @@ ARG VERSION=dev
 LABEL org.opencontainers.image.title="raft-datastore" org.opencontainers.image.version="${VERSION}"
 # Disables diagnostics sockets and dumps, because the root file system of a pod is read-only.
 ENV DOTNET_EnableDiagnostics=0
+# With one malloc arena per thread, the memory that RocksDB's block cache frees is not reused by other threads.
+ENV MALLOC_ARENA_MAX=1
 COPY --from=build /image/ /
 USER 65532:65532
 EXPOSE 2379 2380 2381

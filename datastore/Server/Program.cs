@@ -28,7 +28,6 @@ if (options is null)
 
 // Keep a second worker on a single core, so that one disk access does not delay all other requests.
 ThreadPool.SetMinThreads(Math.Max(2, Environment.ProcessorCount), completionPortThreads: 1);
-NativeAllocator.LimitArenas();
 
 using var startLoggers = LoggerFactory.Create(logging => Logging.Configure(logging, options));
 var startLogger = startLoggers.CreateLogger("Raft.Server");

@@ -29,6 +29,9 @@ internal static class AdmissionErrors
     public static Status ResponseTooLarge(long bytesMax) => new(
         StatusCode.ResourceExhausted, $"raftserver: the response would need more than {bytesMax >> 20} MiB of memory; request fewer keys");
 
+    public static Status TooManyPairs(int pairsMax) => new(
+        StatusCode.ResourceExhausted, $"raftserver: the response would need more than {pairsMax} key-value pairs; request fewer keys");
+
     /// <summary>
     /// The status for a write that was applied but whose response exceeds the budget. The status code must not suggest that the write was
     /// rejected.

@@ -16,6 +16,12 @@ internal sealed class ReadProgress(ResponseBudget budget, HttpContext context)
     private const int CheapBytesMax = 4 * 1024 * 1024;
 
     /// <summary>
+    /// Maximum number of key-value pairs in a response. Each pair consists of several objects, and with 14 million pairs, the garbage
+    /// collector paused the member for a second.
+    /// </summary>
+    private const int PartsMax = 2_000_000;
+
+    /// <summary>
     /// Extra memory added to each reservation, in bytes, so that a growing response does not have to reserve memory for every part.
     /// </summary>
     private const int StepBytes = 256 * 1024;
@@ -47,7 +53,7 @@ internal sealed class ReadProgress(ResponseBudget budget, HttpContext context)
         {
             _aborted.ThrowIfCancellationRequested();
         }
-        else if (++_parts > CheapPartsMax || _bytes > CheapBytesMax || bytes == 0)
+        else if (_parts >= CheapPartsMax || _bytes > CheapBytesMax || bytes == 0)
         {
             IsExpensive = true;
             throw new ExpensiveReadException();
@@ -56,6 +62,11 @@ internal sealed class ReadProgress(ResponseBudget budget, HttpContext context)
         if (bytes == 0)
         {
             return;
+        }
+
+        if (++_parts > PartsMax)
+        {
+            throw new RpcException(AdmissionErrors.TooManyPairs(PartsMax));
         }
 
         _bytes += bytes + PartOverheadBytes;
@@ -83,7 +94,7 @@ internal sealed class ReadProgress(ResponseBudget budget, HttpContext context)
     /// <summary>Discards the partial response and releases its memory.</summary>
     public void Restart()
     {
-        _bytes = 0;
+        (_bytes, _parts) = (0, 0);
         _reservation?.Release(ReservedBytes);
     }
 

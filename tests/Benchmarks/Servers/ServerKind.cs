@@ -34,10 +34,13 @@ internal sealed record ServerKind(ServerProgram Program, bool IsDurable)
         ["DOTNET_ThreadPool_UnfairSemaphoreSpinLimit"] = "8",
     };
 
+    // The environment of the datastore's image (datastore/Server/Dockerfile).
+    private static readonly Dictionary<string, string> Image = new() { ["MALLOC_ARENA_MAX"] = "1" };
+
     public string Name => Program.Name;
 
     public static ServerKind OfRaft(string name, string path) =>
-        new(new ServerProgram(name, path, "/readyz") { Options = [Quota, "--log-level=warn"] }, IsDurable: true);
+        new(new ServerProgram(name, path, "/readyz") { Options = [Quota, "--log-level=warn"], Variables = Image }, IsDurable: true);
 
     public static ServerKind OfEtcd(string name, string path) =>
         new(new ServerProgram(name, path, "/health") { Options = [Quota, "--logger=zap", "--log-level=warn"] }, IsDurable: true);

@@ -1,0 +1,29 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using Grpc.Core;
+using Microsoft.AspNetCore.Http;
+using Raft.Server.Admission;
+
+namespace Raft.ServerComponents.Tests;
+
+public sealed class ReadSchedulerTests
+{
+    [Fact]
+    public async Task Rejects_a_response_with_more_than_two_million_pairs()
+    {
+        using var reads = new ReadScheduler(new ResponseBudget(TimeProvider.System), TimeProvider.System);
+
+        Assert.Equal(10_000, await ReadAsync(10_000));
+        var error = await Assert.ThrowsAsync<RpcException>(() => ReadAsync(2_000_001));
+
+        Assert.Equal(StatusCode.ResourceExhausted, error.StatusCode);
+        Assert.Contains("2000000 key-value pairs", error.Status.Detail, StringComparison.Ordinal);
+
+        async Task<int> ReadAsync(int pairs) => await reads.RunAsync(new DefaultHttpContext(), pairs, static (count, report) =>
+        {
+            for (var i = 0; i < count; i++)
+                report(1);
+            return count;
+        });
+    }
+}
