@@ -4,6 +4,7 @@ using Raft.KeyValue;
 using Raft.KeyValue.Auth;
 using Raft.KeyValue.Ports;
 using Raft.KeyValue.Sessions;
+using Raft.Protocol.Etcd;
 
 namespace Raft.Serving;
 
@@ -20,6 +21,9 @@ public sealed class ConcurrentStore : IDisposable
 {
     private const long DefaultCacheBytes = 1024 * 1024;
 
+    /// <summary>A delete writes the key up to four times. The factor also covers indexes and the overhead per entry.</summary>
+    private const int CopiesOfDeletedKey = 16;
+
     private readonly IOrderedStore _ordered;
     private readonly VersionCache _cache;
     private readonly KeyValueStore _store;
@@ -34,6 +38,7 @@ public sealed class ConcurrentStore : IDisposable
     /// <summary>The view that readers share until the next commit. Null until the first read after a commit.</summary>
     private SharedView? _view;
 
+    private long _deletedBytes;
     private volatile bool _isDisposed;
 
     /// <summary>Opens the store. An empty store is at revision 1.</summary>
@@ -66,12 +71,24 @@ public sealed class ConcurrentStore : IDisposable
     /// <summary>The counts of executed operations, for metrics.</summary>
     public OperationCounters Operations { get; } = new();
 
+    /// <summary>
+    /// A running total of the bytes that deletes have written, estimated generously. A delete copies the value to the history, and the old
+    /// copy occupies disk space until the ordered store merges its files.
+    /// </summary>
+    public long DeletedBytes => Volatile.Read(ref _deletedBytes);
+
     /// <inheritdoc cref="KeyValueStore.Begin"/>
     public StoreTransaction Begin() => _store.Begin();
 
     /// <summary>Writes all of the transaction's changes atomically. The changes are visible to all views opened afterwards.</summary>
     public void Commit(StoreTransaction transaction)
     {
+        for (var i = 0; i < transaction.Events.Count; i++)
+        {
+            if (transaction.Events[i] is { Type: Event.Types.EventType.Delete } delete)
+                Volatile.Write(ref _deletedBytes, _deletedBytes + delete.Previous.Length + (CopiesOfDeletedKey * delete.Pair.Length));
+        }
+
         if (_store.Commit(transaction))
             PublishState();
         for (var i = 0; i < transaction.TokenChanges.Count; i++)

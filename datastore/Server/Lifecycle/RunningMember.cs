@@ -167,8 +167,8 @@ internal sealed class RunningMember : IAsyncDisposable
             },
             () => Node.Members, command => Node.ProposeAsync(command));
         var quota = new QuotaMonitor(
-            Identity.MemberId, options.QuotaBackendBytes, Node.Store, () => Store.SizeBytes.Total, command => Node.ProposeAsync(command),
-            _logger);
+            Identity.MemberId, options.QuotaBackendBytes, Node.Store, () => Store.SizeBytes.Total, Store.DefragmentAsync,
+            command => Node.ProposeAsync(command), _logger);
         _tasks.StartPeriodic("Logging leader changes", () =>
         {
             var status = Node.Status.Consensus;
