@@ -14,6 +14,13 @@ namespace Raft.Server.Services;
 /// <summary>Implements etcdserverpb.Cluster. Every user can read the member list; changes require the root role.</summary>
 internal sealed class ClusterService(MemberHost host, CallerAuthenticator callers) : Cluster.ClusterBase
 {
+    /// <summary>Limits for the peer URLs of a member. Every member list and every snapshot contains these URLs.</summary>
+    private const int UrlsMax = 16;
+    private const int UrlLengthMax = 512;
+
+    private static readonly Status UrlsTooLarge = new(
+        StatusCode.InvalidArgument, $"raftserver: a member may have at most {UrlsMax} peer URLs of at most {UrlLengthMax} characters");
+
     private static readonly Status InvalidUrls = new(StatusCode.InvalidArgument, "etcdserver: given member URLs are invalid");
 
     public override async Task<MemberListResponse> MemberList(MemberListRequest request, ServerCallContext context)
@@ -87,6 +94,11 @@ internal sealed class ClusterService(MemberHost host, CallerAuthenticator caller
 
     private static void CheckUrls(Google.Protobuf.Collections.RepeatedField<string> urls)
     {
+        if (urls.Count > UrlsMax || urls.Any(static url => url.Length > UrlLengthMax))
+        {
+            throw new RpcException(UrlsTooLarge);
+        }
+
         var isValid = urls.Count > 0 && urls.All(url =>
             Uri.TryCreate(url, UriKind.Absolute, out var parsed)
             && parsed.Scheme is "http" or "https"
