@@ -138,6 +138,11 @@ public sealed record StoreError(StoreErrorKind Kind, string Message)
     public static readonly StoreError CostCheckOutdated = new(
         StoreErrorKind.ResourceExhausted, OwnPrefix + "the history was compacted while the request was pending; retry");
 
+    /// <summary>A forwarded request exceeds the cost limit on the leader, although it was within the limit on the proposer.</summary>
+    public static readonly StoreError TooManyKeysOnLeader = new(
+        StoreErrorKind.ResourceExhausted,
+        OwnPrefix + "the request would access too many keys on the leader; use smaller ranges or raise --max-request-keys");
+
     private const string OwnPrefix = "raftserver: ";
 
     private const string Prefix = "etcdserver: ";

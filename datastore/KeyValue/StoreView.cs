@@ -95,6 +95,12 @@ public sealed class StoreView : IDisposable
         : null;
 
     /// <summary>
+    /// Checks a forwarded command against the leader's local storage (see <see cref="CostRecheck.NeedsLeaderCheck"/>). A range can contain
+    /// many deleted entries on the leader and none on the proposer, for example if only the proposer has been defragmented.
+    /// </summary>
+    public StoreError? CheckForwardedCost(Command command) => CostRecheck.RunOnLeader(command, Reader, CompactedRevision);
+
+    /// <summary>
     /// Returns a hash of all data that can be read from the compacted revision to the given revision; 0 selects the current revision.
     /// Members that have applied the same commands return the same hash, regardless of how much compacted data they have deleted from disk.
     /// </summary>
@@ -152,14 +158,14 @@ public sealed class StoreView : IDisposable
     /// <summary>Returns the active alarms of one type, or all alarms if the type is NONE. They are sorted by type and member.</summary>
     public IReadOnlyList<AlarmMember> Alarms(AlarmType type = AlarmType.None) => AlarmRecords.List(Reader, type);
 
-    /// <summary>Returns all leases, sorted by ID.</summary>
-    public IReadOnlyList<GrantedLease> Leases() => LeaseTable.List(Reader);
+    /// <summary>Enumerates the leases, sorted by ID. The view must stay open during the enumeration.</summary>
+    public IEnumerable<GrantedLease> Leases() => LeaseTable.List(Reader);
 
     /// <summary>Returns the granted TTL of a lease in seconds, or null if the lease does not exist.</summary>
     public long? LeaseTtl(long id) => LeaseTable.Ttl(Reader, id);
 
-    /// <summary>Returns the keys attached to a lease, sorted.</summary>
-    public IReadOnlyList<byte[]> LeaseKeys(long id) => [.. LeaseTable.Keys(Reader, id)];
+    /// <summary>Enumerates the keys attached to a lease, sorted. The view must stay open during the enumeration.</summary>
+    public IEnumerable<byte[]> LeaseKeys(long id) => LeaseTable.Keys(Reader, id);
 
     /// <summary>Returns the cost of revoking a lease, measured in small keys, or the given maximum if that is less.</summary>
     public int GetRevocationCost(long id, int max) => LeaseTable.GetRevocationCost(Reader, id, max);

@@ -61,10 +61,11 @@ internal sealed class EventLoop
         Consensus = new ConsensusModule(options.Consensus, recovery.State);
 
         _intake = new RequestIntake(options, Inbox, _clock, Membership);
-        Proposals = new Proposals(options, Consensus, ports.Forwarder, Inbox, _intake, Membership.Directory, _proposalQueue);
+        Proposals = new Proposals(
+            options, Consensus, ports.Forwarder, Inbox, _intake, Membership.Directory, _proposalQueue, Store.OpenView);
         Reads = new ReadBarrier(options, Consensus, ports.Forwarder, Inbox, _intake);
         _leaseExpiry = new LeaseExpiry(options, Consensus, Store, _clock);
-        Leases = new LeaseRequests(options, ports.Forwarder, Inbox, Reads, _leaseExpiry, Store, () => Status.Consensus.Leader);
+        Leases = new LeaseRequests(options, ports.Forwarder, Inbox, Reads, _leaseExpiry, () => Status.Consensus.Leader);
         CommitBatching = new CommitBatching(Consensus, ports.Wake);
         Transfers = new LeadershipTransfers(options, Consensus, _clock, Inbox, _intake);
         HistoryCompaction = new HistoryCompaction(options, Store, Inbox);

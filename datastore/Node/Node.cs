@@ -147,12 +147,10 @@ public sealed class Node
     public async Task<LeaseKeepAliveResponse> RenewLeaseAsync(LeaseKeepAliveRequest request) =>
         (await _loop.Leases.SendAsync(new() { LeaseKeepAlive = request }).ConfigureAwait(false)).LeaseKeepAlive;
 
-    /// <summary>
-    /// Returns the remaining lease TTL in seconds, or -1 if the lease does not exist. The response includes the attached keys if requested.
-    /// </summary>
+    /// <summary>Returns the remaining lease TTL in seconds, or -1 if the lease does not exist. The response contains no keys.</summary>
     /// <exception cref="RequestRejectedException">No leader responded in time.</exception>
-    public async Task<LeaseTimeToLiveResponse> LeaseTimeToLiveAsync(LeaseTimeToLiveRequest request) =>
-        (await _loop.Leases.SendAsync(new() { LeaseTimeToLive = request }).ConfigureAwait(false)).LeaseTimeToLive;
+    public async Task<LeaseTimeToLiveResponse> LeaseTimeToLiveAsync(long lease) =>
+        (await _loop.Leases.SendAsync(new() { LeaseTimeToLive = new() { ID = lease } }).ConfigureAwait(false)).LeaseTimeToLive;
 
     /// <summary>Adds a member. The leader assigns the member ID.</summary>
     /// <exception cref="RequestRejectedException">The change was rejected or timed out.</exception>

@@ -78,6 +78,11 @@ public static class AuthError
     public static readonly StoreError TooMuchData =
         new(StoreErrorKind.ResourceExhausted, "raftserver: users and roles are limited to 16 MiB in total; delete unused ones");
 
+    /// <summary>The keys of the request's leases are spread over too many of the caller's permitted ranges.</summary>
+    public static readonly StoreError LeaseCheckTooExpensive = new(
+        StoreErrorKind.ResourceExhausted,
+        "raftserver: the keys attached to the leases span too many permissions; use fewer leases per request, or grant larger ranges");
+
     private const string Prefix = "etcdserver: ";
 
     private static StoreError Invalid(string text) => new(StoreErrorKind.InvalidArgument, Prefix + text);

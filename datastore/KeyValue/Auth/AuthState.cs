@@ -99,26 +99,12 @@ public sealed class AuthState
 
     internal RoleRecord? FindRole(string name) => RoleRecords.GetValueOrDefault(name);
 
-    /// <summary>Checks whether the caller can write to all keys of a sorted set. Returns the error, or null.</summary>
-    /// <remarks>
-    /// A user has few permitted ranges, but a lease can have a very large number of keys. The check therefore seeks once per range instead
-    /// of visiting every key: after a permitted key, it skips to the end of that key's range.
-    /// </remarks>
-    /// <param name="identity">The caller, or null if anonymous.</param>
-    /// <param name="firstKeyFrom">Returns the first key in the set at or after the given key, or null if there is none.</param>
-    internal StoreError? CheckWriteAll(AuthIdentity? identity, Func<ByteString, ByteString?> firstKeyFrom)
-    {
-        for (var key = firstKeyFrom(ByteString.Empty); key is not null;)
-        {
-            if (CheckWrite(identity, key, ByteString.Empty) is { } error)
-                return error;
-            if (FindAccess(identity!.User)!.Writable.EndOfRangeWith(key.Span) is not { } end)
-                return null;
-            key = firstKeyFrom(end);
-        }
-
-        return null;
-    }
+    /// <summary>
+    /// Returns the exclusive end of the writable range that contains a key, or null if the range is open-ended. The caller must have passed
+    /// <see cref="CheckWrite"/> for the key and must not have the root role.
+    /// </summary>
+    internal ByteString? GetEndOfWritableRange(AuthIdentity identity, ByteString key) =>
+        FindAccess(identity.User)!.Writable.EndOfRangeWith(key.Span);
 
     internal static AuthState Load(IStateReader reader, AuthVersion version)
     {

@@ -153,6 +153,9 @@ internal static class KeyLayout
 
     public static byte[] AttachedKey(long lease, ReadOnlySpan<byte> userKey) => [.. Numbered(Attachments, (ulong)lease), .. userKey];
 
+    /// <summary>Returns the exclusive end of a lease's attached keys.</summary>
+    public static byte[] AttachedKeysEnd(long lease) => lease == -1 ? [Attachments + 1] : Numbered(Attachments, (ulong)lease + 1);
+
     public static byte[] UserKey(string name) => [.. UserPrefix.Span, .. Encoding.UTF8.GetBytes(name)];
 
     public static byte[] RoleKey(string name) => [.. RolePrefix.Span, .. Encoding.UTF8.GetBytes(name)];

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using System.Buffers.Binary;
-using Google.Protobuf;
 using Raft.KeyValue.Layout;
 using Raft.KeyValue.Reading;
 using Raft.KeyValue.Writing;
@@ -63,17 +62,9 @@ internal static class LeaseTable
     public static IEnumerable<byte[]> Keys(IStateReader reader, long id)
     {
         var prefix = KeyLayout.AttachedKey(id, []);
-        using var cursor = reader.OpenCursor();
+        using var cursor = reader.OpenCursor(KeyLayout.AttachedKeysEnd(id));
         for (var hasCurrent = cursor.SeekAtOrAfter(prefix); hasCurrent && cursor.Key.StartsWith(prefix); hasCurrent = cursor.MoveNext())
             yield return cursor.Key[prefix.Length..].ToArray();
-    }
-
-    /// <summary>Returns the first key attached to the lease at or after the given key, or null if there is none.</summary>
-    public static ByteString? FirstKey(IForwardCursor cursor, long id, ByteString from)
-    {
-        var first = KeyLayout.AttachedKey(id, from.Span);
-        var prefix = first.AsSpan(0, first.Length - from.Length);
-        return cursor.SeekAtOrAfter(first) && cursor.Key.StartsWith(prefix) ? ByteString.CopyFrom(cursor.Key[prefix.Length..]) : null;
     }
 
     /// <summary>Returns the total <see cref="GetDeletionCost"/> of a lease's keys, or the given maximum if that is less.</summary>
@@ -103,18 +94,15 @@ internal static class LeaseTable
         return 1 + (key.Length / KeyBytesPerKey) + Math.Max(version.Length / BytesPerKey, loaded);
     }
 
-    /// <summary>Returns all leases, sorted by ID.</summary>
-    public static List<GrantedLease> List(IStateReader reader)
+    /// <summary>Enumerates the leases in key order. The data must not change during the enumeration.</summary>
+    public static IEnumerable<GrantedLease> List(IStateReader reader)
     {
-        var leases = new List<GrantedLease>();
         using var cursor = reader.OpenCursor();
         for (var hasCurrent = cursor.SeekAtOrAfter([KeyLayout.Leases]);
             hasCurrent && cursor.Key[0] == KeyLayout.Leases;
             hasCurrent = cursor.MoveNext())
         {
-            leases.Add(new(KeyLayout.LeaseOf(cursor.Key), BinaryPrimitives.ReadInt64BigEndian(cursor.Value)));
+            yield return new(KeyLayout.LeaseOf(cursor.Key), BinaryPrimitives.ReadInt64BigEndian(cursor.Value));
         }
-
-        return leases;
     }
 }

@@ -28,6 +28,12 @@ public interface IOrderedReader : IDisposable
 
     /// <summary>Opens a cursor over the current contents. Position the cursor before reading from it.</summary>
     IOrderedCursor OpenCursor();
+
+    /// <summary>
+    /// Opens a cursor for keys before <paramref name="end"/>. Whether the cursor returns later keys is unspecified. Without this bound, a
+    /// scan skips all deleted entries that follow its range.
+    /// </summary>
+    IOrderedCursor OpenCursor(byte[] end) => OpenCursor();
 }
 
 /// <summary>Iterates over the keys in order. <see cref="Key"/> and <see cref="Value"/> are valid until the cursor moves.</summary>

@@ -16,6 +16,9 @@ internal interface IStateReader
 
     /// <summary>Opens a cursor. The data must not change while it is open.</summary>
     IForwardCursor OpenCursor();
+
+    /// <inheritdoc cref="Ports.IOrderedReader.OpenCursor(byte[])"/>
+    IForwardCursor OpenCursor(byte[] end) => OpenCursor();
 }
 
 /// <summary>

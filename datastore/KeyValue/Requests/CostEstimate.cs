@@ -295,6 +295,8 @@ internal ref struct CostEstimate
         }
 
         public IForwardCursor OpenCursor() => reader.OpenCursor();
+
+        public IForwardCursor OpenCursor(byte[] end) => reader.OpenCursor(end);
     }
 
     /// <summary>Measures the total size of the values that are read.</summary>

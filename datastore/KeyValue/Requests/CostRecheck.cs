@@ -13,6 +13,9 @@ namespace Raft.KeyValue.Requests;
 /// </summary>
 public static class CostRecheck
 {
+    /// <summary>The additional cost that the leader accepts, because members always differ slightly in their files and caches.</summary>
+    private const long LeaderToleranceKeys = 10_000;
+
     /// <summary>
     /// Whether the error is a rejection by this check. The command had no effect. The proposer can catch up with the leader, check the cost
     /// again and retry.
@@ -20,6 +23,15 @@ public static class CostRecheck
     public static bool HasRejected(Command command, StoreError? error) =>
         error is not null && command.CostLimit is { } limit
         && (error == StoreError.CostCheckOutdated || error == StoreError.TooManyKeys(limit.Keys));
+
+    /// <summary>Whether the leader must check the cost of this command again if it has been forwarded.</summary>
+    public static bool NeedsLeaderCheck(Command command) =>
+        command.CostLimit is not null && (command.Txn is { } txn ? RequestShape.ScansRange(txn) : command.DeleteRange is not null);
+
+    internal static StoreError? RunOnLeader(Command command, IStateReader reader, long compacted) =>
+        CostEstimate.Exceeds(command, reader, compacted, command.CostLimit.Keys + LeaderToleranceKeys)
+            ? StoreError.TooManyKeysOnLeader
+            : null;
 
     internal static StoreError? Run(Command command, IStateReader reader, in StoreState state) =>
         command.CostLimit is { } limit ? Check(command, reader, state, limit.Keys) : null;

@@ -3,7 +3,6 @@
 using Google.Protobuf;
 using Google.Protobuf.Collections;
 using Raft.KeyValue.Auth;
-using Raft.KeyValue.Leases;
 using Raft.KeyValue.Reading;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
@@ -24,7 +23,7 @@ internal readonly struct RequestAccess(AuthState auth, AuthIdentity? identity, I
     /// <summary>Checks the caller's permissions when a command is applied. Returns the error, or null.</summary>
     public StoreError? Check(Command command) => command.OperationCase switch
     {
-        Command.OperationOneofCase.Put => Check(command.Put),
+        Command.OperationOneofCase.Put => Check(command.Put) ?? (command.Put.Lease != 0 ? CheckLease(command.Put.Lease) : null),
         Command.OperationOneofCase.DeleteRange => Check(command.DeleteRange),
         Command.OperationOneofCase.Txn => Check(command.Txn),
         Command.OperationOneofCase.Compact or Command.OperationOneofCase.Downgrade or Command.OperationOneofCase.RaiseRevision =>
@@ -43,7 +42,12 @@ internal readonly struct RequestAccess(AuthState auth, AuthIdentity? identity, I
     /// <summary>
     /// Checks a transaction. Comparisons require read permission, and so do operations that return previous key-value pairs.
     /// </summary>
-    public StoreError? Check(TxnRequest request)
+    public StoreError? Check(TxnRequest request) => CheckKeys(request) ?? LeaseAccess.Check(auth, identity, reader, request);
+
+    /// <summary>Checks whether the caller may revoke a lease and attach keys to it.</summary>
+    public StoreError? CheckLease(long id) => LeaseAccess.Check(auth, identity, reader, [id]);
+
+    private StoreError? CheckKeys(TxnRequest request)
     {
         foreach (var compare in request.Compare)
         {
@@ -52,20 +56,6 @@ internal readonly struct RequestAccess(AuthState auth, AuthIdentity? identity, I
         }
 
         return Check(request.Success) ?? Check(request.Failure);
-    }
-
-    /// <summary>
-    /// Checks whether the caller may revoke a lease. Revocation deletes the attached keys, so the caller needs write permission for all of
-    /// them.
-    /// </summary>
-    public StoreError? CheckLease(long id)
-    {
-        if (auth.CheckRoot(identity) is null)
-            return null;
-        if (auth.CheckUser(identity) is { } error)
-            return error;
-        using var keys = reader.OpenCursor();
-        return auth.CheckWriteAll(identity, from => LeaseTable.FirstKey(keys, id, from));
     }
 
     private StoreError? Check(RepeatedField<RequestOp> operations)
@@ -77,7 +67,7 @@ internal readonly struct RequestAccess(AuthState auth, AuthIdentity? identity, I
                 RequestOneofCase.RequestRange => auth.CheckRead(identity, operation.RequestRange.Key, operation.RequestRange.RangeEnd),
                 RequestOneofCase.RequestPut => Check(operation.RequestPut),
                 RequestOneofCase.RequestDeleteRange => Check(operation.RequestDeleteRange),
-                RequestOneofCase.RequestTxn => Check(operation.RequestTxn),
+                RequestOneofCase.RequestTxn => CheckKeys(operation.RequestTxn),
                 _ => null,
             };
             if (error is not null)
@@ -87,10 +77,8 @@ internal readonly struct RequestAccess(AuthState auth, AuthIdentity? identity, I
         return null;
     }
 
-    /// <summary>Checks a put. As in etcd, attaching a key to a lease also requires permission to revoke that lease.</summary>
     private StoreError? Check(PutRequest request) =>
         auth.CheckWrite(identity, request.Key, ByteString.Empty)
-        ?? (request.Lease != 0 ? CheckLease(request.Lease) : null)
         ?? (request.PrevKv ? auth.CheckRead(identity, request.Key, ByteString.Empty) : null);
 
     private StoreError? Check(DeleteRangeRequest request) =>

@@ -25,6 +25,13 @@ public static class RequestShape
     public static bool MayPut(TxnRequest request) =>
         !All(request, static op => op.RequestCase is not RequestOneofCase.RequestPut);
 
+    /// <summary>Whether any comparison or operation in the transaction has a range end.</summary>
+    public static bool ScansRange(TxnRequest request) =>
+        request.Compare.Any(static compare => !compare.RangeEnd.IsEmpty)
+        || request.Success.Concat(request.Failure).Any(static op => op
+            is { RequestRange.RangeEnd.IsEmpty: false } or { RequestDeleteRange.RangeEnd.IsEmpty: false }
+            || (op.RequestTxn is { } nested && ScansRange(nested)));
+
     /// <summary>
     /// Whether the transaction accesses only a few single keys in total and neither reads historical revisions nor copies values with
     /// <c>ignore_value</c>. Such a transaction is cheap even if the values are large. This applies to most transactions, so their cost need

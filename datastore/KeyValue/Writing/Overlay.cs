@@ -89,9 +89,12 @@ internal sealed class Overlay : IStateReader
         return _writes[index].Kind == OrderedWriteKind.Put;
     }
 
-    public IForwardCursor OpenCursor()
+    public IForwardCursor OpenCursor() => Merge(_committed.OpenCursor());
+
+    public IForwardCursor OpenCursor(byte[] end) => Merge(_committed.OpenCursor(end));
+
+    private IForwardCursor Merge(IForwardCursor below)
     {
-        var below = _committed.OpenCursor();
         if (IsEmpty)
             return below;
         Sort();

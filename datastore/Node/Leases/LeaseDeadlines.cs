@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using Raft.KeyValue.Leases;
+using Raft.Serving;
 
 namespace Raft.Node.Leases;
 
@@ -17,7 +18,7 @@ internal sealed class LeaseDeadlines(long tickMs, LeaseRules rules)
     /// <summary>How far the number of stale schedule items may exceed the number of leases before the schedule is rebuilt.</summary>
     private const int OutdatedMax = 1000;
 
-    private readonly Dictionary<long, Lease> _leases = [];
+    private readonly Dictionary<long, Lease> _leases = new(IdComparer.Instance);
 
     // Each lease is scheduled at or before its deadline. A renewal updates only the deadline; TakeExpired reschedules the lease when it
     // finds that the deadline has moved.
@@ -29,7 +30,7 @@ internal sealed class LeaseDeadlines(long tickMs, LeaseRules rules)
     /// <summary>The number of scheduled items, including stale ones.</summary>
     public int Scheduled => _schedule.Count;
 
-    public void Load(IReadOnlyList<GrantedLease> leases)
+    public void Load(IEnumerable<GrantedLease> leases)
     {
         Stop();
         _leases.Clear();

@@ -69,6 +69,8 @@ internal sealed class LeaseExpiry
         }
         else if (!_deadlines.IsRunning && applied.Term == _consensus.Term)
         {
+            // Another leader may have truncated the log, which invalidates the index of an earlier batch.
+            _lastBatch = default;
             _deadlines.Start(_clock.Now);
         }
     }

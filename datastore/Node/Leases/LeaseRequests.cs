@@ -1,12 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
-using Google.Protobuf;
 using Raft.Consensus;
 using Raft.Node.Inputs;
 using Raft.Node.Ports;
 using Raft.Node.Requests;
 using Raft.Protocol.V1;
-using Raft.Serving;
 
 namespace Raft.Node.Leases;
 
@@ -17,11 +15,9 @@ namespace Raft.Node.Leases;
 /// <param name="forwarder">Sends requests to the leader.</param>
 /// <param name="reads">Confirms leadership.</param>
 /// <param name="expiry">Provides the lease deadlines.</param>
-/// <param name="store">Provides the keys attached to each lease.</param>
 /// <param name="getLeader">Returns the current leader. Thread-safe.</param>
 internal sealed class LeaseRequests(
-    NodeOptions options, IForwarder forwarder, Inbox inbox, ReadBarrier reads, LeaseExpiry expiry, ConcurrentStore store,
-    Func<MemberId> getLeader)
+    NodeOptions options, IForwarder forwarder, Inbox inbox, ReadBarrier reads, LeaseExpiry expiry, Func<MemberId> getLeader)
 {
     /// <summary>Maximum number of attempts to reach a leader.</summary>
     private const int AttemptsMax = 5;
@@ -70,7 +66,7 @@ internal sealed class LeaseRequests(
         if (options.LeaseRules.ConfirmsLeadership)
             await reads.WaitAsync(isFromPeer: true).ConfigureAwait(false);
 
-        var response = await inbox.CallAsync<ForwardResponse>(call =>
+        return await inbox.CallAsync<ForwardResponse>(call =>
         {
             // This member may have lost leadership since the ReadIndex round.
             if (!expiry.IsRunning)
@@ -80,14 +76,5 @@ internal sealed class LeaseRequests(
             else
                 call.Complete(new() { LeaseTimeToLive = expiry.GetTimeToLive(request.LeaseTimeToLive) });
         }).ConfigureAwait(false);
-
-        if (request.LeaseTimeToLive is { Keys: true } && response.LeaseTimeToLive.TTL >= 0)
-        {
-            // Read the keys outside the event loop, because a lease can have a large number of them.
-            using var view = store.OpenView();
-            response.LeaseTimeToLive.Keys.AddRange(view.LeaseKeys(request.LeaseTimeToLive.ID).Select(ByteString.CopyFrom));
-        }
-
-        return response;
     }
 }

@@ -54,7 +54,7 @@ internal sealed class ReadScheduler(ResponseBudget budget, TimeProvider time) : 
         }
     }
 
-    /// <summary>Runs a read that is known to be expensive and has a small response.</summary>
+    /// <summary>Runs work that is known to be expensive. The caller reserves any memory that the result needs.</summary>
     public Task<T> RunExpensiveAsync<T>(Func<T> read, CancellationToken cancellation) => _expensive.RunAsync(read, cancellation);
 
     public void Dispose() => _expensive.Dispose();

@@ -32,13 +32,16 @@ internal sealed class ResponseBudget(TimeProvider time, long bytesMax)
 
     private readonly MemoryBudget _budget = new(bytesMax);
 
+    /// <summary>Responses to writes have their own budget, so that a read whose response is never received cannot delay them.</summary>
+    private readonly MemoryBudget _writeBudget = new(bytesMax / 2);
+
     public ResponseBudget(TimeProvider time)
         : this(time, MemoryLimits.ResponseBytes)
     {
     }
 
     /// <summary>The total memory reserved for all responses, in bytes.</summary>
-    public long ReservedBytes => _budget.ReservedBytes;
+    public long ReservedBytes => _budget.ReservedBytes + _writeBudget.ReservedBytes;
 
     /// <summary>Whether a large response has been written but not sent yet.</summary>
     public static bool HasLargeUnsentResponse(HttpContext context) =>
@@ -67,14 +70,17 @@ internal sealed class ResponseBudget(TimeProvider time, long bytesMax)
     /// <summary>Reserves memory for a response unless the call already did so when it read the store.</summary>
     /// <exception cref="RpcException">There is not enough memory: RESOURCE_EXHAUSTED, or UNAVAILABLE for a write.</exception>
     public ValueTask EnsureReservedAsync(HttpContext context, long bytes, bool isWrite) =>
-        context.Features.Get<ResponseReservation>() is { Memory.Bytes: > 0 } ? default : ReserveAsync(context, bytes, isWrite);
+        context.Features.Get<ResponseReservation>() is { Memory.Bytes: > 0 } or { WriteMemory.Bytes: > 0 }
+            ? default
+            : ReserveAsync(context, bytes, isWrite);
 
     /// <summary>Reserves memory for a single stream message. The caller disposes the reservation when the message has been sent.</summary>
+    /// <param name="timeout">How long to wait for memory. The default is <see cref="Timeout"/>.</param>
     /// <exception cref="RpcException">RESOURCE_EXHAUSTED: there is not enough memory.</exception>
-    public async ValueTask<IDisposable> ReserveMessageAsync(HttpContext context, long bytes)
+    public async ValueTask<IDisposable> ReserveMessageAsync(HttpContext context, long bytes, TimeSpan? timeout = null)
     {
         var reservation = _budget.CreateReservation(context.Connection.RemoteIpAddress);
-        return await reservation.ReserveAsync(bytes * GetCopies(context), Timeout, time, context.RequestAborted)
+        return await reservation.ReserveAsync(bytes * GetCopies(context), timeout ?? Timeout, time, context.RequestAborted)
             ? reservation
             : throw new RpcException(AdmissionErrors.NoMemoryForResponse);
     }
@@ -82,7 +88,8 @@ internal sealed class ResponseBudget(TimeProvider time, long bytesMax)
     private async ValueTask ReserveLargeAsync(HttpContext context, long bytes, bool isWrite)
     {
         var reservation = GetReservation(context);
-        if (!await reservation.Memory.ReserveAsync(bytes * reservation.Copies, Timeout, time, context.RequestAborted))
+        var memory = isWrite ? reservation.WriteMemory : reservation.Memory;
+        if (!await memory.ReserveAsync(bytes * reservation.Copies, Timeout, time, context.RequestAborted))
         {
             throw new RpcException(isWrite ? AdmissionErrors.NoMemoryForWriteResponse(bytes) : AdmissionErrors.NoMemoryForResponse);
         }
@@ -90,9 +97,11 @@ internal sealed class ResponseBudget(TimeProvider time, long bytesMax)
 
     private ResponseReservation Create(HttpContext context, int copies)
     {
-        var reservation = new ResponseReservation(_budget.CreateReservation(context.Connection.RemoteIpAddress), copies);
+        var client = context.Connection.RemoteIpAddress;
+        var reservation = new ResponseReservation(_budget.CreateReservation(client), _writeBudget.CreateReservation(client), copies);
         context.Features.Set(reservation);
         context.Response.RegisterForDispose(reservation.Memory);
+        context.Response.RegisterForDispose(reservation.WriteMemory);
         return reservation;
     }
 }
@@ -101,6 +110,7 @@ internal sealed class ResponseBudget(TimeProvider time, long bytesMax)
 /// The memory reserved for a call's response, stored as an <see cref="HttpContext"/> feature. It is created on demand, so gRPC calls with
 /// small responses do not have this feature.
 /// </summary>
-/// <param name="Memory">The reserved memory.</param>
+/// <param name="Memory">The memory reserved for the results of reads.</param>
+/// <param name="WriteMemory">The memory reserved for the results of writes.</param>
 /// <param name="Copies">The memory that the response needs, as a multiple of its size.</param>
-internal sealed record ResponseReservation(Reservation Memory, int Copies);
+internal sealed record ResponseReservation(Reservation Memory, Reservation WriteMemory, int Copies);

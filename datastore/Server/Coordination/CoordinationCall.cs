@@ -3,6 +3,7 @@
 using Google.Protobuf;
 using Grpc.Core;
 using Raft.Protocol.Etcd;
+using Raft.Server.Admission;
 using Raft.Server.Lifecycle;
 using Raft.Server.Services;
 
@@ -19,7 +20,8 @@ namespace Raft.Server.Coordination;
 /// <param name="context">The client's call.</param>
 /// <param name="ended">Canceled when the client cancels the call or this member stops.</param>
 internal sealed class CoordinationCall(
-    RunningMember member, KvService kv, Lease.LeaseBase leases, ServerCallContext context, CancellationToken ended)
+    RunningMember member, KvService kv, Lease.LeaseBase leases, WatchScheduler watches, ServerCallContext context,
+    CancellationToken ended)
 {
     /// <summary>
     /// The TTL of the lease that the server grants if the client did not specify one, in seconds (as in etcd). This lease is not renewed.
@@ -64,7 +66,7 @@ internal sealed class CoordinationCall(
     /// Creates a watch on this member's store without permission checks. The caller must first verify read permission by calling
     /// <see cref="RangeAsync"/>.
     /// </summary>
-    public KeyWatch Watch() => new(member.Node.Watches);
+    public KeyWatch Watch() => new(member.Node.Watches, watches, context.GetHttpContext());
 
     /// <summary>Creates a header for a revision that this member has applied.</summary>
     public ResponseHeader HeaderAt(long revision) => member.CompleteHeader(new ResponseHeader { Revision = revision });

@@ -3,6 +3,7 @@
 using Grpc.Core;
 using Raft.Node;
 using Raft.Protocol.Etcd;
+using Raft.Server.Admission;
 using Raft.Server.Lifecycle;
 using Raft.Server.Options;
 using Raft.Server.Rpc;
@@ -11,7 +12,8 @@ using Raft.Server.Services;
 namespace Raft.Server.Coordination;
 
 /// <summary>Runs lock and election calls, which can block while waiting for other clients.</summary>
-internal sealed class CoordinationCalls(MemberHost host, KvService kv, Lease.LeaseBase leases, ServerOptions options)
+internal sealed class CoordinationCalls(
+    MemberHost host, KvService kv, Lease.LeaseBase leases, WatchScheduler watches, ServerOptions options)
 {
     /// <summary>Runs a call until it completes or this member stops.</summary>
     /// <exception cref="RpcException">The request was rejected, or this member is shutting down.</exception>
@@ -23,7 +25,7 @@ internal sealed class CoordinationCalls(MemberHost host, KvService kv, Lease.Lea
         using var leaderless = LeaderMonitor.Start(member, context, options, ended);
         try
         {
-            return await body(new CoordinationCall(member, kv, leases, context, ended.Token));
+            return await body(new CoordinationCall(member, kv, leases, watches, context, ended.Token));
         }
         catch (OperationCanceledException) when (!context.CancellationToken.IsCancellationRequested)
         {

@@ -4,7 +4,6 @@ using Google.Protobuf;
 using Grpc.Core;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.Etcd.Elections;
-using Pair = Raft.Protocol.Etcd.KeyValue;
 
 namespace Raft.Server.Coordination;
 
@@ -69,12 +68,15 @@ internal sealed class ElectionService(CoordinationCalls calls) : Protocol.Etcd.E
             while (true)
             {
                 var found = await call.RangeAsync(queue.First);
-                var leader = found.Kvs.FirstOrDefault() ?? await FirstCandidateAsync(call, queue, found.Header.Revision + 1);
+                var leader = found.Kvs.FirstOrDefault();
                 if (leader is not null)
                 {
-                    var header = found.Kvs.Count > 0 ? found.Header : call.HeaderAt(leader.ModRevision);
-                    await responseStream.WriteAsync(new LeaderResponse { Header = header, Kv = leader }, call.Ended);
-                    await FollowAsync(call, leader.Key, header.Revision + 1, responseStream);
+                    await responseStream.WriteAsync(new LeaderResponse { Header = found.Header, Kv = leader }, call.Ended);
+                    await FollowAsync(call, leader.Key, found.Header.Revision + 1, responseStream);
+                }
+                else if (await SendFirstCandidateAsync(call, queue, found.Header.Revision + 1, responseStream) is var (key, revision))
+                {
+                    await FollowAsync(call, key, revision + 1, responseStream);
                 }
             }
         });
@@ -97,12 +99,20 @@ internal sealed class ElectionService(CoordinationCalls calls) : Protocol.Etcd.E
         return response.Succeeded ? response.Header : throw CoordinationCall.CreateRejection(NotLeader);
     }
 
-    /// <summary>Waits for the first candidate in an election. Returns null if the caller must read the queue again.</summary>
-    private static async Task<Pair?> FirstCandidateAsync(CoordinationCall call, WaiterQueue queue, long fromRevision)
+    /// <summary>Waits for the first candidate in an election and sends it. Returns null if the caller must read the queue again.</summary>
+    private static async Task<(ByteString Key, long Revision)?> SendFirstCandidateAsync(
+        CoordinationCall call, WaiterQueue queue, long fromRevision, IServerStreamWriter<LeaderResponse> responses)
     {
-        using var watch = call.Watch();
-        queue.AddTo(watch, fromRevision);
-        return (await watch.NextAsync(call.Ended))?.Kv;
+        // The watch holds the memory reservation for the value, so it must stay open until the value has been sent.
+        await using var watch = call.Watch();
+        await queue.AddToAsync(watch, fromRevision);
+        if (await watch.NextAsync(call.Ended) is not { Kv: var candidate })
+        {
+            return null;
+        }
+
+        await responses.WriteAsync(new LeaderResponse { Header = call.HeaderAt(candidate.ModRevision), Kv = candidate }, call.Ended);
+        return (candidate.Key, candidate.ModRevision);
     }
 
     /// <summary>
@@ -111,8 +121,8 @@ internal sealed class ElectionService(CoordinationCalls calls) : Protocol.Etcd.E
     private static async Task FollowAsync(
         CoordinationCall call, ByteString key, long fromRevision, IServerStreamWriter<LeaderResponse> responses)
     {
-        using var watch = call.Watch();
-        watch.Add(key, ByteString.Empty, fromRevision);
+        await using var watch = call.Watch();
+        await watch.AddAsync(key, ByteString.Empty, fromRevision);
         while (await watch.NextAsync(call.Ended) is { Type: Event.Types.EventType.Put } change)
         {
             await responses.WriteAsync(new LeaderResponse { Header = call.HeaderAt(change.Kv.ModRevision), Kv = change.Kv }, call.Ended);

@@ -4,39 +4,57 @@ using System.Threading.Channels;
 using Google.Protobuf;
 using Grpc.Core;
 using Raft.Protocol.Etcd;
+using Raft.Server.Admission;
 using Raft.Serving.Watching;
 
 namespace Raft.Server.Coordination;
 
 /// <summary>An in-process watch that returns events one at a time. Not thread-safe.</summary>
-internal sealed class KeyWatch : IDisposable
+internal sealed class KeyWatch : IAsyncDisposable
 {
     private readonly WatchChannel _stream;
+    private readonly WatchScheduler _scheduler;
+    private readonly HttpContext _context;
     private readonly Queue<Event> _events = [];
 
     /// <summary>Signals that messages are available. Multiple signals are coalesced.</summary>
     private readonly Channel<bool> _work = Channel.CreateBounded<bool>(
         new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite, SingleReader = true });
 
-    public KeyWatch(WatchHub hub) => _stream = hub.OpenChannel(() => _work.Writer.TryWrite(true));
+    /// <summary>The memory for the decoded events, if they are large.</summary>
+    private IDisposable? _reservation;
+
+    public KeyWatch(WatchHub hub, WatchScheduler scheduler, HttpContext context) =>
+        (_stream, _scheduler, _context) = (hub.OpenChannel(() => _work.Writer.TryWrite(true)), scheduler, context);
 
     /// <summary>Watches a key or a key range, starting at the given revision.</summary>
-    public void Add(ByteString key, ByteString rangeEnd, long fromRevision, params WatchCreateRequest.Types.FilterType[] filters) =>
-        _stream.Create(new WatchCreateRequest { Key = key, RangeEnd = rangeEnd, StartRevision = fromRevision, Filters = { filters } });
+    public ValueTask AddAsync(
+        ByteString key, ByteString rangeEnd, long fromRevision, params WatchCreateRequest.Types.FilterType[] filters) =>
+        _scheduler.CallHubAsync(
+            () => _stream.Create(new() { Key = key, RangeEnd = rangeEnd, StartRevision = fromRevision, Filters = { filters } }));
 
     /// <summary>
     /// Returns the next change, or null if the changes were compacted before they were read. The caller must then read the keys again.
     /// </summary>
-    /// <exception cref="RpcException">RESOURCE_EXHAUSTED: there are too many watchers.</exception>
+    /// <exception cref="RpcException">RESOURCE_EXHAUSTED: there are too many watchers, or there is not enough memory.</exception>
     public async Task<Event?> NextAsync(CancellationToken cancellation)
     {
         while (_events.Count == 0)
         {
+            _reservation?.Dispose();
+            _reservation = null;
             if (_stream.TryTake(out var message))
             {
                 if (message.CompactRevision > 0)
                 {
                     return null;
+                }
+
+                // One write can wake thousands of observers and waiters. Each of them decodes the events, and may then read the queue.
+                await _scheduler.YieldAsync(cancellation);
+                if (message.EventBytes >= ResponseBudget.LargeBytes)
+                {
+                    _reservation = await _scheduler.ReserveAsync(_context, message.EventBytes);
                 }
 
                 Enqueue(message);
@@ -50,7 +68,11 @@ internal sealed class KeyWatch : IDisposable
         return _events.Dequeue();
     }
 
-    public void Dispose() => _stream.Dispose();
+    public ValueTask DisposeAsync()
+    {
+        _reservation?.Dispose();
+        return _scheduler.CallHubAsync(_stream.Dispose);
+    }
 
     private void Enqueue(WatchMessage message)
     {

@@ -44,8 +44,8 @@ internal sealed class WaiterQueue(CoordinationCall call, ByteString name)
     };
 
     /// <summary>Watches the queue for new keys.</summary>
-    public void AddTo(KeyWatch watch, long fromRevision) =>
-        watch.Add(_prefix, _prefixEnd, fromRevision, WatchCreateRequest.Types.FilterType.Nodelete);
+    public ValueTask AddToAsync(KeyWatch watch, long fromRevision) =>
+        watch.AddAsync(_prefix, _prefixEnd, fromRevision, WatchCreateRequest.Types.FilterType.Nodelete);
 
     /// <summary>Joins the back of the queue. A lease that is already in the queue keeps its position and its value.</summary>
     public async Task<WaiterPosition> EnterAsync(long lease, ByteString value)
@@ -90,9 +90,9 @@ internal sealed class WaiterQueue(CoordinationCall call, ByteString name)
                     return exists ? header : null;
                 }
 
-                using var watch = call.Watch();
-                watch.Add(previousKey, ByteString.Empty, header.Revision + 1, WatchCreateRequest.Types.FilterType.Noput);
-                watch.Add(position.Key, ByteString.Empty, header.Revision + 1, WatchCreateRequest.Types.FilterType.Noput);
+                await using var watch = call.Watch();
+                await watch.AddAsync(previousKey, ByteString.Empty, header.Revision + 1, WatchCreateRequest.Types.FilterType.Noput);
+                await watch.AddAsync(position.Key, ByteString.Empty, header.Revision + 1, WatchCreateRequest.Types.FilterType.Noput);
                 await watch.NextAsync(call.Ended);
             }
         }

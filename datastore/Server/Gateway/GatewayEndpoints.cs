@@ -23,6 +23,9 @@ internal static class GatewayEndpoints
     /// </summary>
     private const int JsonOverhead = 2;
 
+    /// <summary>The response size, in bytes, at which the conversion to JSON counts as an expensive read.</summary>
+    private const int ExpensiveBytes = 128 * 1024;
+
     /// <summary>How long a client has to read the response before the server closes the connection.</summary>
     private static readonly TimeSpan CloseDelay = TimeSpan.FromSeconds(1);
 
@@ -180,16 +183,25 @@ internal static class GatewayEndpoints
         var response = await call.NextAsync(method.OutputType.Parser)
             ?? throw new RpcException(new Status(StatusCode.Internal, $"raftserver: {method.Name} returned no response"));
         await responses.EnsureReservedAsync(context, response.CalculateSize(), GatewayRoutes.MayWrite(method));
-        await context.Response.WriteAsync(GatewayJson.Format(response));
+        await context.Response.WriteAsync(await FormatAsync(context, response));
     }
 
     private static async Task RespondWithStreamAsync(HttpContext context, MethodDescriptor method, LocalCall call, Task sending)
     {
+        var watches = context.RequestServices.GetRequiredService<WatchScheduler>();
         try
         {
-            while (await call.NextAsync(method.OutputType.Parser) is { } response)
+            while (true)
             {
-                await context.Response.WriteAsync($"{{\"result\":{GatewayJson.Format(response)}}}\n");
+                // One write can produce a large response on every watch stream. The other streaming methods reserve memory themselves.
+                var bytes = method.IsClientStreaming ? await call.PeekSizeAsync() : 0;
+                using var reservation = bytes >= ResponseBudget.LargeBytes ? await watches.ReserveAsync(context, bytes) : null;
+                if (await call.NextAsync(method.OutputType.Parser) is not { } response)
+                {
+                    return;
+                }
+
+                await context.Response.WriteAsync($"{{\"result\":{await FormatAsync(context, response)}}}\n");
                 await context.Response.Body.FlushAsync();
             }
         }
@@ -199,6 +211,12 @@ internal static class GatewayEndpoints
             throw;
         }
     }
+
+    /// <summary>Converts a response to JSON. A large response can take seconds, so it is converted outside the thread pool.</summary>
+    private static async ValueTask<string> FormatAsync(HttpContext context, IMessage response) => response.CalculateSize() < ExpensiveBytes
+        ? GatewayJson.Format(response)
+        : await context.RequestServices.GetRequiredService<ReadScheduler>()
+            .RunExpensiveAsync(() => GatewayJson.Format(response), context.RequestAborted);
 
     /// <summary>
     /// Responds with an error and closes the connection. Kestrel would otherwise wait for the rest of the body, which may never arrive.

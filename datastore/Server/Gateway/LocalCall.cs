@@ -80,6 +80,15 @@ internal sealed class LocalCall : IHttpResponseTrailersFeature, IHttpRequestLife
     /// <summary>Completes the request stream.</summary>
     public void EndSending() => _request.Writer.Complete();
 
+    /// <summary>Waits for the next response message and returns its size without consuming it. Returns 0 if the call has ended.</summary>
+    public async ValueTask<long> PeekSizeAsync()
+    {
+        var buffer = (await _response.Reader.ReadAtLeastAsync(MessageFrame.PrefixBytes, RequestAborted)).Buffer;
+        var bytes = buffer.Length >= MessageFrame.PrefixBytes ? MessageFrame.ReadLength(buffer) : 0;
+        _response.Reader.AdvanceTo(buffer.Start);
+        return bytes;
+    }
+
     /// <summary>Returns the next response message, or null if the call has completed successfully.</summary>
     /// <exception cref="RpcException">The call has failed.</exception>
     public async Task<IMessage?> NextAsync(MessageParser parser)

@@ -59,6 +59,7 @@ internal static class MemberConfiguration
             WatchedBytesMax = MemoryLimits.WatchedKeyBytes,
             ChannelWatchersMax = options.MaxWatchersPerStream,
             QueuedBytesMax = MemoryLimits.UnsentEventBytes,
+            QueuedEventsMax = MemoryLimits.UnsentEvents,
         },
     };
 

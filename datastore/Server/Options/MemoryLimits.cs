@@ -4,7 +4,7 @@ namespace Raft.Server.Options;
 
 /// <summary>
 /// Default limits derived from the memory available to the process (the container's memory limit, if set). The limits add up to at most
-/// 13/16 of that memory and are rarely all reached at the same time.
+/// 7/8 of that memory and are rarely all reached at the same time.
 /// </summary>
 internal static class MemoryLimits
 {
@@ -26,6 +26,9 @@ internal static class MemoryLimits
     /// <summary>Maximum total size of unsent events, in bytes.</summary>
     public static long UnsentEventBytes { get; } = Math.Min(128L << 20, Available / 8);
 
+    /// <summary>Maximum number of unsent events. Watchers share the encoded events, but each needs a reference of 16 bytes.</summary>
+    public static long UnsentEvents { get; } = UnsentEventBytes / 16;
+
     /// <summary>
     /// Maximum total size of all large requests in flight, in bytes. A request exists in several forms at the same time: received, parsed,
     /// logged and applied.
@@ -33,7 +36,8 @@ internal static class MemoryLimits
     public static long RequestBytes { get; } = Math.Min(128L << 20, Available / 8);
 
     /// <summary>
-    /// Maximum total size of all large responses in flight, in bytes. A response is held twice: as a message object and in encoded form.
+    /// Maximum total size of all large read responses in flight, in bytes. Write responses can use half as much in addition. A response is
+    /// held twice: as a message object and in encoded form.
     /// </summary>
     public static long ResponseBytes { get; } = Math.Min(1L << 30, Available / 8);
 

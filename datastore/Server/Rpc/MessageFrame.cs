@@ -28,24 +28,34 @@ internal static class MessageFrame
     public static bool IsSingleUncompressed(in ReadOnlySequence<byte> buffer) =>
         buffer.Length >= PrefixBytes && buffer.FirstSpan is [0, ..] && ReadLength(buffer) == buffer.Length - PrefixBytes;
 
+    /// <summary>Writes the prefix of an uncompressed message. The caller writes the message itself.</summary>
+    public static void WritePrefix(PipeWriter writer, int bytes)
+    {
+        FormatPrefix(writer.GetSpan(PrefixBytes), bytes);
+        writer.Advance(PrefixBytes);
+    }
+
     /// <summary>Writes an uncompressed message without flushing it.</summary>
     public static void Write(PipeWriter writer, IMessage message)
     {
         var bytes = message.CalculateSize();
-        var fitsBuffer = bytes <= BufferBytes - PrefixBytes;
-        var frame = writer.GetSpan(fitsBuffer ? PrefixBytes + bytes : PrefixBytes);
-        frame[0] = 0;
-        BinaryPrimitives.WriteInt32BigEndian(frame[1..], bytes);
-        if (fitsBuffer)
+        if (bytes > BufferBytes - PrefixBytes)
         {
-            // Each call to Kestrel's writer acquires several locks, so write the whole frame at once.
-            message.WriteTo(frame.Slice(PrefixBytes, bytes));
-            writer.Advance(PrefixBytes + bytes);
-        }
-        else
-        {
-            writer.Advance(PrefixBytes);
+            WritePrefix(writer, bytes);
             message.WriteTo(writer);
+            return;
         }
+
+        // Each call to Kestrel's writer acquires several locks, so write the whole frame at once.
+        var frame = writer.GetSpan(PrefixBytes + bytes);
+        FormatPrefix(frame, bytes);
+        message.WriteTo(frame.Slice(PrefixBytes, bytes));
+        writer.Advance(PrefixBytes + bytes);
+    }
+
+    private static void FormatPrefix(Span<byte> prefix, int bytes)
+    {
+        prefix[0] = 0;
+        BinaryPrimitives.WriteInt32BigEndian(prefix[1..], bytes);
     }
 }

@@ -3,6 +3,7 @@
 using Grpc.Core;
 using Raft.KeyValue;
 using Raft.Node;
+using Raft.Serving.Watching;
 
 namespace Raft.Server.Rpc;
 
@@ -48,6 +49,7 @@ internal static class RpcErrors
     {
         RequestRejectedException rejection => Create(rejection.Error),
         CommandRejectedException rejection => Create(rejection.Error),
+        WatchOverloadException => new(new Status(StatusCode.Unavailable, error.Message)),
         _ => null,
     };
 

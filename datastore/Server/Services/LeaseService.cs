@@ -19,9 +19,12 @@ namespace Raft.Server.Services;
 
 /// <summary>Implements etcdserverpb.Lease.</summary>
 internal sealed class LeaseService(
-    MemberHost host, ServerOptions options, CallerAuthenticator callers, ResponseBudget responses, TimeProvider time)
+    MemberHost host, ServerOptions options, CallerAuthenticator callers, ReadScheduler reads, TimeProvider time)
     : Lease.LeaseBase
 {
+    /// <summary>The number of permission checks after which a read reports its progress (see <see cref="ReadScheduler"/>).</summary>
+    private const int KeysPerReport = 2_000;
+
     /// <summary>Minimum TTL in seconds. A shorter lease could expire during a leader election.</summary>
     private readonly long _ttlMin = (long)Math.Ceiling(1.5 * options.ElectionTimeout.TotalSeconds);
 
@@ -47,8 +50,17 @@ internal sealed class LeaseService(
         while (true)
         {
             context.CancellationToken.ThrowIfCancellationRequested();
-            var command = NextRevocationStep(member, await callers.AuthenticateAsync(member, context), request.ID);
-            command.Session = command.LeaseRevoke is null ? null : session;
+            var identity = await callers.AuthenticateAsync(member, context);
+            var (command, denied) = NextRevocationStep(member, identity, request.ID);
+            if (command is null)
+            {
+                // This member's permissions may be stale. Catch up with the leader before rejecting the request.
+                await member.Node.ReadBarrierAsync();
+                (command, denied) = NextRevocationStep(member, await callers.AuthenticateAsync(member, context), request.ID);
+            }
+
+            RpcErrors.ThrowIfError(denied);
+            command!.Session = command.LeaseRevoke is null ? null : session;
             command.TimeUnixMs = time.GetUtcNow().ToUnixTimeMilliseconds();
             var result = await member.Node.ProposeAsync(command);
             if (CostRecheck.HasRejected(command, result.Error))
@@ -92,10 +104,18 @@ internal sealed class LeaseService(
     {
         var member = host.Require();
         await callers.RequireUserAsync(member, context);
-        var response = await member.Node.LeaseTimeToLiveAsync(request);
-        RpcErrors.ThrowIfError(CheckReadable(member.Node.Store.Auth, await callers.AuthenticateAsync(member, context), response.Keys));
+        var response = await member.Node.LeaseTimeToLiveAsync(request.ID);
+        if (request.Keys && response.TTL >= 0)
+        {
+            // Read the keys on this member. Sending them from the leader would delay replication if the lease has millions of keys.
+            await member.Node.ReadBarrierAsync();
+            var identity = await callers.AuthenticateAsync(member, context);
+            response.Keys.AddRange(await reads.RunAsync(
+                context.GetHttpContext(), (member, identity, request.ID),
+                static (read, report) => ReadKeys(read.member, read.identity, read.ID, report)));
+        }
+
         response.Header = member.CompleteHeader(null);
-        await responses.ReserveAsync(context.GetHttpContext(), response.CalculateSize(), isWrite: false);
         return response;
     }
 
@@ -103,35 +123,55 @@ internal sealed class LeaseService(
     {
         var member = host.Require();
         await member.Node.ReadBarrierAsync();
-        var response = Leases(member, await callers.AuthenticateAsync(member, context));
-        await responses.ReserveAsync(context.GetHttpContext(), response.CalculateSize(), isWrite: false);
-        return response;
+        var identity = await callers.AuthenticateAsync(member, context);
+        return await reads.RunAsync(
+            context.GetHttpContext(), (member, identity), static (read, report) => ReadLeases(read.member, read.identity, report));
     }
 
-    private static LeaseLeasesResponse Leases(RunningMember member, AuthIdentity? identity)
+    private static List<ByteString> ReadKeys(RunningMember member, AuthIdentity? identity, long lease, Action<int> report)
+    {
+        using var view = member.Node.Store.OpenView();
+        var keys = new List<ByteString>();
+        foreach (var key in view.LeaseKeys(lease).Select(static key => UnsafeByteOperations.UnsafeWrap(key)))
+        {
+            RequireReadable(view.Auth, identity, key);
+            report(key.Length);
+            keys.Add(key);
+        }
+
+        return keys;
+    }
+
+    private static LeaseLeasesResponse ReadLeases(RunningMember member, AuthIdentity? identity, Action<int> report)
     {
         using var view = member.Node.Store.OpenView();
         RpcErrors.ThrowIfError(view.Auth.CheckUser(identity));
-        var leases = view.Leases();
-        if (view.Auth.IsEnabled)
+        var isRestricted = view.Auth.CheckRoot(identity) is not null;
+        var response = new LeaseLeasesResponse { Header = member.CompleteHeader(new ResponseHeader { Revision = view.Revision }) };
+        var checkedKeys = 0L;
+        foreach (var lease in view.Leases())
         {
             // As in etcd, listing leases requires read permission for all attached keys, because any client that knows a lease ID can renew
             // the lease.
-            var keys = leases.SelectMany(lease => view.LeaseKeys(lease.Id)).Select(key => ByteString.CopyFrom(key));
-            RpcErrors.ThrowIfError(CheckReadable(view.Auth, identity, keys));
+            foreach (var key in isRestricted ? view.LeaseKeys(lease.Id) : [])
+            {
+                if (++checkedKeys % KeysPerReport == 0)
+                {
+                    report(0);
+                }
+
+                RequireReadable(view.Auth, identity, UnsafeByteOperations.UnsafeWrap(key));
+            }
+
+            report(sizeof(long));
+            response.Leases.Add(new LeaseStatus { ID = lease.Id });
         }
 
-        return new()
-        {
-            Header = member.CompleteHeader(new ResponseHeader { Revision = view.Revision }),
-            Leases = { leases.Select(lease => new LeaseStatus { ID = lease.Id }) },
-        };
+        return response;
     }
 
-    private static StoreError? CheckReadable(AuthState auth, AuthIdentity? identity, IEnumerable<ByteString> keys) =>
-        auth.CheckRoot(identity) is null
-            ? null
-            : keys.Select(key => auth.CheckRead(identity, key, ByteString.Empty)).FirstOrDefault(static error => error is not null);
+    private static void RequireReadable(AuthState auth, AuthIdentity? identity, ByteString key) =>
+        RpcErrors.ThrowIfError(auth.CheckRoot(identity) is null ? null : auth.CheckRead(identity, key, ByteString.Empty));
 
     /// <summary>
     /// Renews a lease without authenticating the caller, as in etcd. Clients keep a stream open for hours without refreshing their token,
@@ -146,13 +186,15 @@ internal sealed class LeaseService(
 
     /// <summary>
     /// Returns the next batch of deletes if the lease has many keys or large keys, and otherwise the revocation itself (see
-    /// <see cref="LeaseRevocation"/>). If the caller lacks permission, the revocation reports the error.
+    /// <see cref="LeaseRevocation"/>). Returns an error instead if the caller lacks permission. The revocation must not be proposed in that
+    /// case, because a pending change could grant the permission, and one command would then delete all keys.
     /// </summary>
-    private static Command NextRevocationStep(RunningMember member, AuthIdentity? identity, long lease)
+    private static (Command? Command, StoreError? Error) NextRevocationStep(RunningMember member, AuthIdentity? identity, long lease)
     {
         using var view = member.Node.Store.OpenView();
-        var batch = view.CheckLease(lease, identity) is null ? LeaseRevocation.NextBatch(view, lease) : null;
-        return batch ?? LeaseRevocation.Revoke(view, lease, identity);
+        return view.CheckLease(lease, identity) is { } denied
+            ? (null, denied)
+            : (LeaseRevocation.NextBatch(view, lease) ?? LeaseRevocation.Revoke(view, lease, identity), null);
     }
 
     private async Task<TResponse> ProposeAsync<TResponse>(RunningMember member, ServerCallContext context, Command command)

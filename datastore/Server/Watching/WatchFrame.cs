@@ -19,17 +19,6 @@ internal sealed record WatchFrame(WatchResponse Head, IReadOnlyList<ReadOnlyMemo
         static (frame, context) => frame.Write(context),
         static _ => throw new NotSupportedException("The server only writes this message."));
 
-    public WatchResponse ToMessage()
-    {
-        var message = Head.Clone();
-        foreach (var field in Events)
-        {
-            message.MergeFrom(field.ToArray());
-        }
-
-        return message;
-    }
-
     public int CalculateSize()
     {
         var bytes = Head.CalculateSize();

@@ -4,6 +4,7 @@ using Google.Protobuf;
 using Grpc.Core;
 using Raft.Node;
 using Raft.Protocol.Etcd;
+using Raft.Server.Admission;
 using Raft.Server.Authentication;
 using Raft.Server.Lifecycle;
 using Raft.Server.Options;
@@ -13,7 +14,8 @@ using Raft.Server.Services;
 namespace Raft.Server.Watching;
 
 /// <summary>Implements etcdserverpb.Watch.</summary>
-internal sealed class WatchService(MemberHost host, ServerOptions options, CallerAuthenticator callers) : WatchMethods.WatchBase
+internal sealed class WatchService(MemberHost host, ServerOptions options, CallerAuthenticator callers, WatchScheduler scheduler)
+    : WatchMethods.WatchBase
 {
     public override async Task Watch(
         IAsyncStreamReader<WatchRequest> requestStream, IServerStreamWriter<WatchFrame> responseStream, ServerCallContext context)
@@ -24,8 +26,9 @@ internal sealed class WatchService(MemberHost host, ServerOptions options, Calle
         using var leaderless = LeaderMonitor.Start(member, context, options, ended);
         try
         {
-            using var session = new WatchSession(
-                member, options, requestStream, responseStream, request => GetRejectionAsync(member, context, request));
+            await using var session = new WatchSession(
+                member, options, requestStream, new WatchWriter(responseStream, context, scheduler), scheduler,
+                request => GetRejectionAsync(member, context, request));
             await session.RunAsync(ended.Token);
         }
         catch (Exception error) when (error is OperationCanceledException or IOException)

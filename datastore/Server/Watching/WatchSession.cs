@@ -3,6 +3,7 @@
 using System.Threading.Channels;
 using Grpc.Core;
 using Raft.Protocol.Etcd;
+using Raft.Server.Admission;
 using Raft.Server.Lifecycle;
 using Raft.Server.Options;
 using Raft.Server.Services;
@@ -10,11 +11,8 @@ using Raft.Serving.Watching;
 
 namespace Raft.Server.Watching;
 
-/// <summary>
-/// Serves one watch stream: passes the client's requests to the watch hub and sends the hub's messages to the client. Pending messages are
-/// flushed in batches.
-/// </summary>
-internal sealed class WatchSession : IDisposable
+/// <summary>Serves one watch stream: passes the client's requests to the watch hub and sends the hub's messages to the client.</summary>
+internal sealed class WatchSession : IAsyncDisposable
 {
     /// <summary>
     /// Maximum number of pending messages. Above this limit, the server stops reading requests, as in etcd. The watch hub separately limits
@@ -22,16 +20,11 @@ internal sealed class WatchSession : IDisposable
     /// </summary>
     private const int PendingMax = 10_000;
 
-    /// <summary>
-    /// Maximum size of buffered events, in bytes. Above this size, the server flushes the buffer, which applies backpressure if the client
-    /// is slow.
-    /// </summary>
-    private const int UnflushedBytesMax = 64 * 1024;
-
     private readonly RunningMember _member;
     private readonly ServerOptions _options;
     private readonly IAsyncStreamReader<WatchRequest> _requests;
-    private readonly IServerStreamWriter<WatchFrame> _responses;
+    private readonly WatchWriter _responses;
+    private readonly WatchScheduler _scheduler;
     private readonly Func<WatchCreateRequest, ValueTask<string?>> _getRejection;
     private readonly WatchChannel _stream;
 
@@ -44,16 +37,18 @@ internal sealed class WatchSession : IDisposable
         new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite, SingleReader = true });
 
     private Timer? _progress;
-    private long _unflushedBytes;
+    private Task _sendingProgress = Task.CompletedTask;
 
     public WatchSession(
         RunningMember member,
         ServerOptions options,
         IAsyncStreamReader<WatchRequest> requests,
-        IServerStreamWriter<WatchFrame> responses,
+        WatchWriter responses,
+        WatchScheduler scheduler,
         Func<WatchCreateRequest, ValueTask<string?>> getRejection)
     {
         (_member, _options, _requests, _responses, _getRejection) = (member, options, requests, responses, getRejection);
+        _scheduler = scheduler;
         _stream = member.Node.Watches.OpenChannel(() => _work.Writer.TryWrite(true));
     }
 
@@ -77,10 +72,10 @@ internal sealed class WatchSession : IDisposable
         await reading;
     }
 
-    public void Dispose()
+    public ValueTask DisposeAsync()
     {
         _progress?.Dispose();
-        _stream.Dispose();
+        return _scheduler.CallHubAsync(_stream.Dispose);
     }
 
     private async Task ReadAsync(CancellationToken cancellation)
@@ -91,10 +86,10 @@ internal sealed class WatchSession : IDisposable
             switch (request.RequestUnionCase)
             {
                 case WatchRequest.RequestUnionOneofCase.CreateRequest when await _getRejection(request.CreateRequest) is { } reason:
-                    _stream.Reject(reason);
+                    await _scheduler.CallHubAsync(() => _stream.Reject(reason));
                     break;
                 case WatchRequest.RequestUnionOneofCase.CreateRequest:
-                    _stream.Create(request.CreateRequest);
+                    await _scheduler.CallHubAsync(() => _stream.Create(request.CreateRequest));
                     if (request.CreateRequest.ProgressNotify)
                     {
                         StartProgressNotifications();
@@ -102,10 +97,10 @@ internal sealed class WatchSession : IDisposable
 
                     break;
                 case WatchRequest.RequestUnionOneofCase.CancelRequest:
-                    _stream.Cancel(request.CancelRequest.WatchId);
+                    await _scheduler.CallHubAsync(() => _stream.Cancel(request.CancelRequest.WatchId));
                     break;
                 case WatchRequest.RequestUnionOneofCase.ProgressRequest:
-                    _stream.RequestProgress();
+                    await _scheduler.CallHubAsync(_stream.RequestProgress);
                     break;
             }
 
@@ -136,20 +131,11 @@ internal sealed class WatchSession : IDisposable
         do
         {
             var until = GetFragmentEnd(message, from);
-            var isLast = until == message.Events.Count;
-            _unflushedBytes += message.EventBytes;
-            var isFlushed = (isLast && !moreFollows) || _unflushedBytes > UnflushedBytesMax;
-            _responses.WriteOptions = isFlushed ? Flushed : Buffered;
-            _unflushedBytes = isFlushed ? 0 : _unflushedBytes;
-            await _responses.WriteAsync(CreateFrame(message, from, until), cancellation);
+            await _responses.WriteAsync(CreateFrame(message, from, until), moreFollows || until < message.Events.Count, cancellation);
             from = until;
         }
         while (from < message.Events.Count);
     }
-
-    private static WriteOptions Buffered { get; } = new(WriteFlags.BufferHint);
-
-    private static WriteOptions Flushed { get; } = new();
 
     /// <summary>
     /// Returns the exclusive end index of the next fragment. Messages are fragmented only if the client has requested fragmentation.
@@ -206,9 +192,9 @@ internal sealed class WatchSession : IDisposable
     /// <summary>Sends progress notifications unless the client already has too many pending messages.</summary>
     private void NotifyProgress()
     {
-        if (_stream.PendingCount <= PendingMax)
+        if (_stream.PendingCount <= PendingMax && _sendingProgress.IsCompleted)
         {
-            _stream.SendProgress();
+            _sendingProgress = _scheduler.CallHubAsync(_stream.SendProgress).AsTask();
         }
     }
 }

@@ -17,12 +17,13 @@ internal sealed class ChannelWatchers(
     private const string DuplicateId = "mvcc: duplicate watch ID provided on the WatchStream";
     private const string TooManyWatchers = "etcdserver: too many requests";
 
-    private readonly Dictionary<long, Watcher> _watchers = [];
+    private readonly Dictionary<long, Watcher> _watchers = new(IdComparer.Instance);
 
     /// <summary>Unsynced watchers that are paused until the client has received more of the queued events.</summary>
     private readonly HashSet<Watcher> _paused = [];
 
     private long _nextId;
+    private int _unsyncedCount;
     private bool _isProgressRequested;
 
     /// <summary>Events for synced watchers.</summary>
@@ -30,8 +31,6 @@ internal sealed class ChannelWatchers(
 
     /// <summary>Historical events for unsynced watchers. Owned by <see cref="HistoryReader"/> while it reads.</summary>
     public StagedEvents HistoricalEvents { get; } = new(queue, budget);
-
-    public int UnsyncedCount { get; private set; }
 
     public bool IsClosed { get; private set; }
 
@@ -133,14 +132,14 @@ internal sealed class ChannelWatchers(
     /// <summary>Called when a watcher has become unsynced.</summary>
     public void OnUnsynced(Watcher watcher)
     {
-        UnsyncedCount++;
+        CountUnsynced(1);
         CatchUp(watcher);
     }
 
     /// <summary>Called when an unsynced watcher has caught up.</summary>
     public void OnSynced()
     {
-        UnsyncedCount--;
+        CountUnsynced(-1);
         TrySendRequestedProgress();
     }
 
@@ -217,7 +216,7 @@ internal sealed class ChannelWatchers(
     private void Release(Watcher watcher)
     {
         if (!watcher.IsSynced)
-            UnsyncedCount--;
+            CountUnsynced(-1);
         _paused.Remove(watcher);
         synced.Remove(watcher);
         unsynced.Remove(watcher);
@@ -225,9 +224,15 @@ internal sealed class ChannelWatchers(
         budget.RemoveWatcher(watcher.Range);
     }
 
+    private void CountUnsynced(int change)
+    {
+        _unsyncedCount += change;
+        budget.AddUnsyncedWatchers(change);
+    }
+
     private void TrySendRequestedProgress()
     {
-        if (!_isProgressRequested || UnsyncedCount > 0)
+        if (!_isProgressRequested || _unsyncedCount > 0)
             return;
         _isProgressRequested = false;
         queue.EnqueueForAll(new() { WatchId = WatchMessage.NoWatch, Revision = synced.Revision }, _watchers.Values);

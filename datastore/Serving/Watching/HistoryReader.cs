@@ -37,17 +37,23 @@ internal sealed class HistoryReader(WatchLimits limits)
 
     /// <param name="until">The last revision to read.</param>
     /// <param name="bytesMax">The approximate maximum size of the staged events, in bytes.</param>
-    /// <returns>The last revision for which every watcher in the group, except those that overflowed, has received all events.</returns>
-    public long Read(UnsyncedGroup group, StoreView view, long until, long bytesMax)
+    /// <param name="last">The last revision for which all watchers in the group, except those that overflowed, have all events.</param>
+    /// <returns>False if the group is too large to stage one of the revisions. No events have been staged in that case.</returns>
+    public bool TryRead(UnsyncedGroup group, StoreView view, long until, long bytesMax, out long last)
     {
         _receivers.Clear();
         _overflowed.Clear();
         try
         {
             using var scan = new ChangeScan(view.Reader);
-            var last = group.IsEmpty ? group.Next - 1 : Collect(group, scan, view.Revision, until, bytesMax);
+            last = group.Next - 1;
+            if (group.IsEmpty)
+                return true;
+            if (Collect(group, scan, view.Revision, until, bytesMax) is not { } collected)
+                return false;
             _versions.Find(CollectionsMarshal.AsSpan(_changes), scan, view.Reader);
-            return Stage(view, last, bytesMax);
+            last = Stage(view, collected, bytesMax);
+            return true;
         }
         finally
         {
@@ -57,7 +63,7 @@ internal sealed class HistoryReader(WatchLimits limits)
         }
     }
 
-    private long Collect(UnsyncedGroup group, ChangeScan scan, long current, long until, long bytesMax)
+    private long? Collect(UnsyncedGroup group, ChangeScan scan, long current, long until, long bytesMax)
     {
         var (changes, readBytes, collectedBytes, revision) = (0, 0L, 0L, long.MinValue);
         for (scan.Seek(group.Next); scan.HasCurrent; scan.MoveNext(), changes++)
@@ -79,6 +85,8 @@ internal sealed class HistoryReader(WatchLimits limits)
             group.Find(change.Key, revision, change.IsDelete, _watchers);
             if (_watchers.Count == first)
                 continue;
+            if (_watchers.Count > limits.MatchesMax && group.Count > 1)
+                return null;
             _changes.Add(new HistoryChange(position, record.ToArray()));
             _watcherRanges.Add(first.._watchers.Count);
             collectedBytes += (long)(record.Length + ChangeBytes) * (_watchers.Count - first);

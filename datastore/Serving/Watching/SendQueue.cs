@@ -14,7 +14,8 @@ internal sealed class SendQueue(WatchBudget budget)
     private readonly Queue<WatchMessage> _messages = new();
     private volatile ExceptionDispatchInfo? _error;
     private long _queuedBytes;
-    private long _takenBytes;
+    private long _queuedEvents;
+    private (long Bytes, long Events) _taken;
     private bool _isPaused;
 
     /// <summary>The number of unsent messages.</summary>
@@ -30,18 +31,25 @@ internal sealed class SendQueue(WatchBudget budget)
     /// <summary>The size of all events in the queue and in the most recently dequeued message, in bytes.</summary>
     public long Bytes => Volatile.Read(ref _queuedBytes);
 
+    /// <summary>Whether the channel has failed. It may have missed events, so the queue discards all further messages.</summary>
+    public bool HasFailed => _error is not null;
+
     /// <summary>Dequeues the next message. The caller must already have sent the previous message.</summary>
     /// <param name="isDrained">Whether the queue was paused and has capacity again.</param>
     public bool TryTake([NotNullWhen(true)] out WatchMessage? message, out bool isDrained)
     {
         lock (_lock)
         {
-            AddBytes(-_takenBytes);
-            _takenBytes = 0;
+            AddQueued(-_taken.Bytes, -_taken.Events);
+            _taken = default;
             if (_messages.TryDequeue(out message))
             {
-                _takenBytes = message.EventBytes;
+                _taken = (message.EventBytes, message.Events.Count);
                 message.Close();
+
+                // The watcher must not keep the events alive after they have been sent.
+                if (message.Watcher is { } watcher && watcher.LastQueued == message)
+                    watcher.LastQueued = null;
             }
 
             isDrained = _isPaused && HasCapacity(0);
@@ -80,7 +88,8 @@ internal sealed class SendQueue(WatchBudget budget)
         {
             watcher?.LastQueued?.Close();
             message.Close();
-            _messages.Enqueue(message);
+            if (!HasFailed)
+                _messages.Enqueue(message);
         }
     }
 
@@ -94,8 +103,12 @@ internal sealed class SendQueue(WatchBudget budget)
             watcher.Staged = null;
             if (watcher.IsCanceled)
                 return;
+            if (!HasFailed && !budget.CanQueue(_queuedEvents + staged.Events.Count))
+                Fail(new WatchOverloadException());
+            if (HasFailed)
+                return;
             watcher.HasRecentEvents = true;
-            AddBytes(staged.EventBytes);
+            AddQueued(staged.EventBytes, staged.Events.Count);
             if (watcher.LastQueued is { IsClosed: false } last && last.EventBytes + staged.EventBytes <= budget.Limits.MessageBytesMax)
             {
                 last.Append(staged);
@@ -116,7 +129,8 @@ internal sealed class SendQueue(WatchBudget budget)
             foreach (var watcher in watchers)
                 watcher.LastQueued?.Close();
             message.Close();
-            _messages.Enqueue(message);
+            if (!HasFailed)
+                _messages.Enqueue(message);
         }
     }
 
@@ -125,17 +139,18 @@ internal sealed class SendQueue(WatchBudget budget)
         lock (_lock)
         {
             _messages.Clear();
-            AddBytes(-_queuedBytes);
-            _takenBytes = 0;
+            AddQueued(-_queuedBytes, -_queuedEvents);
+            _taken = default;
         }
     }
 
-    private bool HasCapacity(long stagedBytes) => _queuedBytes + stagedBytes <= budget.ChannelBytesMax / 2;
+    private bool HasCapacity(long stagedBytes) => !HasFailed && _queuedBytes + stagedBytes <= budget.ChannelBytesMax / 2;
 
-    private void AddBytes(long bytes)
+    private void AddQueued(long bytes, long events)
     {
         _queuedBytes += bytes;
-        if (bytes != 0)
-            budget.AddQueuedBytes(bytes);
+        _queuedEvents += events;
+        if (events != 0)
+            budget.AddQueued(bytes, events);
     }
 }

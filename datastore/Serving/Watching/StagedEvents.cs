@@ -15,7 +15,7 @@ internal sealed class StagedEvents(SendQueue queue, WatchBudget budget)
     /// <summary>The size of the staged events, in bytes.</summary>
     public long Bytes { get; private set; }
 
-    private bool IsFull => queue.Bytes + Bytes > budget.ChannelBytesMax;
+    private bool IsFull => queue.HasFailed || queue.Bytes + Bytes > budget.ChannelBytesMax;
 
     /// <summary>
     /// Stages an event. Returns false if the channel is full and the event belongs to a new revision; the events of a revision are never

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using System.Runtime.InteropServices;
 using Raft.KeyValue;
 using Raft.Protocol.Etcd;
 
@@ -7,11 +8,18 @@ namespace Raft.Serving.Watching;
 
 /// <summary>Watchers that receive events as they are committed. The <see cref="WatchHub"/> lock protects this class.</summary>
 /// <param name="revision">The current revision of the store.</param>
-internal sealed class SyncedWatchers(long revision)
+internal sealed class SyncedWatchers(WatchLimits limits, long revision)
 {
     private readonly WatchIndex _index = new();
-    private readonly List<Watcher> _found = [];
     private readonly HashSet<ChannelWatchers> _receivers = [];
+
+    /// <summary>The matching events of the current revision, each with the index range of its watchers in <see cref="_found"/>.</summary>
+    private readonly List<(EncodedEvent Event, Range Watchers)> _matches = [];
+
+    private readonly List<Watcher> _found = [];
+
+    /// <summary>The number of events that have been staged since the last flush.</summary>
+    private int _staged;
 
     /// <summary>The revision up to which events have been dispatched.</summary>
     public long Revision { get; private set; } = revision;
@@ -43,42 +51,80 @@ internal sealed class SyncedWatchers(long revision)
     {
         foreach (var (events, revision) in batches)
         {
-            foreach (var change in events)
-                Dispatch(change);
+            for (var i = 0; i < events.Count; i++)
+            {
+                Match(events[i]);
+                if (i + 1 == events.Count || events[i + 1].Revision != events[i].Revision)
+                    StageRevision();
+            }
+
             Revision = Math.Max(Revision, revision);
         }
 
+        Flush();
+    }
+
+    private void Match(StoreEvent change)
+    {
+        var first = _found.Count;
+        _index.Find(change.Key, change.Revision, change.Type == Event.Types.EventType.Delete, _found);
+        if (_found.Count == first)
+            return;
+        _matches.Add((new EncodedEvent(change), first.._found.Count));
+        if (_found.Count <= limits.MatchesMax)
+            return;
+
+        // Staging 50,000 events for each of 20,000 watchers would need 16 GB. None of this revision has been staged yet, so these watchers
+        // can read all of it from the history.
+        foreach (var watcher in _found)
+            Unsync(watcher, change.Revision);
+        _matches.Clear();
+        _found.Clear();
+    }
+
+    private void StageRevision()
+    {
+        foreach (var (change, watchers) in _matches)
+        {
+            foreach (var watcher in CollectionsMarshal.AsSpan(_found)[watchers])
+                Stage(watcher, change);
+        }
+
+        _staged += _found.Count;
+        _matches.Clear();
+        _found.Clear();
+
+        // The member-wide limits count only queued events.
+        if (_staged > limits.MatchesMax)
+            Flush();
+    }
+
+    private void Stage(Watcher watcher, EncodedEvent change)
+    {
+        if (!watcher.IsSynced)
+            return;
+        _receivers.Add(watcher.Channel);
+        if (watcher.Channel.NewEvents.TryAdd(watcher, change))
+            EventsSent++;
+        else
+            Unsync(watcher, change.Revision); // the client is a slow consumer
+    }
+
+    /// <summary>Lets a watcher catch up from the history, starting at the given revision.</summary>
+    private void Unsync(Watcher watcher, long next)
+    {
+        if (!watcher.IsSynced)
+            return;
+        watcher.Next = next;
+        Remove(watcher);
+        watcher.Channel.OnUnsynced(watcher);
+    }
+
+    private void Flush()
+    {
         foreach (var channel in _receivers)
             channel.Flush(channel.NewEvents);
         _receivers.Clear();
-    }
-
-    private void Dispatch(StoreEvent change)
-    {
-        _index.Find(change.Key, _found);
-        if (_found.Count == 0)
-            return;
-        var encoded = new EncodedEvent(change);
-        var isDelete = change.Type == Event.Types.EventType.Delete;
-        foreach (var watcher in _found)
-        {
-            if (change.Revision < watcher.Next || !watcher.Accepts(isDelete))
-                continue;
-            _receivers.Add(watcher.Channel);
-            if (watcher.Channel.NewEvents.TryAdd(watcher, encoded))
-            {
-                EventsSent++;
-            }
-            else
-            {
-                // The client is a slow consumer, so the watcher becomes unsynced and catches up from the history, starting at this
-                // revision.
-                watcher.Next = change.Revision;
-                Remove(watcher);
-                watcher.Channel.OnUnsynced(watcher);
-            }
-        }
-
-        _found.Clear();
+        _staged = 0;
     }
 }

@@ -17,6 +17,8 @@ internal sealed class UnsyncedGroup(long next)
     /// <summary>The number of the catch-up step in which this group last read the history.</summary>
     public long LastStep { get; set; }
 
+    public int Count => _index.Count;
+
     public bool IsEmpty => _index.Count == 0;
 
     public IEnumerable<Watcher> Watchers => _index.All;
@@ -45,17 +47,7 @@ internal sealed class UnsyncedGroup(long next)
         return larger;
     }
 
-    /// <summary>Finds the watchers that need the given change and appends them to the list.</summary>
-    public void Find(ReadOnlySpan<byte> key, long revision, bool isDelete, List<Watcher> found)
-    {
-        var count = found.Count;
-        _index.Find(key, found);
-        for (var i = count; i < found.Count; i++)
-        {
-            if (found[i].Next <= revision && found[i].Accepts(isDelete))
-                found[count++] = found[i];
-        }
-
-        found.RemoveRange(count, found.Count - count);
-    }
+    /// <inheritdoc cref="WatchIndex.Find(ReadOnlySpan{byte}, long, bool, List{Watcher})"/>
+    public void Find(ReadOnlySpan<byte> key, long revision, bool isDelete, List<Watcher> found) =>
+        _index.Find(key, revision, isDelete, found);
 }

@@ -108,6 +108,17 @@ internal sealed class UnsyncedWatchers(WatchLimits limits, SyncedWatchers synced
         group.Next = compacted;
     }
 
+    /// <summary>Postpones three quarters of the current group's watchers to later steps.</summary>
+    public void ShrinkGroup()
+    {
+        var group = _reading!;
+        foreach (var watcher in group.Watchers.Skip(Math.Max(1, group.Count / 4)).ToList())
+        {
+            group.Remove(watcher);
+            watcher.Channel.CatchUp(watcher);
+        }
+    }
+
     /// <summary>Completes a step: sends the events, and decides for each watcher whether it has caught up.</summary>
     /// <param name="reader">Provides the staged events and the watchers whose channels became full.</param>
     /// <param name="last">The last revision for which the group has received all events.</param>

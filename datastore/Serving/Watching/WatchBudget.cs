@@ -8,10 +8,14 @@ internal sealed class WatchBudget(WatchLimits limits)
     private int _watchers;
     private long _watchedBytes;
     private long _queuedBytes;
+    private long _queuedEvents;
+    private int _unsyncedWatchers;
 
     public WatchLimits Limits => limits;
 
     public int Watchers => Volatile.Read(ref _watchers);
+
+    public int UnsyncedWatchers => Volatile.Read(ref _unsyncedWatchers);
 
     /// <summary>
     /// The total size of unsent events across all channels, in bytes. An event that is queued on several channels is counted once per
@@ -39,6 +43,16 @@ internal sealed class WatchBudget(WatchLimits limits)
         Interlocked.Add(ref _watchedBytes, -range.Bytes);
     }
 
-    /// <summary>Adjusts the total size of unsent events. A negative value accounts for events that have been sent.</summary>
-    public void AddQueuedBytes(long bytes) => Interlocked.Add(ref _queuedBytes, bytes);
+    public void AddUnsyncedWatchers(int count) => Interlocked.Add(ref _unsyncedWatchers, count);
+
+    /// <summary>Whether a channel's queue may grow to the given number of events.</summary>
+    public bool CanQueue(long events) =>
+        events <= limits.ReducedChannelEventsMax || Volatile.Read(ref _queuedEvents) < limits.QueuedEventsMax;
+
+    /// <summary>Adjusts the totals of unsent events. Negative values account for events that have been sent.</summary>
+    public void AddQueued(long bytes, long events)
+    {
+        Interlocked.Add(ref _queuedBytes, bytes);
+        Interlocked.Add(ref _queuedEvents, events);
+    }
 }

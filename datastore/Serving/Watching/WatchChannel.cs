@@ -48,6 +48,7 @@ public sealed class WatchChannel : IDisposable
     /// </summary>
     /// <exception cref="IOException">The history cannot be read.</exception>
     /// <exception cref="InvalidDataException">The history is corrupt.</exception>
+    /// <exception cref="WatchOverloadException">The member holds too many unsent events.</exception>
     public bool TryTake([NotNullWhen(true)] out WatchMessage? message)
     {
         var isTaken = _queue.TryTake(out message, out var isDrained);

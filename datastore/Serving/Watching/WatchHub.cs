@@ -19,7 +19,8 @@ namespace Raft.Serving.Watching;
 /// </para>
 /// <para>
 /// The private lock protects all watchers of all channels. Only this class acquires it; the classes that it protects have no locks of their
-/// own. Reading the history, the only long operation, happens outside the lock.
+/// own. The history is read outside the lock. Dispatching to many watchers can still hold the lock for a long time, so the server lets
+/// only one thread-pool thread at a time call the methods that need it.
 /// </para>
 /// </remarks>
 /// <example>
@@ -45,6 +46,8 @@ public sealed class WatchHub
     private readonly PublishedEvents _published;
     private readonly SyncedWatchers _synced;
     private readonly UnsyncedWatchers _unsynced;
+
+    /// <summary>The open channels that have created a watcher.</summary>
     private readonly HashSet<ChannelWatchers> _channels = [];
 
     /// <summary>Channels whose paused watchers can continue to read the history.</summary>
@@ -53,12 +56,14 @@ public sealed class WatchHub
     /// <summary>Reads the history for unsynced watchers. Used only by <see cref="CatchUp"/>, outside the lock.</summary>
     private readonly HistoryReader _reader;
 
+    private int _channelCount;
+
     public WatchHub(ConcurrentStore store, WatchLimits limits)
     {
         _store = store;
         _budget = new WatchBudget(limits);
         _published = new PublishedEvents(_budget);
-        _synced = new SyncedWatchers(store.Revision);
+        _synced = new SyncedWatchers(limits, store.Revision);
         _unsynced = new UnsyncedWatchers(limits, _synced, () => WakeCatchUp());
         _reader = new HistoryReader(limits);
     }
@@ -71,23 +76,9 @@ public sealed class WatchHub
 
     public int WatcherCount => _budget.Watchers;
 
-    public int UnsyncedWatcherCount
-    {
-        get
-        {
-            lock (_lock)
-                return _channels.Sum(static channel => channel.UnsyncedCount);
-        }
-    }
+    public int UnsyncedWatcherCount => _budget.UnsyncedWatchers;
 
-    public int ChannelCount
-    {
-        get
-        {
-            lock (_lock)
-                return _channels.Count;
-        }
-    }
+    public int ChannelCount => Volatile.Read(ref _channelCount);
 
     /// <summary>The number of events sent to synced watchers since startup.</summary>
     public long EventsSent => _synced.EventsSent;
@@ -104,8 +95,7 @@ public sealed class WatchHub
     {
         var queue = new SendQueue(_budget);
         var watchers = new ChannelWatchers(_store, _budget, _synced, _unsynced, queue, wake);
-        lock (_lock)
-            _channels.Add(watchers);
+        Interlocked.Increment(ref _channelCount);
         return new WatchChannel(this, watchers, queue);
     }
 
@@ -169,7 +159,13 @@ public sealed class WatchHub
                     _unsynced.CancelCompacted(view.CompactedRevision);
             }
 
-            var last = _reader.Read(group, view, until, _budget.ChannelBytesMax);
+            long last;
+            while (!_reader.TryRead(group, view, until, _budget.ChannelBytesMax, out last))
+            {
+                lock (_lock)
+                    _unsynced.ShrinkGroup();
+            }
+
             lock (_lock)
                 _unsynced.EndStep(_reader, last, isCurrent: last >= view.Revision);
         }
@@ -188,6 +184,7 @@ public sealed class WatchHub
         {
             if (channel.IsClosed)
                 return;
+            _channels.Add(channel);
             channel.Create(request);
         }
 
@@ -236,9 +233,11 @@ public sealed class WatchHub
     {
         lock (_lock)
         {
-            if (!channel.IsClosed)
-                channel.Close();
+            if (channel.IsClosed)
+                return;
+            channel.Close();
             _channels.Remove(channel);
+            Interlocked.Decrement(ref _channelCount);
         }
     }
 }

@@ -11,7 +11,8 @@ namespace Raft.Serving.Watching;
 /// </summary>
 /// <remarks>
 /// The tree is a sorted array, in which each node contains the maximum range end in its subtree. The tree is rebuilt on the next search
-/// after the set of ranges has changed. Rebuilds are rare, because all watchers of the same range share a node.
+/// after a range has been added, or after half of the ranges have been removed. Rebuilds are rare, because all watchers of the same range
+/// share a node.
 /// </remarks>
 internal sealed class WatchIndex
 {
@@ -62,16 +63,32 @@ internal sealed class WatchIndex
                 return;
             if (ranged.Count == 0)
             {
+                // The node stays in the tree without watchers. A rebuild after each removal would take quadratic time if every event of a
+                // revision removes a watcher.
                 _ranges.Remove(watcher.Range);
-                _tree = null;
+                if (_tree is { } tree && _ranges.Count <= tree.Length / 2)
+                    _tree = null;
             }
         }
 
         Count--;
     }
 
-    /// <summary>Finds the watchers of the given key and appends them to the list.</summary>
-    public void Find(ReadOnlySpan<byte> key, List<Watcher> found)
+    /// <summary>Finds the watchers that need the given change and appends them to the list.</summary>
+    public void Find(ReadOnlySpan<byte> key, long revision, bool isDelete, List<Watcher> found)
+    {
+        var count = found.Count;
+        Find(key, found);
+        for (var i = count; i < found.Count; i++)
+        {
+            if (found[i].Accepts(revision, isDelete))
+                found[count++] = found[i];
+        }
+
+        found.RemoveRange(count, found.Count - count);
+    }
+
+    private void Find(ReadOnlySpan<byte> key, List<Watcher> found)
     {
         if (_keysBySpan.TryGetValue(key, out var watchers))
             found.AddRange(watchers);

@@ -27,6 +27,23 @@ public sealed record WatchLimits
     /// </summary>
     public int ReducedChannelBytesMax { get; init; } = 16 * 1024;
 
+    /// <summary>
+    /// The maximum number of unsent events across all channels. The byte limits are not sufficient, because a channel always accepts one
+    /// complete revision. Beyond this limit, <see cref="ReducedChannelEventsMax"/> applies to each channel.
+    /// </summary>
+    public long QueuedEventsMax { get; init; } = 8_000_000;
+
+    /// <summary>
+    /// The maximum number of a channel's unsent events while <see cref="QueuedEventsMax"/> is exceeded. A channel that needs more fails.
+    /// </summary>
+    public int ReducedChannelEventsMax { get; init; } = 1_000;
+
+    /// <summary>
+    /// The maximum number of matches (pairs of an event and a watcher) that are staged at once. If a revision has more matches, its
+    /// watchers read it from the history in smaller groups.
+    /// </summary>
+    public int MatchesMax { get; init; } = 1_000_000;
+
     /// <summary>The maximum size of a queued message, in bytes. Further events go into the next message.</summary>
     public int MessageBytesMax { get; init; } = 512 * 1024;
 

@@ -41,6 +41,9 @@ public sealed class WatchMessage
     /// <summary>The size of the events, in bytes.</summary>
     public int EventBytes { get; private set; }
 
+    /// <summary>The watcher that receives the events, or null if the message has no events.</summary>
+    internal Watcher? Watcher { get; init; }
+
     /// <summary>Whether the message is complete. If so, later events go into a new message.</summary>
     internal bool IsClosed { get; private set; }
 

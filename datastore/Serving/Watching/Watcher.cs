@@ -54,13 +54,13 @@ internal sealed class Watcher(long id, WatchedRange range, WatchCreateRequest re
     /// <summary>Events that are not in the queue yet. Owned by <see cref="StagedEvents"/>.</summary>
     public WatchMessage? Staged { get; set; }
 
-    /// <summary>Whether the watcher's filters accept a change.</summary>
-    public bool Accepts(bool isDelete) => !(isDelete ? _excludesDeletes : _excludesPuts);
+    /// <summary>Whether the watcher needs a change within its range.</summary>
+    public bool Accepts(long revision, bool isDelete) => Next <= revision && !(isDelete ? _excludesDeletes : _excludesPuts);
 
     /// <summary>Stages an event. Returns its size in bytes.</summary>
     public int Stage(EncodedEvent change)
     {
-        Staged ??= new WatchMessage { WatchId = id, MayFragment = _mayFragment };
+        Staged ??= new WatchMessage { WatchId = id, Watcher = this, MayFragment = _mayFragment };
         var field = change.GetField(WithPrevious);
         Staged.Add(field, change.Revision);
         return field.Length;

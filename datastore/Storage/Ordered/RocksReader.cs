@@ -27,11 +27,13 @@ internal sealed class RocksView : IOrderedReader
         return _generation.Get(_snapshot, key);
     }
 
-    public IOrderedCursor OpenCursor()
+    public IOrderedCursor OpenCursor() => OpenCursor(end: null);
+
+    public IOrderedCursor OpenCursor(byte[]? end)
     {
         ObjectDisposedException.ThrowIf(_disposed != 0, this);
         return _generation.TryAcquire()
-            ? new RocksCursor(_generation, _snapshot)
+            ? new RocksCursor(_generation, _snapshot, end)
             : throw new ObjectDisposedException(nameof(RocksView));
     }
 
@@ -51,16 +53,19 @@ internal sealed class RocksView : IOrderedReader
 internal sealed unsafe class RocksCursor : IOrderedCursor
 {
     private readonly Generation _generation;
+    private readonly BoundedReadOptions? _bound;
     private nint _handle;
     private readonly long _skippedBefore = PerformanceCounters.SkippedEntries;
     private bool _isValid;
 
     /// <param name="generation">The database. The caller has acquired a reference, which the cursor releases when it is disposed.</param>
     /// <param name="snapshot">The snapshot to read, or null for the latest state.</param>
-    public RocksCursor(Generation generation, RocksSnapshot? snapshot)
+    /// <param name="end">The exclusive upper bound, or null if there is none.</param>
+    public RocksCursor(Generation generation, RocksSnapshot? snapshot, byte[]? end)
     {
         _generation = generation;
-        _handle = generation.Database.OpenIterator(snapshot);
+        _bound = end is null ? null : new BoundedReadOptions(snapshot, end);
+        _handle = _bound is null ? generation.Database.OpenIterator(snapshot) : generation.Database.OpenIterator(_bound);
     }
 
     public long SkippedEntries => PerformanceCounters.SkippedEntries - _skippedBefore;
@@ -121,6 +126,7 @@ internal sealed unsafe class RocksCursor : IOrderedCursor
         {
             NativeRocks.DestroyIterator(_handle);
             _handle = 0;
+            _bound?.Dispose();
             _generation.Release();
         }
     }

@@ -119,7 +119,9 @@ public sealed class RocksStore : IStateStore, ISnapshotReceiver
         }
     }
 
-    public IOrderedCursor OpenCursor() => new RocksCursor(Acquire(), null);
+    public IOrderedCursor OpenCursor() => new RocksCursor(Acquire(), snapshot: null, end: null);
+
+    public IOrderedCursor OpenCursor(byte[] end) => new RocksCursor(Acquire(), snapshot: null, end);
 
     public IOrderedReader OpenView() => new RocksView(Acquire());
 

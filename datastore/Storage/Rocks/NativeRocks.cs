@@ -212,6 +212,10 @@ internal static unsafe partial class NativeRocks
     [LibraryImport(Library, EntryPoint = "rocksdb_readoptions_destroy")]
     internal static partial void DestroyReadOptions(nint options);
 
+    /// <summary>RocksDB does not copy the key, so it must stay valid while the options are in use.</summary>
+    [LibraryImport(Library, EntryPoint = "rocksdb_readoptions_set_iterate_upper_bound")]
+    internal static partial void SetUpperBound(nint options, byte* key, nuint length);
+
     [LibraryImport(Library, EntryPoint = "rocksdb_readoptions_set_snapshot")]
     internal static partial void SetSnapshot(nint options, nint snapshot);
 

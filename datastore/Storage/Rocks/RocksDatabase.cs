@@ -103,6 +103,9 @@ internal sealed unsafe class RocksDatabase : IDisposable
     /// </summary>
     public nint OpenIterator(RocksSnapshot? snapshot) => NativeRocks.CreateIterator(_handle, snapshot?.Options ?? ReadOptions);
 
+    /// <summary>Creates an iterator with an upper bound. Destroy the iterator before disposing of the options.</summary>
+    public nint OpenIterator(BoundedReadOptions options) => NativeRocks.CreateIterator(_handle, options.Handle);
+
     public RocksSnapshot CreateSnapshot() => new(_handle);
 
     public void Dispose() => NativeRocks.Close(_handle);
@@ -138,6 +141,8 @@ internal sealed class RocksSnapshot : IDisposable
         Options = NativeRocks.CreateReadOptions();
         NativeRocks.SetSnapshot(Options, _handle);
     }
+
+    public nint Handle => _handle;
 
     /// <summary>Options for reads from this snapshot.</summary>
     public nint Options { get; }

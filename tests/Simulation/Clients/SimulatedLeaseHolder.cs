@@ -135,10 +135,10 @@ internal sealed class SimulatedLeaseHolder(ClusterUnderTest cluster, int number,
 
     private void LookUp()
     {
-        var request = new LeaseTimeToLiveRequest { ID = _lease };
+        var lease = _lease;
         Send(
             $"get {_lease}",
-            async node => new CommandResult(await node.LeaseTimeToLiveAsync(request).ConfigureAwait(false), null),
+            async node => new CommandResult(await node.LeaseTimeToLiveAsync(lease).ConfigureAwait(false), null),
             result =>
             {
                 var response = (LeaseTimeToLiveResponse)result.Response!;

@@ -2,6 +2,7 @@
 
 using Google.Protobuf;
 using Raft.InMemory;
+using Raft.KeyValue.Auth;
 using Raft.KeyValue.Ports;
 using Raft.KeyValue.Requests;
 using Raft.KeyValue.Tests.Auth;
@@ -75,6 +76,70 @@ public sealed class CostTests
             Assert.Null(transaction.Apply(new() { Put = put, Identity = fixture.As("alice"), TimeUnixMs = fixture.NowUnixMs }).Error);
             return transaction.Steps - before;
         }
+    }
+
+    [Fact]
+    public void Checks_the_permissions_for_a_lease_once_per_transaction()
+    {
+        const int Ranges = 200;
+        var fixture = CreateUserWithLeasedRanges(Ranges, leases: 1);
+        var transaction = fixture.Store.Store.Begin();
+        var before = transaction.Steps;
+        var request = Siblings(Ranges, static i => new() { RequestPut = new() { Key = Bytes($"{i:d3}/new"), Lease = 1 } });
+
+        Assert.Null(transaction.Apply(new() { Txn = request, Identity = fixture.As("alice"), TimeUnixMs = fixture.NowUnixMs }).Error);
+
+        Assert.InRange(transaction.Steps - before, 1, 50 * Ranges);
+    }
+
+    [Fact]
+    public void Limits_the_keys_that_the_lease_permission_checks_of_a_transaction_read()
+    {
+        const int Ranges = 200, LeasesMax = LeaseAccess.KeysMax / Ranges;
+        var fixture = CreateUserWithLeasedRanges(Ranges, LeasesMax + 1);
+
+        Assert.Null(fixture.GetError("alice", Attach(LeasesMax)));
+        Assert.Equal(AuthError.LeaseCheckTooExpensive, fixture.GetError("alice", Attach(LeasesMax + 1)));
+
+        static TxnRequest Attach(int leases) =>
+            Siblings(leases, static i => new() { RequestPut = new() { Key = Bytes($"000/new{i}"), Lease = i + 1 } });
+    }
+
+    [Theory]
+    [InlineData(long.MinValue)]
+    [InlineData(-1)]
+    [InlineData(2)]
+    [InlineData(long.MaxValue)]
+    public void Rejects_a_transaction_if_any_of_its_leases_has_a_forbidden_key(long forbidden)
+    {
+        long[] leases = [-1, long.MaxValue, 1, long.MinValue, 3, 2];
+        var fixture = AuthFixture.Enabled();
+        fixture.AddUserWith("alice", (Kind.Readwrite, "a", "b"), (Kind.Readwrite, "x", "\0"));
+        foreach (var lease in leases)
+        {
+            fixture.Do(new LeaseGrantRequest { ID = lease, TTL = 60 });
+            fixture.Do(new PutRequest { Key = Bytes($"a{lease}"), Lease = lease });
+            fixture.Do(new PutRequest { Key = Bytes($"x{lease}"), Lease = lease });
+        }
+
+        var request = Siblings(leases.Length, i => new() { RequestPut = new() { Key = Bytes($"y{i}"), Lease = leases[i] } });
+        Assert.Null(fixture.GetError("alice", request));
+
+        fixture.Do(new PutRequest { Key = Bytes("m"), Lease = forbidden });
+        Assert.Equal(AuthError.PermissionDenied, fixture.GetError("alice", request));
+    }
+
+    [Fact]
+    public void A_long_leased_key_costs_more_to_delete_than_a_value_of_the_same_size()
+    {
+        var store = new TestStore();
+        store.Do<LeaseGrantResponse>(new LeaseGrantRequest { ID = 7, TTL = 60 });
+        store.Do<LeaseGrantResponse>(new LeaseGrantRequest { ID = 8, TTL = 60 });
+        store.Do<PutResponse>(new PutRequest { Key = Bytes("a".PadRight(8192)), Lease = 7 });
+        store.Do<PutResponse>(new PutRequest { Key = Bytes("b"), Value = Bytes("".PadRight(8192)), Lease = 8 });
+        using var view = store.Store.OpenView();
+
+        Assert.InRange(view.GetRevocationCost(7, max: 100), 3 * view.GetRevocationCost(8, max: 100), 100);
     }
 
     [Fact]
@@ -347,6 +412,20 @@ public sealed class CostTests
         Assert.Equal(LeaseRevocation.KeysMax + 2, store.Range("0", "\0").Count);
         Assert.Null(store.Apply(NextBatch(store)!).Error);
         Assert.Null(NextBatch(store));
+    }
+
+    /// <summary>Creates the user alice with many permitted ranges. Each lease has one key in each range.</summary>
+    private static AuthFixture CreateUserWithLeasedRanges(int ranges, int leases)
+    {
+        var fixture = AuthFixture.Enabled();
+        fixture.AddUserWith("alice", [.. Enumerable.Range(0, ranges).Select(static i => (Kind.Readwrite, $"{i:d3}/", $"{i:d3}0"))]);
+        foreach (var lease in Enumerable.Range(1, leases))
+        {
+            fixture.Do(new LeaseGrantRequest { ID = lease, TTL = 60 });
+            fixture.Do(Siblings(ranges, i => new() { RequestPut = new() { Key = Bytes($"{i:d3}/{lease}"), Lease = lease } }));
+        }
+
+        return fixture;
     }
 
     private static (KeyValueStore Store, StoreWithDeletedEntries Disk) CreateStoreWithLeasedKeys(int count)

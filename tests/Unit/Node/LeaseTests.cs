@@ -46,6 +46,35 @@ public sealed class LeaseTests
     }
 
     [Fact]
+    public void Only_one_large_lease_deletes_keys_in_each_tick()
+    {
+        var cluster = new TestCluster().Elect();
+        foreach (var lease in Enumerable.Range(1, 3))
+        {
+            Grant(cluster, lease, ttl: 2);
+            var puts = Enumerable.Range(0, LeaseRevocation.KeysMax + 1)
+                .Select(i => new RequestOp { RequestPut = new() { Key = ByteString.CopyFromUtf8($"{lease}/{i}"), Lease = lease } });
+            cluster.Complete(cluster.Leader.Node.ProposeAsync(new Command { Txn = new TxnRequest { Success = { puts } } }));
+        }
+
+        for (var tick = 0; tick < 3 * TicksPerSecond; tick++)
+        {
+            var before = CountKeys();
+            cluster.Tick();
+            Assert.InRange(before - CountKeys(), 0, LeaseRevocation.KeysMax + 2);
+        }
+
+        Assert.Equal(0, CountKeys());
+
+        long CountKeys()
+        {
+            using var view = cluster.Leader.Node.Store.OpenView();
+            var all = new RangeRequest { Key = ByteString.CopyFromUtf8("0"), RangeEnd = ByteString.CopyFromUtf8("9"), CountOnly = true };
+            return view.Range(all).Response!.Count;
+        }
+    }
+
+    [Fact]
     public void A_lease_can_be_renewed_through_any_member()
     {
         var cluster = new TestCluster().Elect();
@@ -73,18 +102,15 @@ public sealed class LeaseTests
     }
 
     [Fact]
-    public void Every_member_returns_the_remaining_TTL_and_the_attached_keys()
+    public void Every_member_returns_the_remaining_TTL()
     {
         var cluster = new TestCluster().Elect();
         Grant(cluster, 7, ttl: 60);
-        cluster.Complete(PutWithLease(cluster.Leader, "b", 7));
-        cluster.Complete(PutWithLease(cluster.Leader, "a", 7));
         cluster.Tick(95);
         foreach (var member in cluster.Running)
         {
             var lease = cluster.Complete(TimeToLive(member, 7));
             Assert.Equal((50, 60), (lease.TTL, lease.GrantedTTL));
-            Assert.Equal(["a", "b"], lease.Keys.Select(key => key.ToStringUtf8()));
         }
     }
 
@@ -171,6 +197,5 @@ public sealed class LeaseTests
     private static Task<LeaseKeepAliveResponse> Renew(TestMember member, long id) =>
         member.Node.RenewLeaseAsync(new LeaseKeepAliveRequest { ID = id });
 
-    private static Task<LeaseTimeToLiveResponse> TimeToLive(TestMember member, long id) =>
-        member.Node.LeaseTimeToLiveAsync(new LeaseTimeToLiveRequest { ID = id, Keys = true });
+    private static Task<LeaseTimeToLiveResponse> TimeToLive(TestMember member, long id) => member.Node.LeaseTimeToLiveAsync(id);
 }

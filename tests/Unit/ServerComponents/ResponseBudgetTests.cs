@@ -73,6 +73,7 @@ public sealed class ResponseBudgetTests : IDisposable
     public async Task Rejects_a_call_that_waits_too_long_for_memory()
     {
         await ReadAsync(new Call(), 7);
+        await _budget.ReserveAsync(new Call().Context, PartBytes, isWrite: true);
         var waiting = ReadAsync(new Call(), 5).AsTask();
         var found = _budget.ReserveAsync(new Call().Context, 5 * PartBytes, isWrite: false).AsTask();
         var written = _budget.ReserveAsync(new Call().Context, 5 * PartBytes, isWrite: true).AsTask();
@@ -85,7 +86,15 @@ public sealed class ResponseBudgetTests : IDisposable
 
         // A write that has been applied must not appear to be rejected.
         Assert.Equal(StatusCode.Unavailable, (await Assert.ThrowsAsync<RpcException>(() => written)).StatusCode);
-        Assert.Equal(7 * PartBytes, _budget.ReservedBytes);
+        Assert.Equal(8 * PartBytes, _budget.ReservedBytes);
+    }
+
+    [Fact]
+    public async Task A_read_that_exhausts_the_budget_does_not_delay_the_response_to_a_write()
+    {
+        await ReadAsync(new Call(), 50);
+
+        Assert.True(_budget.ReserveAsync(new Call().Context, PartBytes, isWrite: true).AsTask().IsCompletedSuccessfully);
     }
 
     [Fact]

@@ -179,6 +179,21 @@ public sealed class RocksStoreTests : OrderedStoreContract, IDisposable
     }
 
     [Fact]
+    public void A_bounded_cursor_does_not_skip_the_deleted_entries_after_its_bound()
+    {
+        using var store = Open("s");
+        Write(store, batch => batch.Put(B("a"), B("value")));
+        Write(store, batch => { for (var i = 0; i < 1000; i++) batch.Delete(B($"b{i}")); });
+        using var view = store.OpenView();
+        Write(store, batch => batch.Delete(B("a")));
+
+        using var cursor = view.OpenCursor(B("b"));
+        Assert.True(cursor.SeekAtOrAfter([]));
+        Assert.False(cursor.MoveNext());
+        Assert.Equal(0, cursor.SkippedEntries);
+    }
+
+    [Fact]
     public async Task Reports_the_large_neighbour_that_a_lookup_loads()
     {
         using var store = Open("s");

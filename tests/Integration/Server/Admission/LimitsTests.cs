@@ -129,6 +129,48 @@ public sealed class LimitsTests
         Assert.Equal((await hash).Hash, (await hashKv).Hash);
     }
 
+    [Fact]
+    public async Task Listing_the_keys_of_a_large_lease_counts_as_an_expensive_read()
+    {
+        const int Keys = 2_500, KeysPerTxn = 125;
+        await using var server = await InProcessServer.StartAsync();
+        using var channel = GrpcChannel.ForAddress(server.ClientUrl);
+        var (kv, leases) = (new KV.KVClient(channel), new Lease.LeaseClient(channel));
+        await leases.LeaseGrantAsync(new() { ID = 7, TTL = 600 }, cancellationToken: Stop);
+        var puts = Enumerable.Range(0, Keys).Select(static i => new RequestOp { RequestPut = new() { Key = Bytes($"{i}"), Lease = 7 } });
+        foreach (var chunk in puts.Chunk(KeysPerTxn))
+        {
+            await kv.TxnAsync(new() { Success = { chunk } }, cancellationToken: Stop);
+        }
+
+        var reads = server.Application.Services.GetRequiredService<ReadScheduler>();
+        using var release = new ManualResetEventSlim();
+        var running = Task.WhenAll(Enumerable.Range(0, ExpensiveReadLimiter.ReadsMax)
+            .Select(_ => reads.RunExpensiveAsync(() => release.Wait(TimeSpan.FromMinutes(1), Stop), Stop)));
+
+        var listed = leases.LeaseTimeToLiveAsync(new() { ID = 7, Keys = true }, cancellationToken: Stop).ResponseAsync;
+        await Assert.ThrowsAsync<TimeoutException>(() => listed.WaitAsync(TimeSpan.FromMilliseconds(200), Stop));
+
+        release.Set();
+        await running;
+        Assert.Equal(Keys, (await listed).Keys.Count);
+    }
+
+    [Fact]
+    public async Task Rejects_a_member_with_too_many_peer_URLs()
+    {
+        await using var server = await InProcessServer.StartAsync();
+        using var channel = GrpcChannel.ForAddress(server.ClientUrl);
+        var urls = Enumerable.Range(1, 17).Select(static port => $"http://127.0.0.1:{port}");
+        var request = new MemberAddRequest { IsLearner = true, PeerURLs = { urls } };
+
+        var error = await Assert.ThrowsAsync<RpcException>(
+            () => new Cluster.ClusterClient(channel).MemberAddAsync(request, cancellationToken: Stop).ResponseAsync);
+
+        Assert.Equal(StatusCode.InvalidArgument, error.StatusCode);
+        Assert.Contains("at most 16 peer URLs", error.Status.Detail, StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData("--max-watchers-per-stream=10")]
     [InlineData("--max-watchers=10")]

@@ -95,6 +95,35 @@ public sealed class OverloadTests
         Assert.Equal(1, (await client.RangeAsync(new() { Key = Key(7), KeysOnly = true })).Count);
     }
 
+    /// <summary>One copy of the event for each stream would be almost twice as large as the available memory.</summary>
+    [Fact]
+    public async Task Does_not_copy_a_large_event_for_each_watch_stream()
+    {
+        const int Streams = 1_000;
+        await using var cluster = await LocalCluster.StartAsync(LimitedHeap);
+        var member = cluster.Members[0];
+        var channel = cluster.GetChannel(member);
+        var streams = await Task.WhenAll(Enumerable.Range(0, Streams).Select(async _ =>
+        {
+            var stream = new Watch.WatchClient(channel).Watch();
+            await stream.RequestStream.WriteAsync(new() { CreateRequest = new() { Key = Key(0) } });
+            Assert.True(await stream.ResponseStream.MoveNext(TestContext.Current.CancellationToken));
+            return stream;
+        }));
+        var value = UnsafeByteOperations.UnsafeWrap(System.Security.Cryptography.RandomNumberGenerator.GetBytes(1_400_000));
+
+        await new KV.KVClient(channel).PutAsync(new() { Key = Key(0), Value = value });
+
+        foreach (var stream in streams.Where(static (_, number) => number % 50 == 49))
+        {
+            Assert.True(await stream.ResponseStream.MoveNext(TestContext.Current.CancellationToken));
+            Assert.Equal(value, Assert.Single(stream.ResponseStream.Current.Events).Kv.Value);
+        }
+
+        Assert.InRange(member.Process!.PeakResidentBytes, 1, ResidentBytesMax);
+        foreach (var stream in streams) stream.Dispose();
+    }
+
     /// <summary>Sends a range request and returns once the response headers arrive, without reading the body.</summary>
     private static Task<HttpResponseMessage> SendAsync(HttpClient http, LocalMember member, RangeRequest range)
     {

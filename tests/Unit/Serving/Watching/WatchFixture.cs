@@ -30,6 +30,12 @@ internal sealed class WatchFixture : IDisposable
 
     public void Delete(string key) => Do(new DeleteRangeRequest { Key = Bytes(key) });
 
+    /// <summary>Puts keys with the prefix "k" in one revision.</summary>
+    public void PutInOneRevision(int count) => Do(new TxnRequest
+    {
+        Success = { Enumerable.Range(0, count).Select(static i => new RequestOp { RequestPut = new() { Key = Bytes($"k{i:d5}") } }) },
+    });
+
     public void Compact(long revision)
     {
         Do(new CompactionRequest { Revision = revision });

@@ -29,6 +29,7 @@ internal sealed class WatchRun : IDisposable
             MessageBytesMax = _random.Next(20, 200),
             CatchUpChangesMax = _random.Next(1, 6),
             PublishedBytesMax = _random.Next(100, 2000),
+            MatchesMax = _random.Next(1, 20),
         });
     }
 

@@ -1,0 +1,45 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using Microsoft.AspNetCore.Http;
+using Raft.Server.Admission;
+
+namespace Raft.ServerComponents.Tests;
+
+public sealed class WatchSchedulerTests
+{
+    [Fact]
+    public async Task Other_callers_do_not_block_a_thread_while_one_caller_waits_for_the_hub()
+    {
+        var stop = TestContext.Current.CancellationToken;
+        var scheduler = new WatchScheduler(new ResponseBudget(TimeProvider.System), TimeProvider.System);
+        using var release = new ManualResetEventSlim();
+        var entered = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var first = Task.Run(async () => await scheduler.CallHubAsync(() =>
+        {
+            entered.SetResult();
+            release.Wait(stop);
+        }), stop);
+        await entered.Task;
+
+        var second = scheduler.CallHubAsync(static () => { }).AsTask();
+
+        Assert.False(second.IsCompleted);
+        release.Set();
+        await Task.WhenAll(first, second);
+    }
+
+    [Fact]
+    public async Task A_stream_waits_for_the_memory_of_a_large_event_until_another_stream_releases_it()
+    {
+        var budget = new ResponseBudget(TimeProvider.System, bytesMax: 1 << 20);
+        var scheduler = new WatchScheduler(budget, TimeProvider.System);
+        var first = await scheduler.ReserveAsync(new DefaultHttpContext(), 1 << 20);
+
+        var waiting = scheduler.ReserveAsync(new DefaultHttpContext(), 1 << 19).AsTask();
+        Assert.Equal(1 << 20, budget.ReservedBytes);
+        first.Dispose();
+
+        using var second = await waiting;
+        Assert.Equal(1 << 19, budget.ReservedBytes);
+    }
+}
