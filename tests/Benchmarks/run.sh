@@ -3,7 +3,7 @@
 
 # Runs the same workloads against this server, etcd and a no-op server. Each runs as three local processes that sync their writes.
 # Prints the results. Without options other than --part, also replaces that part's results in docs/benchmarks.md.
-#   run.sh                     runs the workloads, which takes about 20 minutes, or 29 with NEWER_ETCD
+#   run.sh                     runs the workloads, which takes about 32 minutes, or 46 with NEWER_ETCD
 #   run.sh --part large        measures the memory usage and the restart time with 10 million keys
 #   run.sh --part pause        measures the longest pause of writes under full load for 10 minutes
 #   run.sh --part tool         compares this server and etcd with etcd's own benchmark tool

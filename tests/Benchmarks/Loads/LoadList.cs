@@ -80,7 +80,7 @@ internal static class LoadList
             var scan = new RangeRequest(request) { Key = start, RangeEnd = end, Serializable = true };
             var responseBytesMin = 8 + ((int)request.Limit * KeySpace.Digits);
             var load = Of(fullName, $"{title} {range}", ScanClients, _ => [new(Paths.Range, scan, responseBytesMin)]);
-            return load with { HasTarget = true, IsScan = true, Seconds = 1, KeysBehind = KeySpace.RangeKeys };
+            return load with { HasTarget = true, IsScan = true, Seconds = Load.LongSeconds, KeysBehind = KeySpace.RangeKeys };
         }
     }
 

@@ -23,6 +23,7 @@ internal sealed class WorkloadTargets(Results results)
         AtMost(0.33, "server CPU per put, 1,000 clients", ToEtcd("put-1000", static one => one.ServerCpuUs)),
         AtMost(1, "resident memory after the preparation", ToEtcd(LoadList.Preparation.Name, static one => one.ResidentMiB)),
         AtMost(1, "resident memory after the reads, with the same data", ToEtcd(LoadList.CeilingLoad, static one => one.ResidentMiB)),
+        AtMost(1, "resident memory after the puts, with more history than etcd", ToEtcd("put-1000", static one => one.ResidentMiB)),
         .. RangeCost("count", "counting keys"),
         .. RangeCost("list", $"listing {LoadList.ListedKeys} keys"),
     ];
@@ -43,8 +44,8 @@ internal sealed class WorkloadTargets(Results results)
         Series Cpu(string load) => results.Of(ServerKind.Raft, $"{load}-{LoadList.ScanClients}", static one => one.ServerCpuUs);
         return
         [
-            AtMost(2, $"{title}, repeated range: CPU relative to 1,000 keys", Cpu($"{name}-all").RelativeTo(Cpu(name))),
-            AtMost(2, $"{title}, new range: CPU relative to 1,000 keys", Cpu($"{name}-new").RelativeTo(Cpu(name))),
+            AtMost(2, $"{title}, repeated range: CPU, all keys / 1,000 keys", Cpu($"{name}-all").RelativeTo(Cpu(name))),
+            AtMost(2, $"{title}, new range: CPU, all keys / 1,000 keys", Cpu($"{name}-new").RelativeTo(Cpu(name))),
         ];
     }
 
