@@ -19,7 +19,8 @@ public sealed class LaggingFollowerTests
     [Fact]
     public async Task Outdated_cost_checks_do_not_change_the_results()
     {
-        await using var cluster = await LocalCluster.StartAsync(3, "--max-request-keys=100");
+        // The limit must allow for adjacent 1 MB values, which a scan loads once the store has flushed them.
+        await using var cluster = await LocalCluster.StartAsync(3, "--max-request-keys=2000");
         var leader = await cluster.WaitForLeaderAsync();
         var follower = cluster.Members.First(member => member != leader);
         var kv = new KV.KVClient(cluster.GetChannel(leader));
@@ -32,7 +33,7 @@ public sealed class LaggingFollowerTests
             var (small, large, leased) = ($"small{round}/", $"large{round}/", $"leased{round}/");
             await follower.Process!.SuspendAsync();
             await PutAsync(leased, keys: 22, valueBytes: 1_000_000, lease);
-            await PutAsync(large, keys: 3, valueBytes: 20_000);
+            await PutAsync(large, keys: 3, valueBytes: 400_000);
             var revision = await PutAsync(small, keys: 3, valueBytes: 1);
             if (round % 2 == 0)
                 await kv.CompactAsync(new() { Revision = revision }, cancellationToken: Stop);
