@@ -7,12 +7,12 @@ namespace Raft.Server.Tests.Fixtures;
 internal static class Etcdctl
 {
     /// <summary>
-    /// Runs etcdctl and returns its output. The test fails if the command fails. The timeout allows for the first connection to a new
-    /// server on a busy machine.
+    /// Runs etcdctl and returns its output. The test fails if the command fails. The timeouts allow for the first connection to a new
+    /// server on a busy machine. The dial timeout also applies to the login.
     /// </summary>
     public static async Task<string> RunAsync(string endpoints, params string[] arguments)
     {
-        var (exitCode, output) = await TryAsync(endpoints, ["--command-timeout=60s", .. arguments]);
+        var (exitCode, output) = await TryAsync(endpoints, ["--dial-timeout=30s", "--command-timeout=60s", .. arguments]);
         Assert.True(exitCode == 0, $"etcdctl {string.Join(' ', arguments)}: {output}");
         return output;
     }
