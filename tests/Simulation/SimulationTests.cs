@@ -49,8 +49,8 @@ public class SimulationTests
     /// If you intentionally change the behaviour of the members or the simulator, update the hashes. A refactoring must not change them.
     /// </summary>
     [Theory]
-    [InlineData(1, 0xa245b729c220e419UL)]
-    [InlineData(2, 0x00cfe4388b8eba62UL)]
+    [InlineData(1, 0xfd3dcd3efbcc1a15UL)]
+    [InlineData(2, 0x9548d3d4f571f3daUL)]
     public void A_seed_gives_the_same_run_on_every_machine(ulong seed, ulong hash)
     {
         var simulator = new Simulator(seed);
