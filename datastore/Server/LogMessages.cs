@@ -40,6 +40,9 @@ internal static partial class LogMessages
         11, LogLevel.Warning, "The store size ({Size} bytes) exceeds the quota ({Quota} bytes); raising the NOSPACE alarm")]
     public static partial void QuotaExceeded(this ILogger logger, long size, long quota);
 
+    [LoggerMessage(84, LogLevel.Information, "Defragmenting the store to reclaim space (quota: {Quota} bytes)")]
+    public static partial void Defragmenting(this ILogger logger, long quota);
+
     [LoggerMessage(12, LogLevel.Warning, "{Task} failed; retrying in {Delay}: {Error}")]
     public static partial void BackgroundTaskFailed(this ILogger logger, string task, TimeSpan delay, string error);
 

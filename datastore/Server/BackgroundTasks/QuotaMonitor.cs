@@ -10,19 +10,34 @@ namespace Raft.Server.BackgroundTasks;
 /// Raises the NOSPACE alarm if this member's store exceeds its quota. The cluster then rejects writes that add data, as in etcd.
 /// </summary>
 /// <remarks>
+/// <para>
 /// Deleting keys temporarily grows the store (see <see cref="ConcurrentStore.DeletedBytes"/>). If recent deletes explain the excess, the
 /// monitor defragments the store first. Otherwise, revoking one large lease would stop all puts.
+/// </para>
+/// <para>
+/// While the alarm is active, the monitor also defragments the store after each history compaction. RocksDB reclaims space only as a side
+/// effect of writes, and the alarm rejects most of them.
+/// </para>
 /// </remarks>
 /// <param name="member">The ID of this member.</param>
 /// <param name="quotaBytes">Maximum size of the store in bytes.</param>
 /// <param name="store">The store, which contains the active alarms.</param>
 /// <param name="getSizeBytes">Returns the size of the store on disk in bytes.</param>
-/// <param name="defragment">Reclaims the space of obsolete entries.</param>
+/// <param name="defragment">Waits for the history compaction, and reclaims the space of obsolete entries.</param>
 /// <param name="propose">Proposes a command.</param>
 internal sealed class QuotaMonitor(
     ulong member, long quotaBytes, ConcurrentStore store, Func<long> getSizeBytes, Func<Task> defragment, Func<Command, Task> propose,
-    ILogger logger)
+    TimeProvider time, ILogger logger)
 {
+    /// <summary>
+    /// How many defragmentations may postpone the alarm. A large revocation can span several of them. Without a limit, a client that keeps
+    /// deleting keys could postpone the alarm forever.
+    /// </summary>
+    public const int AttemptsMax = 3;
+
+    /// <summary>How long the store must stay within its quota before the count of attempts is reset.</summary>
+    public static readonly TimeSpan ResetInterval = TimeSpan.FromMinutes(5);
+
     /// <summary>Allows for other clients' puts during the defragmentation.</summary>
     private const int RecentDeleteFactor = 2;
 
@@ -32,6 +47,11 @@ internal sealed class QuotaMonitor(
     /// <summary>The value of <see cref="ConcurrentStore.DeletedBytes"/> at the previous check.</summary>
     private long _previousDeleted;
 
+    /// <summary>The compacted revision when the latest defragmentation started.</summary>
+    private long _defragmentedRevision;
+
+    private int _attempts;
+    private long _exceededAt;
     private (Task Task, long DeletedBytes)? _defragmentation;
 
     public async Task CheckAsync()
@@ -42,38 +62,64 @@ internal sealed class QuotaMonitor(
             await completed.Task;
         }
 
-        if (HasAlarm())
+        var (alarmedMembers, compactedRevision) = ReadAlarms();
+        if (alarmedMembers.Count > 0 && compactedRevision > _defragmentedRevision && _defragmentation is null)
         {
-            return;
+            StartDefragmentation(compactedRevision);
         }
 
         // Measure the size after reading the alarms. Otherwise, a size measured before a defragmentation could re-raise an alarm that an
         // administrator has just disarmed.
-        var bytes = getSizeBytes();
+        if (!alarmedMembers.Contains(member))
+        {
+            await CheckSizeAsync(getSizeBytes(), compactedRevision);
+        }
+    }
+
+    private async Task CheckSizeAsync(long bytes, long compactedRevision)
+    {
         var deleted = store.DeletedBytes;
         (var previousDeleted, _previousDeleted) = (_previousDeleted, deleted);
         if (bytes <= quotaBytes)
         {
             // The size can be as old as the previous check, so it may not include the deletes since then.
             _recentFrom = Math.Max(_recentFrom, previousDeleted);
+            _attempts = time.GetElapsedTime(_exceededAt) >= ResetInterval ? 0 : _attempts;
+            return;
         }
-        else if (bytes - quotaBytes <= Math.Min(quotaBytes, RecentDeleteFactor * (deleted - _recentFrom)))
+
+        _exceededAt = time.GetTimestamp();
+        var isCausedByDeletes = bytes - quotaBytes <= Math.Min(quotaBytes, RecentDeleteFactor * (deleted - _recentFrom));
+        if (isCausedByDeletes && _defragmentation is not null)
         {
-            _defragmentation ??= (defragment(), deleted);
+            return;
         }
-        else
+
+        if (isCausedByDeletes && _attempts < AttemptsMax)
         {
-            logger.QuotaExceeded(bytes, quotaBytes);
-            await propose(new Command
-            {
-                Alarm = new AlarmRequest { Action = AlarmRequest.Types.AlarmAction.Activate, MemberID = member, Alarm = AlarmType.Nospace },
-            });
+            _attempts++;
+            StartDefragmentation(compactedRevision);
+            return;
         }
+
+        logger.QuotaExceeded(bytes, quotaBytes);
+        await propose(new Command
+        {
+            Alarm = new AlarmRequest { Action = AlarmRequest.Types.AlarmAction.Activate, MemberID = member, Alarm = AlarmType.Nospace },
+        });
     }
 
-    private bool HasAlarm()
+    private void StartDefragmentation(long compactedRevision)
+    {
+        logger.Defragmenting(quotaBytes);
+        _defragmentedRevision = compactedRevision;
+        var deleted = store.DeletedBytes;
+        _defragmentation = (defragment(), deleted);
+    }
+
+    private (List<ulong> AlarmedMembers, long CompactedRevision) ReadAlarms()
     {
         using var view = store.OpenView();
-        return view.Alarms(AlarmType.Nospace).Any(alarm => alarm.MemberID == member);
+        return ([.. view.Alarms(AlarmType.Nospace).Select(static alarm => alarm.MemberID)], view.CompactedRevision);
     }
 }

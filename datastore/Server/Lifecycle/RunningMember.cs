@@ -46,6 +46,8 @@ internal sealed class RunningMember : IAsyncDisposable
 
     public CorruptionCheck Corruption { get; }
 
+    public bool HasLeader => Node.Status.Consensus.Leader != MemberId.None;
+
     /// <summary>Opens the log and the store, and starts participating in the cluster.</summary>
     /// <param name="connections">Connection settings for peers, without the identity.</param>
     /// <param name="directory">The initialized data directory.</param>
@@ -152,7 +154,12 @@ internal sealed class RunningMember : IAsyncDisposable
         _tasks.Dispose();
     }
 
-    private bool HasLeader => Node.Status.Consensus.Leader != MemberId.None;
+    /// <summary>Waits until this member has removed the compacted revisions, and then reclaims their disk space.</summary>
+    public async Task DefragmentAsync()
+    {
+        await Node.WaitForCompactionAsync();
+        await Store.DefragmentAsync();
+    }
 
     private void StartBackgroundTasks(ServerOptions options, TimeProvider time)
     {
@@ -167,8 +174,8 @@ internal sealed class RunningMember : IAsyncDisposable
             },
             () => Node.Members, command => Node.ProposeAsync(command));
         var quota = new QuotaMonitor(
-            Identity.MemberId, options.QuotaBackendBytes, Node.Store, () => Store.SizeBytes.Total, Store.DefragmentAsync,
-            command => Node.ProposeAsync(command), _logger);
+            Identity.MemberId, options.QuotaBackendBytes, Node.Store, () => Store.SizeBytes.Total, DefragmentAsync,
+            command => Node.ProposeAsync(command), time, _logger);
         _tasks.StartPeriodic("Logging leader changes", () =>
         {
             var status = Node.Status.Consensus;

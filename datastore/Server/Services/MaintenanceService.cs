@@ -21,6 +21,9 @@ internal sealed class MaintenanceService(
     MemberHost host, ServerOptions options, CallerAuthenticator callers, ReadScheduler reads, SnapshotExports exports)
     : Maintenance.MaintenanceBase
 {
+    /// <summary>How long <see cref="Defragment"/> waits for a leader to be elected. It is well below etcdctl's timeout of 5 s.</summary>
+    private static readonly TimeSpan LeaderTimeout = TimeSpan.FromSeconds(2);
+
     /// <summary>
     /// Returns the member's status. As in etcd, no authentication is required, because clients read the version before they log in, to
     /// determine which features the server supports.
@@ -85,8 +88,14 @@ internal sealed class MaintenanceService(
     public override async Task<DefragmentResponse> Defragment(DefragmentRequest request, ServerCallContext context)
     {
         var member = await RequireRootAsync(context);
-        await member.Node.WaitForCompactionAsync().WaitAsync(context.CancellationToken);
-        await member.Store.DefragmentAsync();
+
+        // A follower may not have applied a compaction that another member has acknowledged. Ignore a failure of the read barrier, because
+        // defragmentation must also work without a quorum.
+        await ((Task)member.Node.ReadBarrierAsync())
+            .WaitAsync(member.HasLeader ? Timeout.InfiniteTimeSpan : LeaderTimeout, context.CancellationToken)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        context.CancellationToken.ThrowIfCancellationRequested();
+        await member.DefragmentAsync();
         return new DefragmentResponse();
     }
 

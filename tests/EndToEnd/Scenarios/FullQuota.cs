@@ -37,8 +37,6 @@ public sealed class FullQuota(EndToEndEnvironment environment)
             }
 
             await leader.KeyValue.CompactAsync(new CompactionRequest { Revision = revision, Physical = true });
-            foreach (var member in cluster.Membership.Reachable())
-                await member.Maintenance.DefragmentAsync(new DefragmentRequest());
             await AvailableAsync(cluster, "True", "QuorumHealthy");
 
             var outcome = await cluster.UnderLoadAsync(
@@ -77,7 +75,9 @@ public sealed class FullQuota(EndToEndEnvironment environment)
         Until.NoProblemAsync($"Available={status}", TimeSpan.FromMinutes(1), async _ =>
         {
             var condition = RaftClusterUnderTest.Condition(await cluster.ResourceAsync(), "Available");
-            return (string?)condition?["status"] == status && (string?)condition["reason"] == reason ? null : condition?.ToJsonString();
+            return (string?)condition?["status"] == status && (string?)condition["reason"] == reason
+                ? null
+                : condition?.ToJsonString() ?? "the condition is missing";
         });
 
     private static ByteString Text(string text) => ByteString.CopyFromUtf8(text);

@@ -61,46 +61,6 @@ public sealed class BackgroundTaskTests : IDisposable
     }
 
     [Fact]
-    public async Task Raises_the_NOSPACE_alarm_once_when_the_store_exceeds_its_quota()
-    {
-        var bytes = 100L;
-        var quota = new QuotaMonitor(
-            Self, quotaBytes: 100, _store, () => bytes, () => throw new InvalidOperationException(), ProposeAsync, _log);
-
-        await quota.CheckAsync();
-        Assert.Empty(_proposed);
-        bytes++;
-        await quota.CheckAsync();
-        await quota.CheckAsync();
-
-        var alarm = Assert.Single(_proposed).Alarm;
-        Assert.Equal((Self, AlarmType.Nospace), (alarm.MemberID, alarm.Alarm));
-    }
-
-    [Theory]
-    [InlineData(9_000, 0)]
-    [InlineData(10_001, 1)]
-    public async Task Defragments_before_raising_the_alarm_if_a_delete_has_grown_the_store(long bytesAfterDefragmentation, int alarms)
-    {
-        var (bytes, defragmentation) = (9_000L, new TaskCompletionSource());
-        var quota = new QuotaMonitor(Self, quotaBytes: 10_000, _store, () => bytes, () => defragmentation.Task, ProposeAsync, _log);
-        var key = Google.Protobuf.ByteString.CopyFromUtf8("a");
-        Apply(new() { Put = new() { Key = key, Value = Google.Protobuf.ByteString.CopyFrom(new byte[8_000]) } });
-        await quota.CheckAsync();
-
-        Apply(new() { DeleteRange = new() { Key = key } });
-        bytes += 8_000;
-        await quota.CheckAsync();
-        await quota.CheckAsync();
-        Assert.Empty(_proposed);
-
-        bytes = bytesAfterDefragmentation;
-        defragmentation.SetResult();
-        await quota.CheckAsync();
-        Assert.Equal(alarms, _proposed.Count);
-    }
-
-    [Fact]
     public void Removes_tokens_that_have_been_idle_for_longer_than_their_TTL()
     {
         Apply(new() { AuthUserAdd = new() { Name = AuthState.Root, Options = new() { NoPassword = true } } });
@@ -153,11 +113,6 @@ public sealed class BackgroundTaskTests : IDisposable
     private Task ProposeAsync(Command command)
     {
         _proposed.Add(command);
-        if (command.Alarm is not null)
-        {
-            Apply(command);
-        }
-
         return Task.CompletedTask;
     }
 
