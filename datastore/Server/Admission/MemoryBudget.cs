@@ -10,11 +10,13 @@ namespace Raft.Server.Admission;
 /// </summary>
 internal sealed class MemoryBudget(long bytesMax)
 {
-    private readonly long _clientBytesMax = bytesMax / 4 * 3;
     private readonly Lock _lock = new();
     private readonly Dictionary<IPAddress, long> _clientBytes = [];
     private TaskCompletionSource? _released;
     private long _reservedBytes;
+
+    /// <summary>The memory that one client can reserve while other calls use the budget, in bytes.</summary>
+    public long ClientBytesMax { get; } = bytesMax / 4 * 3;
 
     /// <summary>The total memory reserved by all calls, in bytes.</summary>
     public long ReservedBytes => Interlocked.Read(ref _reservedBytes);
@@ -31,7 +33,7 @@ internal sealed class MemoryBudget(long bytesMax)
         {
             // A call may exceed a limit if no other call counts towards that limit. Otherwise, an oversized call could never succeed.
             var clientBytes = _clientBytes.GetValueOrDefault(client);
-            var fitsClient = clientBytes + bytes <= _clientBytesMax || clientBytes == callBytes;
+            var fitsClient = clientBytes + bytes <= ClientBytesMax || clientBytes == callBytes;
             var fitsBudget = _reservedBytes + bytes <= bytesMax;
             var isOnlyCall = _reservedBytes == callBytes;
             if (!(fitsBudget && fitsClient) && !isOnlyCall)

@@ -88,8 +88,11 @@ internal sealed class ResponseBudget(TimeProvider time, long bytesMax)
     private async ValueTask ReserveLargeAsync(HttpContext context, long bytes, bool isWrite)
     {
         var reservation = GetReservation(context);
-        var memory = isWrite ? reservation.WriteMemory : reservation.Memory;
-        if (!await memory.ReserveAsync(bytes * reservation.Copies, Timeout, time, context.RequestAborted))
+        var totalBytes = bytes * reservation.Copies;
+
+        // A write transaction can include a large range. Its response must not occupy the whole budget for writes.
+        var memory = isWrite && totalBytes <= _writeBudget.ClientBytesMax ? reservation.WriteMemory : reservation.Memory;
+        if (!await memory.ReserveAsync(totalBytes, Timeout, time, context.RequestAborted))
         {
             throw new RpcException(isWrite ? AdmissionErrors.NoMemoryForWriteResponse(bytes) : AdmissionErrors.NoMemoryForResponse);
         }

@@ -98,6 +98,14 @@ public sealed class ResponseBudgetTests : IDisposable
     }
 
     [Fact]
+    public async Task A_write_transaction_with_a_large_range_does_not_delay_the_responses_to_other_writes()
+    {
+        await _budget.ReserveAsync(new Call().Context, 50 * PartBytes, isWrite: true);
+
+        Assert.True(_budget.ReserveAsync(new Call().Context, PartBytes, isWrite: true).AsTask().IsCompletedSuccessfully);
+    }
+
+    [Fact]
     public async Task A_single_response_can_exceed_the_budget()
     {
         var call = new Call();
