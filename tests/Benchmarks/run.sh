@@ -6,7 +6,7 @@
 #   run.sh                     runs the workloads, which takes about 32 minutes, or 46 with NEWER_ETCD
 #   run.sh --part large        measures the memory usage and the restart time with 10 million keys
 #   run.sh --part pause        measures the longest pause of writes under full load for 10 minutes
-#   run.sh --part tool         compares this server and etcd with etcd's own benchmark tool
+#   run.sh --part tool         compares this server and etcd with etcd's own benchmark tool, which takes about 15 minutes
 #   run.sh --quick             runs one short round, which takes about three minutes
 #   run.sh --baseline PATH     also runs another build of this server
 #   run.sh --only put-,get-64  selects workloads; --servers raft,etcd selects servers; --help lists all options

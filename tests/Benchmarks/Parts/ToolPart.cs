@@ -11,8 +11,6 @@ namespace Raft.Benchmarks.Parts;
 /// <summary>Repeats the workloads that have a throughput target with etcd's own load generator, as an independent check.</summary>
 internal sealed class ToolPart(BenchmarkPlan plan, string tool, CancellationToken stop)
 {
-    private const double DefaultSeconds = 4;
-
     private readonly List<Load> _loads = [.. plan.Loads.Where(static load => load.HasTarget && !load.IsScan)];
     private readonly List<(string Server, Load Load, string Output, TimeSpan ServerCpu)> _outputs = [];
 
@@ -33,9 +31,9 @@ internal sealed class ToolPart(BenchmarkPlan plan, string tool, CancellationToke
 
         var text = $"""
             The `benchmark` tool of etcd 3.4, built from Debian's source package, sends the same number of requests to each server in
-            alternating rounds, without a warm-up. It reads a single key, and writes the same value to random keys. It needs more CPU than
-            this project's load generator, which leaves less for the servers and moves the throughput ratios towards 1. The ratio of server
-            CPU time excludes the tool's own cost.
+            alternating rounds, without a warm-up. It reads a single key, and writes the same value to random keys. Each of its requests
+            needs more CPU time than with this project's load generator. That cost is the same for both servers, so it moves the throughput
+            ratios towards 1. The ratio of server CPU time excludes the tool's own cost.
 
             {string.Join("\n\n", plan.Servers.Where(static kind => kind.Name != ServerKind.Raft).Select(kind => Compare(kind.Name)))}
             """;
@@ -54,7 +52,7 @@ internal sealed class ToolPart(BenchmarkPlan plan, string tool, CancellationToke
 
     /// <summary>The tool has no time limit, so the number of requests is derived from etcd's approximate throughput on two cores.</summary>
     private int CountRequests(Load load) =>
-        (int)((plan.Seconds ?? DefaultSeconds) * (load.Clients == 1 ? 1500 : IsPut(load) ? 10000 : 20000));
+        (int)((plan.Seconds ?? Load.LongSeconds) * (load.Clients == 1 ? 1000 : IsPut(load) ? 8000 : 20000));
 
     private async Task<string> RunToolAsync(MeasuredCluster cluster, Load load)
     {

@@ -35,7 +35,7 @@ internal static class MachineDescription
         }
 
         if (part == Part.Workloads && plan.Servers.All(static kind => kind.Name != ServerKind.NewerEtcd))
-            lines.Add("etcd 3.6 or later: not measured; set `NEWER_ETCD` to the path of its binary");
+            lines.Add("etcd 3.6 or later: not measured, because Debian does not package it; set `NEWER_ETCD` to its binary");
 
         var called = plan.Target == Target.All ? "all members round-robin (a single client calls the leader)" : "the leader";
         lines.Add($"{plan.Keys:N0} keys, values of {KeySpace.ValueBytes} bytes");

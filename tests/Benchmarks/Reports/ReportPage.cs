@@ -35,6 +35,7 @@ internal static class ReportPage
             Ratios compare this server (raft) with etcd 3.5 in the same round, unless the row names another reference. Values are medians,
             with the lowest and the highest round in parentheses. The median decides whether a target is met. All clusters have three
             members, which sync their writes and share the machine with the load generator.
+            "Prebuilt server" marks a run that measured an existing binary (`RAFT_SERVER`) instead of building the named commit.
             See [Performance](explanation/performance.md) for profiles and attempted optimizations.
 
             {string.Join("\n\n", texts)}
