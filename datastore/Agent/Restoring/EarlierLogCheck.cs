@@ -21,7 +21,7 @@ internal sealed class EarlierLogCheck(BackupRepository repository, BackupSafegua
         {
             if (time.GetElapsedTime(started) > DurationMax)
             {
-                logger.LogWarning("Skipped checking the log up to index {Index}: timed out after {Limit}", end, DurationMax);
+                logger.LogWarning("Log check timed out after {Limit}; skipping entries up to index {Index}", DurationMax, end);
                 return;
             }
 

@@ -111,6 +111,7 @@ internal sealed class Proposals
         if (proposal.IsCompleted)
             return; // expired while it was held
 
+        // A proposal is in the list of deadlines once it has been accepted.
         var isRetry = proposal.List is not null;
         if (!isRetry && !_intake.TryAccept(proposal, proposal.Command))
             return;

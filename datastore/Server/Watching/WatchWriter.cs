@@ -19,22 +19,22 @@ internal sealed class WatchWriter(IServerStreamWriter<WatchFrame> responses, Ser
     private const int UnflushedBytesMax = 64 * 1024;
 
     /// <summary>The number of bytes that the stream writes before it yields to other work.</summary>
-    private const int BytesPerTurn = 16 * 1024;
+    private const int BytesPerYield = 16 * 1024;
 
     private static readonly WriteOptions Buffered = new(WriteFlags.BufferHint);
     private static readonly WriteOptions Flushed = new();
 
     private long _unflushedBytes;
-    private long _turnBytes;
+    private long _bytesSinceYield;
 
     /// <param name="moreFollows">Whether another response is ready. If so, this response may stay in the buffer.</param>
     public async Task WriteAsync(WatchFrame frame, bool moreFollows, CancellationToken cancellation)
     {
         var bytes = frame.CalculateSize();
-        _turnBytes += bytes;
-        if (_turnBytes > BytesPerTurn)
+        _bytesSinceYield += bytes;
+        if (_bytesSinceYield > BytesPerYield)
         {
-            _turnBytes = 0;
+            _bytesSinceYield = 0;
             await scheduler.YieldAsync(cancellation);
         }
 

@@ -58,7 +58,8 @@ internal sealed class VolumeWriter(IKubernetesClient kubernetes, ObjectWriter wr
             : null;
     }
 
-    /// <summary>A PVC can name any volume, so only the volume's own reference proves that it belongs to this cluster.</summary>
+    /// <summary>Returns the volume if it is bound to the given PVC, or null.</summary>
+    /// <remarks>A PVC can name any volume, so only the volume's own reference proves that it belongs to this cluster.</remarks>
     private async Task<V1PersistentVolume?> FindBoundAsync(string name, string claimUid, CancellationToken cancellationToken)
     {
         try

@@ -19,4 +19,19 @@ public sealed class TypeNameTests
 
         Assert.Empty(duplicates);
     }
+
+    /// <summary>The files of a partial class share its private state, which hides the owner of that state.</summary>
+    [Fact]
+    public void No_type_is_split_across_files()
+    {
+        var split =
+            from project in SourceTree.AllProjects()
+            from file in SourceFile.ReadAll(project.Directory!)
+            from type in file.DeclaredTypes
+            group file.Name by $"{SourceTree.NameOf(project)}.{file.Folder}.{type}" into files
+            where files.Distinct().Count() > 1
+            select $"{files.Key}: {string.Join(", ", files.Distinct())}";
+
+        Assert.Empty(split);
+    }
 }

@@ -2,8 +2,9 @@
 
 using Raft.Consensus;
 using Raft.Node.Ports;
+using Raft.Node.Snapshots;
 
-namespace Raft.Node.Snapshots;
+namespace Raft.Node;
 
 /// <summary>Sends the consensus core's messages. Snapshot requests are sent later, together with the snapshot data.</summary>
 internal sealed class Outbox(IPeers peers, SnapshotSender snapshots)
