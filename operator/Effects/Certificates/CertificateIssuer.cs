@@ -18,7 +18,7 @@ namespace Raft.Operator.Effects.Certificates;
 /// changes are never overwritten. Only Secrets that the cluster owns are used, which prevents a CA controlled by another user from signing
 /// the cluster's certificates.
 /// </summary>
-internal sealed class CertificateIssuer(IKubernetesClient kubernetes, Expectations expectations, TimeProvider time)
+internal sealed class CertificateIssuer(IKubernetesClient kubernetes, SecretStore secrets, Expectations expectations, TimeProvider time)
 {
     /// <exception cref="StepRejectedException">A Secret has changed since the task was planned, or the cluster does not own it.</exception>
     public async Task ExecuteAsync(RaftCluster cluster, CertificateTask task, CancellationToken cancellationToken)
@@ -37,25 +37,24 @@ internal sealed class CertificateIssuer(IKubernetesClient kubernetes, Expectatio
             }
         }
 
-        await WriteAsync(cluster, task.Secret, secret, isNew: existing is null, cancellationToken).ConfigureAwait(false);
+        var written = await WriteAsync(cluster, task.Secret, secret, isNew: existing is null, cancellationToken).ConfigureAwait(false);
+        expectations.AddWritten(ObjectKey.Of(cluster), written);
+        secrets.Add(cluster, written);
     }
 
-    private async Task WriteAsync(RaftCluster cluster, string name, V1Secret secret, bool isNew, CancellationToken cancellationToken)
+    private Task<V1Secret> WriteAsync(RaftCluster cluster, string name, V1Secret secret, bool isNew, CancellationToken cancellationToken)
     {
         var @namespace = cluster.Metadata.NamespaceProperty;
         var metadata = ObjectBuilder.Metadata(cluster, name, secret.Metadata?.Annotations);
         if (isNew)
         {
             secret.Metadata = metadata;
-            expectations.AddWritten(ObjectKey.Of(cluster), await kubernetes.ApiClient.CoreV1.CreateNamespacedSecretAsync(
-                secret, @namespace, cancellationToken: cancellationToken).ConfigureAwait(false));
-            return;
+            return kubernetes.ApiClient.CoreV1.CreateNamespacedSecretAsync(secret, @namespace, cancellationToken: cancellationToken);
         }
 
         foreach (var (key, value) in metadata.Labels)
             secret.SetLabel(key, value);
-        expectations.AddWritten(ObjectKey.Of(cluster), await kubernetes.ApiClient.CoreV1.ReplaceNamespacedSecretAsync(
-            secret, name, @namespace, cancellationToken: cancellationToken).ConfigureAwait(false));
+        return kubernetes.ApiClient.CoreV1.ReplaceNamespacedSecretAsync(secret, name, @namespace, cancellationToken: cancellationToken);
     }
 
     private async Task<V1Secret?> ReadAuthorityAsync(

@@ -42,18 +42,23 @@ internal sealed class SecretStore(IKubernetesClient kubernetes, IEnumerable<IInf
             return stored;
         if (await kubernetes.GetAsync<V1Secret>(name, owner.Namespace, cancellationToken).ConfigureAwait(false) is not { } secret)
             return null;
-        var names = CertificateNames.Of(cluster);
-        stored = new StoredSecret(
-            secret.Metadata.ResourceVersion, SecretReader.Read(secret), name == names.Client || name == names.Peer ? secret.Data : null);
-        if (version is not null)
-            _secrets[key] = stored;
-        return stored;
+        return version is null ? Convert(cluster, secret) : Add(cluster, secret);
     }
+
+    /// <summary>Caches a Secret that has the cluster label. Adding a Secret after writing it saves a request.</summary>
+    public StoredSecret Add(RaftCluster cluster, V1Secret secret) => _secrets[ObjectKey.Of(secret)] = Convert(cluster, secret);
 
     /// <summary>Evicts a deleted cluster's Secrets from the cache.</summary>
     public void Forget(RaftCluster cluster)
     {
         foreach (var name in CertificateNames.Of(cluster).All)
             _secrets.TryRemove(new ObjectKey(cluster.Metadata.NamespaceProperty, name), out _);
+    }
+
+    private static StoredSecret Convert(RaftCluster cluster, V1Secret secret)
+    {
+        var (names, name) = (CertificateNames.Of(cluster), secret.Metadata.Name);
+        return new StoredSecret(
+            secret.Metadata.ResourceVersion, SecretReader.Read(secret), name == names.Client || name == names.Peer ? secret.Data : null);
     }
 }

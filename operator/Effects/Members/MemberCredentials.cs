@@ -26,6 +26,8 @@ internal sealed record CredentialSecrets(IDictionary<string, byte[]>? Client, ID
 /// <summary>A client certificate with its key and intermediate certificates, and the CAs that may sign the server's certificate.</summary>
 internal sealed record TlsCredentials(SslStreamCertificateContext Certificate, X509Certificate2Collection Authorities)
 {
+    private const string EndOfCertificate = "-----END CERTIFICATE-----";
+
     /// <summary>Parses the data of a Secret. Returns null if <paramref name="data"/> is null, which means that TLS is disabled.</summary>
     /// <exception cref="CryptographicException">A certificate or key is invalid.</exception>
     public static TlsCredentials? Parse(IDictionary<string, byte[]>? data)
@@ -42,9 +44,7 @@ internal sealed record TlsCredentials(SslStreamCertificateContext Certificate, X
         }
 
         var intermediates = new X509Certificate2Collection();
-        intermediates.ImportFromPem(chain);
-        intermediates[0].Dispose();
-        intermediates.RemoveAt(0);
+        intermediates.ImportFromPem(chain.AsSpan(chain.IndexOf(EndOfCertificate, StringComparison.Ordinal) + EndOfCertificate.Length));
         var authorities = new X509Certificate2Collection();
         authorities.ImportFromPem(Encoding.UTF8.GetString(data["ca.crt"]));
         return new TlsCredentials(SslStreamCertificateContext.Create(certificate, intermediates, offline: true), authorities);

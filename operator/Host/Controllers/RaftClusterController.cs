@@ -137,7 +137,7 @@ internal sealed class RaftClusterController(
             // The caches can be stale, so confirm a destructive step against the live state.
             if (plan.Step.IsDestructive)
                 plan = await PlanAsync(entity, await observer.ObserveLiveAsync(entity, cancellationToken), cancellationToken);
-            await ReportAsync(entity, observation, plan, cancellationToken);
+            var isEntityUpdated = await ReportAsync(entity, observation, plan, cancellationToken);
             if (plan.Step is Step.Nothing)
                 observer.CloseIdleConnections(entity);
             if (!plan.Step.Changes)
@@ -153,6 +153,11 @@ internal sealed class RaftClusterController(
                 return (error, default);
             if (!await observer.WaitForCachesAsync(entity, cancellationToken))
                 return (null, CacheInterval);
+
+            // A new cluster needs about ten such steps in a row. They leave the resource unchanged, and reading it is expensive for the
+            // API server.
+            if (!isEntityUpdated && plan.Step is Step.CreateObject or Step.IssueCertificates)
+                continue;
 
             // Reload the resource, so that the next step is planned from the updated status. If a user has changed or deleted the cluster
             // in the meantime, start a new reconciliation instead.
@@ -177,13 +182,16 @@ internal sealed class RaftClusterController(
             : Planner.Plan(desired, observation with { CanStartRollout = false }, now);
     }
 
-    private async Task ReportAsync(RaftCluster entity, ClusterObservation observation, Plan plan, CancellationToken cancellationToken)
+    /// <summary>Updates the finalizer, the metrics and the status. Returns whether the resource has been changed.</summary>
+    private async Task<bool> ReportAsync(RaftCluster entity, ClusterObservation observation, Plan plan, CancellationToken cancellationToken)
     {
         // This patch requires the observed resource version, so it must precede the status update, which changes the version.
-        await guard.UpdateFinalizerAsync(entity, plan.Step, cancellationToken);
+        var guarded = await guard.UpdateFinalizerAsync(entity, plan.Step, cancellationToken);
         metrics.Update(entity, plan.Status, observation.Secrets, observation.Backups);
-        if (await status.WriteAsync(entity, plan.Status, isTransient: plan.Step.Changes, cancellationToken))
+        var isStatusWritten = await status.WriteAsync(entity, plan.Status, isTransient: plan.Step.Changes, cancellationToken);
+        if (isStatusWritten)
             await events.PublishConditionsAsync(entity, plan.Status, cancellationToken);
+        return isStatusWritten || !ReferenceEquals(guarded, entity);
     }
 
     /// <summary>Executes the planned step. Returns the error message, or null if the step succeeded.</summary>

@@ -13,14 +13,15 @@ namespace Raft.Operator.Host.Controllers;
 /// </summary>
 internal sealed class VolumeGuard(IKubernetesClient client)
 {
-    public Task UpdateFinalizerAsync(RaftCluster cluster, Step nextStep, CancellationToken cancellationToken)
+    /// <summary>Attaches or detaches the finalizer. Returns the updated resource, or the same instance if nothing has changed.</summary>
+    public Task<RaftCluster> UpdateFinalizerAsync(RaftCluster cluster, Step nextStep, CancellationToken cancellationToken)
     {
         var deletesVolumes = cluster.Spec.Storage.Retention.WhenDeleted == VolumeRetentionSpec.Delete;
         if (deletesVolumes && nextStep.Changes)
             return FinalizerPatch.AttachAsync(client, cluster, RaftClusterFinalizer.Identifier, cancellationToken);
         // Leave the finalizer unchanged during a wait step, because a new PVC can appear at any time.
         return deletesVolumes && nextStep is Step.Wait
-            ? Task.CompletedTask
+            ? Task.FromResult(cluster)
             : FinalizerPatch.DetachAsync(client, cluster, RaftClusterFinalizer.Identifier, cancellationToken);
     }
 }

@@ -29,6 +29,7 @@ public sealed class RaftClusterControllerTests : IClusterObserver, IStepExecutor
 
     /// <summary>The resource that the API server returns after a step. If null, the caches never catch up with the step.</summary>
     private RaftCluster? _stored;
+    private int _reads;
     private string? _stepError;
     private Exception? _observationError;
 
@@ -36,7 +37,11 @@ public sealed class RaftClusterControllerTests : IClusterObserver, IStepExecutor
     {
         var client = DispatchProxy.Create<IKubernetesClient, PatchRecorder>();
         ((PatchRecorder)client).Patched = patch => _calls.Add(patch);
-        ((PatchRecorder)client).Read = () => _stored;
+        ((PatchRecorder)client).Read = () =>
+        {
+            _reads++;
+            return _stored;
+        };
         var events = new ClusterEvents((_, _, _, type, _) =>
         {
             _eventTypes.Add(type.ToString());
@@ -139,6 +144,18 @@ public sealed class RaftClusterControllerTests : IClusterObserver, IStepExecutor
 
         Assert.Single(_steps);
         Assert.Equal(TimeSpan.Zero, result.RequeueAfter);
+    }
+
+    [Fact]
+    public async Task Creates_objects_without_reloading_an_unchanged_resource()
+    {
+        _stored = NewCluster();
+        _stored.Metadata.Finalizers = [RaftClusterFinalizer.Identifier];
+
+        await _controller.ReconcileAsync(_stored, TestContext.Current.CancellationToken);
+
+        Assert.True(_steps.Count > 1);
+        Assert.Equal(0, _reads);
     }
 
     [Fact]
