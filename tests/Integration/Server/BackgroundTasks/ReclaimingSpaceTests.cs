@@ -27,6 +27,9 @@ public sealed class ReclaimingSpaceTests
         var kv = new KV.KVClient(cluster.GetChannel(member));
         var maintenance = new Maintenance.MaintenanceClient(cluster.GetChannel(member));
         var revision = await WriteVersionsAsync(kv);
+
+        // Defragmenting moves the versions to the store's files, and discards the cached size.
+        await maintenance.DefragmentAsync(new(), cancellationToken: Stop);
         await maintenance.AlarmAsync(
             new() { Action = AlarmRequest.Types.AlarmAction.Activate, Alarm = AlarmType.Nospace, MemberID = 7 }, cancellationToken: Stop);
 
