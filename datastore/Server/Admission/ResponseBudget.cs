@@ -32,7 +32,7 @@ internal sealed class ResponseBudget(TimeProvider time, long bytesMax)
 
     private readonly MemoryBudget _budget = new(bytesMax);
 
-    /// <summary>Responses to writes have their own budget, so that a read whose response is never received cannot delay them.</summary>
+    /// <summary>The budget for all but the largest responses to writes, so that a client that never reads cannot delay them.</summary>
     private readonly MemoryBudget _writeBudget = new(bytesMax / 2);
 
     public ResponseBudget(TimeProvider time)

@@ -30,15 +30,19 @@ internal sealed class QuotaMonitor(
     TimeProvider time, ILogger logger)
 {
     /// <summary>
-    /// How many defragmentations may postpone the alarm. A large revocation can span several of them. Without a limit, a client that keeps
-    /// deleting keys could postpone the alarm forever.
+    /// The maximum number of defragmentations before the alarm is raised. A large revocation can span several of them. Without a limit, a
+    /// client that keeps deleting keys could postpone the alarm forever.
     /// </summary>
     public const int AttemptsMax = 3;
 
     /// <summary>How long the store must stay within its quota before the count of attempts is reset.</summary>
     public static readonly TimeSpan ResetInterval = TimeSpan.FromMinutes(5);
 
-    /// <summary>Allows for other clients' puts during the defragmentation.</summary>
+    public static readonly TimeSpan InitialRetryDelay = TimeSpan.FromSeconds(30);
+
+    /// <summary>
+    /// An excess of up to this multiple of the recently deleted bytes is attributed to deletes. The margin allows for concurrent puts.
+    /// </summary>
     private const int RecentDeleteFactor = 2;
 
     /// <summary>The value of <see cref="ConcurrentStore.DeletedBytes"/> after which deletes count as recent.</summary>
@@ -47,8 +51,8 @@ internal sealed class QuotaMonitor(
     /// <summary>The value of <see cref="ConcurrentStore.DeletedBytes"/> at the previous check.</summary>
     private long _previousDeleted;
 
-    /// <summary>The compacted revision when the latest defragmentation started.</summary>
-    private long _defragmentedRevision;
+    /// <summary>The latest attempt to reclaim the space of compacted revisions.</summary>
+    private (long Revision, long Timestamp, TimeSpan RetryDelay) _lastReclaim;
 
     private int _attempts;
     private long _exceededAt;
@@ -63,20 +67,33 @@ internal sealed class QuotaMonitor(
         }
 
         var (alarmedMembers, compactedRevision) = ReadAlarms();
-        if (alarmedMembers.Count > 0 && compactedRevision > _defragmentedRevision && _defragmentation is null)
+        if (alarmedMembers.Count > 0 && compactedRevision > 0 && _defragmentation is null)
         {
-            StartDefragmentation(compactedRevision);
+            ReclaimCompactedSpace(compactedRevision);
         }
 
         // Measure the size after reading the alarms. Otherwise, a size measured before a defragmentation could re-raise an alarm that an
         // administrator has just disarmed.
         if (!alarmedMembers.Contains(member))
         {
-            await CheckSizeAsync(getSizeBytes(), compactedRevision);
+            await CheckSizeAsync(getSizeBytes());
         }
     }
 
-    private async Task CheckSizeAsync(long bytes, long compactedRevision)
+    /// <summary>
+    /// Defragments after each compaction. Retries with exponential backoff, because an open view, such as a backup's, retains the old data.
+    /// </summary>
+    private void ReclaimCompactedSpace(long compactedRevision)
+    {
+        var isRetry = compactedRevision == _lastReclaim.Revision;
+        if (!isRetry || time.GetElapsedTime(_lastReclaim.Timestamp) >= _lastReclaim.RetryDelay)
+        {
+            _lastReclaim = (compactedRevision, time.GetTimestamp(), isRetry ? 2 * _lastReclaim.RetryDelay : InitialRetryDelay);
+            StartDefragmentation();
+        }
+    }
+
+    private async Task CheckSizeAsync(long bytes)
     {
         var deleted = store.DeletedBytes;
         (var previousDeleted, _previousDeleted) = (_previousDeleted, deleted);
@@ -98,7 +115,7 @@ internal sealed class QuotaMonitor(
         if (isCausedByDeletes && _attempts < AttemptsMax)
         {
             _attempts++;
-            StartDefragmentation(compactedRevision);
+            StartDefragmentation();
             return;
         }
 
@@ -109,10 +126,9 @@ internal sealed class QuotaMonitor(
         });
     }
 
-    private void StartDefragmentation(long compactedRevision)
+    private void StartDefragmentation()
     {
         logger.Defragmenting(quotaBytes);
-        _defragmentedRevision = compactedRevision;
         var deleted = store.DeletedBytes;
         _defragmentation = (defragment(), deleted);
     }

@@ -155,9 +155,9 @@ internal sealed class RunningMember : IAsyncDisposable
     }
 
     /// <summary>Waits until this member has removed the compacted revisions, and then reclaims their disk space.</summary>
-    public async Task DefragmentAsync()
+    public async Task DefragmentAsync(CancellationToken cancellation)
     {
-        await Node.WaitForCompactionAsync();
+        await Node.WaitForCompactionAsync().WaitAsync(cancellation);
         await Store.DefragmentAsync();
     }
 
@@ -174,8 +174,8 @@ internal sealed class RunningMember : IAsyncDisposable
             },
             () => Node.Members, command => Node.ProposeAsync(command));
         var quota = new QuotaMonitor(
-            Identity.MemberId, options.QuotaBackendBytes, Node.Store, () => Store.SizeBytes.Total, DefragmentAsync,
-            command => Node.ProposeAsync(command), time, _logger);
+            Identity.MemberId, options.QuotaBackendBytes, Node.Store, () => Store.SizeBytes.Total,
+            () => DefragmentAsync(CancellationToken.None), command => Node.ProposeAsync(command), time, _logger);
         _tasks.StartPeriodic("Logging leader changes", () =>
         {
             var status = Node.Status.Consensus;

@@ -94,8 +94,7 @@ internal sealed class MaintenanceService(
         await ((Task)member.Node.ReadBarrierAsync())
             .WaitAsync(member.HasLeader ? Timeout.InfiniteTimeSpan : LeaderTimeout, context.CancellationToken)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        context.CancellationToken.ThrowIfCancellationRequested();
-        await member.DefragmentAsync();
+        await member.DefragmentAsync(context.CancellationToken);
         return new DefragmentResponse();
     }
 

@@ -154,9 +154,9 @@ internal sealed class RaftClusterController(
             if (!await observer.WaitForCachesAsync(entity, cancellationToken))
                 return (null, CacheInterval);
 
-            // A new cluster needs about ten such steps in a row. They leave the resource unchanged, and reading it is expensive for the
-            // API server.
-            if (!isEntityUpdated && plan.Step is Step.CreateObject or Step.IssueCertificates)
+            // Skip the reload after creating objects or issuing certificates, because these steps do not change the resource. A new cluster
+            // needs about ten of them in a row, and each reload is expensive for the API server.
+            if (!isEntityUpdated && plan.Step is (Step.CreateObject or Step.IssueCertificates))
                 continue;
 
             // Reload the resource, so that the next step is planned from the updated status. If a user has changed or deleted the cluster

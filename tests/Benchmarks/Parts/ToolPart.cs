@@ -31,8 +31,8 @@ internal sealed class ToolPart(BenchmarkPlan plan, string tool, CancellationToke
 
         var text = $"""
             The `benchmark` tool of etcd 3.4, built from Debian's source package, sends the same number of requests to each server in
-            alternating rounds, without a warm-up. It reads a single key, and writes the same value to random keys. Each of its requests
-            needs more CPU time than with this project's load generator. That cost is the same for both servers, so it moves the throughput
+            alternating rounds, without a warm-up. It reads a single key, and writes the same value to random keys. The tool uses more CPU
+            time per request than this project's load generator does. That cost is the same for both servers, so it moves the throughput
             ratios towards 1. The ratio of server CPU time excludes the tool's own cost.
 
             {string.Join("\n\n", plan.Servers.Where(static kind => kind.Name != ServerKind.Raft).Select(kind => Compare(kind.Name)))}

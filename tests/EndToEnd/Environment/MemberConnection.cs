@@ -91,7 +91,7 @@ internal sealed class MemberConnection : IDisposable
 
     public Archive.ArchiveClient Archive => new(_channel);
 
-    /// <summary>Returns the status that the operator reads. It is available even if the member does not run.</summary>
+    /// <summary>Returns the status that the operator reads. It is available even if the member is not running.</summary>
     public async Task<WatchStatusResponse> GetStatusAsync()
     {
         using var call = new MemberStatus.MemberStatusClient(_channel)

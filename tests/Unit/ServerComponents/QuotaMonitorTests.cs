@@ -91,7 +91,7 @@ public sealed class QuotaMonitorTests : IDisposable
     [Theory]
     [InlineData(Self)]
     [InlineData(Self + 1)]
-    public async Task Defragments_once_after_each_compaction_while_an_alarm_is_active(ulong alarmedMember)
+    public async Task Defragments_after_each_compaction_while_an_alarm_is_active(ulong alarmedMember)
     {
         Apply(new() { Put = new() { Key = Key } });
         Apply(new() { Compact = new() { Revision = _store.Revision } });
@@ -111,6 +111,23 @@ public sealed class QuotaMonitorTests : IDisposable
         Apply(new() { Compact = new() { Revision = _store.Revision } });
         await _monitor.CheckAsync();
         Assert.Equal(2, _defragmentations.Count);
+    }
+
+    [Fact]
+    public async Task Retries_the_defragmentation_with_exponential_backoff_while_the_alarm_is_active()
+    {
+        Apply(new() { Put = new() { Key = Key } });
+        Apply(new() { Compact = new() { Revision = _store.Revision } });
+        _sizeBytes++;
+        await _monitor.CheckAsync();
+
+        foreach (var expected in (int[])[1, 2, 2, 3, 3, 3, 3, 4])
+        {
+            await _monitor.CheckAsync();
+            Assert.Equal(expected, _defragmentations.Count);
+            _defragmentations[^1].TrySetResult();
+            _time.Advance(QuotaMonitor.InitialRetryDelay);
+        }
     }
 
     private Task ExceedQuotaByDeletingAsync()

@@ -16,7 +16,7 @@ internal sealed record JobObservation(AgentImage Image, DateTime Now)
 
     public IReadOnlyList<AgentJobView> OwnedJobs { get; init; } = [];
 
-    /// <summary>The existing stores to which the resource refers.</summary>
+    /// <summary>The referenced stores that exist.</summary>
     public IReadOnlyList<RaftBackupStore> Stores { get; init; } = [];
 }
 

@@ -118,7 +118,7 @@ public sealed class LosingQuorum(SampleCluster shared) : RecoveryScenario(shared
         var writing = client.WaitForWritesAsync(2000, Timeout);
         for (; !writing.IsCompleted; await Task.Delay(100))
         {
-            // Term 0 means that the member does not run.
+            // Term 0 means that the member is not running.
             foreach (var status in await Task.WhenAll(returned.Select(member => member.GetStatusAsync())))
                 Assert.Equal((clusterId, 0UL, 0UL), ($"{status.Identity.ClusterId:x}", status.Term, status.Leader));
         }
