@@ -33,6 +33,24 @@ public sealed class CheckTests
         Assert.Null(Check([[.. AllEvents().Skip(2)]], [[.. AllEvents()]], skipTo: 13));
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Accepts_the_deletion_of_an_unknown_leased_key_only_after_a_compaction(bool isCompacted)
+    {
+        var record = new WatchRecord("watcher", 11);
+        var revision = isCompacted ? 12 : 11;
+        if (isCompacted)
+            Assert.Null(record.SkipTo(revision));
+        var key = LeaseHistoryChecker.KeyOf(1, 0);
+        Assert.Null(record.Take([Delete(key, revision)]));
+
+        var operations = new WatchHistoryChecker([record], 10, revision).GetLeaseOperations([]).ToList();
+
+        Assert.Equal(!isCompacted, operations[^1].Request.Then.Contains(new KeyStep.Delete(key)));
+        Assert.False(isCompacted && RevisionChecker.Check(operations, 10) is Verdict.Broken);
+    }
+
     [Fact]
     public void Detects_events_that_a_resumed_watcher_has_missed() =>
         Assert.Contains(

@@ -42,16 +42,28 @@ internal sealed class WatchHistoryChecker
     public IEnumerable<Operation> GetLeaseOperations(IReadOnlyList<Operation> history)
     {
         var completed = Completed(history).Select(operation => operation.Response!.Revision).ToHashSet();
+        var (written, hasGap) = (new HashSet<string>(), false);
         for (var revision = _first + 1; revision <= _last; revision++)
         {
             if (completed.Contains(revision))
                 continue;
+            var placeholder = Request.Put(LeaseHistoryChecker.Prefix, $"{revision}");
             if (!Events.TryGetValue(revision, out var events))
-                yield return new Operation(-1, 0, Request.Put(LeaseHistoryChecker.Prefix, $"{revision}"));
+            {
+                hasGap = true;
+                yield return new Operation(-1, 0, placeholder);
+            }
             else if (events.All(change => LeaseHistoryChecker.IsUnderLease(Key(change))))
+            {
+                written.UnionWith(events.Where(change => change.Type == Event.Types.EventType.Put).Select(Key));
+
+                // A compacted revision may have created a deleted key. The checker would reject the delete of that unknown key.
+                var request = hasGap && !written.IsSupersetOf(events.Select(Key))
+                    ? placeholder
+                    : new Request([], [.. events.Select(AsStep)], []);
                 yield return Operation.Completed(
-                    -1, 0, long.MaxValue, new Request([], [.. events.Select(AsStep)], []),
-                    new Response(true, revision, [.. events.Select(_ => new StepResult(null, 1))]));
+                    -1, 0, long.MaxValue, request, new Response(true, revision, [.. request.Then.Select(_ => new StepResult(null, 1))]));
+            }
         }
     }
 
