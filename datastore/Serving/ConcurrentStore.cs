@@ -152,8 +152,9 @@ public sealed class ConcurrentStore : IDisposable
         else
             current?.Release();
 
-        // Dispose may have run before the exchange, in which case the new shared view must be released here.
-        if (_isDisposed)
-            Interlocked.Exchange(ref _view, null)?.Release();
+        // A commit or Dispose may have run before the exchange. Release the view in that case, because a stale view retains deleted data.
+        var isStale = _isDisposed || opened.Commits != Volatile.Read(ref _commits);
+        if (isStale && Interlocked.CompareExchange(ref _view, null, opened) == opened)
+            opened.Release();
     }
 }

@@ -153,6 +153,7 @@ public sealed class RocksStore : IStateStore, ISnapshotReceiver
 
     public Task DefragmentAsync() => RunInBackground(generation =>
     {
+        generation.Database.WaitForOldSnapshots(_options.OldViewTimeout);
         Flush(generation);
         generation.Database.CompactAll();
         _size.Invalidate();

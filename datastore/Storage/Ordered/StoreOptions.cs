@@ -16,4 +16,10 @@ public sealed record StoreOptions
 
     /// <summary>Number of threads for flushes and compactions.</summary>
     public int BackgroundThreads { get; init; } = 2;
+
+    /// <summary>
+    /// How long a defragmentation waits for views that were opened before the latest write. Such a view retains deleted data. A read closes
+    /// its view within milliseconds, but a backup can take minutes.
+    /// </summary>
+    public TimeSpan OldViewTimeout { get; init; } = TimeSpan.FromSeconds(2);
 }

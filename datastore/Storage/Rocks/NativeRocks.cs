@@ -154,8 +154,17 @@ internal static unsafe partial class NativeRocks
     [LibraryImport(Library, EntryPoint = "rocksdb_flushoptions_set_allow_write_stall")]
     internal static partial void SetAllowWriteStall(nint options, byte value);
 
-    [LibraryImport(Library, EntryPoint = "rocksdb_compact_range")]
-    internal static partial void CompactRange(nint database, byte* from, nuint fromBytes, byte* until, nuint untilBytes);
+    [LibraryImport(Library, EntryPoint = "rocksdb_compact_range_opt")]
+    internal static partial void CompactRange(nint database, nint options, byte* from, nuint fromBytes, byte* until, nuint untilBytes);
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_compactoptions_create")]
+    internal static partial nint CreateCompactOptions();
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_compactoptions_set_bottommost_level_compaction")]
+    internal static partial void SetLastLevelCompaction(nint options, byte mode);
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_get_latest_sequence_number")]
+    internal static partial ulong GetLatestSequence(nint database);
 
     [LibraryImport(Library, EntryPoint = "rocksdb_checkpoint_object_create")]
     internal static partial nint CreateCheckpoint(nint database, ref nint error);

@@ -9,6 +9,7 @@ internal sealed unsafe class RocksDatabase : IDisposable
     private static readonly nint WriteOptions = CreateWriteOptions();
     private static readonly nint FlushOptions = CreateFlushOptions(waits: true);
     private static readonly nint BackgroundFlushOptions = CreateFlushOptions(waits: false);
+    private static readonly nint CompactOptions = CreateCompactOptions();
     private static readonly nint ReadOptions = NativeRocks.CreateReadOptions();
 
     private readonly nint _handle;
@@ -56,7 +57,15 @@ internal sealed unsafe class RocksDatabase : IDisposable
     }
 
     /// <summary>Rewrites all files, dropping overwritten and deleted data.</summary>
-    public void CompactAll() => NativeRocks.CompactRange(_handle, null, 0, null, 0);
+    public void CompactAll() => NativeRocks.CompactRange(_handle, CompactOptions, null, 0, null, 0);
+
+    /// <summary>Waits until all snapshots that precede the latest write have been released, or until the timeout expires.</summary>
+    public void WaitForOldSnapshots(TimeSpan timeout)
+    {
+        // RocksDB has no notification for this.
+        var latest = (long)NativeRocks.GetLatestSequence(_handle);
+        SpinWait.SpinUntil(() => !HasSnapshotBefore(latest), timeout);
+    }
 
     /// <summary>
     /// Creates a copy of the database in a new directory. The copy consists mostly of hard links, so it must be on the same volume.
@@ -109,6 +118,19 @@ internal sealed unsafe class RocksDatabase : IDisposable
     public RocksSnapshot CreateSnapshot() => new(_handle);
 
     public void Dispose() => NativeRocks.Close(_handle);
+
+    private bool HasSnapshotBefore(long sequence) =>
+        GetProperty("rocksdb.num-snapshots") > 0 && GetProperty("rocksdb.oldest-snapshot-sequence") < sequence;
+
+    private static nint CreateCompactOptions()
+    {
+        // By default, RocksDB does not rewrite a file that is already in the last level, or that it can move there unchanged. Such a file
+        // contains deleted data if a snapshot was open when it was written.
+        const byte ForceOptimized = 3;
+        var options = NativeRocks.CreateCompactOptions();
+        NativeRocks.SetLastLevelCompaction(options, ForceOptimized);
+        return options;
+    }
 
     private static nint CreateWriteOptions()
     {

@@ -33,6 +33,19 @@ public sealed class ConcurrentStoreTests
         Assert.Equal(disk.Opened, disk.Closed);
     }
 
+    /// <summary>Otherwise, the view would retain the data that the commit deleted until the next read or commit.</summary>
+    [Fact]
+    public void A_view_that_is_opened_during_a_commit_is_closed_when_its_reader_finishes()
+    {
+        var disk = new CountingStore();
+        using var store = new ConcurrentStore(disk);
+        disk.OnOpened = () => Put(store, "1");
+
+        store.OpenView().Dispose();
+
+        Assert.Equal((1, 1), (disk.Opened, disk.Closed));
+    }
+
     [Fact]
     public void Disposing_a_view_twice_releases_it_once()
     {
@@ -125,10 +138,14 @@ public sealed class ConcurrentStoreTests
 
         public int Closed => Volatile.Read(ref _closed);
 
+        public Action? OnOpened { get; set; }
+
         public IOrderedReader OpenView()
         {
             Interlocked.Increment(ref _opened);
-            return new View(this, _store.OpenView());
+            var view = new View(this, _store.OpenView());
+            OnOpened?.Invoke();
+            return view;
         }
 
         public void Write(OrderedBatch batch) => _store.Write(batch);

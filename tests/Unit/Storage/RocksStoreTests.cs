@@ -157,6 +157,36 @@ public sealed class RocksStoreTests : OrderedStoreContract, IDisposable
         Assert.True(SpinWait.SpinUntil(() => store.SizeBytes.Total < 100_000, TimeSpan.FromSeconds(10)));
     }
 
+    [Fact]
+    public async Task Defragmentation_waits_for_a_view_that_retains_deleted_data()
+    {
+        using var store = RocksStore.Open(_folder.Sub("s"), _folder.Sub("staging"), new() { OldViewTimeout = TimeSpan.FromMinutes(1) });
+        using var old = DeleteValueWhileViewIsOpen(store);
+        using var current = store.OpenView();
+
+        var defragmenting = store.DefragmentAsync();
+        Assert.NotSame(defragmenting, await Task.WhenAny(defragmenting, Task.Delay(200, Stop)));
+        old.Dispose();
+        await defragmenting.WaitAsync(TimeSpan.FromSeconds(30), Stop);
+
+        Assert.InRange(store.SizeBytes.Total, 0, 100_000);
+    }
+
+    [Fact]
+    public async Task Defragmentation_reclaims_the_space_that_a_long_lived_view_retained_during_the_previous_defragmentation()
+    {
+        using var store = RocksStore.Open(_folder.Sub("s"), _folder.Sub("staging"), new() { OldViewTimeout = TimeSpan.Zero });
+        using (var old = DeleteValueWhileViewIsOpen(store))
+        {
+            await store.DefragmentAsync();
+            Assert.NotNull(old.Get(B("a")));
+        }
+
+        await store.DefragmentAsync();
+
+        Assert.InRange(store.SizeBytes.Total, 0, 100_000);
+    }
+
     /// <summary>If the deleted entries remained, each later scan of the range would have to skip all of them.</summary>
     [Fact]
     public void Purges_large_numbers_of_deleted_entries_automatically()
@@ -300,6 +330,14 @@ public sealed class RocksStoreTests : OrderedStoreContract, IDisposable
 
         await received.CompleteAsync(Stop);
         target.Install(received);
+    }
+
+    private static IOrderedReader DeleteValueWhileViewIsOpen(RocksStore store)
+    {
+        Write(store, batch => batch.Put(B("a"), new byte[1 << 20]));
+        var view = store.OpenView();
+        Write(store, batch => batch.DeleteRange(B("a"), B("b")));
+        return view;
     }
 
     private RocksStore Open(string name) => RocksStore.Open(_folder.Sub(name), _folder.Sub("staging"), Options);
