@@ -43,6 +43,10 @@ internal static partial class LogMessages
     [LoggerMessage(84, LogLevel.Information, "Defragmenting the store to reclaim space (quota: {Quota} bytes)")]
     public static partial void Defragmenting(this ILogger logger, long quota);
 
+    [LoggerMessage(
+        85, LogLevel.Warning, "The defragmentation may not have reclaimed all space, because a backup or a long read was in progress")]
+    public static partial void DefragmentationIncomplete(this ILogger logger);
+
     [LoggerMessage(12, LogLevel.Warning, "{Task} failed; retrying in {Delay}: {Error}")]
     public static partial void BackgroundTaskFailed(this ILogger logger, string task, TimeSpan delay, string error);
 

@@ -26,9 +26,6 @@ public interface IStateStore : IOrderedStore
 
     /// <summary>The size on disk and the size of the live data, in bytes (<c>dbSize</c> and <c>dbSizeInUse</c> in etcd).</summary>
     (long Total, long InUse) SizeBytes { get; }
-
-    /// <summary>Reclaims the disk space of deleted data. Reads and writes continue in the meantime.</summary>
-    Task DefragmentAsync();
 }
 
 public interface IStateSnapshot : IDisposable

@@ -23,11 +23,13 @@ namespace Raft.Server.BackgroundTasks;
 /// <param name="quotaBytes">Maximum size of the store in bytes.</param>
 /// <param name="store">The store, which contains the active alarms.</param>
 /// <param name="getSizeBytes">Returns the size of the store on disk in bytes.</param>
-/// <param name="defragment">Waits for the history compaction, and reclaims the space of obsolete entries.</param>
+/// <param name="defragment">
+/// Waits for the history compaction, and reclaims the space of obsolete entries. Returns false if an open view has retained some of them.
+/// </param>
 /// <param name="propose">Proposes a command.</param>
 internal sealed class QuotaMonitor(
-    ulong member, long quotaBytes, ConcurrentStore store, Func<long> getSizeBytes, Func<Task> defragment, Func<Command, Task> propose,
-    TimeProvider time, ILogger logger)
+    ulong member, long quotaBytes, ConcurrentStore store, Func<long> getSizeBytes, Func<Task<bool>> defragment,
+    Func<Command, Task> propose, TimeProvider time, ILogger logger)
 {
     /// <summary>
     /// The maximum number of defragmentations before the alarm is raised. A large revocation can span several of them. Without a limit, a
@@ -56,14 +58,17 @@ internal sealed class QuotaMonitor(
 
     private int _attempts;
     private long _exceededAt;
-    private (Task Task, long DeletedBytes)? _defragmentation;
+    private (Task<bool> Task, long DeletedBytes)? _defragmentation;
+
+    /// <summary>Whether the latest defragmentation has reclaimed all space that it could.</summary>
+    private bool _isReclaimed;
 
     public async Task CheckAsync()
     {
         if (_defragmentation is { Task.IsCompleted: true } completed)
         {
             (_defragmentation, _recentFrom) = (null, Math.Max(_recentFrom, completed.DeletedBytes));
-            await completed.Task;
+            _isReclaimed = await completed.Task;
         }
 
         var (alarmedMembers, compactedRevision) = ReadAlarms();
@@ -81,12 +86,12 @@ internal sealed class QuotaMonitor(
     }
 
     /// <summary>
-    /// Defragments after each compaction. Retries with exponential backoff, because an open view, such as a backup's, retains the old data.
+    /// Defragments after each compaction. Retries with exponential backoff if an open view, such as a backup's, has retained the old data.
     /// </summary>
     private void ReclaimCompactedSpace(long compactedRevision)
     {
         var isRetry = compactedRevision == _lastReclaim.Revision;
-        if (!isRetry || time.GetElapsedTime(_lastReclaim.Timestamp) >= _lastReclaim.RetryDelay)
+        if (!isRetry || (!_isReclaimed && time.GetElapsedTime(_lastReclaim.Timestamp) >= _lastReclaim.RetryDelay))
         {
             _lastReclaim = (compactedRevision, time.GetTimestamp(), isRetry ? 2 * _lastReclaim.RetryDelay : InitialRetryDelay);
             StartDefragmentation();
@@ -130,7 +135,7 @@ internal sealed class QuotaMonitor(
     {
         logger.Defragmenting(quotaBytes);
         var deleted = store.DeletedBytes;
-        _defragmentation = (defragment(), deleted);
+        (_defragmentation, _isReclaimed) = ((defragment(), deleted), false);
     }
 
     private (List<ulong> AlarmedMembers, long CompactedRevision) ReadAlarms()

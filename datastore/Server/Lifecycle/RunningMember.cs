@@ -155,10 +155,17 @@ internal sealed class RunningMember : IAsyncDisposable
     }
 
     /// <summary>Waits until this member has removed the compacted revisions, and then reclaims their disk space.</summary>
-    public async Task DefragmentAsync(CancellationToken cancellation)
+    /// <returns>False if a long read may have retained some of the space.</returns>
+    public async Task<bool> DefragmentAsync(CancellationToken cancellation)
     {
         await Node.WaitForCompactionAsync().WaitAsync(cancellation);
-        await Store.DefragmentAsync();
+        var isComplete = await Store.DefragmentAsync();
+        if (!isComplete)
+        {
+            _logger.DefragmentationIncomplete();
+        }
+
+        return isComplete;
     }
 
     private void StartBackgroundTasks(ServerOptions options, TimeProvider time)

@@ -21,7 +21,7 @@ internal sealed class MaintenanceService(
     MemberHost host, ServerOptions options, CallerAuthenticator callers, ReadScheduler reads, SnapshotExports exports)
     : Maintenance.MaintenanceBase
 {
-    /// <summary>How long <see cref="Defragment"/> waits for a leader to be elected. It is well below etcdctl's timeout of 5 s.</summary>
+    /// <summary>How long <see cref="Defragment"/> waits for a leader to be elected. By default, etcdctl waits 5 s in total.</summary>
     private static readonly TimeSpan LeaderTimeout = TimeSpan.FromSeconds(2);
 
     /// <summary>

@@ -151,13 +151,20 @@ public sealed class RocksStore : IStateStore, ISnapshotReceiver
 
     public Task FlushAsync() => RunInBackground(Flush);
 
-    public Task DefragmentAsync() => RunInBackground(generation =>
+    /// <summary>Rewrites the store to reclaim the disk space of deleted data. Reads and writes continue in the meantime.</summary>
+    /// <returns>False if a view stayed open for longer than <see cref="StoreOptions.OldViewTimeout"/> and may retain deleted data.</returns>
+    public async Task<bool> DefragmentAsync()
     {
-        generation.Database.WaitForOldSnapshots(_options.OldViewTimeout);
-        Flush(generation);
-        generation.Database.CompactAll();
-        _size.Invalidate();
-    });
+        var isComplete = false;
+        await RunInBackground(generation =>
+        {
+            isComplete = generation.Database.WaitForOldSnapshots(_options.OldViewTimeout);
+            Flush(generation);
+            generation.Database.CompactAll();
+            _size.Invalidate();
+        }).ConfigureAwait(false);
+        return isComplete;
+    }
 
     /// <remarks>
     /// Flushes the memtables on the calling thread. The flush takes a few milliseconds if <see cref="FlushAsync"/> has just completed.

@@ -59,12 +59,12 @@ internal sealed unsafe class RocksDatabase : IDisposable
     /// <summary>Rewrites all files, dropping overwritten and deleted data.</summary>
     public void CompactAll() => NativeRocks.CompactRange(_handle, CompactOptions, null, 0, null, 0);
 
-    /// <summary>Waits until all snapshots that precede the latest write have been released, or until the timeout expires.</summary>
-    public void WaitForOldSnapshots(TimeSpan timeout)
+    /// <summary>Waits until all snapshots that precede the latest write have been released. Returns false if the timeout expires.</summary>
+    public bool WaitForOldSnapshots(TimeSpan timeout)
     {
-        // RocksDB has no notification for this.
+        // Poll, because RocksDB does not signal the release of a snapshot.
         var latest = (long)NativeRocks.GetLatestSequence(_handle);
-        SpinWait.SpinUntil(() => !HasSnapshotBefore(latest), timeout);
+        return SpinWait.SpinUntil(() => !HasSnapshotBefore(latest), timeout);
     }
 
     /// <summary>

@@ -105,8 +105,6 @@ internal sealed class SimulatedStore : IStateStore
         Notify(OnInstalled, _present.Get(AppliedRecord));
     }
 
-    public Task DefragmentAsync() => Task.CompletedTask;
-
     /// <summary>Reverts to a randomly chosen state that could survive a crash.</summary>
     public void Crash(SeededRandom random)
     {

@@ -79,8 +79,6 @@ internal static class StateMutations
 
         public virtual void Install(IReceivedSnapshot snapshot) => store.Install(snapshot);
 
-        public Task DefragmentAsync() => store.DefragmentAsync();
-
         public void Dispose() => store.Dispose();
     }
 

@@ -21,7 +21,7 @@ public sealed class QuotaMonitorTests : IDisposable
     private readonly FakeTimeProvider _time = new();
     private readonly ConcurrentStore _store = new(new InMemoryOrderedStore());
     private readonly List<AlarmRequest> _alarms = [];
-    private readonly List<TaskCompletionSource> _defragmentations = [];
+    private readonly List<TaskCompletionSource<bool>> _defragmentations = [];
     private readonly QuotaMonitor _monitor;
     private long _sizeBytes = QuotaBytes;
 
@@ -54,7 +54,7 @@ public sealed class QuotaMonitorTests : IDisposable
         Assert.Empty(_alarms);
 
         _sizeBytes = bytesAfterDefragmentation;
-        Assert.Single(_defragmentations).SetResult();
+        Assert.Single(_defragmentations).SetResult(true);
         await _monitor.CheckAsync();
         Assert.Equal(alarms, _alarms.Count);
     }
@@ -65,7 +65,7 @@ public sealed class QuotaMonitorTests : IDisposable
         for (var attempt = 0; attempt < QuotaMonitor.AttemptsMax; attempt++)
         {
             await ExceedQuotaByDeletingAsync();
-            _defragmentations[attempt].SetResult();
+            _defragmentations[attempt].SetResult(true);
         }
 
         Assert.Empty(_alarms);
@@ -80,7 +80,7 @@ public sealed class QuotaMonitorTests : IDisposable
         {
             await ExceedQuotaByDeletingAsync();
             _sizeBytes = QuotaBytes;
-            _defragmentations[attempt].SetResult();
+            _defragmentations[attempt].SetResult(true);
             _time.Advance(QuotaMonitor.ResetInterval);
             await _monitor.CheckAsync();
         }
@@ -103,7 +103,7 @@ public sealed class QuotaMonitorTests : IDisposable
             Alarm = new() { Action = AlarmRequest.Types.AlarmAction.Activate, Alarm = AlarmType.Nospace, MemberID = alarmedMember },
         });
         await _monitor.CheckAsync();
-        Assert.Single(_defragmentations).SetResult();
+        Assert.Single(_defragmentations).SetResult(true);
         await _monitor.CheckAsync();
         Assert.Single(_defragmentations);
 
@@ -114,7 +114,7 @@ public sealed class QuotaMonitorTests : IDisposable
     }
 
     [Fact]
-    public async Task Retries_the_defragmentation_with_exponential_backoff_while_the_alarm_is_active()
+    public async Task Retries_the_defragmentation_with_exponential_backoff_until_it_has_reclaimed_all_space()
     {
         Apply(new() { Put = new() { Key = Key } });
         Apply(new() { Compact = new() { Revision = _store.Revision } });
@@ -125,9 +125,13 @@ public sealed class QuotaMonitorTests : IDisposable
         {
             await _monitor.CheckAsync();
             Assert.Equal(expected, _defragmentations.Count);
-            _defragmentations[^1].TrySetResult();
+            _defragmentations[^1].TrySetResult(expected == 4);
             _time.Advance(QuotaMonitor.InitialRetryDelay);
         }
+
+        _time.Advance(TimeSpan.FromHours(1));
+        await _monitor.CheckAsync();
+        Assert.Equal(4, _defragmentations.Count);
     }
 
     private Task ExceedQuotaByDeletingAsync()
@@ -138,7 +142,7 @@ public sealed class QuotaMonitorTests : IDisposable
         return _monitor.CheckAsync();
     }
 
-    private Task DefragmentAsync()
+    private Task<bool> DefragmentAsync()
     {
         _defragmentations.Add(new());
         return _defragmentations[^1].Task;

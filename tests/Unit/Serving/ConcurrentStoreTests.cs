@@ -33,7 +33,7 @@ public sealed class ConcurrentStoreTests
         Assert.Equal(disk.Opened, disk.Closed);
     }
 
-    /// <summary>Otherwise, the view would retain the data that the commit deleted until the next read or commit.</summary>
+    /// <summary>A stale shared view would retain the data that the commit deleted until the next read or commit.</summary>
     [Fact]
     public void A_view_that_is_opened_during_a_commit_is_closed_when_its_reader_finishes()
     {

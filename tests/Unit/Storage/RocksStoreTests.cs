@@ -167,8 +167,8 @@ public sealed class RocksStoreTests : OrderedStoreContract, IDisposable
         var defragmenting = store.DefragmentAsync();
         Assert.NotSame(defragmenting, await Task.WhenAny(defragmenting, Task.Delay(200, Stop)));
         old.Dispose();
-        await defragmenting.WaitAsync(TimeSpan.FromSeconds(30), Stop);
 
+        Assert.True(await defragmenting);
         Assert.InRange(store.SizeBytes.Total, 0, 100_000);
     }
 
@@ -178,7 +178,7 @@ public sealed class RocksStoreTests : OrderedStoreContract, IDisposable
         using var store = RocksStore.Open(_folder.Sub("s"), _folder.Sub("staging"), new() { OldViewTimeout = TimeSpan.Zero });
         using (var old = DeleteValueWhileViewIsOpen(store))
         {
-            await store.DefragmentAsync();
+            Assert.False(await store.DefragmentAsync());
             Assert.NotNull(old.Get(B("a")));
         }
 

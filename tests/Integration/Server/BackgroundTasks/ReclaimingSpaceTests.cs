@@ -42,7 +42,7 @@ public sealed class ReclaimingSpaceTests
     [Fact]
     public async Task Defragmenting_a_lagging_follower_frees_the_space_of_an_acknowledged_compaction()
     {
-        // The long election timeout keeps the follower from forgetting its leader while it is suspended.
+        // The long election timeout prevents an election on a loaded machine, which could fail the read barrier.
         await using var cluster = await LocalCluster.StartAsync(3, "--election-timeout=5000");
         var leader = await cluster.WaitForLeaderAsync();
         var follower = cluster.Members.First(member => member != leader);

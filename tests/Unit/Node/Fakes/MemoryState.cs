@@ -71,8 +71,6 @@ internal sealed class MemoryState : IStateStore
         _durable.ReplaceWith(_current);
     }
 
-    public Task DefragmentAsync() => Task.CompletedTask;
-
     /// <summary>Returns the contents of the given keyspaces as text. The first byte of a key is its keyspace.</summary>
     public string Dump(ReadOnlySpan<byte> keyspaces)
     {
