@@ -47,8 +47,20 @@ public sealed class CheckTests
 
         var operations = new WatchHistoryChecker([record], 10, revision).GetLeaseOperations([]).ToList();
 
-        Assert.Equal(!isCompacted, operations[^1].Request.Then.Contains(new KeyStep.Delete(key)));
-        Assert.False(isCompacted && RevisionChecker.Check(operations, 10) is Verdict.Broken);
+        Assert.Equal(!isCompacted, RevisionChecker.Check(operations, 10) is Verdict.Broken);
+    }
+
+    [Fact]
+    public void Detects_a_second_deletion_of_a_leased_key_whose_put_was_compacted()
+    {
+        var record = new WatchRecord("watcher", 11);
+        Assert.Null(record.SkipTo(12));
+        var key = LeaseHistoryChecker.KeyOf(1, 0);
+        Assert.Null(record.Take([Delete(key, 12), Delete(key, 13)]));
+
+        var operations = new WatchHistoryChecker([record], 10, 13).GetLeaseOperations([]).ToList();
+
+        Assert.IsAssignableFrom<Verdict.Broken>(RevisionChecker.Check(operations, 10));
     }
 
     [Fact]
@@ -109,6 +121,7 @@ public sealed class CheckTests
         _leases.OnRevoked(7, 12);
         Assert.True(_leases.Explains(Put(key, "1", 11, lease: 7)));
         Assert.True(_leases.Explains(Delete(key, 12)));
+        Assert.False(_leases.Explains(Delete(LeaseHistoryChecker.KeyOf(7, 1), 12)));
         Assert.False(_leases.Explains(Put(key, "1", 13, lease: 7)));
         Assert.False(_leases.Explains(Put(key, "2", 11, lease: 7)));
         Assert.Null(LeaseHistoryChecker.FindRemainingKey([Put(key, "1", 11, lease: 7), Delete(key, 12)]));

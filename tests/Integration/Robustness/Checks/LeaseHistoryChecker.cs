@@ -98,7 +98,7 @@ internal sealed class LeaseHistoryChecker(Action<string> reportViolation)
             if (!_leases.TryGetValue(LeaseOf(key), out var entry))
                 return false;
             return change.Type == Event.Types.EventType.Delete
-                ? entry.RevokedAt is not { } end || change.Kv.ModRevision <= end
+                ? entry.Puts.Any(put => put.Key == key) && !(change.Kv.ModRevision > entry.RevokedAt)
                 : change.Kv.Lease == LeaseOf(key) && entry.Puts.Contains((key, change.Kv.Value.ToStringUtf8()))
                     && !(change.Kv.ModRevision > entry.RevokedAt);
         }

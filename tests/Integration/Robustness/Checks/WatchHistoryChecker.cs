@@ -42,7 +42,7 @@ internal sealed class WatchHistoryChecker
     public IEnumerable<Operation> GetLeaseOperations(IReadOnlyList<Operation> history)
     {
         var completed = Completed(history).Select(operation => operation.Response!.Revision).ToHashSet();
-        var (written, hasGap) = (new HashSet<string>(), false);
+        var (known, hasGap) = (new HashSet<string>(), false);
         for (var revision = _first + 1; revision <= _last; revision++)
         {
             if (completed.Contains(revision))
@@ -55,12 +55,11 @@ internal sealed class WatchHistoryChecker
             }
             else if (events.All(change => LeaseHistoryChecker.IsUnderLease(Key(change))))
             {
-                written.UnionWith(events.Where(change => change.Type == Event.Types.EventType.Put).Select(Key));
-
-                // A compacted revision may have created a deleted key. The checker would reject the delete of that unknown key.
-                var request = hasGap && !written.IsSupersetOf(events.Select(Key))
-                    ? placeholder
-                    : new Request([], [.. events.Select(AsStep)], []);
+                // The put of a deleted key may be in a compacted revision. Omit the first delete of such a key, and check all others.
+                var steps = events.Where(change => !hasGap || change.Type == Event.Types.EventType.Put || known.Contains(Key(change)))
+                    .Select(AsStep).ToList();
+                known.UnionWith(events.Select(Key));
+                var request = steps.Count == 0 ? placeholder : new Request([], [.. steps], []);
                 yield return Operation.Completed(
                     -1, 0, long.MaxValue, request, new Response(true, revision, [.. request.Then.Select(_ => new StepResult(null, 1))]));
             }
