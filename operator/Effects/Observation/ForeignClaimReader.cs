@@ -20,8 +20,10 @@ internal static class ForeignClaimReader
         var names = ClusterNames.Of(cluster);
         var missingPods = cluster.Spec.Replicas - observation.StatefulSetReplicas;
         // These reads go to the API server, so skip them until pods are about to be created. No pods are created until the client Service
-        // exists.
-        if (missingPods <= 0 || observation.Objects.All(existing => existing.Metadata.Name != names.ClientService))
+        // and the PodDisruptionBudget exist.
+        var areObjectsCreated = observation.Objects.Any(existing => existing.Metadata.Name == names.ClientService)
+            && (!cluster.Spec.DisruptionBudget.Enabled || observation.Objects.Any(existing => existing is V1PodDisruptionBudget));
+        if (missingPods <= 0 || !areObjectsCreated)
             return [];
         var claims = await Task.WhenAll(Enumerable.Range(observation.StatefulSetReplicas, missingPods).Select(
             ordinal => objects.GetAsync<V1PersistentVolumeClaim>(names, names.Claim(ordinal), cancellationToken))).ConfigureAwait(false);

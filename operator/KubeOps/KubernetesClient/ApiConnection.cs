@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using System.Net;
 using System.Net.Http.Headers;
 using System.Text;
 using k8s;
@@ -19,42 +20,65 @@ internal sealed class ApiConnection(IKubernetes kubernetes)
         HttpMethod method, string path, string? body, string contentType, CancellationToken cancellationToken)
     {
         using var response = await OpenAsync(method, path, body, contentType, cancellationToken).ConfigureAwait(false);
-        // The deserializer reads synchronously and would otherwise block a thread-pool thread on the network.
+        return await DeserializeAsync<T>(response, cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <summary>Reads an object, or returns null if it does not exist. That is a frequent result, and an exception would be slow.</summary>
+    /// <exception cref="HttpOperationException">The response has an error status code other than 404.</exception>
+    public async Task<T?> FindAsync<T>(string path, CancellationToken cancellationToken)
+    {
+        using var response = await OpenAsync(HttpMethod.Get, path, content: null, HttpStatusCode.NotFound, cancellationToken)
+            .ConfigureAwait(false);
+        if (response.StatusCode != HttpStatusCode.NotFound)
+            return await DeserializeAsync<T>(response, cancellationToken).ConfigureAwait(false);
+        // Disposing of an unread response would reset the HTTP/2 stream.
         await response.Content.LoadIntoBufferAsync(cancellationToken).ConfigureAwait(false);
-        var stream = await response.Content.ReadAsStreamAsync(cancellationToken).ConfigureAwait(false);
-        await using var _ = stream.ConfigureAwait(false);
-        return KubernetesJson.Deserialize<T>(stream);
+        return default;
     }
 
     /// <summary>Sends a request and returns as soon as the response headers have arrived.</summary>
     /// <exception cref="HttpOperationException">The response has an error status code.</exception>
-    public async Task<HttpResponseMessage> OpenAsync(
-        HttpMethod method, string path, string? body, string contentType, CancellationToken cancellationToken)
+    public Task<HttpResponseMessage> OpenAsync(
+        HttpMethod method, string path, string? body, string contentType, CancellationToken cancellationToken) =>
+        OpenAsync(method, path, body is null ? null : (body, contentType), expectedError: null, cancellationToken);
+
+    private async Task<HttpResponseMessage> OpenAsync(
+        HttpMethod method, string path, (string Body, string Type)? content, HttpStatusCode? expectedError,
+        CancellationToken cancellationToken)
     {
-        using var request = new HttpRequestMessage(method, new Uri(_kubernetes.BaseUri, path)) { Version = System.Net.HttpVersion.Version20 };
+        using var request = new HttpRequestMessage(method, new Uri(_kubernetes.BaseUri, path)) { Version = HttpVersion.Version20 };
         request.Headers.TryAddWithoutValidation("Accept", "application/json");
-        if (body is not null)
+        if (content is var (body, type))
         {
             request.Content = new StringContent(body, Encoding.UTF8);
-            request.Content.Headers.ContentType = MediaTypeHeaderValue.Parse(contentType);
+            request.Content.Headers.ContentType = MediaTypeHeaderValue.Parse(type);
         }
 
         if (_kubernetes.Credentials is { } credentials)
             await credentials.ProcessHttpRequestAsync(request, cancellationToken).ConfigureAwait(false);
         var response = await _kubernetes.HttpClient
             .SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancellationToken).ConfigureAwait(false);
-        if (response.IsSuccessStatusCode)
+        if (response.IsSuccessStatusCode || response.StatusCode == expectedError)
             return response;
         using (response)
         {
-            var content = await response.Content.ReadAsStringAsync(cancellationToken).ConfigureAwait(false);
+            var error = await response.Content.ReadAsStringAsync(cancellationToken).ConfigureAwait(false);
             throw new HttpOperationException(
-                $"{method} {request.RequestUri!.AbsolutePath} failed with {(int)response.StatusCode}: {MessageOf(content)}")
+                $"{method} {request.RequestUri!.AbsolutePath} failed with {(int)response.StatusCode}: {MessageOf(error)}")
             {
-                Request = new HttpRequestMessageWrapper(request, body),
-                Response = new HttpResponseMessageWrapper(response, content),
+                Request = new HttpRequestMessageWrapper(request, content?.Body),
+                Response = new HttpResponseMessageWrapper(response, error),
             };
         }
+    }
+
+    private static async Task<T> DeserializeAsync<T>(HttpResponseMessage response, CancellationToken cancellationToken)
+    {
+        // The deserializer reads synchronously and would otherwise block a thread-pool thread on the network.
+        await response.Content.LoadIntoBufferAsync(cancellationToken).ConfigureAwait(false);
+        var stream = await response.Content.ReadAsStreamAsync(cancellationToken).ConfigureAwait(false);
+        await using var _ = stream.ConfigureAwait(false);
+        return KubernetesJson.Deserialize<T>(stream);
     }
 
     /// <summary>Extracts the message from a Status object. Any other body, such as a proxy's error page, is returned unchanged.</summary>

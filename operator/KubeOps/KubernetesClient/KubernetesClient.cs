@@ -27,19 +27,9 @@ public sealed class KubernetesClient : IKubernetesClient
 
     public IKubernetes ApiClient { get; }
 
-    public async Task<TEntity?> GetAsync<TEntity>(string name, string? @namespace = null, CancellationToken cancellationToken = default)
-        where TEntity : IKubernetesObject<V1ObjectMeta>
-    {
-        try
-        {
-            return await _connection.SendAsync<TEntity>(
-                HttpMethod.Get, ResourcePath.Of<TEntity>().Item(name, @namespace), null, Json, cancellationToken).ConfigureAwait(false);
-        }
-        catch (HttpOperationException error) when (error.Response.StatusCode == HttpStatusCode.NotFound)
-        {
-            return default;
-        }
-    }
+    public Task<TEntity?> GetAsync<TEntity>(string name, string? @namespace = null, CancellationToken cancellationToken = default)
+        where TEntity : IKubernetesObject<V1ObjectMeta> =>
+        _connection.FindAsync<TEntity>(ResourcePath.Of<TEntity>().Item(name, @namespace), cancellationToken);
 
     public async Task<IList<TEntity>> ListAsync<TEntity>(
         string? @namespace = null, string? labelSelector = null, string? fieldSelector = null, CancellationToken cancellationToken = default)

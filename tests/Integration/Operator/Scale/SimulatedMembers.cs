@@ -55,6 +55,8 @@ internal sealed class SimulatedMembers(IKubernetes kubernetes) : IAsyncDisposabl
                         OnConnection = async context => new SslServerAuthenticationOptions
                         {
                             ServerCertificateContext = await GetCertificateAsync(context.ClientHelloInfo.ServerName, secret),
+                            // The operator does not resume sessions, so session tickets would only cost CPU time.
+                            AllowTlsResume = false,
                         },
                     });
                 });
