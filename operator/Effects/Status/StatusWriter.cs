@@ -23,10 +23,11 @@ internal sealed class StatusWriter(IKubernetesClient kubernetes) : IStatusWriter
     private static readonly string[] RecordedFields =
         ["clusterId", "formerClusterIds", "firstMemberId", "bootstrapped", "mirroring", "recovery", "fencedVolumes"];
 
-    public async Task<bool> WriteAsync(RaftCluster cluster, RaftClusterStatus status, bool isTransient, CancellationToken cancellationToken)
+    public async Task<RaftCluster?> WriteAsync(
+        RaftCluster cluster, RaftClusterStatus status, bool isTransient, CancellationToken cancellationToken)
     {
         if (cluster.Status is { } previous && JsonNode.DeepEquals(Comparable(previous, isTransient), Comparable(status, isTransient)))
-            return false;
+            return null;
         var patch = new JsonObject
         {
             ["apiVersion"] = cluster.ApiVersion,
@@ -39,11 +40,10 @@ internal sealed class StatusWriter(IKubernetesClient kubernetes) : IStatusWriter
             },
             ["status"] = Derived(status),
         };
-        await kubernetes.ApiClient.CustomObjects.PatchNamespacedCustomObjectStatusAsync<RaftCluster>(
+        return await kubernetes.ApiClient.CustomObjects.PatchNamespacedCustomObjectStatusAsync<RaftCluster>(
             new V1Patch(patch.ToJsonString(), V1Patch.PatchType.ApplyPatch), RaftCluster.Group, RaftCluster.Version,
             cluster.Metadata.NamespaceProperty, RaftCluster.Plural, cluster.Metadata.Name,
             fieldManager: FieldManager, force: true, cancellationToken: cancellationToken).ConfigureAwait(false);
-        return true;
     }
 
     /// <summary>

@@ -42,7 +42,7 @@ internal sealed class SimulatedNodes : IAsyncDisposable
         _kubernetes = server.NewAdminClient();
         Members = new SimulatedMembers(_kubernetes);
         _statefulSets = NewInformer<V1StatefulSet>(@namespace);
-        _pods = NewInformer<V1Pod>(@namespace);
+        _pods = NewInformer<V1Pod>(@namespace, trim: pod => (pod.Spec, pod.Status) = (null, null));
         _clusters = NewInformer<RaftCluster>(@namespace);
     }
 
@@ -74,9 +74,9 @@ internal sealed class SimulatedNodes : IAsyncDisposable
         _stop.Dispose();
     }
 
-    private Informer<T> NewInformer<T>(string @namespace)
+    private Informer<T> NewInformer<T>(string @namespace, Action<T>? trim = null)
         where T : IKubernetesObject<V1ObjectMeta> => new(
-            new ObjectSource<T>(_kubernetes, new ObjectScope(@namespace)),
+            new ObjectSource<T>(_kubernetes, new ObjectScope(@namespace)) { Trim = trim },
             target => target.GetLabel(Labels.Cluster) ?? target.Metadata.Name,
             TimeProvider.System,
             new CacheMetrics(new()),
