@@ -152,7 +152,7 @@ public sealed class RocksStore : IStateStore, ISnapshotReceiver
     public Task FlushAsync() => RunInBackground(Flush);
 
     /// <summary>Rewrites the store to reclaim the disk space of deleted data. Reads and writes continue in the meantime.</summary>
-    /// <returns>False if a view stayed open for longer than <see cref="StoreOptions.OldViewTimeout"/> and may retain deleted data.</returns>
+    /// <returns>False if a view outlasted <see cref="StoreOptions.OldViewTimeout"/> and may have retained deleted data.</returns>
     public async Task<bool> DefragmentAsync()
     {
         var isComplete = false;
