@@ -43,8 +43,10 @@ public sealed class ScaleTests(ApiServer server)
 
             """);
         var clock = Stopwatch.StartNew();
+        // Server-side apply needs one request per cluster instead of two, so the busy API server delays the last cluster less.
         await Tool.RunAsync(
-            "kubectl", ["--kubeconfig", server.Kubeconfig, "--namespace", @namespace, "apply", "--validate=false", "--filename=-"],
+            "kubectl",
+            ["--kubeconfig", server.Kubeconfig, "--namespace", @namespace, "apply", "--server-side", "--validate=false", "--filename=-"],
             string.Join("---\n", manifests));
         var creating = clock.Elapsed;
         await Until.TrueAsync($"95 % of the clusters are Available\n{process.Log}", 3 * AvailableMax, async () =>
