@@ -7,8 +7,6 @@ namespace Raft.Operator.Planning;
 /// <summary>A step of a restore or a migration. The executor rejects it if the <see cref="PlanBasis"/> has changed.</summary>
 internal abstract record BootstrapStep(string Reason) : Step(Reason)
 {
-    public override bool RecordsStatus => true;
-
     /// <summary>Records the IDs of the first member on its PVC, then creates the Job that initializes this member.</summary>
     public sealed record StartRestore(string Reason, V1Job Job, string Claim, string ClaimUid, ClusterId ClusterId, MemberId MemberId)
         : BootstrapStep(Reason)

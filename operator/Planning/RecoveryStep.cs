@@ -13,8 +13,6 @@ internal abstract record RecoveryStep(string Reason) : Step(Reason)
 {
     public override bool IsDestructive => true;
 
-    public override bool RecordsStatus => true;
-
     /// <summary>Records the next state in the status.</summary>
     /// <param name="Identity">IDs that replace the recorded ones in the same update. The replaced cluster ID becomes a former ID.</param>
     public sealed record RecordRecovery(string Reason, RecoveryStatus Next, FreshIdentity? Identity = null) : RecoveryStep(Reason)

@@ -19,9 +19,6 @@ internal abstract record Step(string Reason)
     /// </summary>
     public virtual bool IsDestructive => false;
 
-    /// <summary>Whether the step can write to the RaftCluster's status. The resource must then be reloaded before the next step.</summary>
-    public virtual bool RecordsStatus => false;
-
     /// <summary>The reason of the event that is published after the step.</summary>
     public virtual string EventReason => GetType().Name;
 
@@ -57,11 +54,7 @@ internal abstract record Step(string Reason)
     }
 
     /// <summary>Records the new cluster ID and first member ID in the status, unless they are already set.</summary>
-    public sealed record RecordClusterIdentity(string Reason, ClusterId ClusterId, MemberId FirstMemberId) : Step(Reason)
-    {
-        /// <inheritdoc/>
-        public override bool RecordsStatus => true;
-    }
+    public sealed record RecordClusterIdentity(string Reason, ClusterId ClusterId, MemberId FirstMemberId) : Step(Reason);
 
     /// <summary>Marks the cluster as bootstrapped in the status, which prevents a second bootstrap.</summary>
     public sealed record RecordBootstrapped(string Reason, ClusterId ClusterId, MemberId FirstMemberId) : Step(Reason)
@@ -77,9 +70,6 @@ internal abstract record Step(string Reason)
         /// irreversible, and a cached pod address may now belong to another cluster.
         /// </summary>
         public override bool IsDestructive => IsNewIdentity;
-
-        /// <inheritdoc/>
-        public override bool RecordsStatus => true;
     }
 
     /// <summary>Records the member ID in a PVC annotation, then initializes the member.</summary>

@@ -23,11 +23,10 @@ internal sealed class StatusWriter(IKubernetesClient kubernetes) : IStatusWriter
     private static readonly string[] RecordedFields =
         ["clusterId", "formerClusterIds", "firstMemberId", "bootstrapped", "mirroring", "recovery", "fencedVolumes"];
 
-    public async Task<RaftCluster?> WriteAsync(
-        RaftCluster cluster, RaftClusterStatus status, bool isTransient, CancellationToken cancellationToken)
+    public async Task<bool> WriteAsync(RaftCluster cluster, RaftClusterStatus status, bool isTransient, CancellationToken cancellationToken)
     {
         if (cluster.Status is { } previous && JsonNode.DeepEquals(Comparable(previous, isTransient), Comparable(status, isTransient)))
-            return null;
+            return false;
         var patch = new JsonObject
         {
             ["apiVersion"] = cluster.ApiVersion,
@@ -40,10 +39,11 @@ internal sealed class StatusWriter(IKubernetesClient kubernetes) : IStatusWriter
             },
             ["status"] = Derived(status),
         };
-        return await kubernetes.ApiClient.CustomObjects.PatchNamespacedCustomObjectStatusAsync<RaftCluster>(
+        await kubernetes.ApiClient.CustomObjects.PatchNamespacedCustomObjectStatusAsync<RaftCluster>(
             new V1Patch(patch.ToJsonString(), V1Patch.PatchType.ApplyPatch), RaftCluster.Group, RaftCluster.Version,
             cluster.Metadata.NamespaceProperty, RaftCluster.Plural, cluster.Metadata.Name,
             fieldManager: FieldManager, force: true, cancellationToken: cancellationToken).ConfigureAwait(false);
+        return true;
     }
 
     /// <summary>

@@ -128,22 +128,16 @@ internal sealed class RaftClusterController(
     private async Task<(string? Error, TimeSpan RequeueAfter)> RunAsync(RaftCluster entity, CancellationToken cancellationToken)
     {
         ClusterObservation? observation = null;
-        var isJustRead = true;
         for (var steps = 0; steps < StepsMax; steps++)
         {
             observation = await observer.ObserveAsync(entity, observation, cancellationToken);
             if (observation is null)
                 return (null, CacheInterval);
             var plan = await PlanAsync(entity, observation, cancellationToken);
+            // The caches can be stale, so confirm a destructive step against the live state.
             if (plan.Step.IsDestructive)
-            {
-                // The resource and the caches can be stale, so confirm a destructive step against the live state.
-                if (!isJustRead && !TryContinueWith(await ReloadAsync()))
-                    return (null, TimeSpan.Zero);
                 plan = await PlanAsync(entity, await observer.ObserveLiveAsync(entity, cancellationToken), cancellationToken);
-            }
-
-            var reported = await ReportAsync(entity, observation, plan, cancellationToken);
+            var isEntityUpdated = await ReportAsync(entity, observation, plan, cancellationToken);
             if (plan.Step is Step.Nothing)
                 observer.CloseIdleConnections(entity);
             if (!plan.Step.Changes)
@@ -160,24 +154,20 @@ internal sealed class RaftClusterController(
             if (!await observer.WaitForCachesAsync(entity, cancellationToken))
                 return (null, CacheInterval);
 
-            // Plan the next step from the updated status. A read is expensive for the API server, so prefer the response to the last write.
-            isJustRead = plan.Step.RecordsStatus;
-            if (!TryContinueWith(isJustRead ? await ReloadAsync() : reported))
+            // Skip the reload after creating objects or issuing certificates, because these steps do not change the resource. A new cluster
+            // needs about ten of them in a row, and each reload is expensive for the API server.
+            if (!isEntityUpdated && plan.Step is (Step.CreateObject or Step.IssueCertificates))
+                continue;
+
+            // Reload the resource, so that the next step is planned from the updated status. If a user has changed or deleted the cluster
+            // in the meantime, start a new reconciliation instead.
+            var current = await client.GetAsync<RaftCluster>(entity.Name(), entity.Namespace(), cancellationToken);
+            if (current is null || current.Uid() != entity.Uid() || current.Generation() != entity.Generation())
                 return (null, TimeSpan.Zero);
+            entity = current;
         }
 
         return (null, BusyInterval);
-
-        Task<RaftCluster?> ReloadAsync() => client.GetAsync<RaftCluster>(entity.Name(), entity.Namespace(), cancellationToken);
-
-        // Returns false if a user has changed or deleted the cluster, which requires a new reconciliation.
-        bool TryContinueWith(RaftCluster? current)
-        {
-            if (current is null || current.Uid() != entity.Uid() || current.Generation() != entity.Generation())
-                return false;
-            entity = current;
-            return true;
-        }
     }
 
     private static bool IsAvailable(RaftClusterStatus? status) =>
@@ -192,17 +182,16 @@ internal sealed class RaftClusterController(
             : Planner.Plan(desired, observation with { CanStartRollout = false }, now);
     }
 
-    /// <summary>Updates the finalizer, the metrics and the status. Returns the updated resource.</summary>
-    private async Task<RaftCluster> ReportAsync(
-        RaftCluster entity, ClusterObservation observation, Plan plan, CancellationToken cancellationToken)
+    /// <summary>Updates the finalizer, the metrics and the status. Returns whether the resource has been changed.</summary>
+    private async Task<bool> ReportAsync(RaftCluster entity, ClusterObservation observation, Plan plan, CancellationToken cancellationToken)
     {
         // This patch requires the observed resource version, so it must precede the status update, which changes the version.
         var guarded = await guard.UpdateFinalizerAsync(entity, plan.Step, cancellationToken);
         metrics.Update(entity, plan.Status, observation.Secrets, observation.Backups);
-        var written = await status.WriteAsync(entity, plan.Status, isTransient: plan.Step.Changes, cancellationToken);
-        if (written is not null)
+        var isStatusWritten = await status.WriteAsync(entity, plan.Status, isTransient: plan.Step.Changes, cancellationToken);
+        if (isStatusWritten)
             await events.PublishConditionsAsync(entity, plan.Status, cancellationToken);
-        return written ?? guarded;
+        return isStatusWritten || !ReferenceEquals(guarded, entity);
     }
 
     /// <summary>Executes the planned step. Returns the error message, or null if the step succeeded.</summary>

@@ -29,12 +29,6 @@ public sealed class RaftClusterControllerTests : IClusterObserver, IStepExecutor
 
     /// <summary>The resource that the API server returns after a step. If null, the caches never catch up with the step.</summary>
     private RaftCluster? _stored;
-
-    /// <summary>The response to a status update. If null, the status is unchanged.</summary>
-    private RaftCluster? _written;
-
-    /// <summary>The observation after the first step. If null, steps have no effect.</summary>
-    private ClusterObservation? _afterStep;
     private int _reads;
     private string? _stepError;
     private Exception? _observationError;
@@ -113,7 +107,14 @@ public sealed class RaftClusterControllerTests : IClusterObserver, IStepExecutor
     [Fact]
     public async Task Replans_a_destructive_step_against_the_live_state()
     {
-        _cached = WithPodOfEarlierCluster();
+        var earlierPod = new PodView { Ordinal = 0, Name = "db-0", Uid = "pod", ClusterUid = "earlier" };
+        var objects = new DesiredState(NewCluster());
+        _cached = new ClusterObservation
+        {
+            Pods = [earlierPod],
+            Objects = [objects.ServiceAccount, objects.PeerService, objects.ClientService, objects.DisruptionBudget(1, new KubernetesFeatures())],
+            StatefulSet = objects.StatefulSet(3, objects.Template, objects.StorageSize),
+        };
         Assert.IsType<Step.DeletePod>(Planner.Plan(new DesiredState(NewCluster()), _cached, DateTimeOffset.UtcNow).Step);
 
         Assert.True((await ReconcileAsync()).IsSuccess);
@@ -134,10 +135,10 @@ public sealed class RaftClusterControllerTests : IClusterObserver, IStepExecutor
     }
 
     [Fact]
-    public async Task Starts_a_new_reconciliation_if_a_status_update_reveals_a_new_spec()
+    public async Task Starts_a_new_reconciliation_if_the_spec_changes_between_two_steps()
     {
-        _stored = _written = NewCluster();
-        _written.Metadata.Generation = 2;
+        _stored = NewCluster();
+        _stored.Metadata.Generation = 2;
 
         var result = await ReconcileAsync();
 
@@ -146,22 +147,9 @@ public sealed class RaftClusterControllerTests : IClusterObserver, IStepExecutor
     }
 
     [Fact]
-    public async Task Starts_a_new_reconciliation_if_the_spec_changes_before_a_destructive_step()
+    public async Task Creates_objects_without_reloading_an_unchanged_resource()
     {
-        _afterStep = WithPodOfEarlierCluster();
         _stored = NewCluster();
-        _stored.Metadata.Generation = 2;
-
-        var result = await ReconcileAsync();
-
-        Assert.Equal(["CreateObject"], _steps);
-        Assert.Equal(TimeSpan.Zero, result.RequeueAfter);
-    }
-
-    [Fact]
-    public async Task Continues_with_the_response_to_a_status_update_instead_of_reloading_the_resource()
-    {
-        _stored = _written = NewCluster();
         _stored.Metadata.Finalizers = [RaftClusterFinalizer.Identifier];
 
         await _controller.ReconcileAsync(_stored, TestContext.Current.CancellationToken);
@@ -183,18 +171,6 @@ public sealed class RaftClusterControllerTests : IClusterObserver, IStepExecutor
 
     private Task<ReconciliationResult<RaftCluster>> ReconcileAsync() =>
         _controller.ReconcileAsync(NewCluster(), TestContext.Current.CancellationToken);
-
-    private static ClusterObservation WithPodOfEarlierCluster()
-    {
-        var earlierPod = new PodView { Ordinal = 0, Name = "db-0", Uid = "pod", ClusterUid = "earlier" };
-        var objects = new DesiredState(NewCluster());
-        return new ClusterObservation
-        {
-            Pods = [earlierPod],
-            Objects = [objects.ServiceAccount, objects.PeerService, objects.ClientService, objects.DisruptionBudget(1, new KubernetesFeatures())],
-            StatefulSet = objects.StatefulSet(3, objects.Template, objects.StorageSize),
-        };
-    }
 
     private static RaftCluster NewCluster()
     {
@@ -236,15 +212,13 @@ public sealed class RaftClusterControllerTests : IClusterObserver, IStepExecutor
     {
         _calls.Add("step");
         _steps.Add(step.GetType().Name);
-        _cached = _afterStep ?? _cached;
         return Task.FromResult(_stepError);
     }
 
-    Task<RaftCluster?> IStatusWriter.WriteAsync(
-        RaftCluster cluster, RaftClusterStatus status, bool isTransient, CancellationToken cancellationToken)
+    Task<bool> IStatusWriter.WriteAsync(RaftCluster cluster, RaftClusterStatus status, bool isTransient, CancellationToken cancellationToken)
     {
         _calls.Add("status");
-        return Task.FromResult(_written);
+        return Task.FromResult(false);
     }
 
     /// <summary>A client that can only read and patch RaftClusters.</summary>
@@ -260,7 +234,7 @@ public sealed class RaftClusterControllerTests : IClusterObserver, IStepExecutor
                 return Task.FromResult(Read());
             Assert.Equal(nameof(IKubernetesClient.PatchAsync), targetMethod?.Name);
             Patched((string)((V1Patch)args![0]!).Content);
-            return Task.FromResult(NewCluster());
+            return Task.FromResult(new RaftCluster());
         }
     }
 }
