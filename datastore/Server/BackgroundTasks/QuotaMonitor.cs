@@ -24,7 +24,7 @@ namespace Raft.Server.BackgroundTasks;
 /// <param name="store">The store, which contains the active alarms.</param>
 /// <param name="getSizeBytes">Returns the size of the store on disk in bytes.</param>
 /// <param name="defragment">
-/// Waits for the history compaction, and reclaims the space of obsolete entries. Returns false if an open view has retained some of them.
+/// Waits for the history compaction, and reclaims the space of obsolete entries. Returns false if an open view may have retained some.
 /// </param>
 /// <param name="propose">Proposes a command.</param>
 internal sealed class QuotaMonitor(
@@ -60,19 +60,25 @@ internal sealed class QuotaMonitor(
     private long _exceededAt;
     private (Task<bool> Task, long DeletedBytes)? _defragmentation;
 
-    /// <summary>Whether the latest defragmentation has reclaimed all space that it could.</summary>
-    private bool _isReclaimed;
+    /// <summary>
+    /// The value of <see cref="ConcurrentStore.DeletedBytes"/> when the latest defragmentation started, or null if it was incomplete.
+    /// </summary>
+    private long? _reclaimedDeletes;
 
     public async Task CheckAsync()
     {
         if (_defragmentation is { Task.IsCompleted: true } completed)
         {
             (_defragmentation, _recentFrom) = (null, Math.Max(_recentFrom, completed.DeletedBytes));
-            _isReclaimed = await completed.Task;
+            _reclaimedDeletes = await completed.Task ? completed.DeletedBytes : null;
         }
 
         var (alarmedMembers, compactedRevision) = ReadAlarms();
-        if (alarmedMembers.Count > 0 && compactedRevision > 0 && _defragmentation is null)
+        if (alarmedMembers.Count == 0)
+        {
+            _lastReclaim = default;
+        }
+        else if (compactedRevision > 0 && _defragmentation is null)
         {
             ReclaimCompactedSpace(compactedRevision);
         }
@@ -86,12 +92,14 @@ internal sealed class QuotaMonitor(
     }
 
     /// <summary>
-    /// Defragments after each compaction. Retries with exponential backoff if an open view, such as a backup's, has retained the old data.
+    /// Defragments after each compaction. Retries with exponential backoff if an open view, such as a backup's, has retained the old data,
+    /// or if more keys have been deleted.
     /// </summary>
     private void ReclaimCompactedSpace(long compactedRevision)
     {
         var isRetry = compactedRevision == _lastReclaim.Revision;
-        if (!isRetry || (!_isReclaimed && time.GetElapsedTime(_lastReclaim.Timestamp) >= _lastReclaim.RetryDelay))
+        var canReclaimMore = _reclaimedDeletes != store.DeletedBytes;
+        if (!isRetry || (canReclaimMore && time.GetElapsedTime(_lastReclaim.Timestamp) >= _lastReclaim.RetryDelay))
         {
             _lastReclaim = (compactedRevision, time.GetTimestamp(), isRetry ? 2 * _lastReclaim.RetryDelay : InitialRetryDelay);
             StartDefragmentation();
@@ -135,7 +143,7 @@ internal sealed class QuotaMonitor(
     {
         logger.Defragmenting(quotaBytes);
         var deleted = store.DeletedBytes;
-        (_defragmentation, _isReclaimed) = ((defragment(), deleted), false);
+        (_defragmentation, _reclaimedDeletes) = ((defragment(), deleted), null);
     }
 
     private (List<ulong> AlarmedMembers, long CompactedRevision) ReadAlarms()

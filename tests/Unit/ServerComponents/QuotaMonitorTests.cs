@@ -7,6 +7,7 @@ using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
 using Raft.Server.BackgroundTasks;
 using Raft.Serving;
+using AlarmAction = Raft.Protocol.Etcd.AlarmRequest.Types.AlarmAction;
 
 namespace Raft.ServerComponents.Tests;
 
@@ -132,6 +133,28 @@ public sealed class QuotaMonitorTests : IDisposable
         _time.Advance(TimeSpan.FromHours(1));
         await _monitor.CheckAsync();
         Assert.Equal(4, _defragmentations.Count);
+
+        Apply(new() { DeleteRange = new() { Key = Key } });
+        await _monitor.CheckAsync();
+        Assert.Equal(5, _defragmentations.Count);
+    }
+
+    [Fact]
+    public async Task Defragments_again_for_a_new_alarm_at_the_same_compacted_revision()
+    {
+        Apply(new() { Put = new() { Key = Key } });
+        Apply(new() { Compact = new() { Revision = _store.Revision } });
+
+        for (var alarms = 1; alarms <= 2; alarms++)
+        {
+            foreach (var action in (AlarmAction[])[AlarmAction.Activate, AlarmAction.Deactivate])
+            {
+                Apply(new() { Alarm = new() { Action = action, Alarm = AlarmType.Nospace, MemberID = 7 } });
+                await _monitor.CheckAsync();
+                Assert.Equal(alarms, _defragmentations.Count);
+                _defragmentations[^1].TrySetResult(true);
+            }
+        }
     }
 
     private Task ExceedQuotaByDeletingAsync()
