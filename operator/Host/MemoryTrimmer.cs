@@ -9,24 +9,22 @@ namespace Raft.Operator.Host;
 /// An idle operator allocates too little to trigger a full garbage collection. After a burst of reconciliations, it would therefore retain
 /// the closed connections, including their native TLS state.
 /// </remarks>
-internal sealed class MemoryTrimmer : BackgroundService
+internal static class MemoryTrimmer
 {
     private static readonly TimeSpan Interval = TimeSpan.FromMinutes(2);
 
     private delegate int MallocTrim(nuint padding);
 
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    /// <summary>Trims the process until the returned timer is disposed.</summary>
+    public static Timer Start() => new(static _ => Trim(), state: null, Interval, Interval);
+
+    private static void Trim()
     {
-        // Only glibc has this function. Without it, glibc releases free memory only at the top of its heap.
-        var trimNativeHeap = NativeLibrary.TryGetExport(NativeLibrary.GetMainProgramHandle(), "malloc_trim", out var address)
-            ? Marshal.GetDelegateForFunctionPointer<MallocTrim>(address)
-            : null;
-        using var timer = new PeriodicTimer(Interval);
-        while (await timer.WaitForNextTickAsync(stoppingToken))
-        {
-            GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
-            GC.WaitForPendingFinalizers();
-            trimNativeHeap?.Invoke(0);
-        }
+        GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
+        GC.WaitForPendingFinalizers();
+
+        // On its own, glibc releases free memory only at the top of its heap. Other C libraries do not have this function.
+        if (NativeLibrary.TryGetExport(NativeLibrary.GetMainProgramHandle(), "malloc_trim", out var address))
+            _ = Marshal.GetDelegateForFunctionPointer<MallocTrim>(address)(0);
     }
 }

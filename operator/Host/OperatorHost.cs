@@ -42,7 +42,6 @@ internal static class OperatorHost
         builder.WebHost.UseUrls(options.Listen.ToString().Replace("[::]", "*", StringComparison.Ordinal));
         // Allow enough time to cancel running reconciliations and release the lease.
         builder.Services.Configure<HostOptions>(host => host.ShutdownTimeout = TimeSpan.FromSeconds(20));
-        builder.Services.AddHostedService<MemoryTrimmer>();
         builder.Services.AddSingleton<MetricSet>();
         builder.Services.AddSingleton<ApiRequestCounter>();
         builder.Services.AddSingleton(provider => (createClient ?? CreateClient)([provider.GetRequiredService<ApiRequestCounter>()]));

@@ -9,6 +9,8 @@ return await CommandLine.RunAsync(
     async (options, cancellationToken) =>
     {
         await using var application = OperatorHost.Build(options);
+        // The trimmer affects the whole process, so it is not part of the host, which tests also run.
+        using var trimmer = MemoryTrimmer.Start();
         await application.RunAsync(cancellationToken);
         return Environment.ExitCode;
     },

@@ -23,7 +23,8 @@ internal sealed class ApiConnection(IKubernetes kubernetes)
         return await DeserializeAsync<T>(response, cancellationToken).ConfigureAwait(false);
     }
 
-    /// <summary>Reads an object, or returns null if it does not exist. That is a frequent result, and an exception would be slow.</summary>
+    /// <summary>Reads an object, or returns null if it does not exist.</summary>
+    /// <remarks>Missing objects are common, so this method avoids the cost of an exception.</remarks>
     /// <exception cref="HttpOperationException">The response has an error status code other than 404.</exception>
     public async Task<T?> FindAsync<T>(string path, CancellationToken cancellationToken)
     {
