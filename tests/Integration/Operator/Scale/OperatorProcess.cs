@@ -36,7 +36,8 @@ internal sealed class OperatorProcess : IAsyncDisposable
         }
 
         server.WriteServiceAccount(_folder.FullName);
-        var start = new ProcessStartInfo("/bin/sh")
+        // Lower the operator's priority, so that it cannot take CPU time from the control plane, which has its own nodes in production.
+        var start = new ProcessStartInfo("nice")
         {
             WorkingDirectory = _folder.FullName,
             Environment =
@@ -54,7 +55,7 @@ internal sealed class OperatorProcess : IAsyncDisposable
         };
         foreach (var argument in (string[])
             [
-                "-c", StartScript, Path.Combine(AppContext.BaseDirectory, "Raft.Operator.Host"),
+                "-n", "10", "/bin/sh", "-c", StartScript, Path.Combine(AppContext.BaseDirectory, "Raft.Operator.Host"),
                 "--namespace", @namespace, "--lease-namespace", @namespace, "--listen", _http.BaseAddress.ToString(),
                 "--log-level", "warning", "--agent-image", "raft-agent:test",
             ])
