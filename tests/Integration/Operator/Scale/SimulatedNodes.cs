@@ -20,6 +20,13 @@ internal sealed class SimulatedNodes : IAsyncDisposable
 {
     private const int Workers = 8;
 
+    /// <summary>
+    /// The time until the first pods of a StatefulSet run. Real pods need at least this long, so they never start during the reconciliation
+    /// that creates the StatefulSet.
+    /// </summary>
+    private static readonly TimeSpan StartDelay = TimeSpan.FromSeconds(3);
+
+    private readonly ConcurrentDictionary<ObjectKey, Task> _startDelays = new();
     private readonly CancellationTokenSource _stop = new();
     private readonly IKubernetes _kubernetes;
     private readonly Informer<V1StatefulSet> _statefulSets;
@@ -103,6 +110,8 @@ internal sealed class SimulatedNodes : IAsyncDisposable
     {
         if (_statefulSets.Cache.List(key).FirstOrDefault() is not { Metadata.DeletionTimestamp: null } statefulSet)
             return;
+        if (!_startDelays.GetOrAdd(key, DelayStart).IsCompleted)
+            return;
         var cluster = Members.GetOrAdd(key, () => Enqueue(key));
         var created = _created.GetOrAdd(key, _ => []);
         foreach (var pod in _pods.Cache.List(key))
@@ -138,6 +147,13 @@ internal sealed class SimulatedNodes : IAsyncDisposable
                 created[name] = (pod.Uid, ready);
             }
         }
+    }
+
+    private Task DelayStart(ObjectKey cluster)
+    {
+        var delay = Task.Delay(StartDelay);
+        _ = delay.ContinueWith(_ => Enqueue(cluster), TaskScheduler.Default);
+        return delay;
     }
 
     private async Task CreatePodAsync(V1StatefulSet statefulSet, string name, string @namespace)
