@@ -18,7 +18,7 @@ namespace Raft.KeyValue.Layout;
 ///   s  session                                   client sessions
 ///   a  session, sequence                         stored session responses
 ///   e  unix ms, session                          session expiry index
-///   l  lease                                     time to live of each lease
+///   l  lease                                     time to live of each lease, and a lower bound for its keys
 ///   L  lease, user key                           keys that are attached to a lease
 ///   u  u or r, name                              users and roles
 /// </code>

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-using System.Buffers.Binary;
 using Raft.KeyValue.Layout;
 using Raft.KeyValue.Reading;
 using Raft.KeyValue.Writing;
@@ -35,9 +34,7 @@ internal static class LeaseTable
             return StoreError.LeaseTtlTooLarge;
         if (Exists(overlay, request.ID))
             return StoreError.LeaseExists;
-        var ttl = new byte[sizeof(long)];
-        BinaryPrimitives.WriteInt64BigEndian(ttl, request.TTL);
-        overlay.Put(KeyLayout.LeaseKey(request.ID), ttl);
+        overlay.Put(KeyLayout.LeaseKey(request.ID), StoredLease.Encode(request.TTL, []));
         return null;
     }
 
@@ -56,14 +53,25 @@ internal static class LeaseTable
 
     /// <summary>Returns the granted TTL in seconds, or null if the lease does not exist.</summary>
     public static long? Ttl(IStateReader reader, long id) =>
-        reader.TryGet(KeyLayout.LeaseKey(id), out var ttl) ? BinaryPrimitives.ReadInt64BigEndian(ttl.Span) : null;
+        reader.TryGet(KeyLayout.LeaseKey(id), out var record) ? new StoredLease(record.Span).Ttl : null;
+
+    /// <summary>Returns the store key at which a scan of the lease's attached keys starts.</summary>
+    public static byte[] GetScanStart(IStateReader reader, long id) =>
+        KeyLayout.AttachedKey(id, reader.TryGet(KeyLayout.LeaseKey(id), out var record) ? new StoredLease(record.Span).LowerBound : []);
+
+    /// <summary>Raises the <see cref="StoredLease.LowerBound"/> to the first attached key, if there is one.</summary>
+    public static void RaiseLowerBound(Overlay overlay, long id)
+    {
+        if (Ttl(overlay, id) is { } ttl && Keys(overlay, id).FirstOrDefault() is { } first)
+            overlay.Put(KeyLayout.LeaseKey(id), StoredLease.Encode(ttl, first));
+    }
 
     /// <summary>Enumerates the keys attached to a lease in key order. The data must not change during the enumeration.</summary>
     public static IEnumerable<byte[]> Keys(IStateReader reader, long id)
     {
-        var prefix = KeyLayout.AttachedKey(id, []);
+        var (prefix, start) = (KeyLayout.AttachedKey(id, []), GetScanStart(reader, id));
         using var cursor = reader.OpenCursor(KeyLayout.AttachedKeysEnd(id));
-        for (var hasCurrent = cursor.SeekAtOrAfter(prefix); hasCurrent && cursor.Key.StartsWith(prefix); hasCurrent = cursor.MoveNext())
+        for (var hasCurrent = cursor.SeekAtOrAfter(start); hasCurrent && cursor.Key.StartsWith(prefix); hasCurrent = cursor.MoveNext())
             yield return cursor.Key[prefix.Length..].ToArray();
     }
 
@@ -102,7 +110,7 @@ internal static class LeaseTable
             hasCurrent && cursor.Key[0] == KeyLayout.Leases;
             hasCurrent = cursor.MoveNext())
         {
-            yield return new(KeyLayout.LeaseOf(cursor.Key), BinaryPrimitives.ReadInt64BigEndian(cursor.Value));
+            yield return new(KeyLayout.LeaseOf(cursor.Key), new StoredLease(cursor.Value).Ttl);
         }
     }
 }

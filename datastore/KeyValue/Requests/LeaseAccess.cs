@@ -3,6 +3,7 @@
 using Google.Protobuf;
 using Raft.KeyValue.Auth;
 using Raft.KeyValue.Layout;
+using Raft.KeyValue.Leases;
 using Raft.KeyValue.Reading;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
@@ -40,7 +41,7 @@ internal static class LeaseAccess
             return unknownUser;
 
         using var cursor = reader.OpenCursor(KeyLayout.AttachedKeysEnd(leases[^1]));
-        var hasCurrent = cursor.SeekAtOrAfter(KeyLayout.AttachedKey(leases[0], []));
+        var hasCurrent = cursor.SeekAtOrAfter(LeaseTable.GetScanStart(reader, leases[0]));
         var remaining = KeysMax;
         foreach (var lease in leases)
         {

@@ -47,9 +47,15 @@ internal sealed class LeaseService(
     {
         var member = host.Require();
         var session = SessionMetadata.Stamp(context.GetHttpContext());
+        var hasDeletedKeys = false;
         while (true)
         {
-            context.CancellationToken.ThrowIfCancellationRequested();
+            // Once a batch has been deleted, continue even if the client cancels. Otherwise, the lease would keep only some of its keys.
+            if (!hasDeletedKeys)
+            {
+                context.CancellationToken.ThrowIfCancellationRequested();
+            }
+
             var identity = await callers.AuthenticateAsync(member, context);
             var (command, denied) = NextRevocationStep(member, identity, request.ID);
             if (command is null)
@@ -62,6 +68,7 @@ internal sealed class LeaseService(
             RpcErrors.ThrowIfError(denied);
             command!.Session = command.LeaseRevoke is null ? null : session;
             command.TimeUnixMs = time.GetUtcNow().ToUnixTimeMilliseconds();
+            var proposed = time.GetTimestamp();
             var result = await member.Node.ProposeAsync(command);
             if (CostRecheck.HasRejected(command, result.Error))
             {
@@ -75,6 +82,10 @@ internal sealed class LeaseService(
                 response.Header = member.CompleteHeader(response.Header);
                 return response;
             }
+
+            // Pause for as long as the batch took, so that slower members keep up. Their clients wait until they have applied it.
+            hasDeletedKeys = true;
+            await Task.Delay(time.GetElapsedTime(proposed), time, CancellationToken.None);
         }
     }
 

@@ -3,6 +3,8 @@
 using Google.Protobuf;
 using Raft.InMemory;
 using Raft.KeyValue.Auth;
+using Raft.KeyValue.Layout;
+using Raft.KeyValue.Leases;
 using Raft.KeyValue.Ports;
 using Raft.KeyValue.Requests;
 using Raft.KeyValue.Tests.Auth;
@@ -399,12 +401,7 @@ public sealed class CostTests
     [Fact]
     public void Deletes_the_keys_of_a_large_lease_in_batches_and_skips_detached_keys()
     {
-        var store = new TestStore();
-        store.Do<LeaseGrantResponse>(new LeaseGrantRequest { ID = 7, TTL = 60 });
-        var keys = Enumerable.Range(0, (2 * LeaseRevocation.KeysMax) + 1)
-            .Select(static i => new RequestOp { RequestPut = new() { Key = Bytes($"{i:d6}"), Lease = 7 } });
-        store.Txn(new TxnRequest { Success = { keys } });
-
+        var store = CreateStoreWithLargeLease();
         var batch = NextBatch(store)!;
         store.Put("000000", "moved");
         Assert.Null(store.Apply(batch).Error);
@@ -412,6 +409,41 @@ public sealed class CostTests
         Assert.Equal(LeaseRevocation.KeysMax + 2, store.Range("0", "\0").Count);
         Assert.Null(store.Apply(NextBatch(store)!).Error);
         Assert.Null(NextBatch(store));
+    }
+
+    [Fact]
+    public void Scans_of_a_lease_start_after_the_batches_that_its_revocation_has_deleted()
+    {
+        var store = CreateStoreWithLargeLease();
+        Assert.Null(store.Apply(NextBatch(store)!).Error);
+
+        using var view = store.Store.OpenView();
+        Assert.Equal(KeyLayout.AttachedKey(7, Bytes($"{LeaseRevocation.KeysMax:d6}").Span), LeaseTable.GetScanStart(view.Reader, 7));
+        Assert.Equal(60, view.LeaseTtl(7));
+    }
+
+    [Fact]
+    public void A_revocation_deletes_keys_that_are_attached_between_its_batches()
+    {
+        var store = CreateStoreWithLargeLease();
+        var batch = NextBatch(store)!;
+        store.Do<PutResponse>(new PutRequest { Key = Bytes("000001-before"), Lease = 7 });
+        Assert.Null(store.Apply(batch).Error);
+        Assert.Null(store.Apply(NextBatch(store)!).Error);
+        store.Do<PutResponse>(new PutRequest { Key = Bytes("000001-after"), Lease = 7 });
+
+        store.Do<LeaseRevokeResponse>(new LeaseRevokeRequest { ID = 7 });
+        Assert.Equal(0, store.Range("0", "\0").Count);
+    }
+
+    private static TestStore CreateStoreWithLargeLease()
+    {
+        var store = new TestStore();
+        store.Do<LeaseGrantResponse>(new LeaseGrantRequest { ID = 7, TTL = 60 });
+        var keys = Enumerable.Range(0, (2 * LeaseRevocation.KeysMax) + 1)
+            .Select(static i => new RequestOp { RequestPut = new() { Key = Bytes($"{i:d6}"), Lease = 7 } });
+        store.Txn(new TxnRequest { Success = { keys } });
+        return store;
     }
 
     /// <summary>Creates the user alice with many permitted ranges. Each lease has one key in each range.</summary>

@@ -39,6 +39,37 @@ public sealed class LeaseTests
     }
 
     [Fact]
+    public async Task A_revocation_that_has_deleted_keys_continues_after_the_client_cancels()
+    {
+        // Long keys make the batches small, so that this revocation needs more than 30 of them.
+        const int Keys = 2_000;
+        const int KeysPerTransaction = 100;
+        await using var cluster = await LocalCluster.StartAsync(1);
+        var member = cluster.Members[0];
+        var (kv, leases) = (new KV.KVClient(cluster.GetChannel(member)), new Lease.LeaseClient(cluster.GetChannel(member)));
+        var lease = (await leases.LeaseGrantAsync(new() { TTL = 3600 }, cancellationToken: Stop)).ID;
+        foreach (var keys in Enumerable.Range(0, Keys).Select(GetKey).Chunk(KeysPerTransaction))
+        {
+            var puts = keys.Select(key => new RequestOp { RequestPut = new() { Key = key, Lease = lease } });
+            await kv.TxnAsync(new() { Success = { puts } }, cancellationToken: Stop);
+        }
+
+        using var watch = new Watch.WatchClient(cluster.GetChannel(member)).Watch(cancellationToken: Stop);
+        await watch.RequestStream.WriteAsync(new() { CreateRequest = new() { Key = GetKey(0) } }, Stop);
+        Assert.True(await watch.ResponseStream.MoveNext(Stop));
+        using (leases.LeaseRevokeAsync(new() { ID = lease }, cancellationToken: Stop))
+        {
+            // Disposing of the call cancels it as soon as the first key has been deleted.
+            Assert.True(await watch.ResponseStream.MoveNext(Stop));
+        }
+
+        await LocalCluster.WaitUntilAsync("the lease has been revoked", member, async () =>
+            (await leases.LeaseTimeToLiveAsync(new() { ID = lease }, cancellationToken: Stop)).TTL == -1);
+
+        static ByteString GetKey(int number) => ByteString.CopyFromUtf8($"{number:D4}".PadRight(8_000));
+    }
+
+    [Fact]
     public async Task Responds_to_renewals_on_a_stream_in_order()
     {
         await using var cluster = await LocalCluster.StartAsync(3);
