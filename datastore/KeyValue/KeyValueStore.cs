@@ -61,6 +61,12 @@ public sealed class KeyValueStore
     /// </summary>
     public bool HasCompactionWork => State.HasCompactionWork;
 
+    /// <summary>
+    /// The progress of the compaction steps: all changes before this revision have been deleted. It lags behind
+    /// <see cref="CompactedRevision"/> while <see cref="HasCompactionWork"/> is true.
+    /// </summary>
+    public long CompactionProgress => State.NextCompaction.Main;
+
     /// <summary>The current users and roles.</summary>
     public AuthState Auth { get; private set; }
 

@@ -61,6 +61,9 @@ public sealed class StoreTransaction
     /// <summary>The counts of executed operations.</summary>
     public OperationCounts Operations => _operations;
 
+    /// <summary>The total size of the keys that <see cref="CompactStep"/> has deleted from the ordered store, in bytes.</summary>
+    public long CompactedKeyBytes { get; private set; }
+
     internal AuthState Auth => _auth.State;
 
     /// <inheritdoc cref="Overlay.Steps"/>
@@ -114,13 +117,16 @@ public sealed class StoreTransaction
     /// affect responses.
     /// </summary>
     /// <param name="maxChanges">Maximum number of changes to process. Each one costs at most one read and three deletes.</param>
+    /// <param name="shouldStop">Called between changes. If it returns true, the step ends early.</param>
     /// <returns>Whether there is more to delete.</returns>
-    public bool CompactStep(int maxChanges)
+    public bool CompactStep(int maxChanges, Func<bool>? shouldStop = null)
     {
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(maxChanges);
         if (!_state.HasCompactionWork)
             return false;
-        _state = _state with { NextCompaction = Compaction.Step(_overlay, _state, maxChanges) };
+        var (next, keyBytes) = Compaction.Step(_overlay, _state, maxChanges, shouldStop);
+        _state = _state with { NextCompaction = next };
+        CompactedKeyBytes += keyBytes;
         return _state.HasCompactionWork;
     }
 

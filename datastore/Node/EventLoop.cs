@@ -110,7 +110,8 @@ internal sealed class EventLoop
     public NodeStatus Status => Volatile.Read(ref _status);
 
     /// <inheritdoc cref="Node.IsLightlyLoaded"/>
-    public bool IsLightlyLoaded => _intake.Limiter.PendingRequests <= LightLoadMax && _applyQueue.LastBatchSize <= LightLoadMax;
+    public bool IsLightlyLoaded =>
+        _intake.Limiter.PendingRequests <= LightLoadMax && _applyQueue.LastBatchSize <= LightLoadMax && !HistoryCompaction.IsRunning;
 
     // ---- Iterations ----
 

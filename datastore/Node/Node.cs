@@ -53,8 +53,8 @@ public sealed class Node
     public NodeStatus Status => _loop.Status;
 
     /// <summary>
-    /// Whether the load is low: there are at most two pending requests on this member, and the most recent apply batch had at most
-    /// two entries.
+    /// Whether the load is low: there are at most two pending requests on this member, the most recent apply batch had at most two
+    /// entries, and no history compaction is running.
     /// </summary>
     public bool IsLightlyLoaded => _loop.IsLightlyLoaded;
 
@@ -200,7 +200,9 @@ public sealed class Node
     public Task<(EntryId Previous, IReadOnlyList<LogEntry> Entries)?> ReadLogAsync(LogIndex from, LogIndex to, long bytesMax) =>
         _loop.Inbox.CallAsync<(EntryId, IReadOnlyList<LogEntry>)?>(call => call.Complete(_loop.Consensus.ReadLog(from, to, bytesMax)));
 
-    /// <summary>Completes when this member has removed all compacted revisions from its store.</summary>
+    /// <summary>
+    /// Completes when this member has removed the revisions that were compacted before the call. Later compactions do not delay it.
+    /// </summary>
     public Task WaitForCompactionAsync() => _loop.HistoryCompaction.WaitAsync();
 
     private async Task<T> ChangeAsync<T>(ForwardRequest request)

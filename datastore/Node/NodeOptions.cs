@@ -21,8 +21,8 @@ public sealed record NodeOptions
     public required Func<ulong> NewMemberId { get; init; }
 
     /// <summary>
-    /// Returns the wall-clock time in Unix milliseconds. It is stored in commands, because the state machine has no other clock. If null,
-    /// the caller sets the time of each command.
+    /// Returns the wall-clock time in Unix milliseconds. It is stored in commands, because the state machine has no other clock. It also
+    /// limits the duration of a compaction step. If null, the caller sets the time of each command, and only its size limits a step.
     /// </summary>
     public Func<long>? UnixTimeMs { get; init; }
 
@@ -54,7 +54,7 @@ public sealed record NodeOptions
     /// </summary>
     public int KeysPerIterationMax { get; init; } = 1_000;
 
-    /// <summary>Number of compacted changes that one iteration of the event loop removes from the store.</summary>
+    /// <summary>Maximum number of compacted changes that one iteration of the event loop removes from the store.</summary>
     public int CompactionBatchSize { get; init; } = 1_000;
 
     /// <summary>Maximum number of expired leases revoked per tick. The rest are revoked in later ticks.</summary>

@@ -4,7 +4,6 @@ using Raft.KeyValue;
 using Raft.KeyValue.Auth;
 using Raft.KeyValue.Ports;
 using Raft.KeyValue.Sessions;
-using Raft.Protocol.Etcd;
 
 namespace Raft.Serving;
 
@@ -14,15 +13,12 @@ namespace Raft.Serving;
 /// </summary>
 /// <remarks>
 /// The following methods and properties are reserved for the writer and must not be called concurrently: <see cref="Begin"/>,
-/// <see cref="Commit"/>, <see cref="Reload"/>, <see cref="Revision"/>, <see cref="CompactedRevision"/> and <see cref="HasCompactionWork"/>.
-/// Everything else is thread-safe.
+/// <see cref="Commit"/>, <see cref="Reload"/>, <see cref="Revision"/>, <see cref="CompactedRevision"/>, <see cref="HasCompactionWork"/> and
+/// <see cref="CompactionProgress"/>. Everything else is thread-safe.
 /// </remarks>
 public sealed class ConcurrentStore : IDisposable
 {
     private const long DefaultCacheBytes = 1024 * 1024;
-
-    /// <summary>A delete writes the key up to four times. The factor also covers indexes and the overhead per entry.</summary>
-    private const int CopiesOfDeletedKey = 16;
 
     private readonly IOrderedStore _ordered;
     private readonly VersionCache _cache;
@@ -38,7 +34,6 @@ public sealed class ConcurrentStore : IDisposable
     /// <summary>The view that readers share until the next commit. Null until the first read after a commit.</summary>
     private SharedView? _view;
 
-    private long _deletedBytes;
     private volatile bool _isDisposed;
 
     /// <summary>Opens the store. An empty store is at revision 1.</summary>
@@ -62,6 +57,9 @@ public sealed class ConcurrentStore : IDisposable
     /// <inheritdoc cref="KeyValueStore.HasCompactionWork"/>
     public bool HasCompactionWork => _store.HasCompactionWork;
 
+    /// <inheritdoc cref="KeyValueStore.CompactionProgress"/>
+    public long CompactionProgress => _store.CompactionProgress;
+
     /// <summary>The current users and roles.</summary>
     public AuthState Auth => Volatile.Read(ref _auth);
 
@@ -71,11 +69,8 @@ public sealed class ConcurrentStore : IDisposable
     /// <summary>The counts of executed operations, for metrics.</summary>
     public OperationCounters Operations { get; } = new();
 
-    /// <summary>
-    /// A running total of the bytes that deletes have written, estimated generously. A delete copies the value to the history, and the old
-    /// copy occupies disk space until the ordered store merges its files.
-    /// </summary>
-    public long DeletedBytes => Volatile.Read(ref _deletedBytes);
+    /// <summary>The disk space that puts and deletes have used, for enforcing the quota.</summary>
+    public GrowthCounters Growth { get; } = new();
 
     /// <inheritdoc cref="KeyValueStore.Begin"/>
     public StoreTransaction Begin() => _store.Begin();
@@ -83,12 +78,7 @@ public sealed class ConcurrentStore : IDisposable
     /// <summary>Writes all of the transaction's changes atomically. The changes are visible to all views opened afterwards.</summary>
     public void Commit(StoreTransaction transaction)
     {
-        for (var i = 0; i < transaction.Events.Count; i++)
-        {
-            if (transaction.Events[i] is { Type: Event.Types.EventType.Delete } delete)
-                Volatile.Write(ref _deletedBytes, _deletedBytes + delete.Previous.Length + (CopiesOfDeletedKey * delete.Pair.Length));
-        }
-
+        Growth.Add(transaction);
         if (_store.Commit(transaction))
             PublishState();
         for (var i = 0; i < transaction.TokenChanges.Count; i++)

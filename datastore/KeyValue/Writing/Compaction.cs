@@ -21,17 +21,20 @@ internal static class Compaction
     /// <summary>The number of loaded bytes after which a step ends. The lookup of a small key also loads the adjacent entries.</summary>
     private const int StepLoadedBytes = 16 * 1024 * 1024;
 
-    /// <summary>Processes up to the given number of changes and returns the position of the next unprocessed change.</summary>
-    public static ChangePosition Step(Overlay overlay, StoreState state, int maxChanges)
+    /// <summary>
+    /// Processes up to the given number of changes. Returns the position of the next unprocessed change and the size of the deleted keys.
+    /// </summary>
+    public static (ChangePosition Next, long KeyBytes) Step(Overlay overlay, StoreState state, int maxChanges, Func<bool>? shouldStop)
     {
         var obsolete = new List<byte[]>();
-        var next = FindObsolete(overlay, state, maxChanges, obsolete);
+        var next = FindObsolete(overlay, state, maxChanges, shouldStop, obsolete);
         foreach (var key in obsolete)
             overlay.Delete(key);
-        return next;
+        return (next, obsolete.Sum(static key => (long)key.Length));
     }
 
-    private static ChangePosition FindObsolete(Overlay overlay, StoreState state, int maxChanges, List<byte[]> obsolete)
+    private static ChangePosition FindObsolete(
+        Overlay overlay, StoreState state, int maxChanges, Func<bool>? shouldStop, List<byte[]> obsolete)
     {
         using var cursor = overlay.OpenCursor();
         var (processed, bytes, loadedBefore) = (0, 0L, overlay.LoadedBytes);
@@ -42,10 +45,11 @@ internal static class Compaction
             var position = KeyLayout.PositionOf(cursor.Key);
             if (position.Main >= state.CompactedRevision)
                 break;
-            var hasReadEnough = bytes >= StepBytes || (processed > 0 && overlay.LoadedBytes - loadedBefore >= StepLoadedBytes);
-            if (processed++ == maxChanges || hasReadEnough)
+            var hasReadEnough = bytes >= StepBytes || overlay.LoadedBytes - loadedBefore >= StepLoadedBytes;
+            if (processed > 0 && (processed == maxChanges || hasReadEnough || shouldStop?.Invoke() == true))
                 return position;
 
+            processed++;
             bytes += cursor.Value.Length;
             var change = new StoredChange(cursor.Value);
             if (change.IsDelete && IsCurrent(overlay, change.Key, position))

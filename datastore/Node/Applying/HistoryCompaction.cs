@@ -11,28 +11,51 @@ namespace Raft.Node.Applying;
 /// </summary>
 internal sealed class HistoryCompaction(NodeOptions options, ConcurrentStore store, Inbox inbox)
 {
-    private readonly List<PendingCall<bool>> _waiters = [];
+    /// <summary>
+    /// The time after which a step ends, in milliseconds. Limits on its size do not bound its duration, because old revisions are rarely
+    /// cached. A write waits for a step in each of the iterations that replicate and apply it.
+    /// </summary>
+    private const int StepMs = 10;
 
-    /// <summary>Completes when this member has removed all compacted revisions.</summary>
-    public Task WaitAsync() => inbox.CallAsync<bool>(_waiters.Add);
+    private readonly List<(long Revision, PendingCall<bool> Call)> _waiters = [];
+    private volatile bool _isRunning;
+
+    /// <summary>Whether compacted revisions remain to be removed. Safe to read from any thread.</summary>
+    public bool IsRunning => _isRunning;
+
+    /// <inheritdoc cref="Node.WaitForCompactionAsync"/>
+    public Task WaitAsync()
+    {
+        using var view = store.OpenView();
+        var revision = view.CompactedRevision;
+        return inbox.CallAsync<bool>(call => _waiters.Add((revision, call)));
+    }
 
     /// <summary>Removes the next batch of compacted revisions. Do not call this while an expensive command is running.</summary>
     public void RunStep()
     {
         if (store.HasCompactionWork)
         {
+            // Start the timer after the first change, so that a slow seek does not reduce every step to one change.
+            long? deadline = null;
             var transaction = store.Begin();
-            transaction.CompactStep(options.CompactionBatchSize);
+            transaction.CompactStep(options.CompactionBatchSize, () => Now >= (deadline ??= Now + StepMs));
             store.Commit(transaction);
         }
 
-        if (store.HasCompactionWork)
-        {
+        _isRunning = store.HasCompactionWork;
+        if (_isRunning)
             inbox.Post(static () => { }); // continue in the next iteration
-            return;
-        }
 
-        _waiters.ForEach(static waiter => waiter.Complete(true));
-        _waiters.Clear();
+        for (var i = _waiters.Count - 1; i >= 0; i--)
+        {
+            var (revision, call) = _waiters[i];
+            if (revision > store.CompactionProgress)
+                continue;
+            _waiters.RemoveAt(i);
+            call.Complete(true);
+        }
     }
+
+    private long Now => options.UnixTimeMs?.Invoke() ?? 0;
 }

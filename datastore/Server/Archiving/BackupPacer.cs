@@ -6,8 +6,8 @@ namespace Raft.Server.Archiving;
 /// Throttles a backup call by computing its pauses, so that the call uses only a few percent of a busy member's CPU time. On an idle
 /// member, the call runs at full speed. Not thread-safe.
 /// </summary>
-/// <param name="getLoad">Returns the number of writes and reads so far, and whether requests are queuing.</param>
-internal sealed class BackupPacer(Func<(long Requests, bool IsQueuing)> getLoad, int processors, TimeProvider time)
+/// <param name="getLoad">Returns the number of writes and reads so far, and whether the event loop is under load.</param>
+internal sealed class BackupPacer(Func<(long Requests, bool IsLoaded)> getLoad, int processors, TimeProvider time)
 {
     private const int BusyRequestsPerSecond = 500;
 
@@ -43,14 +43,14 @@ internal sealed class BackupPacer(Func<(long Requests, bool IsQueuing)> getLoad,
 
     private TimeSpan GetPause(TimeSpan whileBusy)
     {
-        var (requests, isQueuing) = getLoad();
+        var (requests, isLoaded) = getLoad();
         if (time.GetElapsedTime(_windowStart) is var elapsed && elapsed >= Window)
         {
             _hasHighRate = requests - _requestsBefore >= BusyRequestsPerSecond * elapsed.TotalSeconds;
             (_windowStart, _requestsBefore) = (time.GetTimestamp(), requests);
         }
 
-        var isPaced = (_hasHighRate || isQueuing) && time.GetElapsedTime(_started) < PacingDurationMax;
+        var isPaced = (_hasHighRate || isLoaded) && time.GetElapsedTime(_started) < PacingDurationMax;
         return !isPaced ? TimeSpan.Zero : whileBusy < PauseMax ? whileBusy : PauseMax;
     }
 }

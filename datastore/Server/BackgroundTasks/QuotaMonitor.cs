@@ -11,8 +11,9 @@ namespace Raft.Server.BackgroundTasks;
 /// </summary>
 /// <remarks>
 /// <para>
-/// Deleting keys temporarily grows the store (see <see cref="ConcurrentStore.DeletedBytes"/>). If recent deletes explain the excess, the
-/// monitor defragments the store first. Otherwise, revoking one large lease would stop all puts.
+/// Deletes and history compactions temporarily grow the store (see <see cref="GrowthCounters.DeleteBytes"/>). If they explain the excess,
+/// the monitor defragments the store instead of raising the alarm, and puts can still use the space that was free before. Otherwise,
+/// revoking one large lease would stop all puts.
 /// </para>
 /// <para>
 /// While the alarm is active, the monitor also defragments the store after each history compaction. RocksDB reclaims space only as a side
@@ -32,51 +33,58 @@ internal sealed class QuotaMonitor(
     Func<Command, Task> propose, TimeProvider time, ILogger logger)
 {
     /// <summary>
-    /// The maximum number of defragmentations before the alarm is raised. A large revocation can span several of them. Without a limit, a
-    /// client that keeps deleting keys could postpone the alarm forever.
+    /// The minimum time between defragmentations if puts have used up the free space. Without it, a workload that does not fit into the
+    /// quota would cause continuous defragmentation instead of an alarm.
     /// </summary>
-    public const int AttemptsMax = 3;
-
-    /// <summary>How long the store must stay within its quota before the count of attempts is reset.</summary>
-    public static readonly TimeSpan ResetInterval = TimeSpan.FromMinutes(5);
+    public static readonly TimeSpan FullStoreInterval = TimeSpan.FromMinutes(5);
 
     public static readonly TimeSpan InitialRetryDelay = TimeSpan.FromSeconds(30);
 
     /// <summary>
-    /// An excess of up to this multiple of the recently deleted bytes is attributed to deletes. The margin allows for concurrent puts.
+    /// A defragmentation waits while deletes add more than this many bytes between two checks, because it would have to be repeated.
     /// </summary>
-    private const int RecentDeleteFactor = 2;
+    public const long BulkDeleteBytes = 1 << 20;
 
-    /// <summary>The value of <see cref="ConcurrentStore.DeletedBytes"/> after which deletes count as recent.</summary>
-    private long _recentFrom;
+    private static readonly TimeSpan RetryDelayMax = TimeSpan.FromMinutes(16);
 
-    /// <summary>The value of <see cref="ConcurrentStore.DeletedBytes"/> at the previous check.</summary>
-    private long _previousDeleted;
+    /// <summary>An upper estimate of the size that the store would have without the growth caused by deletes, in bytes.</summary>
+    private long _sizeWithoutDeletes = long.MaxValue / 2;
 
-    /// <summary>The latest attempt to reclaim the space of compacted revisions.</summary>
-    private (long Revision, long Timestamp, TimeSpan RetryDelay) _lastReclaim;
+    /// <summary>The growth counters at the previous check.</summary>
+    private (long PutBytes, long DeleteBytes) _previous;
 
-    private int _attempts;
-    private long _exceededAt;
-    private (Task<bool> Task, long DeletedBytes)? _defragmentation;
+    /// <summary>The part of <see cref="GrowthCounters.DeleteBytes"/> that another defragmentation would not reclaim.</summary>
+    private long _settledDeleteBytes;
 
-    /// <summary>
-    /// The value of <see cref="ConcurrentStore.DeletedBytes"/> when the latest defragmentation started, or null if it was incomplete.
-    /// </summary>
-    private long? _reclaimedDeletes;
+    /// <summary>The running defragmentation, and the value of <see cref="GrowthCounters.DeleteBytes"/> when it started.</summary>
+    private (Task<bool> Task, long DeleteBytes)? _defragmentation;
+
+    /// <summary>When the latest defragmentation ended, or null if none has run.</summary>
+    private long? _defragmentedAt;
+
+    /// <summary>The delay before the next defragmentation. It is zero unless an open view retained data during the last one.</summary>
+    private TimeSpan _retryDelay;
+
+    /// <summary>The compacted revision of the latest defragmentation during the current alarm.</summary>
+    private long _reclaimedRevision;
+
+    private TimeSpan SinceDefragmentation => _defragmentedAt is { } timestamp ? time.GetElapsedTime(timestamp) : TimeSpan.MaxValue;
 
     public async Task CheckAsync()
     {
         if (_defragmentation is { Task.IsCompleted: true } completed)
         {
-            (_defragmentation, _recentFrom) = (null, Math.Max(_recentFrom, completed.DeletedBytes));
-            _reclaimedDeletes = await completed.Task ? completed.DeletedBytes : null;
+            var isIncomplete = completed.Task is { IsCompletedSuccessfully: true, Result: false };
+            (_defragmentation, _defragmentedAt) = (null, time.GetTimestamp());
+            _settledDeleteBytes = isIncomplete ? _settledDeleteBytes : completed.DeleteBytes;
+            _retryDelay = isIncomplete ? Increase(_retryDelay) : TimeSpan.Zero;
+            await completed.Task;
         }
 
         var (alarmedMembers, compactedRevision) = ReadAlarms();
         if (alarmedMembers.Count == 0)
         {
-            _lastReclaim = default;
+            _reclaimedRevision = 0;
         }
         else if (compactedRevision > 0 && _defragmentation is null)
         {
@@ -85,65 +93,73 @@ internal sealed class QuotaMonitor(
 
         // Measure the size after reading the alarms. Otherwise, a size measured before a defragmentation could re-raise an alarm that an
         // administrator has just disarmed.
-        if (!alarmedMembers.Contains(member))
+        var bytes = getSizeBytes();
+        var isBulkDeleting = UpdateGrowth(bytes);
+        if (bytes > quotaBytes && !alarmedMembers.Contains(member) && !TryAvoidAlarm(bytes - quotaBytes, isBulkDeleting))
         {
-            await CheckSizeAsync(getSizeBytes());
+            logger.QuotaExceeded(bytes, quotaBytes);
+            await propose(new Command
+            {
+                Alarm = new AlarmRequest { Action = AlarmRequest.Types.AlarmAction.Activate, MemberID = member, Alarm = AlarmType.Nospace },
+            });
         }
     }
 
+    private static TimeSpan Increase(TimeSpan delay) =>
+        TimeSpan.FromTicks(Math.Clamp(2 * delay.Ticks, InitialRetryDelay.Ticks, RetryDelayMax.Ticks));
+
     /// <summary>
-    /// Defragments after each compaction. Retries with exponential backoff if an open view, such as a backup's, has retained the old data,
-    /// or if more keys have been deleted.
+    /// Defragments after each compaction. Repeats the defragmentation if an open view, such as a backup's, has retained the old data, or if
+    /// more keys have been deleted.
     /// </summary>
     private void ReclaimCompactedSpace(long compactedRevision)
     {
-        var isRetry = compactedRevision == _lastReclaim.Revision;
-        var canReclaimMore = _reclaimedDeletes != store.DeletedBytes;
-        if (!isRetry || (canReclaimMore && time.GetElapsedTime(_lastReclaim.Timestamp) >= _lastReclaim.RetryDelay))
+        var canReclaimMore = _retryDelay > TimeSpan.Zero || _settledDeleteBytes != store.Growth.DeleteBytes;
+        var isRetryDue = canReclaimMore && SinceDefragmentation >= _retryDelay && SinceDefragmentation >= InitialRetryDelay;
+        if (compactedRevision != _reclaimedRevision || isRetryDue)
         {
-            _lastReclaim = (compactedRevision, time.GetTimestamp(), isRetry ? 2 * _lastReclaim.RetryDelay : InitialRetryDelay);
+            _reclaimedRevision = compactedRevision;
             StartDefragmentation();
         }
     }
 
-    private async Task CheckSizeAsync(long bytes)
+    /// <summary>Accounts for the writes since the previous check. Returns whether a bulk delete is in progress.</summary>
+    private bool UpdateGrowth(long bytes)
     {
-        var deleted = store.DeletedBytes;
-        (var previousDeleted, _previousDeleted) = (_previousDeleted, deleted);
-        if (bytes <= quotaBytes)
+        (var previous, _previous) = (_previous, (store.Growth.PutBytes, store.Growth.DeleteBytes));
+        _sizeWithoutDeletes = Math.Min(bytes, _sizeWithoutDeletes + _previous.PutBytes - previous.PutBytes);
+        return _previous.DeleteBytes - previous.DeleteBytes > BulkDeleteBytes;
+    }
+
+    /// <summary>Returns whether a defragmentation may still remove the excess, and starts it if it is due.</summary>
+    private bool TryAvoidAlarm(long excessBytes, bool isBulkDeleting)
+    {
+        // To protect the disk, never let the store exceed twice its quota.
+        if (excessBytes > Math.Min(quotaBytes, store.Growth.DeleteBytes - _settledDeleteBytes))
         {
-            // The size can be as old as the previous check, so it may not include the deletes since then.
-            _recentFrom = Math.Max(_recentFrom, previousDeleted);
-            _attempts = time.GetElapsedTime(_exceededAt) >= ResetInterval ? 0 : _attempts;
-            return;
+            return false;
         }
 
-        _exceededAt = time.GetTimestamp();
-        var isCausedByDeletes = bytes - quotaBytes <= Math.Min(quotaBytes, RecentDeleteFactor * (deleted - _recentFrom));
-        if (isCausedByDeletes && _defragmentation is not null)
+        if (_defragmentation is not null)
         {
-            return;
+            return true;
         }
 
-        if (isCausedByDeletes && _attempts < AttemptsMax)
+        var hasFreeSpace = _sizeWithoutDeletes <= quotaBytes;
+        var isDue = hasFreeSpace ? !isBulkDeleting && SinceDefragmentation >= _retryDelay : SinceDefragmentation >= FullStoreInterval;
+        if (isDue)
         {
-            _attempts++;
             StartDefragmentation();
-            return;
         }
 
-        logger.QuotaExceeded(bytes, quotaBytes);
-        await propose(new Command
-        {
-            Alarm = new AlarmRequest { Action = AlarmRequest.Types.AlarmAction.Activate, MemberID = member, Alarm = AlarmType.Nospace },
-        });
+        return hasFreeSpace || isDue;
     }
 
     private void StartDefragmentation()
     {
         logger.Defragmenting(quotaBytes);
-        var deleted = store.DeletedBytes;
-        (_defragmentation, _reclaimedDeletes) = ((defragment(), deleted), null);
+        var deleteBytes = store.Growth.DeleteBytes;
+        _defragmentation = (defragment(), deleteBytes);
     }
 
     private (List<ulong> AlarmedMembers, long CompactedRevision) ReadAlarms()

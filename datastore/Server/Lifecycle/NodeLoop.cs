@@ -12,7 +12,8 @@ namespace Raft.Server.Lifecycle;
 /// <remarks>
 /// While the node is lightly loaded, the thread that posts an input also runs the iteration that processes it, and then writes the new log
 /// entries. With a single client, waking another thread would account for most of the request latency. Under load, the event loop thread
-/// runs all iterations, so that inputs that arrive while that thread is waking up are processed as one batch.
+/// runs all iterations, so that inputs that arrive while that thread is waking up are processed as one batch. A running
+/// history compaction counts as load, because a posting thread would otherwise run many compaction steps before it writes its log entries.
 /// </remarks>
 internal sealed class NodeLoop(TimeSpan tick, WriteAheadLog log) : IDisposable
 {

@@ -14,8 +14,9 @@ namespace Raft.ServerComponents.Tests;
 public sealed class QuotaMonitorTests : IDisposable
 {
     private const ulong Self = 7;
-    private const long QuotaBytes = 10_000;
-    private const int ValueBytes = 8_000;
+    private const long QuotaBytes = 10_000_000;
+    private const int ValueBytes = 100_000;
+    private const int FreeBytes = 500_000;
 
     private static readonly ByteString Key = ByteString.CopyFromUtf8("a");
 
@@ -50,7 +51,8 @@ public sealed class QuotaMonitorTests : IDisposable
     [InlineData(QuotaBytes + 1, 1)]
     public async Task Defragments_before_raising_the_alarm_if_a_delete_has_grown_the_store(long bytesAfterDefragmentation, int alarms)
     {
-        await ExceedQuotaByDeletingAsync();
+        await FillAsync(keys: 1);
+        await ExceedQuotaByDeletingAsync(key: 0);
         await _monitor.CheckAsync();
         Assert.Empty(_alarms);
 
@@ -61,32 +63,137 @@ public sealed class QuotaMonitorTests : IDisposable
     }
 
     [Fact]
-    public async Task Continuous_deletes_do_not_postpone_the_alarm_forever()
+    public async Task Deletes_that_span_many_defragmentations_do_not_raise_the_alarm()
     {
-        for (var attempt = 0; attempt < QuotaMonitor.AttemptsMax; attempt++)
+        await FillAsync(keys: 10);
+        for (var key = 0; key < 10; key++)
         {
-            await ExceedQuotaByDeletingAsync();
-            _defragmentations[attempt].SetResult(true);
+            await ExceedQuotaByDeletingAsync(key);
+            _defragmentations[key].SetResult(true);
         }
 
         Assert.Empty(_alarms);
-        await ExceedQuotaByDeletingAsync();
+    }
+
+    [Fact]
+    public async Task Defragments_only_after_a_bulk_delete_has_ended()
+    {
+        await FillAsync(keys: 20);
+        Apply(new() { DeleteRange = new() { Key = GetKey(0), RangeEnd = GetKey(20) } });
+        _sizeBytes = QuotaBytes + 1;
+        await _monitor.CheckAsync();
+        Assert.Empty(_defragmentations);
+
+        await _monitor.CheckAsync();
+        Assert.Single(_defragmentations);
+        Assert.Empty(_alarms);
+    }
+
+    [Fact]
+    public async Task Defragments_if_the_store_grows_some_time_after_a_delete()
+    {
+        // Flushing a write buffer adds index blocks.
+        await FillAsync(keys: 1);
+        Apply(new() { DeleteRange = new() { Key = GetKey(0) } });
+        await _monitor.CheckAsync();
+        await _monitor.CheckAsync();
+        _sizeBytes = QuotaBytes + 1;
+        await _monitor.CheckAsync();
+
+        Assert.Single(_defragmentations);
+        Assert.Empty(_alarms);
+    }
+
+    [Fact]
+    public async Task Defragments_if_the_tombstones_of_a_compaction_have_grown_the_store()
+    {
+        await FillAsync(keys: 1);
+        await ExceedQuotaByDeletingAsync(key: 0);
+        _defragmentations[0].SetResult(true);
+        Apply(new() { Compact = new() { Revision = _store.Revision } });
+        var transaction = _store.Begin();
+        transaction.CompactStep(int.MaxValue);
+        _store.Commit(transaction);
+        _sizeBytes = QuotaBytes + 1;
+        await _monitor.CheckAsync();
+
+        Assert.Equal(2, _defragmentations.Count);
+        Assert.Empty(_alarms);
+    }
+
+    [Fact]
+    public async Task Retries_with_exponential_backoff_while_an_open_view_retains_deleted_data()
+    {
+        await FillAsync(keys: 1);
+        await ExceedQuotaByDeletingAsync(key: 0);
+        for (var second = 0; second < 3600; second++)
+        {
+            _defragmentations[^1].TrySetResult(false);
+            _time.Advance(TimeSpan.FromSeconds(1));
+            await _monitor.CheckAsync();
+        }
+
+        Assert.Equal(8, _defragmentations.Count); // after 0, 0.5, 1.5, 3.5, 7.5, 15.5, 31.5 and 47.5 minutes
+        Assert.Empty(_alarms);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Deletes_do_not_prevent_the_alarm_once_puts_have_used_up_the_free_space(bool isDefragmentationComplete)
+    {
+        await FillAsync(keys: 1);
+        await ExceedQuotaByDeletingAsync(key: 0);
+        for (var puts = 1; puts <= FreeBytes / ValueBytes; puts++)
+        {
+            Assert.Empty(_alarms);
+            _defragmentations[^1].TrySetResult(isDefragmentationComplete);
+            Put(key: 0);
+            await ExceedQuotaByDeletingAsync(key: 0);
+        }
+
         Assert.Single(_alarms);
     }
 
     [Fact]
-    public async Task Occasional_deletes_never_raise_the_alarm()
+    public async Task Occasional_deletes_from_a_full_store_do_not_raise_the_alarm()
     {
-        for (var attempt = 0; attempt <= QuotaMonitor.AttemptsMax; attempt++)
+        for (var round = 0; round < 3; round++)
         {
-            await ExceedQuotaByDeletingAsync();
-            _sizeBytes = QuotaBytes;
-            _defragmentations[attempt].SetResult(true);
-            _time.Advance(QuotaMonitor.ResetInterval);
             await _monitor.CheckAsync();
+            _time.Advance(QuotaMonitor.FullStoreInterval);
+            Put(key: 0);
+            await ExceedQuotaByDeletingAsync(key: 0);
+            _sizeBytes = QuotaBytes;
+            _defragmentations[round].SetResult(true);
         }
 
         Assert.Empty(_alarms);
+    }
+
+    [Fact]
+    public async Task Raises_the_alarm_if_deletes_grow_the_store_to_more_than_twice_its_quota()
+    {
+        await FillAsync(keys: 200);
+        Apply(new() { DeleteRange = new() { Key = GetKey(0), RangeEnd = GetKey(200) } });
+        _sizeBytes = 2 * QuotaBytes;
+        await _monitor.CheckAsync();
+        Assert.Empty(_alarms);
+
+        _sizeBytes++;
+        await _monitor.CheckAsync();
+        Assert.Single(_alarms);
+    }
+
+    [Fact]
+    public async Task Raises_the_alarm_if_the_defragmentation_fails()
+    {
+        await FillAsync(keys: 1);
+        await ExceedQuotaByDeletingAsync(key: 0);
+        _defragmentations[0].SetException(new IOException("The disk is full."));
+        await Assert.ThrowsAsync<IOException>(_monitor.CheckAsync);
+        await _monitor.CheckAsync();
+        Assert.Single(_alarms);
     }
 
     [Theory]
@@ -127,6 +234,7 @@ public sealed class QuotaMonitorTests : IDisposable
             await _monitor.CheckAsync();
             Assert.Equal(expected, _defragmentations.Count);
             _defragmentations[^1].TrySetResult(expected == 4);
+            await _monitor.CheckAsync();
             _time.Advance(QuotaMonitor.InitialRetryDelay);
         }
 
@@ -157,10 +265,25 @@ public sealed class QuotaMonitorTests : IDisposable
         }
     }
 
-    private Task ExceedQuotaByDeletingAsync()
+    private static ByteString GetKey(int key) => ByteString.CopyFromUtf8($"{key:D3}");
+
+    /// <summary>Writes keys, and leaves <see cref="FreeBytes"/> of the quota unused.</summary>
+    private Task FillAsync(int keys)
     {
-        Apply(new() { Put = new() { Key = Key, Value = ByteString.CopyFrom(new byte[ValueBytes]) } });
-        Apply(new() { DeleteRange = new() { Key = Key } });
+        for (var key = 0; key < keys; key++)
+        {
+            Put(key);
+        }
+
+        _sizeBytes = QuotaBytes - FreeBytes;
+        return _monitor.CheckAsync();
+    }
+
+    private void Put(int key) => Apply(new() { Put = new() { Key = GetKey(key), Value = ByteString.CopyFrom(new byte[ValueBytes]) } });
+
+    private Task ExceedQuotaByDeletingAsync(int key)
+    {
+        Apply(new() { DeleteRange = new() { Key = GetKey(key) } });
         _sizeBytes = QuotaBytes + ValueBytes;
         return _monitor.CheckAsync();
     }
