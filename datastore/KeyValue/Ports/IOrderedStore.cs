@@ -45,6 +45,12 @@ public interface IOrderedCursor : IDisposable
     /// </summary>
     long SkippedEntries => 0;
 
+    /// <summary>
+    /// A counter that increases with each seek, including the seeks with which a move skips a frequently overwritten key's old values.
+    /// Only differences on the same thread are meaningful, and they differ between members.
+    /// </summary>
+    long Seeks => 0;
+
     ReadOnlySpan<byte> Key { get; }
 
     ReadOnlySpan<byte> Value { get; }

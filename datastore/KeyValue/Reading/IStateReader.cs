@@ -33,6 +33,9 @@ internal interface IForwardCursor : IDisposable
     /// <inheritdoc cref="Ports.IOrderedCursor.SkippedEntries"/>
     long SkippedEntries { get; }
 
+    /// <inheritdoc cref="Ports.IOrderedCursor.Seeks"/>
+    long Seeks { get; }
+
     /// <summary>Moves to the first key that is greater than or equal to the given key. Returns false if there is none.</summary>
     bool SeekAtOrAfter(ReadOnlySpan<byte> key);
 

@@ -44,6 +44,8 @@ internal sealed class MeteredReader(IStateReader reader, Action<int>? report) : 
 
         public long SkippedEntries { get; private set; }
 
+        public long Seeks => cursor.Seeks;
+
         public bool SeekAtOrAfter(ReadOnlySpan<byte> key) => ChargeMove(cursor.SeekAtOrAfter(key));
 
         public bool MoveNext() => ChargeMove(cursor.MoveNext());

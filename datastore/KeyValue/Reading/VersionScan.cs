@@ -12,12 +12,16 @@ internal sealed class VersionScan(IStateReader reader, KeyRange range) : IDispos
     private readonly IForwardCursor _cursor = reader.OpenCursor();
     private bool _isStarted;
     private bool _hasEntry;
+    private long _initialSeeks;
 
     /// <summary>The current version. Valid until the cursor moves.</summary>
     public ReadOnlySpan<byte> Version => _cursor.Value;
 
     /// <inheritdoc cref="Ports.IOrderedCursor.SkippedEntries"/>
     public long SkippedEntries => _cursor.SkippedEntries;
+
+    /// <summary>The number of seeks with which the ordered store has skipped overwritten values.</summary>
+    public long Reseeks => _isStarted ? _cursor.Seeks - _initialSeeks : 0;
 
     /// <summary>
     /// The size of the entry that the last move has read, in bytes. At the end of the scan, this is the first entry after the range.
@@ -27,7 +31,8 @@ internal sealed class VersionScan(IStateReader reader, KeyRange range) : IDispos
     public bool MoveNext()
     {
         _hasEntry = _isStarted ? _cursor.MoveNext() : _cursor.SeekAtOrAfter(_first);
-        _isStarted = true;
+        if (!_isStarted)
+            (_isStarted, _initialSeeks) = (true, _cursor.Seeks);
         return _hasEntry && _cursor.Key.SequenceCompareTo(_end) < 0;
     }
 

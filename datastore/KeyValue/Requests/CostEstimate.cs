@@ -36,6 +36,9 @@ internal ref struct CostEstimate
     /// </summary>
     private const int SkippedEntriesPerKey = 4;
 
+    /// <summary>The cost of skipping the old values of a frequently overwritten key (see <see cref="VersionScan.Reseeks"/>).</summary>
+    private const int KeysPerReseek = 32;
+
     /// <summary>
     /// The number of bytes that count as one key if the store loads them but the command does not copy them. Even a search that finds
     /// nothing loads the adjacent entries, which can be large.
@@ -68,6 +71,12 @@ internal ref struct CostEstimate
     private bool _isOutdated;
     private long _remaining;
     private long _chargedLoadedBytes;
+
+    /// <summary>
+    /// The largest number of reseeks in one range. They are not charged, so that a client can always delete frequently overwritten keys.
+    /// The size of the write buffers limits their number.
+    /// </summary>
+    private long _freeReseeks;
 
     /// <summary>
     /// The sizes of the transaction's puts. Null if the sizes of single keys are ignored (see <see cref="RequestShape.TouchesFewKeys"/>).
@@ -220,8 +229,12 @@ internal ref struct CostEstimate
     /// </summary>
     private void AddOverhead(VersionScan scan)
     {
-        if (_checkedRevision is null)
-            _remaining -= (scan.SkippedEntries / SkippedEntriesPerKey) + (_puts is null ? 0 : scan.EntryBytes / LoadedBytesPerKey);
+        if (_checkedRevision is not null)
+            return;
+        _remaining -= (scan.SkippedEntries / SkippedEntriesPerKey) + (_puts is null ? 0 : scan.EntryBytes / LoadedBytesPerKey);
+        var reseeks = scan.Reseeks;
+        _remaining -= KeysPerReseek * Math.Min(reseeks, _freeReseeks);
+        _freeReseeks = Math.Max(reseeks, _freeReseeks);
     }
 
     /// <summary>Adds the cost of the transaction's own puts within the range. These keys are not in the store yet.</summary>

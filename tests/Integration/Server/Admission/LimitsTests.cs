@@ -15,6 +15,29 @@ public sealed class LimitsTests
     private static CancellationToken Stop => TestContext.Current.CancellationToken;
 
     [Fact]
+    public async Task Rejects_repeated_scans_of_frequently_overwritten_keys_but_not_their_deletion()
+    {
+        await using var cluster = await LocalCluster.StartAsync(1, "--max-request-keys=2500");
+        var kv = new KV.KVClient(cluster.GetChannel(cluster.Members[0]));
+        var (first, end) = (ByteString.CopyFromUtf8("a"), ByteString.CopyFromUtf8("b"));
+        var puts = Enumerable.Range(0, 100)
+            .Select(static i => new RequestOp { RequestPut = new() { Key = ByteString.CopyFromUtf8($"a{i}") } });
+        var scans = new TxnRequest { Success = { new RequestOp { RequestPut = new() { Key = end } } } };
+        scans.Success.Add(Enumerable.Repeat(new RequestOp { RequestRange = new() { Key = first, RangeEnd = end, CountOnly = true } }, 10));
+        await kv.TxnAsync(new() { Success = { puts } }, cancellationToken: Stop);
+        await kv.TxnAsync(scans, cancellationToken: Stop);
+
+        for (var version = 0; version < 20; version++)
+        {
+            await kv.TxnAsync(new() { Success = { puts } }, cancellationToken: Stop);
+        }
+
+        var error = await Assert.ThrowsAsync<RpcException>(() => kv.TxnAsync(scans, cancellationToken: Stop).ResponseAsync);
+        Assert.Equal(StatusCode.ResourceExhausted, error.StatusCode);
+        Assert.Equal(100, (await kv.DeleteRangeAsync(new() { Key = first, RangeEnd = end }, cancellationToken: Stop)).Deleted);
+    }
+
+    [Fact]
     public async Task Rejects_calls_beyond_the_limit_but_still_serves_health_checks()
     {
         await using var cluster = await LocalCluster.StartAsync(1, "--max-open-calls=20");
