@@ -72,7 +72,7 @@ public static class LeaseRevocation
         return new Command
         {
             Txn = batch,
-            RevokedLease = lease,
+            RevokingLease = lease,
             Identity = new AuthIdentity { User = AuthState.Root, AuthRevision = AnyRevision },
             CostLimit = new() { Keys = BatchCostFactor * Math.Max(cost, KeysMax), CheckedRevision = view.Revision },
         };

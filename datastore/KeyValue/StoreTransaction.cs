@@ -181,8 +181,8 @@ public sealed class StoreTransaction
     {
         var result = ExecuteOperation(command);
         _operations.Add(result.Response);
-        if (command.RevokedLease != 0)
-            LeaseTable.RaiseLowerBound(_overlay, command.RevokedLease);
+        if (command.RevokingLease != 0)
+            LeaseTable.RaiseLowerBound(_overlay, command.RevokingLease);
         return result;
     }
 

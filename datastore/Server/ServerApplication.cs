@@ -80,7 +80,8 @@ internal static class ServerApplication
         services.AddSingleton<ArchiveService>();
         services.AddSingleton<StreamedRestore>();
         services.AddSingleton<ForcedCluster>();
-        services.AddSingleton<Lease.LeaseBase, LeaseService>();
+        services.AddSingleton<LeaseService>();
+        services.AddSingleton<Lease.LeaseBase>(static provider => provider.GetRequiredService<LeaseService>());
         services.AddSingleton<CoordinationCalls>();
         services.Configure<HostOptions>(host => host.ShutdownTimeout = options.ShutdownTimeout);
         services.AddPeerEndpoint();

@@ -46,7 +46,7 @@ internal static class LeaseAccess
         foreach (var lease in leases)
         {
             var prefix = KeyLayout.AttachedKey(lease, []);
-            for (var next = prefix; Advance(next) && cursor.Key.StartsWith(prefix);)
+            for (var next = LeaseTable.GetScanStart(reader, lease); Advance(next) && cursor.Key.StartsWith(prefix);)
             {
                 var key = ByteString.CopyFrom(cursor.Key[prefix.Length..]);
                 if (auth.CheckWrite(identity, key, ByteString.Empty) is { } denied)

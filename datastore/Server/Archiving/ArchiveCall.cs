@@ -81,6 +81,6 @@ internal sealed class ArchiveCall : IDisposable
         return pauses > 0;
     }
 
-    private (long Requests, bool IsLoaded) GetLoad() =>
+    private (long Requests, bool IsUnderLoad) GetLoad() =>
         ((long)Member.Node.Status.Consensus.Applied.Value + Member.Node.Store.Operations.Ranges, !Member.Node.IsLightlyLoaded);
 }

@@ -7,7 +7,7 @@ namespace Raft.Server.Archiving;
 /// member, the call runs at full speed. Not thread-safe.
 /// </summary>
 /// <param name="getLoad">Returns the number of writes and reads so far, and whether the event loop is under load.</param>
-internal sealed class BackupPacer(Func<(long Requests, bool IsLoaded)> getLoad, int processors, TimeProvider time)
+internal sealed class BackupPacer(Func<(long Requests, bool IsUnderLoad)> getLoad, int processors, TimeProvider time)
 {
     private const int BusyRequestsPerSecond = 500;
 
@@ -43,14 +43,14 @@ internal sealed class BackupPacer(Func<(long Requests, bool IsLoaded)> getLoad, 
 
     private TimeSpan GetPause(TimeSpan whileBusy)
     {
-        var (requests, isLoaded) = getLoad();
+        var (requests, isUnderLoad) = getLoad();
         if (time.GetElapsedTime(_windowStart) is var elapsed && elapsed >= Window)
         {
             _hasHighRate = requests - _requestsBefore >= BusyRequestsPerSecond * elapsed.TotalSeconds;
             (_windowStart, _requestsBefore) = (time.GetTimestamp(), requests);
         }
 
-        var isPaced = (_hasHighRate || isLoaded) && time.GetElapsedTime(_started) < PacingDurationMax;
+        var isPaced = (_hasHighRate || isUnderLoad) && time.GetElapsedTime(_started) < PacingDurationMax;
         return !isPaced ? TimeSpan.Zero : whileBusy < PauseMax ? whileBusy : PauseMax;
     }
 }

@@ -42,6 +42,7 @@ internal sealed class QuotaMonitor(
 
     /// <summary>
     /// A defragmentation waits while deletes add more than this many bytes between two checks, because it would have to be repeated.
+    /// It does not wait if the store has reached one and a half times its quota.
     /// </summary>
     public const long BulkDeleteBytes = 1 << 20;
 
@@ -62,7 +63,7 @@ internal sealed class QuotaMonitor(
     /// <summary>When the latest defragmentation ended, or null if none has run.</summary>
     private long? _defragmentedAt;
 
-    /// <summary>The delay before the next defragmentation. It is zero unless an open view retained data during the last one.</summary>
+    /// <summary>The delay before the next defragmentation. It is zero if the latest one was complete.</summary>
     private TimeSpan _retryDelay;
 
     /// <summary>The compacted revision of the latest defragmentation during the current alarm.</summary>
@@ -74,10 +75,11 @@ internal sealed class QuotaMonitor(
     {
         if (_defragmentation is { Task.IsCompleted: true } completed)
         {
+            // A failed defragmentation settles the deletes, so that the alarm protects a disk that may be full.
             var isIncomplete = completed.Task is { IsCompletedSuccessfully: true, Result: false };
             (_defragmentation, _defragmentedAt) = (null, time.GetTimestamp());
             _settledDeleteBytes = isIncomplete ? _settledDeleteBytes : completed.DeleteBytes;
-            _retryDelay = isIncomplete ? Increase(_retryDelay) : TimeSpan.Zero;
+            _retryDelay = isIncomplete || completed.Task.IsFaulted ? Increase(_retryDelay) : TimeSpan.Zero;
             await completed.Task;
         }
 
@@ -134,7 +136,7 @@ internal sealed class QuotaMonitor(
     /// <summary>Returns whether a defragmentation may still remove the excess, and starts it if it is due.</summary>
     private bool TryAvoidAlarm(long excessBytes, bool isBulkDeleting)
     {
-        // To protect the disk, never let the store exceed twice its quota.
+        // To protect the disk, always raise the alarm above twice the quota.
         if (excessBytes > Math.Min(quotaBytes, store.Growth.DeleteBytes - _settledDeleteBytes))
         {
             return false;
@@ -146,7 +148,8 @@ internal sealed class QuotaMonitor(
         }
 
         var hasFreeSpace = _sizeWithoutDeletes <= quotaBytes;
-        var isDue = hasFreeSpace ? !isBulkDeleting && SinceDefragmentation >= _retryDelay : SinceDefragmentation >= FullStoreInterval;
+        var canWait = isBulkDeleting && excessBytes < quotaBytes / 2;
+        var isDue = hasFreeSpace ? !canWait && SinceDefragmentation >= _retryDelay : SinceDefragmentation >= FullStoreInterval;
         if (isDue)
         {
             StartDefragmentation();

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using System.Collections.Concurrent;
 using System.Security.Cryptography;
 using Google.Protobuf;
 using Grpc.Core;
@@ -28,6 +29,12 @@ internal sealed class LeaseService(
     /// <summary>Minimum TTL in seconds. A shorter lease could expire during a leader election.</summary>
     private readonly long _ttlMin = (long)Math.Ceiling(1.5 * options.ElectionTimeout.TotalSeconds);
 
+    /// <summary>
+    /// The leases whose revocation continues if the client cancels, because the lease would otherwise keep only some of its keys. Only one
+    /// call per lease continues, so that retries do not accumulate.
+    /// </summary>
+    private readonly ConcurrentDictionary<long, bool> _uncancelableRevocations = [];
+
     public override async Task<LeaseGrantResponse> LeaseGrant(LeaseGrantRequest request, ServerCallContext context)
     {
         var member = host.Require();
@@ -47,45 +54,35 @@ internal sealed class LeaseService(
     {
         var member = host.Require();
         var session = SessionMetadata.Stamp(context.GetHttpContext());
-        var hasDeletedKeys = false;
-        while (true)
+        var ignoresCancellation = false;
+        try
         {
-            // Once a batch has been deleted, continue even if the client cancels. Otherwise, the lease would keep only some of its keys.
-            if (!hasDeletedKeys)
+            while (true)
             {
-                context.CancellationToken.ThrowIfCancellationRequested();
-            }
+                if (!ignoresCancellation)
+                {
+                    context.CancellationToken.ThrowIfCancellationRequested();
+                }
 
-            var identity = await callers.AuthenticateAsync(member, context);
-            var (command, denied) = NextRevocationStep(member, identity, request.ID);
-            if (command is null)
+                var started = time.GetTimestamp();
+                if (await RunRevocationStepAsync(member, request.ID, session, context) is { } response)
+                {
+                    response.Header = member.CompleteHeader(response.Header);
+                    return response;
+                }
+
+                ignoresCancellation = ignoresCancellation || _uncancelableRevocations.TryAdd(request.ID, true);
+
+                // Pause for as long as the batch took, so that slower followers keep up. A follower that lags delays its clients' writes.
+                await Task.Delay(time.GetElapsedTime(started), time, CancellationToken.None);
+            }
+        }
+        finally
+        {
+            if (ignoresCancellation)
             {
-                // This member's permissions may be stale. Catch up with the leader before rejecting the request.
-                await member.Node.ReadBarrierAsync();
-                (command, denied) = NextRevocationStep(member, await callers.AuthenticateAsync(member, context), request.ID);
+                _uncancelableRevocations.TryRemove(request.ID, out _);
             }
-
-            RpcErrors.ThrowIfError(denied);
-            command!.Session = command.LeaseRevoke is null ? null : session;
-            command.TimeUnixMs = time.GetUtcNow().ToUnixTimeMilliseconds();
-            var proposed = time.GetTimestamp();
-            var result = await member.Node.ProposeAsync(command);
-            if (CostRecheck.HasRejected(command, result.Error))
-            {
-                await member.Node.ReadBarrierAsync();
-                continue;
-            }
-
-            RpcErrors.ThrowIfError(result.Error);
-            if (result.Response is LeaseRevokeResponse response)
-            {
-                response.Header = member.CompleteHeader(response.Header);
-                return response;
-            }
-
-            // Pause for as long as the batch took, so that slower members keep up. Their clients wait until they have applied it.
-            hasDeletedKeys = true;
-            await Task.Delay(time.GetElapsedTime(proposed), time, CancellationToken.None);
         }
     }
 
@@ -193,6 +190,32 @@ internal sealed class LeaseService(
         var response = await RpcErrors.RunAsync(() => member.Node.RenewLeaseAsync(request));
         response.Header = member.CompleteHeader(null);
         return response;
+    }
+
+    /// <summary>Proposes the next command of a revocation. Returns null if another step is needed.</summary>
+    private async Task<LeaseRevokeResponse?> RunRevocationStepAsync(
+        RunningMember member, long lease, SessionStamp? session, ServerCallContext context)
+    {
+        var (command, denied) = NextRevocationStep(member, await callers.AuthenticateAsync(member, context), lease);
+        if (command is null)
+        {
+            // This member's permissions may be stale. Catch up with the leader before rejecting the request.
+            await member.Node.ReadBarrierAsync();
+            (command, denied) = NextRevocationStep(member, await callers.AuthenticateAsync(member, context), lease);
+        }
+
+        RpcErrors.ThrowIfError(denied);
+        command!.Session = command.LeaseRevoke is null ? null : session;
+        command.TimeUnixMs = time.GetUtcNow().ToUnixTimeMilliseconds();
+        var result = await member.Node.ProposeAsync(command);
+        if (CostRecheck.HasRejected(command, result.Error))
+        {
+            await member.Node.ReadBarrierAsync();
+            return null;
+        }
+
+        RpcErrors.ThrowIfError(result.Error);
+        return result.Response as LeaseRevokeResponse;
     }
 
     /// <summary>

@@ -178,6 +178,7 @@ public sealed class QuotaMonitorTests : IDisposable
         Apply(new() { DeleteRange = new() { Key = GetKey(0), RangeEnd = GetKey(200) } });
         _sizeBytes = 2 * QuotaBytes;
         await _monitor.CheckAsync();
+        Assert.Single(_defragmentations);
         Assert.Empty(_alarms);
 
         _sizeBytes++;

@@ -11,18 +11,18 @@ public sealed class BackupPacerTests
     [InlineData(100, false, 0, 0)]
     [InlineData(100, true, 250, 190)]
     [InlineData(5_000, false, 250, 190)]
-    public void A_backup_pauses_only_while_the_member_is_busy(long requestsPerSecond, bool isLoaded, int sendingMs, int hashingMs)
+    public void A_backup_pauses_only_while_the_member_is_busy(long requestsPerSecond, bool isUnderLoad, int sendingMs, int hashingMs)
     {
         var time = new FakeTimeProvider();
-        var load = (Requests: 1_000_000L, IsLoaded: false);
+        var load = (Requests: 1_000_000L, IsUnderLoad: false);
         var pacer = new BackupPacer(() => load, processors: 2, time);
 
-        load = (load.Requests + requestsPerSecond, isLoaded);
+        load = (load.Requests + requestsPerSecond, isUnderLoad);
         time.Advance(TimeSpan.FromSeconds(1));
         Assert.Equal(sendingMs, pacer.GetPauseAfterSending(1 << 20).TotalMilliseconds);
         Assert.Equal(hashingMs, pacer.GetPauseAfterHashing(TimeSpan.FromMilliseconds(10)).TotalMilliseconds);
 
-        load.IsLoaded = false;
+        load.IsUnderLoad = false;
         time.Advance(TimeSpan.FromSeconds(1));
         Assert.Equal(TimeSpan.Zero, pacer.GetPauseAfterSending(1 << 20));
     }
@@ -31,7 +31,7 @@ public sealed class BackupPacerTests
     public void Pacing_ends_after_twenty_minutes()
     {
         var time = new FakeTimeProvider();
-        var pacer = new BackupPacer(() => (0, IsLoaded: true), processors: 2, time);
+        var pacer = new BackupPacer(() => (0, IsUnderLoad: true), processors: 2, time);
 
         time.Advance(TimeSpan.FromMinutes(20));
 
