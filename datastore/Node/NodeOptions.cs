@@ -22,7 +22,7 @@ public sealed record NodeOptions
 
     /// <summary>
     /// Returns the wall-clock time in Unix milliseconds. It is stored in commands, because the state machine has no other clock. It also
-    /// limits the duration of a compaction step. If null, the caller sets the time of each command, and only its size limits a step.
+    /// limits the duration of a compaction step. If null, the caller sets the time of each command, and steps are limited only by size.
     /// </summary>
     public Func<long>? UnixTimeMs { get; init; }
 

@@ -47,7 +47,7 @@ public interface IOrderedCursor : IDisposable
 
     /// <summary>
     /// A counter that increases with each seek, including the seeks with which a move skips a frequently overwritten key's old values.
-    /// Only differences on the same thread are meaningful, and they differ between members.
+    /// Compare only values that were read on the same thread. The counts are not the same on all members.
     /// </summary>
     long Seeks => 0;
 

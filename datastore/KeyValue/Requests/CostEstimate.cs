@@ -73,7 +73,7 @@ internal ref struct CostEstimate
     private long _chargedLoadedBytes;
 
     /// <summary>
-    /// The largest number of reseeks in one range. They are not charged, so that a client can always delete frequently overwritten keys.
+    /// The largest number of reseeks in one range. They are not counted, so that they never prevent a client from deleting a range.
     /// The size of the write buffers limits their number.
     /// </summary>
     private long _freeReseeks;

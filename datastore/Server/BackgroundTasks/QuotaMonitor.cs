@@ -44,7 +44,7 @@ internal sealed class QuotaMonitor(
     /// A defragmentation waits while deletes add more than this many bytes between two checks, because it would have to be repeated.
     /// It does not wait if the store has reached one and a half times its quota.
     /// </summary>
-    public const long BulkDeleteBytes = 1 << 20;
+    private const long BulkDeleteBytes = 1 << 20;
 
     private static readonly TimeSpan RetryDelayMax = TimeSpan.FromMinutes(16);
 
@@ -75,7 +75,7 @@ internal sealed class QuotaMonitor(
     {
         if (_defragmentation is { Task.IsCompleted: true } completed)
         {
-            // A failed defragmentation settles the deletes, so that the alarm protects a disk that may be full.
+            // After a failure, earlier deletes no longer postpone the alarm, because the disk may be full.
             var isIncomplete = completed.Task is { IsCompletedSuccessfully: true, Result: false };
             (_defragmentation, _defragmentedAt) = (null, time.GetTimestamp());
             _settledDeleteBytes = isIncomplete ? _settledDeleteBytes : completed.DeleteBytes;
