@@ -78,9 +78,10 @@ internal ref struct CostEstimate
     /// </summary>
     private long _freeReseeks;
 
-    /// <summary>
-    /// The sizes of the transaction's puts. Null if the sizes of single keys are ignored (see <see cref="RequestShape.TouchesFewKeys"/>).
-    /// </summary>
+    /// <summary>The transaction, or null if the sizes of single keys are ignored (see <see cref="RequestShape.TouchesFewKeys"/>).</summary>
+    private TxnRequest? _transaction;
+
+    /// <summary>The sizes of the transaction's puts. Computed on first use, because only reads and deletes need them.</summary>
     private PutSizes? _puts;
 
     private CostEstimate(IStateReader reader, long compacted, long max, long? checkedRevision = null)
@@ -121,7 +122,7 @@ internal ref struct CostEstimate
                 break;
             case Command.OperationOneofCase.Txn:
                 if (!RequestShape.TouchesFewKeys(command.Txn))
-                    _puts = new PutSizes(command.Txn, BytesPerKey);
+                    _transaction = command.Txn;
                 Add(command.Txn);
                 break;
             case Command.OperationOneofCase.LeaseRevoke:
@@ -231,7 +232,7 @@ internal ref struct CostEstimate
     {
         if (_checkedRevision is not null)
             return;
-        _remaining -= (scan.SkippedEntries / SkippedEntriesPerKey) + (_puts is null ? 0 : scan.EntryBytes / LoadedBytesPerKey);
+        _remaining -= (scan.SkippedEntries / SkippedEntriesPerKey) + (_transaction is null ? 0 : scan.EntryBytes / LoadedBytesPerKey);
         var reseeks = scan.Reseeks;
         _remaining -= KeysPerReseek * Math.Min(reseeks, _freeReseeks);
         _freeReseeks = Math.Max(reseeks, _freeReseeks);
@@ -240,8 +241,8 @@ internal ref struct CostEstimate
     /// <summary>Adds the cost of the transaction's own puts within the range. These keys are not in the store yet.</summary>
     private void AddPuts(ByteString key, ByteString end)
     {
-        if (_puts is not null)
-            _remaining -= _puts.CostOf(new KeyRange(key, end));
+        if (_transaction is not null)
+            _remaining -= (_puts ??= new PutSizes(_transaction, BytesPerKey)).CostOf(new KeyRange(key, end));
     }
 
     private void AddPairs(ByteString key, ByteString end, int copies = 1)
@@ -251,7 +252,7 @@ internal ref struct CostEstimate
             return;
         if (range.IsSingleKey)
         {
-            if (_puts is not null && PairLookup.TryGetCurrentVersion(_reader, range.First, out var version))
+            if (_transaction is not null && PairLookup.TryGetCurrentVersion(_reader, range.First, out var version))
                 _remaining -= CostOf(version.Length, copies);
             return;
         }

@@ -25,8 +25,7 @@ public static class CostRecheck
         && (error == StoreError.CostCheckOutdated || error == StoreError.TooManyKeys(limit.Keys));
 
     /// <summary>Whether the leader must check the cost of this command again if it has been forwarded.</summary>
-    public static bool NeedsLeaderCheck(Command command) =>
-        command.CostLimit is not null && (command.Txn is { } txn ? RequestShape.ScansRange(txn) : command.DeleteRange is not null);
+    public static bool NeedsLeaderCheck(Command command) => LimitsRanges(command);
 
     internal static StoreError? RunOnLeader(Command command, IStateReader reader, long compacted) =>
         CostEstimate.Exceeds(command, reader, compacted, command.CostLimit.Keys + LeaderToleranceKeys)
@@ -36,9 +35,14 @@ public static class CostRecheck
     internal static StoreError? Run(Command command, IStateReader reader, in StoreState state) =>
         command.CostLimit is { } limit ? Check(command, reader, state, limit.Keys) : null;
 
-    /// <summary>Whether the check itself would read more than the given number of keys.</summary>
+    /// <summary>
+    /// Whether the check itself would read more than the given number of keys from the history. It reads the history only for ranges.
+    /// </summary>
     internal static bool IsExpensive(Command command, IStateReader reader, in StoreState state, int keysMax) =>
-        command.CostLimit is not null && Check(command, reader, state, keysMax) is { } error && error != StoreError.CostCheckOutdated;
+        LimitsRanges(command) && Check(command, reader, state, keysMax) is { } error && error != StoreError.CostCheckOutdated;
+
+    private static bool LimitsRanges(Command command) =>
+        command.CostLimit is not null && (command.Txn is { } txn ? RequestShape.ScansRange(txn) : command.DeleteRange is not null);
 
     private static StoreError? Check(Command command, IStateReader reader, in StoreState state, int keysMax) =>
         command.CostLimit.CheckedRevision == state.Revision

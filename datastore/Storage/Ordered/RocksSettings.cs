@@ -23,6 +23,10 @@ internal sealed class RocksSettings : IDisposable
     private const int MaxWriteBuffers = 3;
     private const int TargetFileBytes = 64 * 1024 * 1024;
 
+    // The share of a write buffer that its Bloom filter occupies. The version cache does not store absent keys, so without the filter, each
+    // lookup of a new key would search the buffer.
+    private const double MemtableFilterRatio = 0.01;
+
     // Number of level-0 files that triggers a compaction into the next level. RocksDB's default is 4. With 16 files, a put uses 25% less
     // CPU time than with 8. Range reads are no slower, even though they merge all level-0 files.
     private const int Level0FilesMin = 16;
@@ -58,6 +62,8 @@ internal sealed class RocksSettings : IDisposable
         NativeRocks.SetInfoLogLevel(Options, Warnings);
         NativeRocks.SetWriteBufferSize(Options, (nuint)options.WriteBufferBytes);
         NativeRocks.SetMaxWriteBuffers(Options, MaxWriteBuffers);
+        NativeRocks.SetMemtableFilterRatio(Options, MemtableFilterRatio);
+        NativeRocks.SetMemtableWholeKeyFiltering(Options, On);
         NativeRocks.SetTargetFileSize(Options, TargetFileBytes);
         NativeRocks.SetLevel0FilesMin(Options, Level0FilesMin);
         NativeRocks.SetLevel0SlowdownFiles(Options, Level0SlowdownFiles);

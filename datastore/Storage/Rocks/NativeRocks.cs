@@ -62,6 +62,12 @@ internal static unsafe partial class NativeRocks
     [LibraryImport(Library, EntryPoint = "rocksdb_options_set_max_write_buffer_number")]
     internal static partial void SetMaxWriteBuffers(nint options, int buffers);
 
+    [LibraryImport(Library, EntryPoint = "rocksdb_options_set_memtable_prefix_bloom_size_ratio")]
+    internal static partial void SetMemtableFilterRatio(nint options, double ratio);
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_options_set_memtable_whole_key_filtering")]
+    internal static partial void SetMemtableWholeKeyFiltering(nint options, byte value);
+
     [LibraryImport(Library, EntryPoint = "rocksdb_options_set_target_file_size_base")]
     internal static partial void SetTargetFileSize(nint options, ulong bytes);
 
