@@ -181,8 +181,6 @@ public sealed class StoreTransaction
     {
         var result = ExecuteOperation(command);
         _operations.Add(result.Response);
-        if (command.RevokingLease != 0)
-            LeaseTable.RaiseLowerBound(_overlay, command.RevokingLease);
         return result;
     }
 
@@ -195,7 +193,7 @@ public sealed class StoreTransaction
         Command.OperationOneofCase.RaiseRevision => RaiseRevision(command.RaiseRevision.Revision).ToCommandResult(),
         Command.OperationOneofCase.Alarm => Alarm(command.Alarm).ToCommandResult(),
         Command.OperationOneofCase.LeaseGrant => LeaseGrant(command.LeaseGrant).ToCommandResult(),
-        Command.OperationOneofCase.LeaseRevoke => LeaseRevoke(command.LeaseRevoke).ToCommandResult(),
+        Command.OperationOneofCase.LeaseRevoke => LeaseRevoke(command.LeaseRevoke.ID, command.RevocationBatchKeys).ToCommandResult(),
         Command.OperationOneofCase.Downgrade => Downgrade(command.Downgrade).ToCommandResult(),
         _ when AuthTable.IsSupported(command.OperationCase) => _auth.Apply(command),
         _ => throw new NotSupportedException(
@@ -287,19 +285,20 @@ public sealed class StoreTransaction
     {
         if ((CheckWrite(invalid: null, needsSpace: true) ?? LeaseTable.Grant(_overlay, request)) is { } error)
             return error;
-        (_leaseChanges ??= []).Add(new(new(request.ID, request.TTL), IsGranted: true));
+        (_leaseChanges ??= []).Add(new(request.ID, new(request.ID, request.TTL)));
         return new LeaseGrantResponse { Header = Header(), ID = request.ID, TTL = request.TTL };
     }
 
-    private StoreResult<LeaseRevokeResponse> LeaseRevoke(LeaseRevokeRequest request)
+    private StoreResult<LeaseRevokeResponse> LeaseRevoke(long id, uint batchKeys)
     {
         if (CheckWrite(invalid: null) is { } error)
             return error;
         var writer = BeginRevision();
-        if (LeaseTable.Revoke(_overlay, writer, request.ID) is { } notFound)
+        var notFound = batchKeys == 0 ? LeaseTable.Revoke(_overlay, writer, id) : LeaseTable.RevokeBatch(_overlay, writer, id, batchKeys);
+        if (notFound is not null)
             return notFound;
         EndRevision(writer);
-        (_leaseChanges ??= []).Add(new(new(request.ID, 0), IsGranted: false));
+        (_leaseChanges ??= []).Add(new(id, LeaseTable.Find(_overlay, id)));
         return new LeaseRevokeResponse { Header = Header() };
     }
 

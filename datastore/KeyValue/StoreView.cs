@@ -161,8 +161,8 @@ public sealed class StoreView : IDisposable
     /// <summary>Enumerates the leases, sorted by ID. The view must stay open during the enumeration.</summary>
     public IEnumerable<GrantedLease> Leases() => LeaseTable.List(Reader);
 
-    /// <summary>Returns the granted TTL of a lease in seconds, or null if the lease does not exist.</summary>
-    public long? LeaseTtl(long id) => LeaseTable.Ttl(Reader, id);
+    /// <summary>Returns a lease, or null if it does not exist.</summary>
+    public GrantedLease? FindLease(long id) => LeaseTable.Find(Reader, id);
 
     /// <summary>Enumerates the keys attached to a lease, sorted. The view must stay open during the enumeration.</summary>
     public IEnumerable<byte[]> LeaseKeys(long id) => LeaseTable.Keys(Reader, id);

@@ -214,7 +214,7 @@ internal sealed class EventLoop
         Proposals.RetryHeld();
         _leaseExpiry.UpdateRole(_applier.Record.Last);
         if (!_intake.IsClosed)
-            _leaseExpiry.RevokeExpired(_applier.Record.Last);
+            _leaseExpiry.Tick(_applier.Record.Last);
     }
 
     public void HandleSnapshot(ReceivedSnapshot snapshot)

@@ -30,7 +30,7 @@ internal readonly record struct StoreState(
     public const long RevisionJumpMax = 1L << 61;
 
     /// <summary>The format version of <see cref="KeyLayout"/> and all records. Increment it with each incompatible change.</summary>
-    private const byte Format = 3;
+    private const byte Format = 4;
 
     private const int SessionsOffset = 30;
     private const int AuthOffset = SessionsOffset + SessionState.EncodedLength;

@@ -18,6 +18,9 @@ internal readonly ref struct StoredLease(ReadOnlySpan<byte> record)
     /// </summary>
     public ReadOnlySpan<byte> LowerBound => _record[sizeof(long)..];
 
+    /// <summary>Whether a revocation has deleted some, but not all, of the keys.</summary>
+    public bool IsRevoking => !LowerBound.IsEmpty;
+
     public static byte[] Encode(long ttl, ReadOnlySpan<byte> lowerBound)
     {
         var record = new byte[sizeof(long) + lowerBound.Length];

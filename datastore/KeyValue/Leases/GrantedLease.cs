@@ -5,9 +5,10 @@ namespace Raft.KeyValue.Leases;
 /// <summary>The ID and TTL of a granted lease.</summary>
 /// <param name="Id">The lease ID, which is never 0.</param>
 /// <param name="TtlSeconds">The granted TTL.</param>
-public readonly record struct GrantedLease(long Id, long TtlSeconds);
+/// <param name="IsRevoking">Whether a revocation in batches is in progress (see <see cref="LeaseRevocation"/>).</param>
+public readonly record struct GrantedLease(long Id, long TtlSeconds, bool IsRevoking = false);
 
-/// <summary>A lease grant or revocation.</summary>
-/// <param name="Lease">The lease. Its TTL is only set for grants.</param>
-/// <param name="IsGranted">Whether the lease was granted. Otherwise, it was revoked.</param>
-public readonly record struct LeaseChange(GrantedLease Lease, bool IsGranted);
+/// <summary>A lease grant, a batch of a revocation, or the end of a revocation.</summary>
+/// <param name="Id">The lease ID.</param>
+/// <param name="Lease">The lease after the change, or null if it no longer exists.</param>
+public readonly record struct LeaseChange(long Id, GrantedLease? Lease);

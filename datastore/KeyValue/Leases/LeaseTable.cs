@@ -16,6 +16,9 @@ internal static class LeaseTable
     /// <summary>Maximum TTL, in seconds (<c>MaxLeaseTTL</c> in etcd's lessor).</summary>
     public const long LargestTtl = 9_000_000_000;
 
+    /// <summary>The cost at which a batch of a revocation ends, in small keys. This value is part of the log format.</summary>
+    public const int BatchCost = 2_000;
+
     /// <summary>The number of bytes that cost as much to delete as a small key.</summary>
     private const int BytesPerKey = 2 * 1024;
 
@@ -32,7 +35,7 @@ internal static class LeaseTable
             return StoreError.LeaseNotFound;
         if (request.TTL > LargestTtl)
             return StoreError.LeaseTtlTooLarge;
-        if (Exists(overlay, request.ID))
+        if (Find(overlay, request.ID) is not null)
             return StoreError.LeaseExists;
         overlay.Put(KeyLayout.LeaseKey(request.ID), StoredLease.Encode(request.TTL, []));
         return null;
@@ -41,7 +44,7 @@ internal static class LeaseTable
     /// <summary>Revokes a lease and deletes its keys in one revision, in key order.</summary>
     public static StoreError? Revoke(Overlay overlay, RevisionWriter writer, long id)
     {
-        if (!Exists(overlay, id))
+        if (Find(overlay, id) is null)
             return StoreError.LeaseNotFound;
         foreach (var key in Keys(overlay, id).ToList())
             writer.Delete(key);
@@ -49,22 +52,49 @@ internal static class LeaseTable
         return null;
     }
 
-    public static bool Exists(IStateReader reader, long id) => Ttl(reader, id) is not null;
+    /// <summary>
+    /// Deletes the first keys of a lease in one revision. Deletes the lease if no keys remain, and otherwise records the progress.
+    /// </summary>
+    /// <param name="keysMax">
+    /// The number of keys that the proposer has measured. The batch also ends at <see cref="BatchCost"/>, because earlier log entries may
+    /// have attached larger keys since then.
+    /// </param>
+    public static StoreError? RevokeBatch(Overlay overlay, RevisionWriter writer, long id, uint keysMax)
+    {
+        if (Find(overlay, id) is not { } lease)
+            return StoreError.LeaseNotFound;
+        var (batch, cost) = (new List<byte[]>(), 0);
+        byte[]? firstRemaining = null;
+        foreach (var key in Keys(overlay, id))
+        {
+            if (batch.Count >= keysMax || cost >= BatchCost)
+            {
+                firstRemaining = key;
+                break;
+            }
 
-    /// <summary>Returns the granted TTL in seconds, or null if the lease does not exist.</summary>
-    public static long? Ttl(IStateReader reader, long id) =>
-        reader.TryGet(KeyLayout.LeaseKey(id), out var record) ? new StoredLease(record.Span).Ttl : null;
+            // The loaded bytes differ between members, so they must not affect the result.
+            PairLookup.TryGetCurrentVersion(overlay, key, out var version);
+            cost += GetDeletionCost(key.Length, version.Length, loadedBytes: 0);
+            batch.Add(key);
+        }
+
+        foreach (var key in batch)
+            writer.Delete(key);
+        if (firstRemaining is null)
+            overlay.Delete(KeyLayout.LeaseKey(id));
+        else
+            overlay.Put(KeyLayout.LeaseKey(id), StoredLease.Encode(lease.TtlSeconds, firstRemaining));
+        return null;
+    }
+
+    /// <summary>Returns a lease, or null if it does not exist.</summary>
+    public static GrantedLease? Find(IStateReader reader, long id) =>
+        reader.TryGet(KeyLayout.LeaseKey(id), out var record) ? Decode(id, record.Span) : null;
 
     /// <summary>Returns the store key at which a scan of the lease's attached keys starts.</summary>
     public static byte[] GetScanStart(IStateReader reader, long id) =>
         KeyLayout.AttachedKey(id, reader.TryGet(KeyLayout.LeaseKey(id), out var record) ? new StoredLease(record.Span).LowerBound : []);
-
-    /// <summary>Raises the <see cref="StoredLease.LowerBound"/> to the first attached key, if there is one.</summary>
-    public static void RaiseLowerBound(Overlay overlay, long id)
-    {
-        if (Ttl(overlay, id) is { } ttl && Keys(overlay, id).FirstOrDefault() is { } first)
-            overlay.Put(KeyLayout.LeaseKey(id), StoredLease.Encode(ttl, first));
-    }
 
     /// <summary>Enumerates the keys attached to a lease in key order. The data must not change during the enumeration.</summary>
     public static IEnumerable<byte[]> Keys(IStateReader reader, long id)
@@ -75,7 +105,7 @@ internal static class LeaseTable
             yield return cursor.Key[prefix.Length..].ToArray();
     }
 
-    /// <summary>Returns the total <see cref="GetDeletionCost"/> of a lease's keys, or the given maximum if that is less.</summary>
+    /// <summary>Returns the total cost of deleting a lease's keys, or the given maximum if that is less.</summary>
     public static int GetRevocationCost(IStateReader reader, long id, int max)
     {
         var cost = 0L;
@@ -90,16 +120,13 @@ internal static class LeaseTable
         return (int)cost;
     }
 
-    /// <summary>
-    /// Returns the cost of deleting a key. A small key costs 1. The cost is higher if the key-value pair is large, because it is copied, or
-    /// if the lookup loads a large adjacent entry.
-    /// </summary>
-    public static int GetDeletionCost(IStateReader reader, ReadOnlySpan<byte> key)
+    /// <summary>Returns the number of keys that cost about <see cref="BatchCost"/> to delete on this member, at least 1.</summary>
+    public static uint MeasureBatch(IStateReader reader, long id)
     {
-        var loadedBefore = reader.LoadedBytes;
-        PairLookup.TryGetCurrentVersion(reader, key, out var version);
-        var loaded = (int)((reader.LoadedBytes - loadedBefore) / LoadedBytesPerKey);
-        return 1 + (key.Length / KeyBytesPerKey) + Math.Max(version.Length / BytesPerKey, loaded);
+        var (keys, cost) = (0u, 0);
+        foreach (var key in Keys(reader, id).TakeWhile(_ => cost < BatchCost))
+            (keys, cost) = (keys + 1, cost + GetDeletionCost(reader, key));
+        return Math.Max(keys, 1);
     }
 
     /// <summary>Enumerates the leases in key order. The data must not change during the enumeration.</summary>
@@ -110,7 +137,27 @@ internal static class LeaseTable
             hasCurrent && cursor.Key[0] == KeyLayout.Leases;
             hasCurrent = cursor.MoveNext())
         {
-            yield return new(KeyLayout.LeaseOf(cursor.Key), new StoredLease(cursor.Value).Ttl);
+            yield return Decode(KeyLayout.LeaseOf(cursor.Key), cursor.Value);
         }
     }
+
+    private static GrantedLease Decode(long id, ReadOnlySpan<byte> record)
+    {
+        var stored = new StoredLease(record);
+        return new(id, stored.Ttl, stored.IsRevoking);
+    }
+
+    private static int GetDeletionCost(IStateReader reader, ReadOnlySpan<byte> key)
+    {
+        var loadedBefore = reader.LoadedBytes;
+        PairLookup.TryGetCurrentVersion(reader, key, out var version);
+        return GetDeletionCost(key.Length, version.Length, reader.LoadedBytes - loadedBefore);
+    }
+
+    /// <summary>
+    /// Returns the cost of deleting a key. A small key costs 1. The cost is higher if the key-value pair is large, because it is copied, or
+    /// if the lookup loads a large adjacent entry.
+    /// </summary>
+    private static int GetDeletionCost(int keyBytes, int versionBytes, long loadedBytes) =>
+        1 + (keyBytes / KeyBytesPerKey) + Math.Max(versionBytes / BytesPerKey, (int)(loadedBytes / LoadedBytesPerKey));
 }

@@ -18,9 +18,9 @@ internal sealed class OperationExecutor(IStateReader reader, StoreState state, R
 
     private RevisionWriter Writer => writer ?? throw new InvalidOperationException("A read-only transaction contains a write.");
 
-    /// <summary>Returns an error if the put refers to a lease that does not exist.</summary>
+    /// <summary>Returns an error if the put refers to a lease that does not exist or is being revoked.</summary>
     public StoreError? CheckLease(PutRequest request) =>
-        request.Lease == 0 || LeaseTable.Exists(reader, request.Lease) ? null : StoreError.LeaseNotFound;
+        request.Lease == 0 || LeaseTable.Find(reader, request.Lease) is { IsRevoking: false } ? null : StoreError.LeaseNotFound;
 
     /// <summary>Returns an error if the put sets <c>ignore_value</c> or <c>ignore_lease</c> but the key does not exist.</summary>
     public StoreError? CheckIgnored(PutRequest request) =>

@@ -180,15 +180,7 @@ internal sealed class RevisionWriter(Overlay overlay, ByteArena arena, List<Stor
         if (old != 0)
             overlay.Delete(KeyLayout.AttachedKey(old, key));
         if (lease != 0)
-            Attach(key, lease);
-    }
-
-    private void Attach(ReadOnlySpan<byte> key, long lease)
-    {
-        overlay.Put(KeyLayout.AttachedKey(lease, key), ReadOnlyMemory<byte>.Empty);
-        var leaseKey = KeyLayout.LeaseKey(lease);
-        if (overlay.TryGet(leaseKey, out var record) && key.SequenceCompareTo(new StoredLease(record.Span).LowerBound) < 0)
-            overlay.Put(leaseKey, StoredLease.Encode(new StoredLease(record.Span).Ttl, key));
+            overlay.Put(KeyLayout.AttachedKey(lease, key), ReadOnlyMemory<byte>.Empty);
     }
 
     private Memory<byte> CurrentKey(ReadOnlySpan<byte> key)

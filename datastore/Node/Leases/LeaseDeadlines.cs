@@ -30,27 +30,25 @@ internal sealed class LeaseDeadlines(long tickMs, LeaseRules rules)
     /// <summary>The number of scheduled items, including stale ones.</summary>
     public int Scheduled => _schedule.Count;
 
-    public void Load(IEnumerable<GrantedLease> leases)
+    public void Clear()
     {
         Stop();
         _leases.Clear();
-        foreach (var lease in leases)
-            _leases.Add(lease.Id, new Lease(lease.TtlSeconds));
     }
 
     public void Apply(LeaseChange change, long now)
     {
-        if (!change.IsGranted)
+        if (change.Lease is not { IsRevoking: false } granted)
         {
-            _leases.Remove(change.Lease.Id);
+            _leases.Remove(change.Id);
             RemoveOutdated();
             return;
         }
 
-        var lease = new Lease(change.Lease.TtlSeconds);
-        _leases.Add(change.Lease.Id, lease);
+        var lease = new Lease(granted.TtlSeconds);
+        _leases.Add(change.Id, lease);
         if (IsRunning)
-            Start(change.Lease.Id, lease, now);
+            Start(change.Id, lease, now);
     }
 
     /// <summary>Starts lease expiry after this member has become the leader.</summary>

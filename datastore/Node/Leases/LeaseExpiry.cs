@@ -13,8 +13,8 @@ using Raft.Serving;
 namespace Raft.Node.Leases;
 
 /// <summary>
-/// Tracks lease deadlines on the leader and revokes expired leases. Revocations are commands in the log, so a deposed leader cannot revoke
-/// a lease.
+/// Tracks lease deadlines on the leader, revokes expired leases, and completes revocations in batches. Revocations are commands in the log,
+/// so a deposed leader cannot revoke a lease.
 /// </summary>
 internal sealed class LeaseExpiry
 {
@@ -26,12 +26,7 @@ internal sealed class LeaseExpiry
     private readonly ConcurrentStore _store;
     private readonly TickClock _clock;
     private readonly LeaseDeadlines _deadlines;
-
-    /// <summary>
-    /// Log index of the last command that deleted a batch of a lease's keys. The next batch is proposed only after that command has been
-    /// applied.
-    /// </summary>
-    private LogIndex _lastBatch;
+    private readonly RevocationQueue _revocations = new();
 
     public LeaseExpiry(NodeOptions options, ConsensusModule consensus, ConcurrentStore store, TickClock clock)
     {
@@ -47,13 +42,16 @@ internal sealed class LeaseExpiry
     public void Load()
     {
         using var view = _store.OpenView();
-        _deadlines.Load(view.Leases());
+        _deadlines.Clear();
+        _revocations.Clear();
+        foreach (var lease in view.Leases())
+            Apply(new LeaseChange(lease.Id, lease));
     }
 
     public void Apply(IReadOnlyList<LeaseChange> changes)
     {
         foreach (var change in changes)
-            _deadlines.Apply(change, _clock.Now);
+            Apply(change);
     }
 
     /// <summary>
@@ -69,20 +67,50 @@ internal sealed class LeaseExpiry
         }
         else if (!_deadlines.IsRunning && applied.Term == _consensus.Term)
         {
-            // Another leader may have truncated the log, which invalidates the index of an earlier batch.
-            _lastBatch = default;
+            _revocations.Start();
             _deadlines.Start(_clock.Now);
         }
     }
 
-    /// <summary>
-    /// Proposes the revocation of expired leases. Deleting a lease's keys blocks other writes, so the number of keys deleted per tick is
-    /// limited. A lease that exceeds the limit is revoked in several commands.
-    /// </summary>
-    public void RevokeExpired(EntryId applied)
+    /// <summary>Proposes the revocations and the batch that are due in this tick.</summary>
+    public void Tick(EntryId applied)
     {
         if (!_deadlines.IsRunning)
             return;
+        RevokeExpired();
+        if (_revocations.Tick(applied.Index) is not { } lease)
+            return;
+
+        // The store is ahead of the queue while a command runs in the background.
+        using var view = _store.OpenView();
+        if (view.FindLease(lease) is { IsRevoking: true })
+            _revocations.HandleProposed(Revoke(view, lease).Entry.Index);
+    }
+
+    /// <summary>Renews a lease. The response contains the TTL in seconds, or 0 if the lease does not exist or has expired.</summary>
+    public LeaseKeepAliveResponse Renew(LeaseKeepAliveRequest request) =>
+        new() { ID = request.ID, TTL = _deadlines.Renew(request.ID, _clock.Now) ?? 0 };
+
+    /// <summary>Returns the remaining TTL in seconds. It is 0 during a revocation, and -1 if the lease does not exist.</summary>
+    public LeaseTimeToLiveResponse GetTimeToLive(LeaseTimeToLiveRequest request)
+    {
+        if (_deadlines.GetTimeToLive(request.ID, _clock.Now) is { } time)
+            return new() { ID = request.ID, TTL = time.Remaining, GrantedTTL = time.Granted };
+        using var view = _store.OpenView();
+        return view.FindLease(request.ID) is { IsRevoking: true } lease
+            ? new() { ID = request.ID, GrantedTTL = lease.TtlSeconds }
+            : new() { ID = request.ID, TTL = -1 };
+    }
+
+    private void Apply(LeaseChange change)
+    {
+        _deadlines.Apply(change, _clock.Now);
+        _revocations.Apply(change);
+    }
+
+    /// <summary>Deleting a lease's keys blocks other writes, so the number of keys deleted per tick is limited.</summary>
+    private void RevokeExpired()
+    {
         var expired = _deadlines.TakeExpired(_clock.Now, _options.LeasesRevokedPerTick, RetryMs / _options.TickMs);
         if (expired.Count == 0)
             return;
@@ -92,39 +120,17 @@ internal sealed class LeaseExpiry
         foreach (var lease in expired)
         {
             var keys = view.GetRevocationCost(lease, keysLeft + 1);
-            var isLarge = keys > keysLeft;
-
-            // Measuring a large lease reads its keys, so only one such lease is processed per tick.
-            var mustWait = isLarge && (keysLeft == 0 || applied.Index < _lastBatch);
-            keysLeft = Math.Max(0, keysLeft - keys);
-            if (mustWait)
-            {
+            if (keys > 0 && keysLeft == 0)
                 _deadlines.Retry(lease, _clock.Now + 1);
-            }
-            else if (isLarge && LeaseRevocation.NextBatch(view, lease) is { } batch)
-            {
-                _deadlines.Retry(lease, _clock.Now + 1);
-                _lastBatch = Propose(batch).Entry.Index;
-            }
             else
-            {
-                Propose(LeaseRevocation.Revoke(view, lease, new AuthIdentity { User = AuthState.Root }));
-            }
+                Revoke(view, lease);
+            keysLeft = Math.Max(0, keysLeft - keys);
         }
     }
 
-    /// <summary>Renews a lease. The response contains the TTL in seconds, or 0 if the lease does not exist or has expired.</summary>
-    public LeaseKeepAliveResponse Renew(LeaseKeepAliveRequest request) =>
-        new() { ID = request.ID, TTL = _deadlines.Renew(request.ID, _clock.Now) ?? 0 };
-
-    /// <summary>Returns the remaining TTL in seconds, or -1 if the lease does not exist.</summary>
-    public LeaseTimeToLiveResponse GetTimeToLive(LeaseTimeToLiveRequest request) =>
-        _deadlines.GetTimeToLive(request.ID, _clock.Now) is { } time
-        ? new() { ID = request.ID, TTL = time.Remaining, GrantedTTL = time.Granted }
-        : new() { ID = request.ID, TTL = -1 };
-
-    private ProposalResult Propose(Command command)
+    private ProposalResult Revoke(StoreView view, long lease)
     {
+        var command = LeaseRevocation.CreateCommand(view, lease, new AuthIdentity { User = AuthState.Root });
         command.TimeUnixMs = _options.UnixTimeMs?.Invoke() ?? 0;
         return _consensus.Propose(command.ToByteArray());
     }

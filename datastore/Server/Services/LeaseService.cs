@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-using System.Collections.Concurrent;
 using System.Security.Cryptography;
 using Google.Protobuf;
 using Grpc.Core;
@@ -26,14 +25,10 @@ internal sealed class LeaseService(
     /// <summary>The number of permission checks after which a read reports its progress (see <see cref="ReadScheduler"/>).</summary>
     private const int KeysPerReport = 2_000;
 
+    private static readonly TimeSpan RevocationPollInterval = TimeSpan.FromMilliseconds(50);
+
     /// <summary>Minimum TTL in seconds. A shorter lease could expire during a leader election.</summary>
     private readonly long _ttlMin = (long)Math.Ceiling(1.5 * options.ElectionTimeout.TotalSeconds);
-
-    /// <summary>
-    /// The leases whose revocation continues if the client cancels, because the lease would otherwise keep only some of its keys. Only one
-    /// call per lease continues, so that retries do not accumulate.
-    /// </summary>
-    private readonly ConcurrentDictionary<long, bool> _uncancelableRevocations = [];
 
     public override async Task<LeaseGrantResponse> LeaseGrant(LeaseGrantRequest request, ServerCallContext context)
     {
@@ -54,35 +49,23 @@ internal sealed class LeaseService(
     {
         var member = host.Require();
         var session = SessionMetadata.Stamp(context.GetHttpContext());
-        var ignoresCancellation = false;
-        try
+        while (true)
         {
-            while (true)
+            context.CancellationToken.ThrowIfCancellationRequested();
+            var command = await CreateRevocationAsync(member, request.ID, context);
+            (command.Session, command.TimeUnixMs) = (session, time.GetUtcNow().ToUnixTimeMilliseconds());
+            var result = await member.Node.ProposeAsync(command);
+            if (CostRecheck.HasRejected(command, result.Error))
             {
-                if (!ignoresCancellation)
-                {
-                    context.CancellationToken.ThrowIfCancellationRequested();
-                }
-
-                var started = time.GetTimestamp();
-                if (await RunRevocationStepAsync(member, request.ID, session, context) is { } response)
-                {
-                    response.Header = member.CompleteHeader(response.Header);
-                    return response;
-                }
-
-                ignoresCancellation = ignoresCancellation || _uncancelableRevocations.TryAdd(request.ID, true);
-
-                // Pause for as long as the batch took, so that slower followers keep up. A follower that lags delays its clients' writes.
-                await Task.Delay(time.GetElapsedTime(started), time, CancellationToken.None);
+                await member.Node.ReadBarrierAsync();
+                continue;
             }
-        }
-        finally
-        {
-            if (ignoresCancellation)
-            {
-                _uncancelableRevocations.TryRemove(request.ID, out _);
-            }
+
+            RpcErrors.ThrowIfError(result.Error);
+            var header = command.RevocationBatchKeys == 0
+                ? ((LeaseRevokeResponse)result.Response!).Header
+                : new ResponseHeader { Revision = await WaitForRemainingBatchesAsync(member, request.ID, context.CancellationToken) };
+            return new() { Header = member.CompleteHeader(header) };
         }
     }
 
@@ -192,43 +175,47 @@ internal sealed class LeaseService(
         return response;
     }
 
-    /// <summary>Proposes the next command of a revocation. Returns null if another step is needed.</summary>
-    private async Task<LeaseRevokeResponse?> RunRevocationStepAsync(
-        RunningMember member, long lease, SessionStamp? session, ServerCallContext context)
+    /// <summary>Checks the caller's permissions first, because creating the command can read thousands of keys.</summary>
+    private async Task<Command> CreateRevocationAsync(RunningMember member, long lease, ServerCallContext context)
     {
-        var (command, denied) = NextRevocationStep(member, await callers.AuthenticateAsync(member, context), lease);
-        if (command is null)
+        for (var isCurrent = false; ; isCurrent = true)
         {
+            var identity = await callers.AuthenticateAsync(member, context);
+            using (var view = member.Node.Store.OpenView())
+            {
+                var denied = view.CheckLease(lease, identity);
+                if (denied is null)
+                {
+                    return LeaseRevocation.CreateCommand(view, lease, identity);
+                }
+
+                RpcErrors.ThrowIfError(isCurrent ? denied : null);
+            }
+
             // This member's permissions may be stale. Catch up with the leader before rejecting the request.
             await member.Node.ReadBarrierAsync();
-            (command, denied) = NextRevocationStep(member, await callers.AuthenticateAsync(member, context), lease);
         }
-
-        RpcErrors.ThrowIfError(denied);
-        command!.Session = command.LeaseRevoke is null ? null : session;
-        command.TimeUnixMs = time.GetUtcNow().ToUnixTimeMilliseconds();
-        var result = await member.Node.ProposeAsync(command);
-        if (CostRecheck.HasRejected(command, result.Error))
-        {
-            await member.Node.ReadBarrierAsync();
-            return null;
-        }
-
-        RpcErrors.ThrowIfError(result.Error);
-        return result.Response as LeaseRevokeResponse;
     }
 
     /// <summary>
-    /// Returns the next batch of deletes if the lease has many keys or large keys, and otherwise the revocation itself (see
-    /// <see cref="LeaseRevocation"/>). Returns an error instead if the caller lacks permission. The revocation must not be proposed in that
-    /// case, because a pending change could grant the permission, and one command would then delete all keys.
+    /// Waits until the leader has completed a revocation (see <see cref="LeaseRevocation"/>). Returns a revision without the lease's keys.
     /// </summary>
-    private static (Command? Command, StoreError? Error) NextRevocationStep(RunningMember member, AuthIdentity? identity, long lease)
+    private async Task<long> WaitForRemainingBatchesAsync(RunningMember member, long lease, CancellationToken cancellationToken)
     {
-        using var view = member.Node.Store.OpenView();
-        return view.CheckLease(lease, identity) is { } denied
-            ? (null, denied)
-            : (LeaseRevocation.NextBatch(view, lease) ?? LeaseRevocation.Revoke(view, lease, identity), null);
+        while (true)
+        {
+            // The barrier makes the first batch visible on this member, and fails if the member stops or has no leader.
+            await member.Node.ReadBarrierAsync();
+            using (var view = member.Node.Store.OpenView())
+            {
+                if (view.FindLease(lease) is not { IsRevoking: true })
+                {
+                    return view.Revision;
+                }
+            }
+
+            await Task.Delay(RevocationPollInterval, time, cancellationToken);
+        }
     }
 
     private async Task<TResponse> ProposeAsync<TResponse>(RunningMember member, ServerCallContext context, Command command)

@@ -79,14 +79,14 @@ internal sealed class ReferenceStore(Action<long> leaseEnded)
 
     private void Apply(LeaseChange change)
     {
-        if (change.IsGranted)
+        if (change.Lease is not null)
         {
-            _leases.Add(change.Lease.Id);
+            _leases.Add(change.Id);
         }
         else
         {
-            _leases.Remove(change.Lease.Id);
-            leaseEnded(change.Lease.Id);
+            _leases.Remove(change.Id);
+            leaseEnded(change.Id);
         }
     }
 }

@@ -64,7 +64,7 @@ internal static class LeaseMutations
             return Task.FromResult(
                 new ForwardResponse
                 {
-                    LeaseKeepAlive = new LeaseKeepAliveResponse { ID = renewal.ID, TTL = view.LeaseTtl(renewal.ID) ?? 0 },
+                    LeaseKeepAlive = new LeaseKeepAliveResponse { ID = renewal.ID, TTL = view.FindLease(renewal.ID)?.TtlSeconds ?? 0 },
                 });
         }
 

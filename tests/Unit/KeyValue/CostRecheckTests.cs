@@ -81,6 +81,22 @@ public sealed class CostRecheckTests
         Assert.True(_store.Store.Begin().IsExpensive(command, keysMax: 20));
     }
 
+    /// <summary>One lookup each: the decision whether to run in the background, the recheck, and the put itself.</summary>
+    [Fact]
+    public void Applying_a_transaction_with_many_puts_looks_up_each_key_three_times()
+    {
+        const int Keys = 50;
+        var puts = Enumerable.Range(0, Keys).Select(static i => new RequestOp { RequestPut = new() { Key = Bytes($"{i}") } });
+        var command = Command(new TxnRequest { Success = { puts } });
+        command.CostLimit = new() { Keys = Limit, CheckedRevision = 0 };
+        var transaction = _store.Store.Begin();
+
+        Assert.False(transaction.IsExpensive(command, Limit));
+        Assert.Null(transaction.Apply(command).Error);
+
+        Assert.InRange(transaction.Steps, Keys, 3 * Keys);
+    }
+
     [Fact]
     public void Rejects_a_range_if_the_changes_since_the_check_have_been_compacted()
     {
@@ -116,7 +132,7 @@ public sealed class CostRecheckTests
     {
         _store.Do<LeaseGrantResponse>(new LeaseGrantRequest { ID = 7, TTL = 60 });
         using var view = _store.Store.OpenView();
-        var command = LeaseRevocation.Revoke(view, 7, identity: null);
+        var command = LeaseRevocation.CreateCommand(view, 7, identity: null);
         var puts = Enumerable.Range(0, 3 * LeaseRevocation.KeysMax)
             .Select(static i => new RequestOp { RequestPut = new() { Key = Bytes($"{i}"), Lease = 7 } });
         _store.Txn(new TxnRequest { Success = { puts } });

@@ -3,8 +3,6 @@
 using Google.Protobuf;
 using Raft.InMemory;
 using Raft.KeyValue.Auth;
-using Raft.KeyValue.Layout;
-using Raft.KeyValue.Leases;
 using Raft.KeyValue.Ports;
 using Raft.KeyValue.Requests;
 using Raft.KeyValue.Tests.Auth;
@@ -295,11 +293,11 @@ public sealed class CostTests
         var (store, disk) = CreateStoreWithLeasedKeys(200);
         using var view = store.OpenView();
         disk.BlockBytes = 10 * 1024;
-        Assert.Null(LeaseRevocation.NextBatch(view, 7));
+        Assert.Equal(0u, LeaseRevocation.CreateCommand(view, 7, identity: null).RevocationBatchKeys);
 
         disk.BlockBytes = 1 << 20;
 
-        Assert.InRange(LeaseRevocation.NextBatch(view, 7)!.Txn.Success.Count, 1, 100);
+        Assert.InRange(LeaseRevocation.CreateCommand(view, 7, identity: null).RevocationBatchKeys, 1u, 100u);
     }
 
     [Fact]
@@ -326,25 +324,19 @@ public sealed class CostTests
     [InlineData(1, 1_000_000)]
     public void Deletes_a_few_large_keys_of_a_lease_in_batches(int keyBytes, int valueBytes)
     {
-        const int Keys = 30, BatchKeysMax = 11;
+        const int Keys = 30, BatchKeysMax = 5;
         var store = new TestStore();
         store.Do<LeaseGrantResponse>(new LeaseGrantRequest { ID = 7, TTL = 60 });
         var value = ByteString.CopyFrom(new byte[valueBytes]);
         for (var i = 0; i < Keys; i++)
             store.Do<PutResponse>(new PutRequest { Key = Bytes($"{i:d2}".PadRight(keyBytes)), Value = value, Lease = 7 });
 
-        var deleted = new List<int>();
-        while (NextBatch(store) is { } batch)
+        for (var deleted = 0; deleted < Keys; deleted += store.LastEvents.Count)
         {
-            Assert.Null(store.Apply(batch).Error);
-            deleted.Add(store.LastEvents.Count);
+            using var view = store.Store.OpenView();
+            Assert.Null(store.Apply(LeaseRevocation.CreateCommand(view, 7, identity: null)).Error);
+            Assert.InRange(store.LastEvents.Count, 1, BatchKeysMax);
         }
-
-        store.Do<LeaseRevokeResponse>(new LeaseRevokeRequest { ID = 7 });
-        deleted.Add(store.LastEvents.Count);
-
-        Assert.Equal(Keys, deleted.Sum());
-        Assert.InRange(deleted.Max(), 1, BatchKeysMax);
     }
 
     [Fact]
@@ -398,54 +390,6 @@ public sealed class CostTests
             view.CheckCost(new() { Txn = new() { Success = { Range("a", revision: 5), Range("a", "b", 5), Range("a", "b", 30) } } }, 100));
     }
 
-    [Fact]
-    public void Deletes_the_keys_of_a_large_lease_in_batches_and_skips_detached_keys()
-    {
-        var store = CreateStoreWithLargeLease();
-        var batch = NextBatch(store)!;
-        store.Put("000000", "moved");
-        Assert.Null(store.Apply(batch).Error);
-        Assert.Equal("moved", store.Get("000000"));
-        Assert.Equal(LeaseRevocation.KeysMax + 2, store.Range("0", "\0").Count);
-        Assert.Null(store.Apply(NextBatch(store)!).Error);
-        Assert.Null(NextBatch(store));
-    }
-
-    [Fact]
-    public void Scans_of_a_lease_start_after_the_batches_that_its_revocation_has_deleted()
-    {
-        var store = CreateStoreWithLargeLease();
-        Assert.Null(store.Apply(NextBatch(store)!).Error);
-
-        using var view = store.Store.OpenView();
-        Assert.Equal(KeyLayout.AttachedKey(7, Bytes($"{LeaseRevocation.KeysMax:d6}").Span), LeaseTable.GetScanStart(view.Reader, 7));
-        Assert.Equal(60, view.LeaseTtl(7));
-    }
-
-    [Fact]
-    public void A_revocation_deletes_keys_that_are_attached_between_its_batches()
-    {
-        var store = CreateStoreWithLargeLease();
-        var batch = NextBatch(store)!;
-        store.Do<PutResponse>(new PutRequest { Key = Bytes("000001-before"), Lease = 7 });
-        Assert.Null(store.Apply(batch).Error);
-        Assert.Null(store.Apply(NextBatch(store)!).Error);
-        store.Do<PutResponse>(new PutRequest { Key = Bytes("000001-after"), Lease = 7 });
-
-        store.Do<LeaseRevokeResponse>(new LeaseRevokeRequest { ID = 7 });
-        Assert.Equal(0, store.Range("0", "\0").Count);
-    }
-
-    private static TestStore CreateStoreWithLargeLease()
-    {
-        var store = new TestStore();
-        store.Do<LeaseGrantResponse>(new LeaseGrantRequest { ID = 7, TTL = 60 });
-        var keys = Enumerable.Range(0, (2 * LeaseRevocation.KeysMax) + 1)
-            .Select(static i => new RequestOp { RequestPut = new() { Key = Bytes($"{i:d6}"), Lease = 7 } });
-        store.Txn(new TxnRequest { Success = { keys } });
-        return store;
-    }
-
     /// <summary>Creates the user alice with many permitted ranges. Each lease has one key in each range.</summary>
     private static AuthFixture CreateUserWithLeasedRanges(int ranges, int leases)
     {
@@ -474,12 +418,6 @@ public sealed class CostTests
         var transaction = store.Begin();
         Assert.All(requests, request => Assert.Null(transaction.Apply(Command(request)).Error));
         store.Commit(transaction);
-    }
-
-    private static Protocol.V1.Command? NextBatch(TestStore store)
-    {
-        using var view = store.Store.OpenView();
-        return LeaseRevocation.NextBatch(view, 7);
     }
 
     private static long StepsToApply(TxnRequest request)

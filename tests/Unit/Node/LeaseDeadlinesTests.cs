@@ -15,11 +15,11 @@ public sealed class LeaseDeadlinesTests
     {
         var deadlines = new LeaseDeadlines(TickMs, LeaseRules.Standard);
         deadlines.Start(now: 0);
-        deadlines.Apply(new LeaseChange(new GrantedLease(1, 3600), IsGranted: true), now: 0);
+        deadlines.Apply(new LeaseChange(1, new GrantedLease(1, 3600)), now: 0);
         for (var lease = 2; lease < 100_000; lease++)
         {
-            deadlines.Apply(new LeaseChange(new GrantedLease(lease, 3600), IsGranted: true), now: 1);
-            deadlines.Apply(new LeaseChange(new GrantedLease(lease, 0), IsGranted: false), now: 1);
+            deadlines.Apply(new LeaseChange(lease, new GrantedLease(lease, 3600)), now: 1);
+            deadlines.Apply(new LeaseChange(lease, Lease: null), now: 1);
         }
 
         Assert.InRange(deadlines.Scheduled, 1, 2_000);
@@ -32,9 +32,9 @@ public sealed class LeaseDeadlinesTests
     {
         var deadlines = new LeaseDeadlines(TickMs, LeaseRules.Standard);
         deadlines.Start(now: 0);
-        deadlines.Apply(new LeaseChange(new GrantedLease(7, 1), IsGranted: true), now: 0);
-        deadlines.Apply(new LeaseChange(new GrantedLease(7, 0), IsGranted: false), now: 5);
-        deadlines.Apply(new LeaseChange(new GrantedLease(7, 1), IsGranted: true), now: 5);
+        deadlines.Apply(new LeaseChange(7, new GrantedLease(7, 1)), now: 0);
+        deadlines.Apply(new LeaseChange(7, Lease: null), now: 5);
+        deadlines.Apply(new LeaseChange(7, new GrantedLease(7, 1)), now: 5);
 
         Assert.Empty(deadlines.TakeExpired(now: 10, max: 10, retryTicks: 30));
         Assert.Equal([7L], deadlines.TakeExpired(now: 15, max: 10, retryTicks: 30));

@@ -11,6 +11,8 @@ namespace Raft.Node.Tests;
 public sealed class LeaseTests
 {
     private const int TicksPerSecond = 10;
+    private const int KeysPerBatch = 2_000;
+    private const int LargeLeaseBatches = 3;
 
     [Fact]
     public void All_members_delete_the_keys_of_a_lease_when_it_expires()
@@ -30,48 +32,74 @@ public sealed class LeaseTests
     [Fact]
     public void A_lease_with_a_large_number_of_keys_expires_in_several_commands()
     {
-        const int Batches = 2;
         var cluster = new TestCluster().Elect();
-        Grant(cluster, 7, ttl: 2);
-        var puts = Enumerable.Range(0, (Batches * LeaseRevocation.KeysMax) + 1)
-            .Select(static i => new RequestOp { RequestPut = new() { Key = ByteString.CopyFromUtf8($"{i}"), Lease = 7 } });
-        cluster.Complete(cluster.Leader.Node.ProposeAsync(new Command { Txn = new TxnRequest { Success = { puts } } }));
+        GrantLargeLease(cluster, 7, ttl: 2);
         var revision = cluster.Leader.Node.Store.Revision;
 
         cluster.TickUntil(() => cluster.Complete(TimeToLive(cluster.Leader, 7)).TTL == -1);
-        Assert.Equal(revision + Batches + 1, cluster.Leader.Node.Store.Revision);
+        Assert.Equal(revision + LargeLeaseBatches, cluster.Leader.Node.Store.Revision);
         Assert.Null(cluster.Leader.Get("0"));
         cluster.Tick(2);
         cluster.AssertSameState();
     }
 
     [Fact]
-    public void Only_one_large_lease_deletes_keys_in_each_tick()
+    public void Large_leases_that_expire_together_delete_at_most_two_batches_per_tick()
     {
         var cluster = new TestCluster().Elect();
         foreach (var lease in Enumerable.Range(1, 3))
-        {
-            Grant(cluster, lease, ttl: 2);
-            var puts = Enumerable.Range(0, LeaseRevocation.KeysMax + 1)
-                .Select(i => new RequestOp { RequestPut = new() { Key = ByteString.CopyFromUtf8($"{lease}/{i}"), Lease = lease } });
-            cluster.Complete(cluster.Leader.Node.ProposeAsync(new Command { Txn = new TxnRequest { Success = { puts } } }));
-        }
+            GrantLargeLease(cluster, lease, ttl: 2);
 
-        for (var tick = 0; tick < 3 * TicksPerSecond; tick++)
+        for (var tick = 0; tick < 4 * TicksPerSecond; tick++)
         {
-            var before = CountKeys();
+            var before = CountKeys(cluster.Leader);
             cluster.Tick();
-            Assert.InRange(before - CountKeys(), 0, LeaseRevocation.KeysMax + 2);
+            Assert.InRange(before - CountKeys(cluster.Leader), 0, 2 * KeysPerBatch);
         }
 
-        Assert.Equal(0, CountKeys());
+        Assert.Equal(0, CountKeys(cluster.Leader));
+    }
 
-        long CountKeys()
-        {
-            using var view = cluster.Leader.Node.Store.OpenView();
-            var all = new RangeRequest { Key = ByteString.CopyFromUtf8("0"), RangeEnd = ByteString.CopyFromUtf8("9"), CountOnly = true };
-            return view.Range(all).Response!.Count;
-        }
+    [Fact]
+    public void A_lease_cannot_be_renewed_after_the_first_batch_of_its_revocation()
+    {
+        var cluster = new TestCluster().Elect();
+        GrantLargeLease(cluster, 7, ttl: 60);
+
+        RevokeFirstBatch(cluster, 7);
+
+        Assert.Equal(0, cluster.Complete(Renew(cluster.Leader, 7)).TTL);
+        var lease = cluster.Complete(TimeToLive(cluster.Leader, 7));
+        Assert.Equal((0, 60), (lease.TTL, lease.GrantedTTL));
+    }
+
+    [Fact]
+    public void A_new_leader_completes_a_revocation_in_batches()
+    {
+        var cluster = new TestCluster().Elect();
+        GrantLargeLease(cluster, 7, ttl: 3600);
+        RevokeFirstBatch(cluster, 7);
+
+        var transfer = cluster[1].Node.TransferLeadershipAsync(cluster[2].Id);
+        cluster.Settle();
+        Assert.True(transfer.IsCompletedSuccessfully);
+        cluster.Tick(TicksPerSecond);
+
+        Assert.All(cluster.Running, member => Assert.Equal(0, CountKeys(member)));
+    }
+
+    [Fact]
+    public void A_revocation_in_batches_continues_after_all_members_have_restarted()
+    {
+        var cluster = new TestCluster().Elect();
+        GrantLargeLease(cluster, 7, ttl: 3600);
+        RevokeFirstBatch(cluster, 7);
+
+        foreach (var member in cluster.Running.ToList())
+            member.Restart();
+        cluster.Tick(5 * TicksPerSecond);
+
+        Assert.All(cluster.Running, member => Assert.Equal(0, CountKeys(member)));
     }
 
     [Fact]
@@ -198,4 +226,25 @@ public sealed class LeaseTests
         member.Node.RenewLeaseAsync(new LeaseKeepAliveRequest { ID = id });
 
     private static Task<LeaseTimeToLiveResponse> TimeToLive(TestMember member, long id) => member.Node.LeaseTimeToLiveAsync(id);
+
+    private static void GrantLargeLease(TestCluster cluster, long lease, long ttl)
+    {
+        Grant(cluster, lease, ttl);
+        var puts = Enumerable.Range(0, LargeLeaseBatches * KeysPerBatch)
+            .Select(i => new RequestOp { RequestPut = new() { Key = ByteString.CopyFromUtf8($"{lease}/{i}"), Lease = lease } });
+        cluster.Complete(cluster.Leader.Node.ProposeAsync(new Command { Txn = new TxnRequest { Success = { puts } } }));
+    }
+
+    private static void RevokeFirstBatch(TestCluster cluster, long lease)
+    {
+        using var view = cluster.Leader.Node.Store.OpenView();
+        cluster.Complete(cluster.Leader.Node.ProposeAsync(LeaseRevocation.CreateCommand(view, lease, identity: null)));
+    }
+
+    private static long CountKeys(TestMember member)
+    {
+        using var view = member.Node.Store.OpenView();
+        var all = new RangeRequest { Key = ByteString.CopyFromUtf8("0"), RangeEnd = ByteString.CopyFromUtf8("9"), CountOnly = true };
+        return view.Range(all).Response!.Count;
+    }
 }

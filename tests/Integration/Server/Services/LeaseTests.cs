@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using Google.Protobuf;
+using Grpc.Core;
 using Raft.Protocol.Etcd;
 
 namespace Raft.Server.Tests.Services;
@@ -39,23 +40,29 @@ public sealed class LeaseTests
     }
 
     [Fact]
+    public async Task Revoking_a_large_lease_through_a_follower_returns_after_all_keys_have_been_deleted()
+    {
+        await using var cluster = await LocalCluster.StartAsync(3);
+        var leader = await cluster.WaitForLeaderAsync();
+        var channel = cluster.GetChannel(cluster.Members.First(member => member != leader));
+        var lease = await GrantLargeLeaseAsync(channel);
+
+        var revoked = await new Lease.LeaseClient(channel).LeaseRevokeAsync(new() { ID = lease }, cancellationToken: Stop);
+
+        var all = new RangeRequest { Key = GetLongKey(0), RangeEnd = GetLongKey(9_999), Revision = revoked.Header.Revision };
+        Assert.Equal(0, (await new KV.KVClient(channel).RangeAsync(all, cancellationToken: Stop)).Count);
+    }
+
+    [Fact]
     public async Task A_revocation_that_has_deleted_keys_continues_after_the_client_cancels()
     {
-        // Long keys make the batches small, so that this revocation needs more than 30 of them.
-        const int Keys = 2_000;
-        const int KeysPerTransaction = 100;
         await using var cluster = await LocalCluster.StartAsync(1);
         var member = cluster.Members[0];
-        var (kv, leases) = (new KV.KVClient(cluster.GetChannel(member)), new Lease.LeaseClient(cluster.GetChannel(member)));
-        var lease = (await leases.LeaseGrantAsync(new() { TTL = 3600 }, cancellationToken: Stop)).ID;
-        foreach (var keys in Enumerable.Range(0, Keys).Select(GetKey).Chunk(KeysPerTransaction))
-        {
-            var puts = keys.Select(key => new RequestOp { RequestPut = new() { Key = key, Lease = lease } });
-            await kv.TxnAsync(new() { Success = { puts } }, cancellationToken: Stop);
-        }
+        var leases = new Lease.LeaseClient(cluster.GetChannel(member));
+        var lease = await GrantLargeLeaseAsync(cluster.GetChannel(member));
 
         using var watch = new Watch.WatchClient(cluster.GetChannel(member)).Watch(cancellationToken: Stop);
-        await watch.RequestStream.WriteAsync(new() { CreateRequest = new() { Key = GetKey(0) } }, Stop);
+        await watch.RequestStream.WriteAsync(new() { CreateRequest = new() { Key = GetLongKey(0) } }, Stop);
         Assert.True(await watch.ResponseStream.MoveNext(Stop));
         using (leases.LeaseRevokeAsync(new() { ID = lease }, cancellationToken: Stop))
         {
@@ -65,8 +72,6 @@ public sealed class LeaseTests
 
         await LocalCluster.WaitUntilAsync("the lease has been revoked", member, async () =>
             (await leases.LeaseTimeToLiveAsync(new() { ID = lease }, cancellationToken: Stop)).TTL == -1);
-
-        static ByteString GetKey(int number) => ByteString.CopyFromUtf8($"{number:D4}".PadRight(8_000));
     }
 
     [Fact]
@@ -140,4 +145,19 @@ public sealed class LeaseTests
         await Etcdctl.RunAsync(cluster.Endpoints, "lease", "revoke", id);
         Assert.Equal("", await Etcdctl.RunAsync(cluster.Endpoints, "get", "a"));
     }
+
+    /// <summary>Grants a lease whose revocation needs about ten batches. Long keys make the batches small.</summary>
+    private static async Task<long> GrantLargeLeaseAsync(ChannelBase channel)
+    {
+        var lease = (await new Lease.LeaseClient(channel).LeaseGrantAsync(new() { TTL = 3600 }, cancellationToken: Stop)).ID;
+        foreach (var keys in Enumerable.Range(0, 1_000).Select(GetLongKey).Chunk(100))
+        {
+            var puts = keys.Select(key => new RequestOp { RequestPut = new() { Key = key, Lease = lease } });
+            await new KV.KVClient(channel).TxnAsync(new() { Success = { puts } }, cancellationToken: Stop);
+        }
+
+        return lease;
+    }
+
+    private static ByteString GetLongKey(int number) => ByteString.CopyFromUtf8($"{number:D4}".PadRight(8_000));
 }

@@ -75,7 +75,7 @@ internal sealed class EtcdInstance : IAsyncDisposable
 
         var ids = (await Leases.LeaseLeasesAsync(new())).Leases.Select(lease => lease.ID);
         Assert.Equal(ids.Order(), view.Leases().Select(lease => lease.Id));
-        foreach (var (id, ttl) in view.Leases())
+        foreach (var (id, ttl, _) in view.Leases())
         {
             var lease = await Leases.LeaseTimeToLiveAsync(new() { ID = id, Keys = true });
             Assert.Equal(lease.GrantedTTL, ttl);

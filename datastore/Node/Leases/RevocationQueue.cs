@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using Raft.Consensus;
+using Raft.KeyValue;
+using Raft.KeyValue.Leases;
+
+namespace Raft.Node.Leases;
+
+/// <summary>
+/// Holds the leases that are being revoked in batches (see <see cref="LeaseRevocation"/>), and schedules their batches in round-robin
+/// order. All members maintain the queue, so that a new leader can continue the revocations.
+/// </summary>
+/// <remarks>
+/// At most one batch is in flight, and at most one starts per tick. After a batch that took several ticks, the queue pauses for as many
+/// ticks, so that slower followers keep up. A follower that lags delays its clients' writes.
+/// </remarks>
+internal sealed class RevocationQueue
+{
+    private const int PauseTicksMax = 20;
+
+    private readonly List<long> _leases = [];
+    private LogIndex _lastBatch;
+    private int _pauseTicks;
+
+    public void Clear() => _leases.Clear();
+
+    public void Apply(LeaseChange change)
+    {
+        _leases.Remove(change.Id);
+        if (change.Lease is { IsRevoking: true })
+            _leases.Add(change.Id);
+    }
+
+    /// <summary>Discards the batch in flight, because another leader may have truncated the log. Called when leadership begins.</summary>
+    public void Start() => (_lastBatch, _pauseTicks) = (default, 0);
+
+    /// <summary>Returns the lease whose next batch is due, or null. Called once per tick on the leader.</summary>
+    public long? Tick(LogIndex applied)
+    {
+        if (applied < _lastBatch)
+            _pauseTicks = Math.Min(_pauseTicks + 1, PauseTicksMax);
+        else if (_pauseTicks > 0)
+            _pauseTicks--;
+        else if (_leases.Count > 0)
+            return _leases[0];
+        return null;
+    }
+
+    public void HandleProposed(LogIndex batch) => _lastBatch = batch;
+}
