@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using System.Runtime.InteropServices;
 using Raft.KeyValue.Ports;
 using Raft.KeyValue.Reading;
 
@@ -22,6 +23,12 @@ namespace Raft.KeyValue.Writing;
 internal sealed class Overlay : IStateReader
 {
     private const int KeptWritesMax = 10_000;
+
+    /// <summary>
+    /// Marks a key in <see cref="_indices"/> that has no write and is not in the committed state. The cost checks look up each key before
+    /// a command writes it, and the version cache does not store absent keys.
+    /// </summary>
+    private const int Absent = -1;
 
     private OrderedBatch _writes = new();
     private Dictionary<ReadOnlyMemory<byte>, int> _indices = new(BytesComparer.Instance);
@@ -56,7 +63,7 @@ internal sealed class Overlay : IStateReader
     /// <summary>Discards all changes and starts a new transaction.</summary>
     public void Begin(CommittedReader committed)
     {
-        if (_writes.Count > KeptWritesMax)
+        if (_writes.Count > KeptWritesMax || _indices.Capacity > 2 * KeptWritesMax)
         {
             // Release the memory left over from an unusually large transaction.
             (_writes, _indices) = (new(), new(BytesComparer.Instance));
@@ -83,10 +90,17 @@ internal sealed class Overlay : IStateReader
     public bool TryGet(ReadOnlySpan<byte> key, out ReadOnlyMemory<byte> value)
     {
         Steps++;
-        if (!_indices.GetAlternateLookup<ReadOnlySpan<byte>>().TryGetValue(key, out var index))
-            return _committed.TryGet(key, out value);
-        value = _writes[index].Value;
-        return _writes[index].Kind == OrderedWriteKind.Put;
+        var indices = _indices.GetAlternateLookup<ReadOnlySpan<byte>>();
+        if (indices.TryGetValue(key, out var index))
+        {
+            value = index == Absent ? default : _writes[index].Value;
+            return index != Absent && _writes[index].Kind == OrderedWriteKind.Put;
+        }
+
+        if (_committed.TryGet(key, out value))
+            return true;
+        indices[key] = Absent;
+        return false;
     }
 
     public IForwardCursor OpenCursor() => Merge(_committed.OpenCursor());
@@ -103,10 +117,15 @@ internal sealed class Overlay : IStateReader
 
     private void Add(OrderedWrite write)
     {
-        if (_indices.TryAdd(write.Key, _writes.Count))
-            _writes.Add(write);
-        else
-            _writes[_indices[write.Key]] = write;
+        ref var index = ref CollectionsMarshal.GetValueRefOrAddDefault(_indices, write.Key, out var exists);
+        if (exists && index != Absent)
+        {
+            _writes[index] = write;
+            return;
+        }
+
+        index = _writes.Count;
+        _writes.Add(write);
     }
 
     /// <summary>Sorts the writes added since the last call into a new run.</summary>

@@ -81,22 +81,6 @@ public sealed class CostRecheckTests
         Assert.True(_store.Store.Begin().IsExpensive(command, keysMax: 20));
     }
 
-    /// <summary>One lookup each: the decision whether to run in the background, the recheck, and the put itself.</summary>
-    [Fact]
-    public void Applying_a_transaction_with_many_puts_looks_up_each_key_three_times()
-    {
-        const int Keys = 50;
-        var puts = Enumerable.Range(0, Keys).Select(static i => new RequestOp { RequestPut = new() { Key = Bytes($"{i}") } });
-        var command = Command(new TxnRequest { Success = { puts } });
-        command.CostLimit = new() { Keys = Limit, CheckedRevision = 0 };
-        var transaction = _store.Store.Begin();
-
-        Assert.False(transaction.IsExpensive(command, Limit));
-        Assert.Null(transaction.Apply(command).Error);
-
-        Assert.InRange(transaction.Steps, Keys, 3 * Keys);
-    }
-
     [Fact]
     public void Rejects_a_range_if_the_changes_since_the_check_have_been_compacted()
     {

@@ -288,6 +288,22 @@ public sealed class CostTests
     }
 
     [Fact]
+    public void The_cost_checks_and_the_puts_of_a_transaction_read_each_new_key_only_once()
+    {
+        const int Keys = 50;
+        var disk = new StoreWithDeletedEntries(0) { BlockBytes = 1 };
+        var transaction = new KeyValueStore(disk).Begin();
+        var command = Command(Siblings(Keys, static i => new() { RequestPut = new() { Key = Bytes($"{i}") } }));
+        command.CostLimit = new() { Keys = 100, CheckedRevision = 0 };
+        var readsBefore = disk.LoadedBytes;
+
+        Assert.False(transaction.IsExpensive(command, 100));
+        Assert.Null(transaction.Apply(command).Error);
+
+        Assert.Equal(Keys, disk.LoadedBytes - readsBefore);
+    }
+
+    [Fact]
     public void Deletes_the_keys_of_a_lease_in_batches_if_their_lookups_load_large_blocks()
     {
         var (store, disk) = CreateStoreWithLeasedKeys(200);
