@@ -17,16 +17,28 @@ public static class LeaseRevocation
     public const int KeysMax = 5_000;
 
     /// <summary>
-    /// Returns the command that revokes the whole lease if it is small, and otherwise the next batch. If pending writes attach many more
-    /// keys to a small lease, the command is rejected (see <see cref="Requests.CostRecheck"/>).
+    /// Returns the command that revokes the whole lease if it is small, and otherwise the first batch. If pending writes attach many more
+    /// keys to a small lease, the command is rejected (see <see cref="Requests.CostRecheck"/>). If a revocation is already in progress, the
+    /// command has no effect.
     /// </summary>
-    public static Command CreateCommand(StoreView view, long lease, AuthIdentity? identity)
+    public static Command Start(StoreView view, long lease, AuthIdentity? identity)
     {
         var command = new Command { LeaseRevoke = new() { ID = lease }, Identity = identity };
-        if (view.FindLease(lease) is { IsRevoking: true } || view.GetRevocationCost(lease, KeysMax + 1) > KeysMax)
-            command.RevocationBatchKeys = LeaseTable.MeasureBatch(view.Reader, lease);
+        if (view.FindLease(lease) is { IsRevoking: true })
+            command.RevocationBatch = new() { Keys = 1 };
+        else if (view.GetRevocationCost(lease, KeysMax + 1) > KeysMax)
+            command.RevocationBatch = new() { Keys = LeaseTable.MeasureBatch(view.Reader, lease) };
         else
             command.CostLimit = new() { Keys = 2 * KeysMax, CheckedRevision = view.Revision };
         return command;
     }
+
+    /// <summary>Returns the next batch of a revocation that is in progress.</summary>
+    /// <param name="shouldStop">Called after each key of the batch has been read. If it returns true, the batch ends early.</param>
+    public static Command Continue(StoreView view, long lease, AuthIdentity? identity, Func<bool>? shouldStop = null) => new()
+    {
+        LeaseRevoke = new() { ID = lease },
+        Identity = identity,
+        RevocationBatch = new() { Keys = LeaseTable.MeasureBatch(view.Reader, lease, shouldStop), IsContinuation = true },
+    };
 }

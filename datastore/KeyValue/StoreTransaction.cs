@@ -52,7 +52,7 @@ public sealed class StoreTransaction
     /// <summary>The watch events produced by this transaction, in order.</summary>
     public IReadOnlyList<StoreEvent> Events => _events;
 
-    /// <summary>The granted and revoked leases, in order.</summary>
+    /// <summary>The lease grants, revocation batches and completed revocations, in order.</summary>
     public IReadOnlyList<LeaseChange> LeaseChanges => _leaseChanges ?? (IReadOnlyList<LeaseChange>)[];
 
     /// <summary>The granted and revoked tokens, in order.</summary>
@@ -193,7 +193,7 @@ public sealed class StoreTransaction
         Command.OperationOneofCase.RaiseRevision => RaiseRevision(command.RaiseRevision.Revision).ToCommandResult(),
         Command.OperationOneofCase.Alarm => Alarm(command.Alarm).ToCommandResult(),
         Command.OperationOneofCase.LeaseGrant => LeaseGrant(command.LeaseGrant).ToCommandResult(),
-        Command.OperationOneofCase.LeaseRevoke => LeaseRevoke(command.LeaseRevoke.ID, command.RevocationBatchKeys).ToCommandResult(),
+        Command.OperationOneofCase.LeaseRevoke => LeaseRevoke(command.LeaseRevoke.ID, command.RevocationBatch).ToCommandResult(),
         Command.OperationOneofCase.Downgrade => Downgrade(command.Downgrade).ToCommandResult(),
         _ when AuthTable.IsSupported(command.OperationCase) => _auth.Apply(command),
         _ => throw new NotSupportedException(
@@ -289,16 +289,18 @@ public sealed class StoreTransaction
         return new LeaseGrantResponse { Header = Header(), ID = request.ID, TTL = request.TTL };
     }
 
-    private StoreResult<LeaseRevokeResponse> LeaseRevoke(long id, uint batchKeys)
+    private StoreResult<LeaseRevokeResponse> LeaseRevoke(long id, RevocationBatch? batch)
     {
         if (CheckWrite(invalid: null) is { } error)
             return error;
         var writer = BeginRevision();
-        var notFound = batchKeys == 0 ? LeaseTable.Revoke(_overlay, writer, id) : LeaseTable.RevokeBatch(_overlay, writer, id, batchKeys);
+        var notFound = batch is null ? LeaseTable.Revoke(_overlay, writer, id) : LeaseTable.RevokeBatch(_overlay, writer, id, batch);
         if (notFound is not null)
             return notFound;
         EndRevision(writer);
-        (_leaseChanges ??= []).Add(new(id, LeaseTable.Find(_overlay, id)));
+        var lease = LeaseTable.Find(_overlay, id);
+        if (lease is null || writer.HasChanges)
+            (_leaseChanges ??= []).Add(new(id, lease));
         return new LeaseRevokeResponse { Header = Header() };
     }
 

@@ -36,6 +36,9 @@ public sealed class StoreView : IDisposable
     /// <summary>The users and roles visible in this view.</summary>
     public AuthState Auth => _committed.Auth;
 
+    /// <summary>Whether a CORRUPT alarm is active. The store then rejects all writes.</summary>
+    public bool IsCorrupt => State.Alarms.HasFlag(ActiveAlarms.Corrupt);
+
     public DowngradeInfo Downgrade => DowngradeRecord.Read(Reader);
 
     internal CommittedReader Reader

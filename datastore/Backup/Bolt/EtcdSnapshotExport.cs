@@ -57,8 +57,10 @@ public static class EtcdSnapshotExport
         new(KeyBucket, view.Versions(SortBytesMax, cancellationToken.ThrowIfCancellationRequested).Select(static version =>
             new BoltElement(EncodeRevision(version.Revision, version.Sub, version.IsTombstone), version.Pair))),
         new(MetaBucket, GetCompaction(view.CompactedRevision)),
-        new(LeaseBucket, view.Leases().Select(static lease =>
-            new BoltElement(EncodeNumber(lease.Id), new BackendLease { Id = lease.Id, Ttl = lease.TtlSeconds }.ToByteArray()))),
+
+        // etcd's format cannot record a revocation in progress. Such a lease gets the shortest TTL, so that it expires after the restore.
+        new(LeaseBucket, view.Leases().Select(static lease => new BoltElement(
+            EncodeNumber(lease.Id), new BackendLease { Id = lease.Id, Ttl = lease.IsRevoking ? 1 : lease.TtlSeconds }.ToByteArray()))),
         new(AuthBucket, GetAuthVersion(view.Auth)),
         new(UserBucket, SortByName(view.Auth.Users, name => ToBackend(view.Auth.FindUser(name)!))),
         new(RoleBucket, SortByName(

@@ -4,6 +4,7 @@ using Raft.KeyValue.Layout;
 using Raft.KeyValue.Reading;
 using Raft.KeyValue.Writing;
 using Raft.Protocol.Etcd;
+using Raft.Protocol.V1;
 
 namespace Raft.KeyValue.Leases;
 
@@ -11,12 +12,13 @@ namespace Raft.KeyValue.Leases;
 /// Stores the leases and their attached keys on every member. Expiry times are not stored: as with etcd's lessor, only the leader tracks
 /// expiry, and it revokes expired leases through the log.
 /// </summary>
+/// <remarks>The costs are part of the log format, because they determine which keys a batch of a revocation deletes.</remarks>
 internal static class LeaseTable
 {
     /// <summary>Maximum TTL, in seconds (<c>MaxLeaseTTL</c> in etcd's lessor).</summary>
     public const long LargestTtl = 9_000_000_000;
 
-    /// <summary>The cost at which a batch of a revocation ends, in small keys. This value is part of the log format.</summary>
+    /// <summary>The cost at which a batch of a revocation ends, in small keys.</summary>
     public const int BatchCost = 2_000;
 
     /// <summary>The number of bytes that cost as much to delete as a small key.</summary>
@@ -55,19 +57,22 @@ internal static class LeaseTable
     /// <summary>
     /// Deletes the first keys of a lease in one revision. Deletes the lease if no keys remain, and otherwise records the progress.
     /// </summary>
-    /// <param name="keysMax">
-    /// The number of keys that the proposer has measured. The batch also ends at <see cref="BatchCost"/>, because earlier log entries may
-    /// have attached larger keys since then.
-    /// </param>
-    public static StoreError? RevokeBatch(Overlay overlay, RevisionWriter writer, long id, uint keysMax)
+    /// <remarks>
+    /// The batch also ends at <see cref="BatchCost"/>, because earlier log entries may have attached larger keys since it was proposed.
+    /// </remarks>
+    public static StoreError? RevokeBatch(Overlay overlay, RevisionWriter writer, long id, RevocationBatch limit)
     {
         if (Find(overlay, id) is not { } lease)
             return StoreError.LeaseNotFound;
+
+        // Concurrent requests must not bypass the leader's pacing, and a late continuation must not affect a new lease with the same ID.
+        if (lease.IsRevoking != limit.IsContinuation)
+            return null;
         var (batch, cost) = (new List<byte[]>(), 0);
         byte[]? firstRemaining = null;
         foreach (var key in Keys(overlay, id))
         {
-            if (batch.Count >= keysMax || cost >= BatchCost)
+            if (batch.Count >= limit.Keys || cost >= BatchCost)
             {
                 firstRemaining = key;
                 break;
@@ -121,11 +126,17 @@ internal static class LeaseTable
     }
 
     /// <summary>Returns the number of keys that cost about <see cref="BatchCost"/> to delete on this member, at least 1.</summary>
-    public static uint MeasureBatch(IStateReader reader, long id)
+    /// <param name="shouldStop">Called after each key. If it returns true, the batch ends early.</param>
+    public static uint MeasureBatch(IStateReader reader, long id, Func<bool>? shouldStop = null)
     {
         var (keys, cost) = (0u, 0);
-        foreach (var key in Keys(reader, id).TakeWhile(_ => cost < BatchCost))
+        foreach (var key in Keys(reader, id))
+        {
             (keys, cost) = (keys + 1, cost + GetDeletionCost(reader, key));
+            if (cost >= BatchCost || shouldStop?.Invoke() == true)
+                break;
+        }
+
         return Math.Max(keys, 1);
     }
 

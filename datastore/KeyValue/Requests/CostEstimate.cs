@@ -125,6 +125,9 @@ internal ref struct CostEstimate
                     _transaction = command.Txn;
                 Add(command.Txn);
                 break;
+            case Command.OperationOneofCase.LeaseRevoke when command.RevocationBatch is not null:
+                _remaining -= LeaseTable.BatchCost;
+                break;
             case Command.OperationOneofCase.LeaseRevoke:
                 _remaining -= LeaseTable.GetRevocationCost(_reader, command.LeaseRevoke.ID, (int)Math.Min(_remaining + 1, int.MaxValue));
                 break;

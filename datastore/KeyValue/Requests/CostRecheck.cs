@@ -25,7 +25,7 @@ public static class CostRecheck
         && (error == StoreError.CostCheckOutdated || error == StoreError.TooManyKeys(limit.Keys));
 
     /// <summary>Whether the leader must check the cost of this command again if it has been forwarded.</summary>
-    public static bool NeedsLeaderCheck(Command command) => LimitsRanges(command);
+    public static bool NeedsLeaderCheck(Command command) => HasRangeCostLimit(command);
 
     internal static StoreError? RunOnLeader(Command command, IStateReader reader, long compacted) =>
         CostEstimate.Exceeds(command, reader, compacted, command.CostLimit.Keys + LeaderToleranceKeys)
@@ -39,9 +39,10 @@ public static class CostRecheck
     /// Whether the check itself would read more than the given number of keys from the history. It reads the history only for ranges.
     /// </summary>
     internal static bool IsExpensive(Command command, IStateReader reader, in StoreState state, int keysMax) =>
-        LimitsRanges(command) && Check(command, reader, state, keysMax) is { } error && error != StoreError.CostCheckOutdated;
+        HasRangeCostLimit(command)
+        && Check(command, reader, state, keysMax) is { } error && error != StoreError.CostCheckOutdated;
 
-    private static bool LimitsRanges(Command command) =>
+    private static bool HasRangeCostLimit(Command command) =>
         command.CostLimit is not null && (command.Txn is { } txn ? RequestShape.ScansRange(txn) : command.DeleteRange is not null);
 
     private static StoreError? Check(Command command, IStateReader reader, in StoreState state, int keysMax) =>

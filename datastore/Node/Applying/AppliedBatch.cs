@@ -10,6 +10,6 @@ namespace Raft.Node.Applying;
 /// <param name="HasForwardedProposal">
 /// Whether a follower forwarded one of the proposals. That follower cannot respond to its client until it has applied the entry too.
 /// </param>
-/// <param name="LeaseChanges">Leases that were granted or revoked.</param>
+/// <param name="LeaseChanges">The lease grants, revocation batches and completed revocations.</param>
 internal readonly record struct AppliedBatch(
     IReadOnlyList<LogEntry> Entries, bool MembersChanged, bool HasForwardedProposal, IReadOnlyList<LeaseChange> LeaseChanges);

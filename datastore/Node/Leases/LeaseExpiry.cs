@@ -21,6 +21,14 @@ internal sealed class LeaseExpiry
     /// <summary>Time in milliseconds after which a revocation is proposed again if it has not been applied.</summary>
     private const long RetryMs = 3000;
 
+    /// <summary>
+    /// A batch contains at most the keys that the leader can read in this time, in milliseconds. The cost of a batch does not bound its
+    /// duration, because uncached keys are read from a disk that is busy with the earlier batches.
+    /// </summary>
+    private const long BatchReadMs = 10;
+
+    private static readonly AuthIdentity Root = new() { User = AuthState.Root };
+
     private readonly NodeOptions _options;
     private readonly ConsensusModule _consensus;
     private readonly ConcurrentStore _store;
@@ -37,6 +45,8 @@ internal sealed class LeaseExpiry
 
     /// <summary>Whether lease expiry is running, which is the case only on the leader.</summary>
     public bool IsRunning => _deadlines.IsRunning;
+
+    private long UnixTimeMs => _options.UnixTimeMs?.Invoke() ?? 0;
 
     /// <summary>Loads the leases from the store, at startup and after a snapshot is installed.</summary>
     public void Load()
@@ -77,14 +87,13 @@ internal sealed class LeaseExpiry
     {
         if (!_deadlines.IsRunning)
             return;
-        RevokeExpired();
+        RevokeExpired(applied);
         if (_revocations.Tick(applied.Index) is not { } lease)
             return;
-
-        // The store is ahead of the queue while a command runs in the background.
         using var view = _store.OpenView();
-        if (view.FindLease(lease) is { IsRevoking: true })
-            _revocations.HandleProposed(Revoke(view, lease).Entry.Index);
+        var deadline = UnixTimeMs + BatchReadMs;
+        if (!view.IsCorrupt)
+            Propose(LeaseRevocation.Continue(view, lease, Root, shouldStop: () => UnixTimeMs >= deadline));
     }
 
     /// <summary>Renews a lease. The response contains the TTL in seconds, or 0 if the lease does not exist or has expired.</summary>
@@ -108,8 +117,8 @@ internal sealed class LeaseExpiry
         _revocations.Apply(change);
     }
 
-    /// <summary>Deleting a lease's keys blocks other writes, so the number of keys deleted per tick is limited.</summary>
-    private void RevokeExpired()
+    /// <summary>Proposes the revocation of expired leases. Limits the keys per tick, because deleting them blocks other writes.</summary>
+    private void RevokeExpired(EntryId applied)
     {
         var expired = _deadlines.TakeExpired(_clock.Now, _options.LeasesRevokedPerTick, RetryMs / _options.TickMs);
         if (expired.Count == 0)
@@ -120,18 +129,21 @@ internal sealed class LeaseExpiry
         foreach (var lease in expired)
         {
             var keys = view.GetRevocationCost(lease, keysLeft + 1);
-            if (keys > 0 && keysLeft == 0)
+
+            // Measuring a large lease reads its keys, so only one such lease is processed per tick.
+            if (keys > keysLeft && (keysLeft == 0 || _revocations.HasBatchInFlight(applied.Index)))
                 _deadlines.Retry(lease, _clock.Now + 1);
             else
-                Revoke(view, lease);
+                Propose(LeaseRevocation.Start(view, lease, Root));
             keysLeft = Math.Max(0, keysLeft - keys);
         }
     }
 
-    private ProposalResult Revoke(StoreView view, long lease)
+    private void Propose(Command command)
     {
-        var command = LeaseRevocation.CreateCommand(view, lease, new AuthIdentity { User = AuthState.Root });
-        command.TimeUnixMs = _options.UnixTimeMs?.Invoke() ?? 0;
-        return _consensus.Propose(command.ToByteArray());
+        command.TimeUnixMs = UnixTimeMs;
+        var proposed = _consensus.Propose(command.ToByteArray());
+        if (command.RevocationBatch is not null)
+            _revocations.HandleProposed(proposed.Entry.Index);
     }
 }

@@ -11,8 +11,8 @@ namespace Raft.Node.Leases;
 /// order. All members maintain the queue, so that a new leader can continue the revocations.
 /// </summary>
 /// <remarks>
-/// At most one batch is in flight, and at most one starts per tick. After a batch that took several ticks, the queue pauses for as many
-/// ticks, so that slower followers keep up. A follower that lags delays its clients' writes.
+/// The leader has at most one batch in flight, and proposes at most one per tick. After a batch that took several ticks, it pauses for as
+/// many ticks, so that slower followers keep up. A follower that lags delays its clients' writes.
 /// </remarks>
 internal sealed class RevocationQueue
 {
@@ -37,7 +37,7 @@ internal sealed class RevocationQueue
     /// <summary>Returns the lease whose next batch is due, or null. Called once per tick on the leader.</summary>
     public long? Tick(LogIndex applied)
     {
-        if (applied < _lastBatch)
+        if (HasBatchInFlight(applied))
             _pauseTicks = Math.Min(_pauseTicks + 1, PauseTicksMax);
         else if (_pauseTicks > 0)
             _pauseTicks--;
@@ -45,6 +45,8 @@ internal sealed class RevocationQueue
             return _leases[0];
         return null;
     }
+
+    public bool HasBatchInFlight(LogIndex applied) => applied < _lastBatch;
 
     public void HandleProposed(LogIndex batch) => _lastBatch = batch;
 }

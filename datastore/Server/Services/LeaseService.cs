@@ -62,9 +62,15 @@ internal sealed class LeaseService(
             }
 
             RpcErrors.ThrowIfError(result.Error);
-            var header = command.RevocationBatchKeys == 0
-                ? ((LeaseRevokeResponse)result.Response!).Header
-                : new ResponseHeader { Revision = await WaitForRemainingBatchesAsync(member, request.ID, context.CancellationToken) };
+            var header = ((LeaseRevokeResponse)result.Response!).Header;
+
+            // A session can return the stored response to a first batch, even if this attempt has found a small lease.
+            if (command.RevocationBatch is not null || session is not null)
+            {
+                var revision = await WaitForRemainingBatchesAsync(member, request.ID, context.CancellationToken);
+                header = command.RevocationBatch is null ? header : new() { Revision = revision };
+            }
+
             return new() { Header = member.CompleteHeader(header) };
         }
     }
@@ -175,30 +181,30 @@ internal sealed class LeaseService(
         return response;
     }
 
-    /// <summary>Checks the caller's permissions first, because creating the command can read thousands of keys.</summary>
+    /// <summary>Creates the command that starts a revocation, or throws if the caller lacks permission.</summary>
     private async Task<Command> CreateRevocationAsync(RunningMember member, long lease, ServerCallContext context)
     {
-        for (var isCurrent = false; ; isCurrent = true)
+        var (command, denied) = Create(await callers.AuthenticateAsync(member, context));
+        if (command is null)
         {
-            var identity = await callers.AuthenticateAsync(member, context);
-            using (var view = member.Node.Store.OpenView())
-            {
-                var denied = view.CheckLease(lease, identity);
-                if (denied is null)
-                {
-                    return LeaseRevocation.CreateCommand(view, lease, identity);
-                }
-
-                RpcErrors.ThrowIfError(isCurrent ? denied : null);
-            }
-
             // This member's permissions may be stale. Catch up with the leader before rejecting the request.
             await member.Node.ReadBarrierAsync();
+            (command, denied) = Create(await callers.AuthenticateAsync(member, context));
+        }
+
+        RpcErrors.ThrowIfError(denied);
+        return command!;
+
+        (Command?, StoreError?) Create(AuthIdentity? identity)
+        {
+            using var view = member.Node.Store.OpenView();
+            return view.CheckLease(lease, identity) is { } error ? (null, error) : (LeaseRevocation.Start(view, lease, identity), null);
         }
     }
 
     /// <summary>
-    /// Waits until the leader has completed a revocation (see <see cref="LeaseRevocation"/>). Returns a revision without the lease's keys.
+    /// Waits until the leader has completed a revocation (see <see cref="LeaseRevocation"/>). Returns a revision at which all keys have
+    /// been deleted.
     /// </summary>
     private async Task<long> WaitForRemainingBatchesAsync(RunningMember member, long lease, CancellationToken cancellationToken)
     {
@@ -212,6 +218,8 @@ internal sealed class LeaseService(
                 {
                     return view.Revision;
                 }
+
+                RpcErrors.ThrowIfError(view.IsCorrupt ? StoreError.CorruptCluster : null);
             }
 
             await Task.Delay(RevocationPollInterval, time, cancellationToken);

@@ -23,8 +23,8 @@ internal sealed class RocksSettings : IDisposable
     private const int MaxWriteBuffers = 3;
     private const int TargetFileBytes = 64 * 1024 * 1024;
 
-    // The share of a write buffer that its Bloom filter occupies. The version cache does not store absent keys, so without the filter, each
-    // lookup of a new key would search the buffer.
+    // The fraction of a write buffer that its Bloom filter occupies. The version cache does not store absent keys, so without the filter,
+    // each lookup of a new key would search the buffer.
     private const double MemtableFilterRatio = 0.01;
 
     // Number of level-0 files that triggers a compaction into the next level. RocksDB's default is 4. With 16 files, a put uses 25% less
@@ -71,6 +71,10 @@ internal sealed class RocksSettings : IDisposable
         NativeRocks.SetLevelBaseBytes(Options, LevelBaseBytes);
         NativeRocks.SetDynamicLevelBytes(Options, On); // limits space amplification to about 10%
         NativeRocks.CompactOnDeletion(Options, DeletionWindow, DeletionsMax);
+
+        // By default, the thread that closes the last iterator on compacted files also deletes them. That thread can be the event loop, and
+        // deleting large files is slow while the disk is busy.
+        NativeRocks.SetAvoidBlockingIo(Options, On);
 
         // Without compression, the quota and the cost limit count the bytes that the member has to process. With it, a client could store
         // values that are 250 times larger in memory than on disk.

@@ -68,6 +68,9 @@ internal static unsafe partial class NativeRocks
     [LibraryImport(Library, EntryPoint = "rocksdb_options_set_memtable_whole_key_filtering")]
     internal static partial void SetMemtableWholeKeyFiltering(nint options, byte value);
 
+    [LibraryImport(Library, EntryPoint = "rocksdb_options_set_avoid_unnecessary_blocking_io")]
+    internal static partial void SetAvoidBlockingIo(nint options, byte value);
+
     [LibraryImport(Library, EntryPoint = "rocksdb_options_set_target_file_size_base")]
     internal static partial void SetTargetFileSize(nint options, ulong bytes);
 

@@ -116,7 +116,7 @@ public sealed class CostRecheckTests
     {
         _store.Do<LeaseGrantResponse>(new LeaseGrantRequest { ID = 7, TTL = 60 });
         using var view = _store.Store.OpenView();
-        var command = LeaseRevocation.CreateCommand(view, 7, identity: null);
+        var command = LeaseRevocation.Start(view, 7, identity: null);
         var puts = Enumerable.Range(0, 3 * LeaseRevocation.KeysMax)
             .Select(static i => new RequestOp { RequestPut = new() { Key = Bytes($"{i}"), Lease = 7 } });
         _store.Txn(new TxnRequest { Success = { puts } });

@@ -309,11 +309,11 @@ public sealed class CostTests
         var (store, disk) = CreateStoreWithLeasedKeys(200);
         using var view = store.OpenView();
         disk.BlockBytes = 10 * 1024;
-        Assert.Equal(0u, LeaseRevocation.CreateCommand(view, 7, identity: null).RevocationBatchKeys);
+        Assert.Null(LeaseRevocation.Start(view, 7, identity: null).RevocationBatch);
 
         disk.BlockBytes = 1 << 20;
 
-        Assert.InRange(LeaseRevocation.CreateCommand(view, 7, identity: null).RevocationBatchKeys, 1u, 100u);
+        Assert.InRange(LeaseRevocation.Start(view, 7, identity: null).RevocationBatch.Keys, 1u, 100u);
     }
 
     [Fact]
@@ -350,7 +350,8 @@ public sealed class CostTests
         for (var deleted = 0; deleted < Keys; deleted += store.LastEvents.Count)
         {
             using var view = store.Store.OpenView();
-            Assert.Null(store.Apply(LeaseRevocation.CreateCommand(view, 7, identity: null)).Error);
+            var batch = deleted == 0 ? LeaseRevocation.Start(view, 7, identity: null) : LeaseRevocation.Continue(view, 7, identity: null);
+            Assert.Null(store.Apply(batch).Error);
             Assert.InRange(store.LastEvents.Count, 1, BatchKeysMax);
         }
     }

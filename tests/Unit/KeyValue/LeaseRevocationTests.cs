@@ -90,6 +90,30 @@ public sealed class LeaseRevocationTests
         Assert.Null(FindLease());
     }
 
+    [Fact]
+    public void Only_the_first_of_several_concurrent_requests_deletes_keys()
+    {
+        var (first, second) = (NextCommand(), NextCommand());
+
+        Assert.Null(_store.Apply(first).Error);
+        Assert.Null(_store.Apply(second).Error);
+
+        Assert.Equal(Keys - LeaseTable.BatchCost, CountKeys());
+    }
+
+    [Fact]
+    public void A_late_batch_does_not_revoke_a_new_lease_with_the_same_ID()
+    {
+        _store.Apply(NextCommand());
+        var late = NextCommand();
+        _store.Do<LeaseRevokeResponse>(new LeaseRevokeRequest { ID = Lease });
+        _store.Do<LeaseGrantResponse>(new LeaseGrantRequest { ID = Lease, TTL = 30 });
+
+        _store.Apply(late);
+
+        Assert.Equal(new GrantedLease(Lease, 30), FindLease());
+    }
+
     private static PutRequest Attach(string key, int valueBytes = 0) =>
         new() { Key = Bytes(key), Value = Bytes(new string('v', valueBytes)), Lease = Lease };
 
@@ -104,6 +128,8 @@ public sealed class LeaseRevocationTests
     private Command NextCommand()
     {
         using var view = _store.Store.OpenView();
-        return LeaseRevocation.CreateCommand(view, Lease, identity: null);
+        return view.FindLease(Lease) is { IsRevoking: true }
+            ? LeaseRevocation.Continue(view, Lease, identity: null)
+            : LeaseRevocation.Start(view, Lease, identity: null);
     }
 }

@@ -44,7 +44,7 @@ public sealed class LeaseTests
     }
 
     [Fact]
-    public void Large_leases_that_expire_together_delete_at_most_two_batches_per_tick()
+    public void Large_leases_that_expire_together_delete_at_most_one_batch_per_tick()
     {
         var cluster = new TestCluster().Elect();
         foreach (var lease in Enumerable.Range(1, 3))
@@ -54,7 +54,7 @@ public sealed class LeaseTests
         {
             var before = CountKeys(cluster.Leader);
             cluster.Tick();
-            Assert.InRange(before - CountKeys(cluster.Leader), 0, 2 * KeysPerBatch);
+            Assert.InRange(before - CountKeys(cluster.Leader), 0, KeysPerBatch);
         }
 
         Assert.Equal(0, CountKeys(cluster.Leader));
@@ -71,6 +71,20 @@ public sealed class LeaseTests
         Assert.Equal(0, cluster.Complete(Renew(cluster.Leader, 7)).TTL);
         var lease = cluster.Complete(TimeToLive(cluster.Leader, 7));
         Assert.Equal((0, 60), (lease.TTL, lease.GrantedTTL));
+    }
+
+    [Fact]
+    public void The_leader_proposes_smaller_batches_if_reading_the_keys_is_slow()
+    {
+        var now = 0L;
+        var cluster = new TestCluster(configure: options => options with { UnixTimeMs = () => now++ }).Elect();
+        GrantLargeLease(cluster, 7, ttl: 3600);
+        RevokeFirstBatch(cluster, 7);
+        var before = CountKeys(cluster.Leader);
+
+        cluster.Tick();
+
+        Assert.InRange(before - CountKeys(cluster.Leader), 1, 10);
     }
 
     [Fact]
@@ -238,7 +252,7 @@ public sealed class LeaseTests
     private static void RevokeFirstBatch(TestCluster cluster, long lease)
     {
         using var view = cluster.Leader.Node.Store.OpenView();
-        cluster.Complete(cluster.Leader.Node.ProposeAsync(LeaseRevocation.CreateCommand(view, lease, identity: null)));
+        cluster.Complete(cluster.Leader.Node.ProposeAsync(LeaseRevocation.Start(view, lease, identity: null)));
     }
 
     private static long CountKeys(TestMember member)
