@@ -21,6 +21,12 @@ internal static class LeaseTable
     /// <summary>The cost at which a batch of a revocation ends, in small keys.</summary>
     public const int BatchCost = 2_000;
 
+    /// <summary>
+    /// The number of bytes after which a proposer ends a batch. It limits the disk reads of a follower that has not cached the keys. Writes
+    /// through that follower wait for these reads.
+    /// </summary>
+    private const int BatchBytes = 256 * 1024;
+
     /// <summary>The number of bytes that cost as much to delete as a small key.</summary>
     private const int BytesPerKey = 2 * 1024;
 
@@ -117,7 +123,7 @@ internal static class LeaseTable
         foreach (var key in Keys(reader, id))
         {
             // Skip the lookup if even a small key would reach the maximum.
-            cost += cost + 1 >= max ? 1 : GetDeletionCost(reader, key);
+            cost += cost + 1 >= max ? 1 : GetDeletionCost(reader, key, out _);
             if (cost >= max)
                 return max;
         }
@@ -125,15 +131,17 @@ internal static class LeaseTable
         return (int)cost;
     }
 
-    /// <summary>Returns the number of keys that cost about <see cref="BatchCost"/> to delete on this member, at least 1.</summary>
+    /// <summary>Returns the number of keys for the next batch of a revocation, at least 1.</summary>
     /// <param name="shouldStop">Called after each key. If it returns true, the batch ends early.</param>
     public static uint MeasureBatch(IStateReader reader, long id, Func<bool>? shouldStop = null)
     {
-        var (keys, cost) = (0u, 0);
+        var (keys, cost, bytes) = (0u, 0, 0);
         foreach (var key in Keys(reader, id))
         {
-            (keys, cost) = (keys + 1, cost + GetDeletionCost(reader, key));
-            if (cost >= BatchCost || shouldStop?.Invoke() == true)
+            keys++;
+            cost += GetDeletionCost(reader, key, out var versionBytes);
+            bytes += key.Length + versionBytes;
+            if (cost >= BatchCost || bytes >= BatchBytes || shouldStop?.Invoke() == true)
                 break;
         }
 
@@ -158,11 +166,12 @@ internal static class LeaseTable
         return new(id, stored.Ttl, stored.IsRevoking);
     }
 
-    private static int GetDeletionCost(IStateReader reader, ReadOnlySpan<byte> key)
+    private static int GetDeletionCost(IStateReader reader, ReadOnlySpan<byte> key, out int versionBytes)
     {
         var loadedBefore = reader.LoadedBytes;
         PairLookup.TryGetCurrentVersion(reader, key, out var version);
-        return GetDeletionCost(key.Length, version.Length, reader.LoadedBytes - loadedBefore);
+        versionBytes = version.Length;
+        return GetDeletionCost(key.Length, versionBytes, reader.LoadedBytes - loadedBefore);
     }
 
     /// <summary>

@@ -338,9 +338,9 @@ public sealed class CostTests
     [Theory]
     [InlineData(1_000_000, 1)]
     [InlineData(1, 1_000_000)]
-    public void Deletes_a_few_large_keys_of_a_lease_in_batches(int keyBytes, int valueBytes)
+    public void Deletes_large_keys_of_a_lease_one_at_a_time(int keyBytes, int valueBytes)
     {
-        const int Keys = 30, BatchKeysMax = 5;
+        const int Keys = 30;
         var store = new TestStore();
         store.Do<LeaseGrantResponse>(new LeaseGrantRequest { ID = 7, TTL = 60 });
         var value = ByteString.CopyFrom(new byte[valueBytes]);
@@ -352,7 +352,7 @@ public sealed class CostTests
             using var view = store.Store.OpenView();
             var batch = deleted == 0 ? LeaseRevocation.Start(view, 7, identity: null) : LeaseRevocation.Continue(view, 7, identity: null);
             Assert.Null(store.Apply(batch).Error);
-            Assert.InRange(store.LastEvents.Count, 1, BatchKeysMax);
+            Assert.Single(store.LastEvents);
         }
     }
 

@@ -146,11 +146,11 @@ public sealed class LeaseTests
         Assert.Equal("", await Etcdctl.RunAsync(cluster.Endpoints, "get", "a"));
     }
 
-    /// <summary>Grants a lease whose revocation needs about ten batches. Long keys make the batches small.</summary>
+    /// <summary>Grants a lease whose revocation needs about 20 batches. Long keys make the batches small.</summary>
     private static async Task<long> GrantLargeLeaseAsync(ChannelBase channel)
     {
         var lease = (await new Lease.LeaseClient(channel).LeaseGrantAsync(new() { TTL = 3600 }, cancellationToken: Stop)).ID;
-        foreach (var keys in Enumerable.Range(0, 1_000).Select(GetLongKey).Chunk(100))
+        foreach (var keys in Enumerable.Range(0, 300).Select(GetLongKey).Chunk(100))
         {
             var puts = keys.Select(key => new RequestOp { RequestPut = new() { Key = key, Lease = lease } });
             await new KV.KVClient(channel).TxnAsync(new() { Success = { puts } }, cancellationToken: Stop);
