@@ -12,7 +12,7 @@ internal static class AuthSize
 {
     private const long TotalBytesMax = 16 * 1024 * 1024;
     private const long RecordOverheadBytes = 512;
-    private const long PermissionOverheadBytes = 64;
+    private const long PermissionOverheadBytes = 256;
 
     public static long Of(UserRecord? user) => user is null ? 0 : RecordOverheadBytes + user.CalculateSize();
 

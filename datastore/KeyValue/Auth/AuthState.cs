@@ -157,11 +157,8 @@ public sealed class AuthState
         // Do not cache unknown user names. Otherwise, clients could exhaust memory by sending arbitrary names.
         if (FindUser(user) is not { } record)
             return null;
-        var permissions = record.Roles.SelectMany(role => FindRole(role)?.Permissions ?? []).ToList();
-        access = new UserAccess(
-            record.Roles.Contains(Root),
-            new PermittedRanges(permissions, Permission.Types.Type.Read),
-            new PermittedRanges(permissions, Permission.Types.Type.Write));
+        var (readable, writable) = PermittedRanges.Merge(record.Roles.SelectMany(role => FindRole(role)?.Permissions ?? []));
+        access = new UserAccess(record.Roles.Contains(Root), readable, writable);
         _access = _access.SetItem(user, access);
         return access;
     }

@@ -14,22 +14,26 @@ internal sealed class PermittedRanges
     /// <summary>Non-overlapping, non-adjacent ranges, sorted by start key.</summary>
     private readonly List<PermittedRange> _ranges = [];
 
-    /// <param name="permissions">The permissions from all of the user's roles.</param>
-    /// <param name="type">READ or WRITE. READWRITE permissions are included in either case.</param>
-    public PermittedRanges(IEnumerable<Permission> permissions, Permission.Types.Type type)
+    private PermittedRanges()
     {
-        var ranges = permissions
-            .Where(permission => permission.PermType == type || permission.PermType == Permission.Types.Type.Readwrite)
-            .Select(static permission => PermittedRange.Create(permission.Key, permission.RangeEnd))
-            .ToList();
-        ranges.Sort(static (left, right) => left.First.Span.SequenceCompareTo(right.First.Span));
-        foreach (var range in ranges)
+    }
+
+    /// <summary>Merges the permissions from all of a user's roles. Sorting dominates the cost, so both results share one sort.</summary>
+    public static (PermittedRanges Readable, PermittedRanges Writable) Merge(IEnumerable<Permission> permissions)
+    {
+        var sorted = permissions.Select(static permission => (Key: permission.Key.ToByteArray(), Permission: permission)).ToArray();
+        Array.Sort(sorted, static (left, right) => left.Key.AsSpan().SequenceCompareTo(right.Key));
+        var (readable, writable) = (new PermittedRanges(), new PermittedRanges());
+        foreach (var (_, permission) in sorted)
         {
-            if (_ranges.Count > 0 && _ranges[^1].TryMerge(range, out var merged))
-                _ranges[^1] = merged;
-            else
-                _ranges.Add(range);
+            var range = PermittedRange.Create(permission.Key, permission.RangeEnd);
+            if (permission.PermType is Permission.Types.Type.Read or Permission.Types.Type.Readwrite)
+                readable.Append(range);
+            if (permission.PermType is Permission.Types.Type.Write or Permission.Types.Type.Readwrite)
+                writable.Append(range);
         }
+
+        return (readable, writable);
     }
 
     /// <summary>Whether the user has permission for an entire range, given as in a range request.</summary>
@@ -45,6 +49,14 @@ internal sealed class PermittedRanges
 
     /// <summary>Returns the exclusive end of the range that contains a permitted key, or null if the range is open-ended.</summary>
     public ByteString? EndOfRangeWith(ReadOnlySpan<byte> key) => _ranges[FindLastStartingAtOrBefore(key)].End;
+
+    private void Append(PermittedRange range)
+    {
+        if (_ranges.Count > 0 && _ranges[^1].TryMerge(range, out var merged))
+            _ranges[^1] = merged;
+        else
+            _ranges.Add(range);
+    }
 
     /// <summary>Returns the index of the only range that can contain the key, or -1.</summary>
     private int FindLastStartingAtOrBefore(ReadOnlySpan<byte> key)

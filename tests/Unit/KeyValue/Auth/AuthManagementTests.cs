@@ -61,6 +61,21 @@ public sealed class AuthManagementTests
             Enumerable.Range(0, 100).Select(i => _fixture.GetError("", request(i))).FirstOrDefault(static error => error is not null);
     }
 
+    /// <summary>One user can have all roles, and other writes wait while that user's permissions are merged.</summary>
+    [Fact]
+    public void The_total_number_of_permissions_is_limited()
+    {
+        const int Roles = 2_000;
+        var transaction = new TestStore().Store.Begin();
+        for (var i = 0; i < Roles; i++)
+            transaction.Apply(Command(new AuthRoleAddRequest { Name = $"{i}" }));
+
+        var grants = Enumerable.Range(0, 65_000)
+            .Select(static i => new AuthRoleGrantPermissionRequest { Name = $"{i % Roles}", Perm = new() { Key = Bytes($"{i}") } });
+
+        Assert.Contains(AuthError.TooMuchData, grants.Select(grant => transaction.Apply(Command(grant)).Error));
+    }
+
     /// <summary>Deleting a role rewrites all its users in one command, so their total size must be limited.</summary>
     [Fact]
     public void The_total_size_of_users_and_roles_is_limited()

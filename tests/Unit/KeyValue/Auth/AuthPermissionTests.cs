@@ -203,8 +203,8 @@ public sealed class AuthPermissionTests
             if (string.CompareOrdinal(first, end) >= 0)
                 return;
             var valid = permissions.Where(one => string.CompareOrdinal(one.Item1, one.Item2) < 0).ToList();
-            var ranges = new PermittedRanges(
-                valid.Select(one => new Permission { Key = Bytes(one.Item1), RangeEnd = Bytes(one.Item2) }), Kind.Read);
+            var ranges = PermittedRanges.Merge(
+                valid.Select(one => new Permission { Key = Bytes(one.Item1), RangeEnd = Bytes(one.Item2) })).Readable;
 
             // No permission starts or ends between two adjacent bounds, so it is sufficient to check one key for each bound.
             var covered = Bounds.Where(at => string.CompareOrdinal(first, at) <= 0 && string.CompareOrdinal(at, end) < 0)
@@ -230,7 +230,7 @@ public sealed class AuthPermissionTests
     public void A_permission_grants_access_only_if_it_contains_the_entire_requested_range(
         string key, string end, string requested, string requestedEnd, bool isPermitted)
     {
-        var ranges = new PermittedRanges([new Permission { Key = Bytes(key), RangeEnd = Bytes(end) }], Kind.Read);
+        var ranges = PermittedRanges.Merge([new Permission { Key = Bytes(key), RangeEnd = Bytes(end) }]).Readable;
         Assert.Equal(isPermitted, ranges.Contains(Bytes(requested), Bytes(requestedEnd)));
     }
 
