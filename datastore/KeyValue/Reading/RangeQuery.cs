@@ -32,6 +32,14 @@ internal sealed class RangeQuery
     private readonly long _pairsMax;
     private readonly Action<int>? _read;
     private readonly List<PairMessage> _pairs = [];
+
+    /// <summary>
+    /// Whether the request selects the oldest or the newest key, as locks and elections do. Such a request does not need to hold and sort
+    /// all key-value pairs.
+    /// </summary>
+    private readonly bool _keepsOnlyFirst;
+
+    private bool _hasDroppedPairs;
     private long _count;
     private long _comparisonCost;
 
@@ -39,6 +47,7 @@ internal sealed class RangeQuery
     {
         (_request, _read) = (request, read);
         _pairsMax = GetPairsMax(request);
+        _keepsOnlyFirst = request is { Limit: 1, SortTarget: SortTarget.Create, SortOrder: SortOrder.Ascend or SortOrder.Descend };
     }
 
     /// <param name="read">
@@ -114,10 +123,21 @@ internal sealed class RangeQuery
         var pair = new StoredPair(encoded);
         if (!PassesFilters(pair))
             return;
+        if (_keepsOnlyFirst && _pairs.Count > 0)
+        {
+            _hasDroppedPairs = true;
+            if (!SortsBefore(pair, _pairs[0]))
+                return;
+            _pairs.Clear();
+        }
+
         var withoutValue = _request.KeysOnly && _request.SortTarget != SortTarget.Value;
         _read?.Invoke(withoutValue ? pair.Key.Length : encoded.Length);
         _pairs.Add(pair.ToMessage(withoutValue));
     }
+
+    private bool SortsBefore(StoredPair pair, PairMessage other) =>
+        _request.SortOrder == SortOrder.Descend ? pair.CreateRevision > other.CreateRevision : pair.CreateRevision < other.CreateRevision;
 
     private bool PassesFilters(StoredPair pair) =>
         (_request.MaxModRevision == 0 || pair.ModRevision <= _request.MaxModRevision)
@@ -127,7 +147,7 @@ internal sealed class RangeQuery
 
     private RangeResponse Respond(long current)
     {
-        var response = new RangeResponse { Header = new ResponseHeader { Revision = current }, Count = _count };
+        var response = new RangeResponse { Header = new ResponseHeader { Revision = current }, Count = _count, More = _hasDroppedPairs };
         var sorted = Sort();
         if (_request.Limit > 0 && sorted.Count > _request.Limit)
         {

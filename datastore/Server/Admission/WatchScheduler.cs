@@ -17,6 +17,7 @@ internal sealed class WatchScheduler(ResponseBudget responses, TimeProvider time
     private readonly SemaphoreSlim _hub = new(1);
     private readonly SemaphoreSlim _queued = new(QueuedStreamsMax);
     private readonly SemaphoreSlim _reserving = new(1);
+    private readonly SemaphoreSlim _reading = new(1);
 
     /// <summary>Runs an operation that needs the watch hub's lock. At most one thread-pool thread waits for that lock.</summary>
     public async ValueTask CallHubAsync(Action operation)
@@ -39,6 +40,28 @@ internal sealed class WatchScheduler(ResponseBudget responses, TimeProvider time
         await _queued.WaitAsync(cancellation);
         await Task.Yield();
         _queued.Release();
+    }
+
+    /// <summary>
+    /// Starts a read for a stream that a write has woken. Reads start one at a time, because each occupies a thread-pool thread until it
+    /// completes or moves to the background (see <see cref="ReadScheduler"/>).
+    /// </summary>
+    /// <exception cref="OperationCanceledException">The call was canceled.</exception>
+    public async Task<T> ReadAsync<T>(Func<Task<T>> start, CancellationToken cancellation)
+    {
+        Task<T> read;
+        await _reading.WaitAsync(cancellation);
+        try
+        {
+            await Task.Yield();
+            read = start();
+        }
+        finally
+        {
+            _reading.Release();
+        }
+
+        return await read;
     }
 
     /// <summary>

@@ -5,6 +5,7 @@ using Grpc.Core;
 using Raft.Protocol.Etcd;
 using Raft.Server.Admission;
 using Raft.Server.Lifecycle;
+using Raft.Server.Rpc;
 using Raft.Server.Services;
 
 namespace Raft.Server.Coordination;
@@ -49,6 +50,18 @@ internal sealed class CoordinationCall(
     /// <exception cref="RpcException">The request was rejected.</exception>
     public Task<TxnResponse> TxnAsync(TxnRequest request) => SendAsync(() => kv.Txn(request, context));
 
+    /// <summary>Executes a linearizable range request for a waiter or an observer. One write can wake thousands of them.</summary>
+    /// <param name="conditions">The range is only read if these comparisons succeed.</param>
+    /// <exception cref="RpcException">The request was rejected.</exception>
+    public Task<TxnResponse> ReadQueueAsync(RangeRequest range, params Compare[] conditions) => SendAsync(async () =>
+    {
+        // A read barrier releases all waiting reads at once, so it must precede the scheduler. The read itself needs no further barrier.
+        await RpcErrors.RunAsync(member.Node.ReadBarrierAsync);
+        range.Serializable = true;
+        var request = new TxnRequest { Compare = { conditions }, Success = { new RequestOp { RequestRange = range } } };
+        return await watches.ReadAsync(() => kv.Txn(request, context), ended);
+    });
+
     /// <summary>Executes a linearizable range request.</summary>
     /// <exception cref="RpcException">The request was rejected.</exception>
     public Task<RangeResponse> RangeAsync(RangeRequest request) => SendAsync(() => kv.Range(request, context));
@@ -64,7 +77,7 @@ internal sealed class CoordinationCall(
 
     /// <summary>
     /// Creates a watch on this member's store without permission checks. The caller must first verify read permission by calling
-    /// <see cref="RangeAsync"/>.
+    /// <see cref="ReadQueueAsync"/>.
     /// </summary>
     public KeyWatch Watch() => new(member.Node.Watches, watches, context.GetHttpContext());
 

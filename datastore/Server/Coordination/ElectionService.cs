@@ -67,8 +67,8 @@ internal sealed class ElectionService(CoordinationCalls calls) : Protocol.Etcd.E
             var queue = new WaiterQueue(call, request.Name);
             while (true)
             {
-                var found = await call.RangeAsync(queue.First);
-                var leader = found.Kvs.FirstOrDefault();
+                var found = await call.ReadQueueAsync(queue.First);
+                var leader = found.Responses[0].ResponseRange.Kvs.FirstOrDefault();
                 if (leader is not null)
                 {
                     await responseStream.WriteAsync(new LeaderResponse { Header = found.Header, Kv = leader }, call.Ended);

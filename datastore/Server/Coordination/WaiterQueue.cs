@@ -123,11 +123,7 @@ internal sealed class WaiterQueue(CoordinationCall call, ByteString name)
             SortOrder = RangeRequest.Types.SortOrder.Descend,
             Limit = 1,
         };
-        var response = await call.TxnAsync(new TxnRequest
-        {
-            Compare = { CoordinationCall.IsCreatedAt(position.Key, position.CreateRevision) },
-            Success = { new RequestOp { RequestRange = previous } },
-        });
+        var response = await call.ReadQueueAsync(previous, CoordinationCall.IsCreatedAt(position.Key, position.CreateRevision));
         var found = response.Succeeded ? response.Responses[0].ResponseRange.Kvs.FirstOrDefault() : null;
         return (response.Header, response.Succeeded, found?.Key);
     }

@@ -42,4 +42,28 @@ public sealed class WatchSchedulerTests
         using var second = await waiting;
         Assert.Equal(1 << 19, budget.ReservedBytes);
     }
+
+    [Fact]
+    public async Task A_read_starts_after_the_previous_read_has_left_its_thread()
+    {
+        var scheduler = new WatchScheduler(new ResponseBudget(TimeProvider.System), TimeProvider.System);
+        var stop = TestContext.Current.CancellationToken;
+        var background = new TaskCompletionSource<int>();
+        using var scanning = new ManualResetEventSlim();
+        var hasLeftThread = false;
+
+        var first = scheduler.ReadAsync(Scan, stop);
+        var second = scheduler.ReadAsync(() => Task.FromResult(Volatile.Read(ref hasLeftThread)), stop);
+        scanning.Set();
+
+        Assert.True(await second);
+        Assert.False(first.IsCompleted);
+
+        Task<int> Scan()
+        {
+            scanning.Wait(stop);
+            Volatile.Write(ref hasLeftThread, true);
+            return background.Task;
+        }
+    }
 }
