@@ -13,7 +13,7 @@ using Raft.Serving;
 namespace Raft.Node.Leases;
 
 /// <summary>
-/// Tracks lease deadlines on the leader, revokes expired leases, and completes revocations in batches. Revocations are commands in the log,
+/// Tracks lease deadlines on the leader, revokes expired leases, and completes batched revocations. Revocations are commands in the log,
 /// so a deposed leader cannot revoke a lease.
 /// </summary>
 internal sealed class LeaseExpiry

@@ -31,7 +31,7 @@ internal sealed class RevocationQueue
             _leases.Add(change.Id);
     }
 
-    /// <summary>Discards the batch in flight, because another leader may have truncated the log. Called when leadership begins.</summary>
+    /// <summary>Stops waiting for a batch from an earlier term, because another leader may have truncated the log.</summary>
     public void Start() => (_lastBatch, _pauseTicks) = (default, 0);
 
     /// <summary>Returns the lease whose next batch is due, or null. Called once per tick on the leader.</summary>

@@ -64,7 +64,7 @@ internal sealed class LeaseService(
             RpcErrors.ThrowIfError(result.Error);
             var header = ((LeaseRevokeResponse)result.Response!).Header;
 
-            // A session can return the stored response to a first batch, even if this attempt has found a small lease.
+            // A retry in a session can receive the stored response to a first batch, even if its own command is not a batch.
             if (command.RevocationBatch is not null || session is not null)
             {
                 var revision = await WaitForRemainingBatchesAsync(member, request.ID, context.CancellationToken);
@@ -210,16 +210,21 @@ internal sealed class LeaseService(
     {
         while (true)
         {
-            // The barrier makes the first batch visible on this member, and fails if the member stops or has no leader.
-            await member.Node.ReadBarrierAsync();
-            using (var view = member.Node.Store.OpenView())
+            try
             {
+                // The barrier makes the first batch visible on this member, and fails if the member stops or has no leader.
+                await member.Node.ReadBarrierAsync();
+                using var view = member.Node.Store.OpenView();
                 if (view.FindLease(lease) is not { IsRevoking: true })
                 {
                     return view.Revision;
                 }
 
                 RpcErrors.ThrowIfError(view.IsCorrupt ? StoreError.CorruptCluster : null);
+            }
+            catch (RequestRejectedException rejection) when (rejection.Error == NodeError.TooManyRequests)
+            {
+                // Try again, because this error would tell the client that its request had no effect.
             }
 
             await Task.Delay(RevocationPollInterval, time, cancellationToken);

@@ -21,7 +21,7 @@ public sealed class OldestKeyTests
     [InlineData(SortOrder.Ascend, 0, "b", true)]
     [InlineData(SortOrder.Descend, 0, "d", true)]
     [InlineData(SortOrder.Descend, 3, "a", false)]
-    public void Returns_the_smallest_key_with_the_first_create_revision(SortOrder order, long onlyRevision, string key, bool hasMore)
+    public void Breaks_create_revision_ties_by_key_order(SortOrder order, long onlyRevision, string key, bool hasMore)
     {
         var request = CreateRequest(order);
         request.MinCreateRevision = request.MaxCreateRevision = onlyRevision;

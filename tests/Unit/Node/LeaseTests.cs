@@ -88,7 +88,7 @@ public sealed class LeaseTests
     }
 
     [Fact]
-    public void A_new_leader_completes_a_revocation_in_batches()
+    public void A_new_leader_completes_a_batched_revocation()
     {
         var cluster = new TestCluster().Elect();
         GrantLargeLease(cluster, 7, ttl: 3600);
@@ -103,7 +103,7 @@ public sealed class LeaseTests
     }
 
     [Fact]
-    public void A_revocation_in_batches_continues_after_all_members_have_restarted()
+    public void A_batched_revocation_continues_after_all_members_have_restarted()
     {
         var cluster = new TestCluster().Elect();
         GrantLargeLease(cluster, 7, ttl: 3600);

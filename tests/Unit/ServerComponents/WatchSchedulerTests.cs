@@ -44,16 +44,16 @@ public sealed class WatchSchedulerTests
     }
 
     [Fact]
-    public async Task A_read_starts_after_the_previous_read_has_left_its_thread()
+    public async Task A_read_starts_after_the_previous_read_has_released_its_thread()
     {
         var scheduler = new WatchScheduler(new ResponseBudget(TimeProvider.System), TimeProvider.System);
         var stop = TestContext.Current.CancellationToken;
         var background = new TaskCompletionSource<int>();
         using var scanning = new ManualResetEventSlim();
-        var hasLeftThread = false;
+        var hasReleasedThread = false;
 
         var first = scheduler.ReadAsync(Scan, stop);
-        var second = scheduler.ReadAsync(() => Task.FromResult(Volatile.Read(ref hasLeftThread)), stop);
+        var second = scheduler.ReadAsync(() => Task.FromResult(Volatile.Read(ref hasReleasedThread)), stop);
         scanning.Set();
 
         Assert.True(await second);
@@ -62,7 +62,7 @@ public sealed class WatchSchedulerTests
         Task<int> Scan()
         {
             scanning.Wait(stop);
-            Volatile.Write(ref hasLeftThread, true);
+            Volatile.Write(ref hasReleasedThread, true);
             return background.Task;
         }
     }
