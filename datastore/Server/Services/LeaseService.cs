@@ -224,7 +224,7 @@ internal sealed class LeaseService(
             }
             catch (RequestRejectedException rejection) when (rejection.Error == NodeError.TooManyRequests)
             {
-                // Try again, because this error would tell the client that its request had no effect.
+                // Retry, because clients assume that a request with this error had no effect.
             }
 
             await Task.Delay(RevocationPollInterval, time, cancellationToken);
