@@ -5,7 +5,7 @@ namespace Raft.KeyValue.Leases;
 /// <summary>The ID and TTL of a granted lease.</summary>
 /// <param name="Id">The lease ID, which is never 0.</param>
 /// <param name="TtlSeconds">The granted TTL.</param>
-/// <param name="IsRevoking">Whether a revocation in batches is in progress (see <see cref="LeaseRevocation"/>).</param>
+/// <param name="IsRevoking">Whether a batched revocation is in progress (see <see cref="LeaseRevocation"/>).</param>
 public readonly record struct GrantedLease(long Id, long TtlSeconds, bool IsRevoking = false);
 
 /// <summary>A lease grant, a batch of a revocation, or the end of a revocation.</summary>
