@@ -110,7 +110,12 @@ public sealed class LeaseTests
         RevokeFirstBatch(cluster, 7);
 
         foreach (var member in cluster.Running.ToList())
+        {
+            // Without a flush, the member would replay the first batch instead of loading the lease from the store.
+            Assert.True(member.State.FlushAsync().IsCompletedSuccessfully);
             member.Restart();
+        }
+
         cluster.Tick(5 * TicksPerSecond);
 
         Assert.All(cluster.Running, member => Assert.Equal(0, CountKeys(member)));

@@ -50,19 +50,22 @@ public sealed class WatchSchedulerTests
         var stop = TestContext.Current.CancellationToken;
         var background = new TaskCompletionSource<int>();
         using var scanning = new ManualResetEventSlim();
-        var hasReleasedThread = false;
-
+        using var cancellation = new CancellationTokenSource();
         var first = scheduler.ReadAsync(Scan, stop);
-        var second = scheduler.ReadAsync(() => Task.FromResult(Volatile.Read(ref hasReleasedThread)), stop);
+
+        // A read can only be canceled while it waits for its turn.
+        var waiting = scheduler.ReadAsync(static () => Task.FromResult(2), cancellation.Token);
+        await cancellation.CancelAsync();
+        var error = await Record.ExceptionAsync(() => waiting);
         scanning.Set();
 
-        Assert.True(await second);
+        Assert.IsAssignableFrom<OperationCanceledException>(error);
+        Assert.Equal(3, await scheduler.ReadAsync(static () => Task.FromResult(3), stop));
         Assert.False(first.IsCompleted);
 
         Task<int> Scan()
         {
             scanning.Wait(stop);
-            Volatile.Write(ref hasReleasedThread, true);
             return background.Task;
         }
     }
