@@ -4,7 +4,7 @@ using System.Text.Json.Serialization;
 
 namespace Raft.AgentApi;
 
-/// <summary>The cause of a failure. The operator uses the names as reasons of conditions.</summary>
+/// <summary>The cause of a failure. The operator uses the names as condition reasons.</summary>
 public enum AgentFailureReason
 {
     InternalError,

@@ -9,7 +9,7 @@ namespace Raft.Consensus;
 public sealed record Output
 {
     /// <summary>
-    /// The messages to send. They need not wait for this output to be persisted, because the consensus core holds back any message that
+    /// The messages to send. They can be sent before this output is persisted, because the consensus core holds back any message that
     /// depends on the write.
     /// </summary>
     public IReadOnlyList<Message> Messages { get; init; } = [];

@@ -13,7 +13,9 @@ namespace Raft.KeyValue;
 /// </remarks>
 public static class LeaseRevocation
 {
-    /// <summary>Maximum number of keys for a revocation in one revision. A large key-value pair counts as several keys.</summary>
+    /// <summary>
+    /// A lease with more than this number of keys is revoked in batches. A large key-value pair counts as several keys.
+    /// </summary>
     public const int KeysMax = 5_000;
 
     /// <summary>

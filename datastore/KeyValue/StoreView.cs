@@ -170,7 +170,7 @@ public sealed class StoreView : IDisposable
     /// <summary>Enumerates the keys attached to a lease, sorted. The view must stay open during the enumeration.</summary>
     public IEnumerable<byte[]> LeaseKeys(long id) => LeaseTable.Keys(Reader, id);
 
-    /// <summary>Returns the cost of revoking a lease, measured in small keys, or the given maximum if that is less.</summary>
+    /// <summary>Returns the cost of revoking a lease, capped at the given maximum. Deleting a small key costs 1.</summary>
     public int GetRevocationCost(long id, int max) => LeaseTable.GetRevocationCost(Reader, id, max);
 
     /// <summary>Checks whether the caller can revoke a lease and attach keys to it.</summary>

@@ -16,7 +16,7 @@ namespace Raft.Node;
 
 /// <summary>
 /// Connects the consensus core to the log, the peers and the store. Each iteration processes the posted inputs, and then the output of
-/// the consensus core. Iterations never run concurrently, so the components need no locks. Other threads only post inputs to the
+/// the consensus core. Iterations never run concurrently, so the components need no locks. Other code only posts inputs to the
 /// <see cref="Inbox"/>, either directly or through the components' asynchronous methods.
 /// </summary>
 internal sealed class EventLoop

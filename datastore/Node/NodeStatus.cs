@@ -48,7 +48,7 @@ public readonly record struct NodeCounters
     /// <summary>Snapshots from a leader that replaced the state of this member.</summary>
     public long SnapshotsInstalled { get; init; }
 
-    /// <summary>Apply batches that took more than 100 ms.</summary>
+    /// <summary>The number of batches that took more than 100 ms to apply.</summary>
     public long SlowApplies { get; init; }
 
     /// <summary>Ticks that were processed in the same iteration as the previous tick. Late ticks delay heartbeats.</summary>

@@ -43,8 +43,8 @@ internal sealed class ClusterView
     public bool IsFormerCluster(ClusterId id) => Status.FormerClusterIds?.Contains(id.ToString()) == true;
 
     /// <summary>
-    /// The former cluster IDs with which no member may start. The survivor's ID is excluded until the survivor has formed the new cluster,
-    /// because it must be able to restart with its data, and because the recovery can still be abandoned.
+    /// The former cluster IDs with which no member may start. The survivor's cluster ID is excluded until the new cluster has been formed,
+    /// because the survivor must be able to restart with its data, and because the recovery can still be abandoned.
     /// </summary>
     public IReadOnlyList<string> FencedClusterIds =>
         Status.Recovery is { State: RecoveryStates.Fencing or RecoveryStates.Reforming, Survivor: { } survivor }

@@ -19,7 +19,7 @@ internal abstract record Step(string Reason)
     /// </summary>
     public virtual bool IsDestructive => false;
 
-    /// <summary>The reason of the event that is published after the step.</summary>
+    /// <summary>The reason field of the event that is published after the step.</summary>
     public virtual string EventReason => GetType().Name;
 
     /// <summary>Whether this event requires a user's attention.</summary>

@@ -120,7 +120,7 @@ internal sealed class LogArchiver(
         }
     }
 
-    /// <returns>The catalog that the status reflects, or null if the listing does not contain the chain yet.</returns>
+    /// <returns>The catalog on which the status is based, or null if the listing does not contain the chain yet.</returns>
     private async Task<BackupCatalog?> ListAsync(ulong start, BackupCatalog? previous, CancellationToken cancellationToken)
     {
         // A week's archive contains tens of thousands of objects, so list it only when the backups have changed.

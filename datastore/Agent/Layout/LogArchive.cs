@@ -30,7 +30,7 @@ internal sealed record LogArchive(IReadOnlyList<LogChain> Chains)
         return new LogArchive(chains);
     }
 
-    /// <summary>Returns the index of the last entry that is lost if a replay cannot continue after an index.</summary>
+    /// <summary>Returns the index of the last lost entry, given that a replay cannot continue after <paramref name="reached"/>.</summary>
     public ulong GetEndOfDamage(ulong reached) => Chains
         .SelectMany(static chain => chain.Segments, static (_, segment) => segment.Name)
         .Where(name => name.Last > reached)

@@ -22,7 +22,9 @@ internal sealed record LogChain(ulong Start, IReadOnlyList<StoredSegment> Segmen
     public IEnumerable<StoredBackup> SelectBases(IReadOnlyList<StoredBackup> backups) => SelectAfterDamage(backups)
         .Where(backup => backup.Integrity != BackupIntegrity.Damaged && GetReach(backup.Manifest.LogIndex) >= Last);
 
-    /// <summary>Returns the backups that can be replayed without any entry that a verification has found to be damaged.</summary>
+    /// <summary>
+    /// Returns the backups that can be rolled forward without reading an entry that a verification has found to be damaged.
+    /// </summary>
     public static IEnumerable<StoredBackup> SelectAfterDamage(IReadOnlyList<StoredBackup> backups)
     {
         var damaged = backups.Max(static backup => backup.DamagedLogIndex) ?? 0;

@@ -12,7 +12,9 @@ internal enum BackupIntegrity
 }
 
 /// <summary>A backup with a readable manifest, and the result of its last verification.</summary>
-/// <param name="DamagedLogIndex">The end of the damage that the verification found in the archive, before or after this backup.</param>
+/// <param name="DamagedLogIndex">
+/// The last log index that the verification found to be damaged. It can be before or after this backup.
+/// </param>
 internal sealed record StoredBackup(
     BackupLocation Location, BackupManifest Manifest, BackupIntegrity Integrity, ulong? DamagedLogIndex = null)
 {

@@ -59,7 +59,7 @@ internal sealed class AuthCopy(MirrorConnection source, MirrorConnection target)
 
     private async Task CopyUserAsync(string user)
     {
-        // A user that is created without a password can never get one, so set a random password.
+        // A user that is created without a password can never be given one, so set a random password.
         var request = new AuthUserAddRequest { Name = user, Password = RandomNumberGenerator.GetHexString(64) };
         await IgnoreExistingAsync(target.Auth.UserAddAsync(request, await target.GetOptionsAsync()));
         foreach (var role in (await source.Auth.UserGetAsync(new() { Name = user }, await source.GetOptionsAsync())).Roles)

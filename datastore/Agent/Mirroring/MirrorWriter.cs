@@ -22,8 +22,8 @@ internal sealed class MirrorWriter
     public const long RevisionMargin = 1_000_000_000;
 
     /// <summary>
-    /// The number of writes per nested transaction. Writes are grouped into nested transactions, for which the default limits permit more
-    /// operations. A source transaction of the maximum size would otherwise not fit together with the checkpoint.
+    /// The number of writes per nested transaction. Nesting allows more operations per request within the default limits. A source
+    /// transaction of the maximum size would otherwise not fit together with the checkpoint.
     /// </summary>
     private const int GroupWrites = 100;
     private const int WritesMax = 10 * GroupWrites;

@@ -3,7 +3,7 @@
 namespace Raft.Agent.Stores;
 
 /// <summary>
-/// A stream that supports neither seeking nor synchronous I/O. A subclass overrides the members for either reading or writing.
+/// A stream that supports neither seeking nor synchronous I/O. A subclass overrides either the read methods or the write methods.
 /// </summary>
 internal abstract class SequentialStream : Stream
 {

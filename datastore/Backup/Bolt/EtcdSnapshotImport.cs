@@ -65,7 +65,7 @@ public static class EtcdSnapshotImport
         NoPassword = user.Options?.NoPassword ?? false,
     };
 
-    /// <summary>Whether the range is not empty. Older versions of etcd accept ranges that end before they start.</summary>
+    /// <summary>Whether the range is non-empty. Older versions of etcd accept ranges that end before they start.</summary>
     private static bool CoversKeys(Permission permission) =>
         permission.RangeEnd is [] or [0] || permission.Key.Span.SequenceCompareTo(permission.RangeEnd.Span) < 0;
 

@@ -38,8 +38,8 @@ internal static class CommitRule
         if (index > raft.Log.Last.Index)
         {
             // The leader never sends a commit index beyond the entries that this member has acknowledged, so the local log must have lost
-            // entries. A voter must stop, because they may have been committed based on its acknowledgement. A learner can receive them
-            // again.
+            // entries. A voter must stop, because those entries may have been committed based on its acknowledgement. A learner can receive
+            // them again.
             Invariant.Holds(
                 !raft.Configuration.Voters.Contains(raft.Id),
                 $"the log has lost acknowledged entries: it ends at {raft.Log.Last}, but entries up to {index} were acknowledged");

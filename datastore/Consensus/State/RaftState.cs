@@ -192,8 +192,8 @@ internal sealed class RaftState
     }
 
     /// <summary>
-    /// Clears the leader after its process has stopped, and shortens the election timeout. The new timeout is random, so that
-    /// several followers do not split the vote.
+    /// Clears the known leader after the leader's process has stopped, and shortens the election timeout. The new timeout is random, so
+    /// that several followers do not split the vote.
     /// </summary>
     public void LoseLeader()
     {

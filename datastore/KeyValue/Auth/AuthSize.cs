@@ -19,6 +19,9 @@ internal static class AuthSize
     public static long Of(RoleRecord? role) =>
         role is null ? 0 : RecordOverheadBytes + role.CalculateSize() + (PermissionOverheadBytes * role.Permissions.Count);
 
-    /// <summary>Whether a change is permitted. Data from an etcd snapshot can exceed the limit, and can then only shrink.</summary>
+    /// <summary>
+    /// Whether a change is permitted. If data imported from an etcd snapshot exceeds the limit, only changes that do not increase its size
+    /// are permitted.
+    /// </summary>
     public static bool Fits(long totalBytes, long growth) => growth <= 0 || totalBytes + growth <= TotalBytesMax;
 }

@@ -14,7 +14,7 @@ internal readonly ref struct StoredLease(ReadOnlySpan<byte> record)
 
     /// <summary>
     /// No attached key is smaller than this key. It is empty until a revocation deletes keys in batches. Scans start here, because they
-    /// would otherwise have to skip the tombstones of all earlier batches.
+    /// would otherwise have to iterate over the tombstones of all earlier batches.
     /// </summary>
     public ReadOnlySpan<byte> LowerBound => _record[sizeof(long)..];
 

@@ -8,7 +8,7 @@ namespace Raft.KeyValue.Leases;
 /// <param name="IsRevoking">Whether a batched revocation is in progress (see <see cref="LeaseRevocation"/>).</param>
 public readonly record struct GrantedLease(long Id, long TtlSeconds, bool IsRevoking = false);
 
-/// <summary>A lease grant, a batch of a revocation, or the end of a revocation.</summary>
+/// <summary>A lease grant, a revocation batch or a completed revocation.</summary>
 /// <param name="Id">The lease ID.</param>
 /// <param name="Lease">The lease after the change, or null if it no longer exists.</param>
 public readonly record struct LeaseChange(long Id, GrantedLease? Lease);

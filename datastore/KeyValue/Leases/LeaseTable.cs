@@ -12,13 +12,13 @@ namespace Raft.KeyValue.Leases;
 /// Stores the leases and their attached keys on every member. Expiry times are not stored: as with etcd's lessor, only the leader tracks
 /// expiry, and it revokes expired leases through the log.
 /// </summary>
-/// <remarks>The costs are part of the log format, because they determine which keys a batch of a revocation deletes.</remarks>
+/// <remarks>The costs are part of the log format, because they determine which keys a revocation batch deletes.</remarks>
 internal static class LeaseTable
 {
     /// <summary>Maximum TTL, in seconds (<c>MaxLeaseTTL</c> in etcd's lessor).</summary>
     public const long LargestTtl = 9_000_000_000;
 
-    /// <summary>The cost at which a batch of a revocation ends, in small keys.</summary>
+    /// <summary>The cost at which a revocation batch ends. Deleting a small key costs 1.</summary>
     public const int BatchCost = 2_000;
 
     /// <summary>
@@ -30,7 +30,9 @@ internal static class LeaseTable
     /// <summary>The number of bytes that cost as much to delete as a small key.</summary>
     private const int BytesPerKey = 2 * 1024;
 
-    /// <summary>The key length that adds the cost of a small key. A deletion writes the key four times, and the value once.</summary>
+    /// <summary>
+    /// The number of key bytes that cost as much to delete as a small key. A deletion writes the key four times, but the value only once.
+    /// </summary>
     private const int KeyBytesPerKey = 512;
 
     /// <summary>The number of loaded bytes that cost as much as deleting a small key. This exceeds the size of a regular block.</summary>
@@ -116,7 +118,7 @@ internal static class LeaseTable
             yield return cursor.Key[prefix.Length..].ToArray();
     }
 
-    /// <summary>Returns the total cost of deleting a lease's keys, or the given maximum if that is less.</summary>
+    /// <summary>Returns the total cost of deleting a lease's keys, capped at the given maximum.</summary>
     public static int GetRevocationCost(IStateReader reader, long id, int max)
     {
         var cost = 0L;

@@ -31,7 +31,7 @@ public interface IOrderedReader : IDisposable
 
     /// <summary>
     /// Opens a cursor for keys before <paramref name="end"/>. Whether the cursor returns later keys is unspecified. Without this bound, a
-    /// scan skips all deleted entries that follow its range.
+    /// scan has to iterate over all deleted entries that follow its range.
     /// </summary>
     IOrderedCursor OpenCursor(byte[] end) => OpenCursor();
 }
@@ -46,7 +46,7 @@ public interface IOrderedCursor : IDisposable
     long SkippedEntries => 0;
 
     /// <summary>
-    /// A counter that increases with each seek, including the seeks with which a move skips a frequently overwritten key's old values.
+    /// A counter that increases with each seek, including internal seeks past the old values of a frequently overwritten key.
     /// Compare only values that were read on the same thread. The counts are not the same on all members.
     /// </summary>
     long Seeks => 0;

@@ -20,11 +20,11 @@ internal sealed class VersionScan(IStateReader reader, KeyRange range) : IDispos
     /// <inheritdoc cref="Ports.IOrderedCursor.SkippedEntries"/>
     public long SkippedEntries => _cursor.SkippedEntries;
 
-    /// <summary>The number of seeks with which the ordered store has skipped overwritten values.</summary>
+    /// <summary>The number of seeks that the ordered store has performed to skip overwritten values.</summary>
     public long Reseeks => _isStarted ? _cursor.Seeks - _initialSeeks : 0;
 
     /// <summary>
-    /// The size of the entry that the last move has read, in bytes. At the end of the scan, this is the first entry after the range.
+    /// The size of the most recently read entry, in bytes. At the end of the scan, this is the first entry after the range.
     /// </summary>
     public int EntryBytes => _hasEntry ? Math.Max(_cursor.Key.Length, _cursor.Value.Length) : 0;
 

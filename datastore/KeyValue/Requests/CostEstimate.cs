@@ -32,7 +32,7 @@ internal ref struct CostEstimate
 
     /// <summary>
     /// The number of skipped deleted entries that cost as much as reading one key. The ordered store keeps deleted entries for some time
-    /// after a compaction and every scan must skip them, so even an empty range can be expensive.
+    /// after a compaction and every scan has to iterate over them, so even an empty range can be expensive.
     /// </summary>
     private const int SkippedEntriesPerKey = 4;
 
@@ -65,7 +65,7 @@ internal ref struct CostEstimate
     private readonly IStateReader _reader;
     private readonly long _compacted;
 
-    /// <summary>The revision of the proposer's check. Set only by <see cref="CheckReplicated"/>.</summary>
+    /// <summary>The revision at which the proposer checked the command. Set only by <see cref="CheckReplicated"/>.</summary>
     private readonly long? _checkedRevision;
 
     private bool _isOutdated;
@@ -73,7 +73,7 @@ internal ref struct CostEstimate
     private long _chargedLoadedBytes;
 
     /// <summary>
-    /// The largest number of reseeks in one range. They are not counted, so that they never prevent a client from deleting a range.
+    /// The largest number of reseeks in any one range. These are not charged, so that they never prevent a client from deleting a range.
     /// The size of the write buffers limits their number.
     /// </summary>
     private long _freeReseeks;
@@ -298,7 +298,7 @@ internal ref struct CostEstimate
         AddOverhead(scan);
     }
 
-    /// <summary>Hides what differs between members from lookups: the loaded bytes, and the tombstones that await deletion.</summary>
+    /// <summary>Hides member-specific state from lookups: the loaded bytes, and the tombstones that await deletion.</summary>
     private sealed class ReplicatedReader(IStateReader reader, long compacted) : IStateReader
     {
         public long LoadedBytes => 0;

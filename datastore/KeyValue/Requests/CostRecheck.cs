@@ -8,8 +8,8 @@ namespace Raft.KeyValue.Requests;
 
 /// <summary>
 /// Enforces a command's <see cref="Command.CostLimit"/> when the command is applied. The proposer has checked the cost against its own
-/// data, but the log entries in between can add any number of keys to a range or a lease. All members make the same decision, regardless
-/// of the layout of their files and the progress of their compactions.
+/// data, but log entries applied since that check can add any number of keys to a range or a lease. All members make the same decision,
+/// regardless of the layout of their files and the progress of their compactions.
 /// </summary>
 public static class CostRecheck
 {

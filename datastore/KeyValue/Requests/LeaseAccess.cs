@@ -16,7 +16,7 @@ namespace Raft.KeyValue.Requests;
 /// </summary>
 /// <remarks>
 /// The check runs on the event loop, and a lease can have millions of keys. It therefore reads one key per permitted range and skips the
-/// rest of the range. It also visits the leases in key order with one cursor, so that it passes each deleted entry only once.
+/// rest of the range. It also visits the leases in key order with one cursor, so that it iterates over each deleted entry only once.
 /// </remarks>
 internal static class LeaseAccess
 {

@@ -237,7 +237,7 @@ internal sealed class SessionTable(Overlay overlay, SessionState state, SessionL
         var entries = new List<(long, ulong)>();
         using var cursor = overlay.OpenCursor();
 
-        // Seek to the earliest live entry. Seeking to the start of the keyspace would make the cursor skip deleted entries one by one.
+        // Seek to the earliest live entry. Seeking to the start of the keyspace would make the cursor iterate over deleted entries.
         for (var hasCurrent = cursor.SeekAtOrAfter(KeyLayout.ExpiryKey(State.NextExpiryUnixMs, 0));
             hasCurrent && cursor.Key[0] == KeyLayout.Expiries;
             hasCurrent = cursor.MoveNext())

@@ -15,7 +15,7 @@ namespace Raft.KeyValue.Writing;
 /// </remarks>
 internal static class Compaction
 {
-    /// <summary>The size of the changes after which a step ends, in bytes. Other writes wait while a step reads the changes.</summary>
+    /// <summary>A step ends once it has read this many bytes of changes. Other writes wait while a step reads the changes.</summary>
     private const int StepBytes = 4 * 1024 * 1024;
 
     /// <summary>The number of loaded bytes after which a step ends. The lookup of a small key also loads the adjacent entries.</summary>

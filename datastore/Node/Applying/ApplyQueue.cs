@@ -34,7 +34,7 @@ internal sealed class ApplyQueue(NodeOptions options, NodePorts ports, Inbox inb
     /// </summary>
     public int LastBatchSize => _lastBatchSize;
 
-    /// <summary>The number of batches that took more than 100 ms.</summary>
+    /// <summary>The number of batches that took more than 100 ms to apply.</summary>
     public long SlowBatches { get; private set; }
 
     public void Tick() => _lastBatchSize = 0;

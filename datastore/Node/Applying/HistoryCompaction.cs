@@ -13,7 +13,7 @@ internal sealed class HistoryCompaction(NodeOptions options, ConcurrentStore sto
 {
     /// <summary>
     /// The time after which a step ends, in milliseconds. Limits on its size do not bound its duration, because old revisions are rarely
-    /// cached. A write waits for a step in each of the iterations that replicate and apply it.
+    /// cached. A write is delayed by one step in every iteration that is needed to replicate and apply it.
     /// </summary>
     private const int StepMs = 10;
 

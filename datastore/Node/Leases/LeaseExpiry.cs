@@ -22,7 +22,7 @@ internal sealed class LeaseExpiry
     private const long RetryMs = 3000;
 
     /// <summary>
-    /// A batch contains at most the keys that the leader can read in this time, in milliseconds. The cost of a batch does not bound its
+    /// Maximum time that the leader spends reading the keys for one batch, in milliseconds. The cost of a batch does not bound its
     /// duration, because uncached keys are read from a disk that is busy with the earlier batches.
     /// </summary>
     private const long BatchReadMs = 10;

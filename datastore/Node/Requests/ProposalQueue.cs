@@ -13,7 +13,7 @@ internal sealed class ProposalQueue
     private readonly Dictionary<LogIndex, PendingProposal> _inLog = [];
     private List<PendingProposal> _held = [];
 
-    /// <summary>The number of indexes in the log with a pending proposal.</summary>
+    /// <summary>The number of log indexes that have a pending proposal.</summary>
     public int InLog => _inLog.Count;
 
     /// <summary>The number of proposals that failed because their log entry was superseded by another entry or a snapshot.</summary>

@@ -171,7 +171,7 @@ internal sealed class Proposals
     /// <exception cref="CommandRejectedException">The forwarded command is too expensive for this member.</exception>
     private async Task CheckCostAsync(Command command)
     {
-        // Leave the caller's thread, which also reads the follower's other requests. The simulator runs everything on one thread.
+        // Yield, because the caller's thread also reads the follower's other requests. The simulator runs everything on one thread.
         if (!_options.RunsContinuationsInline)
             await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         using var view = _openView();

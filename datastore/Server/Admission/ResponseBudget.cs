@@ -32,7 +32,10 @@ internal sealed class ResponseBudget(TimeProvider time, long bytesMax)
 
     private readonly MemoryBudget _budget = new(bytesMax);
 
-    /// <summary>The budget for all but the largest responses to writes, so that a client that never reads cannot delay them.</summary>
+    /// <summary>
+    /// A separate budget for write responses, so that a client that never reads its responses cannot delay them. The largest write
+    /// responses use the main budget instead.
+    /// </summary>
     private readonly MemoryBudget _writeBudget = new(bytesMax / 2);
 
     public ResponseBudget(TimeProvider time)

@@ -65,8 +65,8 @@ internal sealed class WatchScheduler(ResponseBudget responses, TimeProvider time
     }
 
     /// <summary>
-    /// Reserves memory for a stream that has to copy a large event. Streams pass one at a time, so that thousands of them neither allocate
-    /// nor time out at once.
+    /// Reserves memory for a stream that has to copy a large event. Streams reserve memory one at a time, so that thousands of them do not
+    /// allocate or time out simultaneously.
     /// </summary>
     /// <exception cref="Grpc.Core.RpcException">RESOURCE_EXHAUSTED: there is not enough memory.</exception>
     /// <exception cref="OperationCanceledException">The client has canceled the call.</exception>

@@ -11,9 +11,9 @@ namespace Raft.Server.BackgroundTasks;
 /// </summary>
 /// <remarks>
 /// <para>
-/// Deletes and history compactions temporarily grow the store (see <see cref="GrowthCounters.DeleteBytes"/>). If they explain the excess,
-/// the monitor defragments the store instead of raising the alarm, and puts can still use the space that was free before. Otherwise,
-/// revoking one large lease would stop all puts.
+/// Deletes and history compactions temporarily grow the store (see <see cref="GrowthCounters.DeleteBytes"/>). If they account for the
+/// excess, the monitor defragments the store instead of raising the alarm, and puts can still use the space that was free before.
+/// Otherwise, revoking one large lease would stop all puts.
 /// </para>
 /// <para>
 /// While the alarm is active, the monitor also defragments the store after each history compaction. RocksDB reclaims space only as a side
@@ -41,8 +41,8 @@ internal sealed class QuotaMonitor(
     public static readonly TimeSpan InitialRetryDelay = TimeSpan.FromSeconds(30);
 
     /// <summary>
-    /// A defragmentation waits while deletes add more than this many bytes between two checks, because it would have to be repeated.
-    /// It does not wait if the store has reached one and a half times its quota.
+    /// Defragmentation is postponed while deletes add more than this many bytes between two checks, because it would have to be repeated.
+    /// It is no longer postponed once the store has reached one and a half times its quota.
     /// </summary>
     private const long BulkDeleteBytes = 1 << 20;
 
@@ -63,7 +63,7 @@ internal sealed class QuotaMonitor(
     /// <summary>When the latest defragmentation ended, or null if none has run.</summary>
     private long? _defragmentedAt;
 
-    /// <summary>The delay before the next defragmentation. It is zero if the latest one was complete.</summary>
+    /// <summary>The delay before the next defragmentation. It is zero if the latest one succeeded and no view retained any space.</summary>
     private TimeSpan _retryDelay;
 
     /// <summary>The compacted revision of the latest defragmentation during the current alarm.</summary>
@@ -136,7 +136,7 @@ internal sealed class QuotaMonitor(
     /// <summary>Returns whether a defragmentation may still remove the excess, and starts it if it is due.</summary>
     private bool TryAvoidAlarm(long excessBytes, bool isBulkDeleting)
     {
-        // To protect the disk, always raise the alarm above twice the quota.
+        // To protect the disk, always raise the alarm if the store exceeds twice its quota.
         if (excessBytes > Math.Min(quotaBytes, store.Growth.DeleteBytes - _settledDeleteBytes))
         {
             return false;

@@ -55,7 +55,8 @@ internal sealed class CoordinationCall(
     /// <exception cref="RpcException">The request was rejected.</exception>
     public Task<TxnResponse> ReadQueueAsync(RangeRequest range, params Compare[] conditions) => SendAsync(async () =>
     {
-        // A read barrier releases all waiting reads at once, so it must precede the scheduler. The read itself needs no further barrier.
+        // A read barrier releases all waiting reads at once, so await it before entering the scheduler. The read itself needs no further
+        // barrier.
         await RpcErrors.RunAsync(member.Node.ReadBarrierAsync);
         range.Serializable = true;
         var request = new TxnRequest { Compare = { conditions }, Success = { new RequestOp { RequestRange = range } } };

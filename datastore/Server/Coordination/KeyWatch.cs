@@ -21,7 +21,7 @@ internal sealed class KeyWatch : IAsyncDisposable
     private readonly Channel<bool> _work = Channel.CreateBounded<bool>(
         new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite, SingleReader = true });
 
-    /// <summary>The memory for the decoded events, if they are large.</summary>
+    /// <summary>The memory reserved for the decoded events, if they are large.</summary>
     private IDisposable? _reservation;
 
     public KeyWatch(WatchHub hub, WatchScheduler scheduler, HttpContext context) =>

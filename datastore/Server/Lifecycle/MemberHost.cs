@@ -235,7 +235,9 @@ internal sealed class MemberHost(
         }
     }
 
-    /// <summary>Under the operator, the process keeps running, so that it can report which cluster its volume belongs to.</summary>
+    /// <summary>
+    /// If the operator manages this member, the process keeps running, so that it can report which cluster its volume belongs to.
+    /// </summary>
     private void ReportFenced()
     {
         if (options.InitialClusterState != InitialClusterState.Await)

@@ -3,8 +3,8 @@
 namespace Raft.Server.Options;
 
 /// <summary>
-/// Default limits derived from the memory available to the process (the container's memory limit, if set). The limits add up to at most
-/// 7/8 of that memory and are rarely all reached at the same time.
+/// Default limits derived from the memory available to the process (the container's memory limit, if set). Together, the limits can exceed
+/// that memory, but they are rarely all reached at the same time.
 /// </summary>
 internal static class MemoryLimits
 {
@@ -36,8 +36,8 @@ internal static class MemoryLimits
     public static long RequestBytes { get; } = Math.Min(128L << 20, Available / 8);
 
     /// <summary>
-    /// Maximum total size of all large read responses in flight, in bytes. Write responses can use half as much in addition. A response is
-    /// held twice: as a message object and in encoded form.
+    /// Maximum total size of all large read responses in flight, in bytes. Write responses have a separate budget of half this size. A
+    /// response is held twice: as a message object and in encoded form.
     /// </summary>
     public static long ResponseBytes { get; } = Math.Min(1L << 30, Available / 8);
 

@@ -224,7 +224,7 @@ internal sealed class LeaseService(
             }
             catch (RequestRejectedException rejection) when (rejection.Error == NodeError.TooManyRequests)
             {
-                // Retry, because clients assume that a request with this error had no effect.
+                // Retry instead of returning this error: clients would assume that the request had no effect, but the revocation has begun.
             }
 
             await Task.Delay(RevocationPollInterval, time, cancellationToken);

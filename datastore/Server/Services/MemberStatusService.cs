@@ -39,7 +39,7 @@ internal sealed class MemberStatusService(MemberHost host, ServerOptions options
             do
             {
                 // Bypass the cached status for the first message. If a member that has just been initialized still reported an empty data
-                // directory, the operator would conclude that it has lost its volume and remove it.
+                // directory, the operator would conclude that the member had lost its volume, and would remove the member.
                 var current = sent is null ? CreateStatus() : GetStatus(notBefore: sentAt);
                 if (sent is not null && !HasChanged(sent, current) && time.GetElapsedTime(sentAt) < MessageInterval)
                 {

@@ -53,8 +53,8 @@ internal sealed class WatchWriter(IServerStreamWriter<WatchFrame> responses, Ser
     }
 
     /// <summary>
-    /// Writes a response directly to the HTTP body. gRPC would copy the whole response before it applies backpressure, so an event of
-    /// 1.5 MiB for 10,000 streams would need 15 GiB.
+    /// Writes a response directly to the HTTP body. gRPC would copy the whole response before it applies backpressure, so sending a 1.5 MiB
+    /// event to 10,000 streams would need 15 GiB.
     /// </summary>
     private async Task WriteInChunksAsync(WatchFrame frame, int bytes, CancellationToken cancellation)
     {

@@ -94,7 +94,7 @@ internal sealed class SyncedWatchers(WatchLimits limits, long revision)
         _matches.Clear();
         _found.Clear();
 
-        // The member-wide limits count only queued events.
+        // Flush early, because the member-wide limits count only queued events, not staged ones.
         if (_staged > limits.MatchesMax)
             Flush();
     }

@@ -34,7 +34,8 @@ public sealed record WatchLimits
     public long QueuedEventsMax { get; init; } = 8_000_000;
 
     /// <summary>
-    /// The maximum number of a channel's unsent events while <see cref="QueuedEventsMax"/> is exceeded. A channel that needs more fails.
+    /// The maximum number of a channel's unsent events while <see cref="QueuedEventsMax"/> is exceeded. A channel that would exceed this
+    /// limit fails.
     /// </summary>
     public int ReducedChannelEventsMax { get; init; } = 1_000;
 

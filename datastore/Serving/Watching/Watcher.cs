@@ -54,7 +54,7 @@ internal sealed class Watcher(long id, WatchedRange range, WatchCreateRequest re
     /// <summary>Events that are not in the queue yet. Owned by <see cref="StagedEvents"/>.</summary>
     public WatchMessage? Staged { get; set; }
 
-    /// <summary>Whether the watcher needs a change within its range.</summary>
+    /// <summary>Whether the watcher needs the given change, which must be within its range.</summary>
     public bool Accepts(long revision, bool isDelete) => Next <= revision && !(isDelete ? _excludesDeletes : _excludesPuts);
 
     /// <summary>Stages an event. Returns its size in bytes.</summary>

@@ -111,7 +111,7 @@ public sealed class SegmentedLog : IDisposable
     public void CompactUpTo(EntryId last) => DeleteSegments(ReleaseSegments(last));
 
     /// <summary>
-    /// Removes the segments that contain no entries after the given entry from the log, and returns the names of their files.
+    /// Removes from the log all segments that contain no entries after the given entry, and returns their file names.
     /// </summary>
     /// <exception cref="IOException">A write or sync failed.</exception>
     internal string[] ReleaseSegments(EntryId last)

@@ -35,7 +35,7 @@ internal sealed class RocksSettings : IDisposable
     private const int Level0SlowdownFiles = 40;
     private const int Level0StopFiles = 60;
 
-    // A file is compacted early if more than half of any 10,000 consecutive entries are tombstones, because every scan has to skip over
+    // A file is compacted early if more than half of any 10,000 consecutive entries are tombstones, because every scan has to iterate over
     // them.
     private const int DeletionWindow = 10_000;
     private const int DeletionsMax = 5_000;

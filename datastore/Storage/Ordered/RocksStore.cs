@@ -23,7 +23,7 @@ public sealed class RocksStore : IStateStore, ISnapshotReceiver
     private const string GenerationPrefix = "generation-";
 
     /// <summary>
-    /// Number of deletions that triggers an early flush. Scans must skip deleted entries until they are flushed and compacted.
+    /// Number of deletions that triggers an early flush. Scans have to iterate over deleted entries until they are flushed and compacted.
     /// </summary>
     private const int UnflushedDeletionsMax = 50_000;
 

@@ -56,7 +56,9 @@ internal sealed class MembershipExecutor(MemberClients clients, MemberObserver o
             request, deadline: DateTime.UtcNow + RequestTimeout, cancellationToken: cancellationToken).ConfigureAwait(false);
     }
 
-    /// <summary>Makes the survivor the only voter of a new cluster. It rejects the request unless it is in the approved state.</summary>
+    /// <summary>
+    /// Makes the survivor the only voter of a new cluster. The survivor rejects the request unless it is in the approved state.
+    /// </summary>
     public async Task ForceNewClusterAsync(
         RaftCluster cluster, RecoverySurvivor survivor, string address, ClusterId clusterId, MemberId memberId,
         CancellationToken cancellationToken)

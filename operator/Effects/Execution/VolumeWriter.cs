@@ -37,7 +37,7 @@ internal sealed class VolumeWriter(IKubernetesClient kubernetes, ObjectWriter wr
     /// <summary>Restores the original reclaim policy, unless a user has deleted the volume or has bound it to another PVC.</summary>
     public async Task ReleaseAsync(RaftCluster cluster, FencedVolume fenced, CancellationToken cancellationToken)
     {
-        // Release only this cluster's volumes. Otherwise, a user who can write its status could delete other workloads' volumes.
+        // Release only this cluster's volumes. Otherwise, a user who can write the cluster's status could delete other workloads' volumes.
         if (await FindBoundAsync(fenced.Name, fenced.ClaimUid, cancellationToken).ConfigureAwait(false) is { } volume
             && volume.Spec.ClaimRef.NamespaceProperty == cluster.Namespace()
             && ClusterNames.Of(cluster).ClaimOrdinal(volume.Spec.ClaimRef.Name) is not null)

@@ -109,7 +109,7 @@ internal sealed class MemberObserver(MemberClients clients, LeaderWatches leader
         }
         catch (Exception error) when (IsUnreachable(error))
         {
-            // As in etcd, only the message identifies the errors for a missing or unknown user.
+            // As in etcd, the errors for a missing or unknown user can be recognized only by their message.
             return error is RpcException { Status: var status }
                 && (status.StatusCode == StatusCode.PermissionDenied || status.Detail.Contains("user name", StringComparison.Ordinal));
         }

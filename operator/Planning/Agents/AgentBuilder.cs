@@ -102,7 +102,7 @@ internal static class AgentBuilder
     private static V1PodSpec PodSpec(AgentWorkload workload, AgentImage image)
     {
         var (settings, cluster) = (workload.Store?.Spec.Pod, workload.Cluster?.Spec);
-        // All pods of a store need the same IDs, because they share the files on its volume.
+        // All pods of a store need the same user and group IDs, because they share the files on its volume.
         var ids = workload.Store is null ? cluster?.SecurityContext : settings?.SecurityContext;
         return new V1PodSpec
         {

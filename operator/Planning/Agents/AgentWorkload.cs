@@ -11,7 +11,7 @@ namespace Raft.Operator.Planning.Agents;
 internal sealed record AgentImage(string Reference, string PullPolicy = "IfNotPresent");
 
 /// <summary>Describes a Job or Deployment that runs the agent.</summary>
-/// <param name="Owner">The resource that is reconciled when the workload changes, and with which Kubernetes deletes the workload.</param>
+/// <param name="Owner">The resource that is reconciled when the workload changes. Deleting it also deletes the workload.</param>
 /// <param name="Name">A DNS label; see <see cref="AgentNames.Join"/>.</param>
 /// <param name="Work">The task. Its paths must come from <see cref="AgentMounts"/>.</param>
 internal sealed record AgentWorkload(IKubernetesObject<V1ObjectMeta> Owner, string Name, AgentTask Work)

@@ -23,7 +23,7 @@ internal sealed record BootstrapView
 
     public AgentDeploymentView? Mirror { get; init; }
 
-    /// <summary>The progress of the running Job or mirror, or null if it did not respond.</summary>
+    /// <summary>The progress of the running Job or mirror, or null if the agent did not respond.</summary>
     public AgentStatus? Progress { get; init; }
 
     /// <summary>Whether the restored data enables authentication without granting the root role to the operator.</summary>

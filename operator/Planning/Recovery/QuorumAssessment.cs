@@ -50,7 +50,7 @@ internal sealed class QuorumAssessment(ClusterView view)
     {
         if (!IsPermanent)
             return null;
-        // The most up-to-date log has the highest last term; its length only breaks ties (Raft paper, §5.4.1).
+        // The most up-to-date log has the highest last term; the last index only breaks ties (Raft paper, §5.4.1).
         if (Remaining.Where(HasUsableData).MaxBy(member => (member.Report!.LastLogTerm, member.Report.LastLogIndex)) is { } best)
         {
             var survivor = Describe(best.Slot!)!;

@@ -85,7 +85,9 @@ internal static class RestoreRule
             : new BootstrapStep.DeleteRestoreJob($"retrying the failed restore: {failure.Message}", job.Uid);
     }
 
-    /// <summary>Deletes the Job before other members join. A later attempt could form a second cluster with the same ID.</summary>
+    /// <summary>
+    /// Deletes the Job before other members join. Otherwise, a later attempt could form a second cluster with the same ID.
+    /// </summary>
     private static Step Complete(ClusterView view, MemberSlot first, AgentJobView job)
     {
         var isOverdue = first.Pod is { Ready: true } pod && view.Now - pod.ReadyChangedAt >= ResultTimeout;

@@ -30,9 +30,9 @@ internal static class ObjectRule
     }
 
     /// <summary>
-    /// Returns the number of pods that can be evicted at the same time: as many as the cluster can tolerate without losing quorum, or 0
-    /// during a membership change. Clusters with one or two members cannot tolerate any failure, but still permit one eviction so that
-    /// their nodes can be drained.
+    /// Returns the number of pods that can be evicted at the same time, which is 0 during a membership change. Unless the spec sets a
+    /// number, it is as many as the cluster can tolerate without losing quorum. Clusters with one or two members cannot tolerate any
+    /// failure, but still permit one eviction so that their nodes can be drained.
     /// </summary>
     public static int MaxUnavailable(ClusterView view)
     {

@@ -8,7 +8,7 @@ using Raft.Benchmarks.Servers;
 
 namespace Raft.Benchmarks.Parts;
 
-/// <summary>Repeats the workloads that have a throughput target with etcd's own load generator, as an independent check.</summary>
+/// <summary>Uses etcd's own load generator to repeat the workloads that have a throughput target, as an independent check.</summary>
 internal sealed class ToolPart(BenchmarkPlan plan, string tool, CancellationToken stop)
 {
     private readonly List<Load> _loads = [.. plan.Loads.Where(static load => load.HasTarget && !load.IsScan)];

@@ -17,7 +17,7 @@ internal sealed class WorkloadsPart(BenchmarkPlan plan, CancellationToken stop)
         foreach (var kind in plan.Alternate(defaultRounds: 3))
             await MeasureLoadsAsync(kind, [.. plan.Loads.Where(load => HasTarget(kind, load))]);
 
-        // Run only the first stage against the newer etcd, to limit the total duration.
+        // Skip the remaining stages for the newer etcd, to limit the total duration.
         foreach (var kind in plan.Alternate(defaultRounds: 1).Where(static kind => kind.Name != ServerKind.NewerEtcd))
         {
             var others = plan.Loads.Where(load => !HasTarget(kind, load) && (kind.IsDurable || !load.IsScan));

@@ -8,7 +8,7 @@ using Pair = Raft.Protocol.Etcd.KeyValue;
 
 namespace Raft.Benchmarks.Servers;
 
-/// <summary>The fixed responses that the ceiling (no-op) server returns.</summary>
+/// <summary>The fixed responses that the no-op (ceiling) server returns.</summary>
 internal static class CeilingResponses
 {
     public static ResponseHeader Header { get; } = new()

@@ -52,14 +52,14 @@ internal sealed class MeasuredCluster(ServerKind kind, DirectoryInfo data, int s
         });
     }
 
-    /// <summary>Returns the leader. The ceiling (no-op) cluster has no leader, so its first member is returned instead.</summary>
+    /// <summary>Returns the leader. The no-op (ceiling) cluster has no leader, so its first member is returned instead.</summary>
     public async Task<LocalMember> GetLeaderAsync() => kind.IsDurable ? await _cluster.WaitForLeaderAsync() : Members[0];
 
     public Task PutAsync(LocalMember member, TimeSpan timeout) => PutAsync(_cluster.GetChannel(member), timeout);
 
     public Task<ResponseHeader> GetHeaderAsync() => ReadAsync(Members[0]);
 
-    /// <summary>Waits until a member has applied all acknowledged writes, by means of a linearizable read.</summary>
+    /// <summary>Uses a linearizable read to wait until a member has applied all acknowledged writes.</summary>
     public Task WaitUntilCaughtUpAsync(LocalMember member) =>
         LocalCluster.WaitUntilAsync($"member {member.Name} has caught up", member, async () => await ReadAsync(member) is not null);
 

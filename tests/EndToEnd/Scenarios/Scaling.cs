@@ -2,11 +2,11 @@
 
 namespace Raft.EndToEnd.Tests.Scenarios;
 
-/// <summary>Scales a cluster up and down, including to sizes that cannot tolerate a failure.</summary>
+/// <summary>Scales a cluster out and in, including to sizes that cannot tolerate a failure.</summary>
 public sealed class Scaling(RunningCluster running) : IClassFixture<RunningCluster>
 {
     [Fact]
-    public async Task Scaling_up_and_down_does_not_lose_writes()
+    public async Task Scaling_out_and_in_does_not_lose_writes()
     {
         var size = 3;
         foreach (var next in (int[])[5, 3, 1, 3])

@@ -24,7 +24,7 @@ public sealed partial class ReferencePageTests
     [InlineData("raftbackupstore")]
     [InlineData("raftbackup")]
     [InlineData("raftbackupschedule")]
-    public void The_reference_of_a_resource_matches_its_CRD(string resource)
+    public void The_reference_page_for_each_resource_matches_its_CRD(string resource)
     {
         var yaml = new YamlStream();
         using var file = File.OpenText(Path.Combine(ReferencePage.Root, "crds", $"{resource}s.raft.io.yaml"));

@@ -86,7 +86,7 @@ public sealed class RecoveryStepTests(ApiServer server) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Does_not_start_after_the_cluster_was_paused_or_the_approval_was_removed()
+    public async Task Does_not_start_a_recovery_after_the_cluster_was_paused_or_the_approval_was_removed()
     {
         var running = await _clusters.GetAsync("db");
         var approved = await _clusters.PatchAsync("db", """{"spec":{"paused":true}}""");

@@ -4,7 +4,7 @@ import { html, roleLetters, roleNames, termColor } from 'lab/html.js';
 
 const CELLS = 7;
 
-/** Renders the logs of all members as a table. Entries are colored by term, so matching entries have the same color. */
+/** Renders the logs of all members as a table. Entries are coloured by term, so matching entries have the same colour. */
 export function logs(state, title, firstIndex = 2) {
   const last = Math.max(...state.members.map(member => member.base + member.log.length));
   const first = Math.max(Math.min(...state.members.map(member => member.base)) + 1, last - CELLS + 1, firstIndex);

@@ -27,7 +27,7 @@ public sealed class StoreFaultProxy : IAsyncDisposable
 
     public string Endpoint => _server.Urls.Single();
 
-    /// <summary>The number of requests affected by a fault since the last call of <see cref="Inject"/>.</summary>
+    /// <summary>The number of requests affected by a fault since the last call to <see cref="Inject"/>.</summary>
     public int FaultCount => _faultCount;
 
     /// <param name="target">The URL of the store, without a path.</param>

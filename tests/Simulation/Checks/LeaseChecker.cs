@@ -47,7 +47,7 @@ internal sealed class LeaseChecker(Func<long> now)
     /// <summary>Whether a lease is still guaranteed to exist.</summary>
     public bool MustExist(long lease) => !_maybeRevoked.Contains(lease) && now() < _guaranteedUntil.GetValueOrDefault(lease);
 
-    /// <summary>Called when the first member applies the expiry or revocation of a lease.</summary>
+    /// <summary>Called the first time that any member applies the expiry or revocation of a lease.</summary>
     public void OnEnded(long lease)
     {
         _endedAt[lease] = now();

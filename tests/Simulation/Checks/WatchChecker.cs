@@ -51,7 +51,7 @@ internal sealed class WatchChecker(string name, ReferenceStore history, WatchCre
     }
 
     /// <summary>
-    /// Called when the watch is cancelled because its next revision has been compacted. The watcher resumes after the compacted revisions.
+    /// Called when the watch is canceled because its next revision has been compacted. The watcher resumes after the compacted revisions.
     /// </summary>
     public void OnCompacted(WatchMessage response)
     {

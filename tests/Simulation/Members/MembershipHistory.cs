@@ -19,7 +19,7 @@ internal sealed class MembershipHistory
             [.. Enumerable.Range(1, initialVoters).Select(static id => new MemberId((ulong)id))], []);
     }
 
-    /// <summary>Raised when the first member applies a new configuration.</summary>
+    /// <summary>Raised the first time that any member applies a new configuration.</summary>
     public event Action<Configuration>? Changed;
 
     /// <summary>The configuration after the latest change that a member has applied.</summary>

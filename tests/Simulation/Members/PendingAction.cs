@@ -3,7 +3,7 @@
 namespace Raft.Simulation.Tests.Members;
 
 /// <summary>
-/// An action that a member runs after a delay. Scheduling it again while it is pending has no effect. The action is cancelled when the
+/// An action that a member runs after a delay. Scheduling it again while it is pending has no effect. The action is canceled when the
 /// member stops.
 /// </summary>
 internal sealed class PendingAction(SimulatedMember member, Func<int> drawDelayMs, Action action)

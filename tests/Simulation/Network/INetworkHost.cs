@@ -17,6 +17,6 @@ internal interface INetworkHost
 
     void Receive(Message message);
 
-    /// <summary>Schedules an action that is cancelled if the member stops, and delayed while it is suspended.</summary>
+    /// <summary>Schedules an action that is canceled if the member stops, and delayed while it is suspended.</summary>
     void After(int milliseconds, Action action);
 }

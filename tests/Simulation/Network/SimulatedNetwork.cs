@@ -122,8 +122,8 @@ internal sealed class SimulatedNetwork(
     }
 
     /// <summary>
-    /// Called when a member stops. Its callers lose their connections. If only the process died, the host refuses new connections, and the
-    /// peers are notified of the refused connections.
+    /// Called when a member stops. Its callers lose their connections. Half of the time, the peers are also notified that its host refuses
+    /// connections, as if only the process had died.
     /// </summary>
     public void OnStopped(MemberId member, int incarnation)
     {

@@ -112,7 +112,7 @@ public class ElectionTests
     [InlineData("a longer log of the same term", 2, 4, false)]
     [InlineData("a shorter log of the same term", 2, 2, true)]
     [InlineData("a longer log of an older term", 1, 9, true)]
-    public void A_member_votes_only_for_a_log_that_is_at_least_as_up_to_date_section_5_4_1(
+    public void A_member_votes_only_for_a_candidate_whose_log_is_at_least_as_up_to_date_section_5_4_1(
         string candidate, ulong lastTerm, ulong lastIndex, bool isRejected)
     {
         var cluster = new ModuleCluster(3);

@@ -60,7 +60,7 @@ public sealed class LeaseRevocationTests
     }
 
     [Fact]
-    public void Scans_of_a_lease_start_after_the_batches_that_its_revocation_has_deleted()
+    public void A_lease_scan_starts_after_the_keys_that_the_revocation_has_already_deleted()
     {
         _store.Apply(NextCommand());
 
@@ -68,7 +68,9 @@ public sealed class LeaseRevocationTests
         Assert.Equal(KeyLayout.AttachedKey(Lease, Bytes($"{LeaseTable.BatchCost:d6}").Span), LeaseTable.GetScanStart(view.Reader, Lease));
     }
 
-    /// <summary>A key before the lower bound would survive the revocation, and new keys could prolong it forever.</summary>
+    /// <summary>
+    /// A new key that sorts before the scan start would survive, and other new keys could prolong the revocation forever.
+    /// </summary>
     [Fact]
     public void Rejects_new_keys_after_the_first_batch()
     {

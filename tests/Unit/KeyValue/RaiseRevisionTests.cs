@@ -10,7 +10,7 @@ public sealed class RaiseRevisionTests
     private readonly TestStore _store = new();
 
     [Fact]
-    public void Raising_the_revision_compacts_the_store_once()
+    public void Raising_the_revision_compacts_the_store_and_is_idempotent()
     {
         _store.Put("a", "1");
 

@@ -46,7 +46,7 @@ public sealed class ForwardingTests
         Assert.Equal(last, cluster.Leader.Status.Consensus.Last);
     }
 
-    /// <summary>The follower's check does not apply to the leader's files, which can contain many more deleted entries.</summary>
+    /// <summary>The follower's cost check does not account for the leader's files, which can contain many more deleted entries.</summary>
     [Fact]
     public void The_leader_checks_the_cost_of_a_forwarded_range_before_appending_it()
     {

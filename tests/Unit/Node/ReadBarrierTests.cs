@@ -32,7 +32,7 @@ public sealed class ReadBarrierTests
     }
 
     [Fact]
-    public void A_read_on_a_follower_waits_until_it_has_applied_all_acknowledged_writes()
+    public void A_read_on_a_follower_waits_until_the_follower_has_applied_all_acknowledged_writes()
     {
         var cluster = new TestCluster().Elect();
         var follower = cluster[2];

@@ -13,7 +13,7 @@ public sealed class RecoveryTests
 
     /// <summary>Checks every log with up to four entries and three terms against every possible last applied entry.</summary>
     [Fact]
-    public void Exactly_one_case_matches_every_combination_of_log_and_state()
+    public void Each_combination_of_log_and_state_matches_exactly_one_case()
     {
         var matched = new HashSet<string>();
         foreach (var log in Logs())

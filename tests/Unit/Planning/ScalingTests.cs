@@ -61,7 +61,7 @@ public sealed class ScalingTests
         Cluster(2, members: 3).WithUnreachableMember(1).PlanStep<Step.Wait>();
 
     [Fact]
-    public void Reverts_a_manual_scale_down_of_the_StatefulSet()
+    public void Reverts_a_manual_scale_in_of_the_StatefulSet()
     {
         var builder = Cluster(3);
         builder.StatefulSet!.Spec.Replicas = 1;

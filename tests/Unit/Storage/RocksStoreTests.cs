@@ -209,7 +209,7 @@ public sealed class RocksStoreTests : OrderedStoreContract, IDisposable
     }
 
     [Fact]
-    public void A_bounded_cursor_does_not_skip_the_deleted_entries_after_its_bound()
+    public void A_bounded_cursor_does_not_iterate_over_deleted_entries_beyond_its_bound()
     {
         using var store = Open("s");
         Write(store, batch => batch.Put(B("a"), B("value")));
@@ -224,7 +224,7 @@ public sealed class RocksStoreTests : OrderedStoreContract, IDisposable
     }
 
     [Fact]
-    public async Task Reports_the_large_neighbour_that_a_lookup_loads()
+    public async Task The_loaded_bytes_of_a_lookup_include_a_large_adjacent_value()
     {
         using var store = Open("s");
         Write(store, batch =>

@@ -211,7 +211,7 @@ internal sealed class S3Provider(S3Settings settings, CredentialFiles? secret, H
 
         public async Task CommitAsync(CancellationToken cancellationToken)
         {
-            // If only the response to an earlier attempt was lost, the upload no longer exists and a second commit would fail.
+            // If an earlier attempt succeeded but its response was lost, the upload no longer exists and a second commit would fail.
             if (_commitSent && (await store.FindAsync(key, cancellationToken))?.Metadata[UploadTokenField] == token)
                 return;
             _commitSent = true;

@@ -61,7 +61,7 @@ internal sealed class DownloadStream(IStoreProvider provider, StoreRequests requ
         }
         catch (Exception exception) when (provider.Classify(exception) is not null)
         {
-            // The AWS SDK compares the ETag on disposal. Its exception would replace the more specific error of the reader.
+            // The AWS SDK compares the ETag on disposal. Its exception would replace the reader's more specific error.
         }
 
         _content = null;

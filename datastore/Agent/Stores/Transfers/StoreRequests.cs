@@ -76,7 +76,7 @@ internal sealed class StoreRequests(IStoreProvider provider, StoreLimits limits,
                 var delay = backoff * (0.5 + (Random.Shared.NextDouble() / 2));
                 var isPermanent = reason != StoreFailure.Unavailable || exception is ObjectStoreException;
 
-                // The time during which a long first attempt made progress does not count against the retry period.
+                // If the first attempt ran for a long time, the time that it spent making progress does not count against the retry period.
                 var elapsed = Stopwatch.GetElapsedTime(startedAt);
                 deadline ??= limits.RetryPeriod + (elapsed > limits.SilenceTimeout ? elapsed - limits.SilenceTimeout : TimeSpan.Zero);
                 if (isPermanent || elapsed + delay > deadline)

@@ -6,8 +6,8 @@ using Raft.Operator.Api;
 namespace Raft.Operator.Planning.Backups.Full;
 
 /// <summary>
-/// Holds a finalizer while the deletion policy is Delete. It gives up after a timeout, because leftover objects are better than a namespace
-/// that cannot be deleted.
+/// Holds a finalizer while the deletion policy is Delete. The rule gives up after a timeout, because leftover objects are better than a
+/// namespace that cannot be deleted.
 /// </summary>
 internal static class FinalizerRule
 {

@@ -83,8 +83,8 @@ internal sealed class VerifyRule() : JobRule<BackupView, RaftBackupStatus>(Name)
     }
 
     /// <summary>
-    /// Whether the schedule has a newer backup. Only the newest backup of a schedule retries. Otherwise, test restores would accumulate
-    /// during a persistent failure.
+    /// Whether the verification has failed and the schedule has a newer backup. Only the verification of a schedule's newest backup is
+    /// retried. Otherwise, test restores would accumulate during a persistent failure.
     /// </summary>
     private static bool IsSuperseded(BackupView view) => view.Schedule?.Status.LastCompletedAt > view.Status.CompletedAt
         && view.Status.FindFailure(Name, view.StoreName) is { } failure

@@ -12,7 +12,7 @@ namespace Raft.Operator.Planning.Backups.Jobs;
 internal sealed record DueJob(string Store, string? Trigger, Func<string, AgentWorkload> Build);
 
 /// <summary>Defines when one kind of Job is due and how its outcome changes the status of its owner.</summary>
-/// <param name="purpose">A lowercase word for the status and the name of the Job.</param>
+/// <param name="purpose">A lowercase word that identifies the task in the status and in the Job's name.</param>
 internal abstract class JobRule<TView, TStatus>(string purpose)
     where TView : JobOwnerView<TStatus>
     where TStatus : JobOwnerStatus

@@ -20,7 +20,7 @@ internal static class DueBackupRule
         {
             (RaftBackupScheduleSpec.Forbid, not null) => null,
             (RaftBackupScheduleSpec.Replace, { } running) => new BackupStep.DeleteBackup(running.Name(), running.Uid()),
-            // Backups that accumulated during an outage would all start when the cluster returns.
+            // Wait while a backup is pending. Otherwise, backups would accumulate during an outage and then all start at once.
             _ when view.Current.Any(backup => backup.Status.Phase == BackupPhases.Pending) => null,
             _ => new BackupStep.CreateBackup(BackupBuilder.Due(view, due)),
         };

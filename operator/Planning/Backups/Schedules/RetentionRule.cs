@@ -30,7 +30,7 @@ internal sealed class RetentionRule() : JobRule<ScheduleView, RaftBackupSchedule
 
     public override IEnumerable<DueJob> FindDue(ScheduleView view)
     {
-        // While the cluster is down, a restore may need any backup.
+        // Skip retention while the cluster is down, because a restore may need any of the backups.
         if (view.Obstacle is not null || SourceMembers.Select(view.Cluster) is [])
             yield break;
         foreach (var store in view.StoreNames.Select(view.FindStore).OfType<RaftBackupStore>())

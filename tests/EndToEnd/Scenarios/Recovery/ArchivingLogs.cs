@@ -51,7 +51,7 @@ public sealed class ArchivingLogs(SampleCluster shared) : RecoveryScenario(share
     {
         var leader = await Sample.Membership.LeaderAsync();
         var unarchived = (await leader.Archive.PositionAsync(new())).CommitIndex + 1;
-        // The branch for a failed comparison never runs, so the transaction enlarges the log but not the store.
+        // The failure branch never runs, so the transaction enlarges the log but not the store.
         var put = new PutRequest { Key = ByteString.CopyFromUtf8("unused"), Value = ByteString.CopyFrom(new byte[1 << 20]) };
         var transaction = new TxnRequest { Failure = { new RequestOp { RequestPut = put } } };
         foreach (var member in Sample.Membership.Reachable())

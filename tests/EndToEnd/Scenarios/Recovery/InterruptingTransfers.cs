@@ -9,7 +9,7 @@ using Raft.EndToEnd.Tests.Environment;
 
 namespace Raft.EndToEnd.Tests.Scenarios.Recovery;
 
-/// <summary>Kills a participant while the store's proxy holds a backup or a restore at a chosen point.</summary>
+/// <summary>Kills a participant while the store's proxy stalls a backup or a restore at a chosen point.</summary>
 public sealed class InterruptingTransfers(SampleCluster shared) : RecoveryScenario(shared)
 {
     private const int MiB = 1 << 20;

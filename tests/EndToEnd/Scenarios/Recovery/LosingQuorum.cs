@@ -48,7 +48,7 @@ public sealed class LosingQuorum(SampleCluster shared) : RecoveryScenario(shared
     [Trait("Scenario", "Q1")]
     public Task A_cluster_recovers_from_the_loss_of_two_nodes() => UnderLoadAsync("Q1 destroy two nodes and their volumes", async client =>
     {
-        // Other scenarios shorten the delay of the shared cluster.
+        // Restore the default proposal delay, because other scenarios shorten it on the shared cluster.
         await Sample.PatchAsync("""{"recovery": {"proposeAfterSeconds": null}}""");
         var clusterId = await GetClusterIdAsync();
         var nodes = await GetNodesOfMajorityAsync();
@@ -211,7 +211,7 @@ public sealed class LosingQuorum(SampleCluster shared) : RecoveryScenario(shared
         await Schedule.WaitForConditionAsync("Verified");
         await WaitUntilArchivedAsync();
 
-        // The delay is the loss bound under test. When it has elapsed, the store rejects all uploads until the archiver is lost too.
+        // maxDelaySeconds bounds the data loss. Once it has elapsed, the store rejects all uploads until the archiver is lost too.
         string[] members = [Survivor, .. Majority];
         await SetPausedAsync(true);
         await DeleteClaimsAsync(members);

@@ -80,7 +80,9 @@ public abstract class RecoveryScenario(SampleCluster shared) : IAsyncLifetime
         return await Backup(name).WaitForConditionAsync("Completed");
     }
 
-    /// <summary>Creates a cluster with one member, or changes its source. The history is kept, so that hashes can be compared.</summary>
+    /// <summary>
+    /// Creates a one-member cluster from a backup, or changes its source. Keeps the history, so that hashes can be compared.
+    /// </summary>
     internal Task StartRestoreAsync(RaftClusterUnderTest cluster, string source) =>
         Kubernetes.ApplyAsync($"{cluster.Manifest(1)}\n  bootstrap:\n    backup: {{bumpRevision: 0, {source}}}");
 

@@ -122,7 +122,7 @@ public sealed class StoreRetryTests
         await StoreAssert.ContainsAsync(store, "a", [0, 1, 0]);
     }
 
-    /// <summary>If an SDK buffered the body, the timeout would end uploads that are slow but make progress.</summary>
+    /// <summary>If an SDK buffered the body, the timeout would abort uploads that are slow but still making progress.</summary>
     [Theory]
     [MemberData(nameof(Kinds))]
     public async Task An_upload_reports_progress_while_the_store_receives_it(StoreKind kind)

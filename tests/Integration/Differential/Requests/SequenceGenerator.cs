@@ -53,7 +53,7 @@ internal static class SequenceGenerator
 
         return steps;
 
-        // Send a request as root if etcd does not check its permissions (see docs/reference/compatibility.md).
+        // Send these requests as root, because etcd does not check permissions for them (see docs/reference/compatibility.md).
         IEnumerable<SequenceStep> By(string? user, IMessage request) =>
             hasAuth && request is (AlarmRequest or CompactionRequest or LeaseGrantRequest or LeaseRevokeRequest)
             ? [new CallStep(AuthRequests.CreateLogin(AuthRequests.Root)), new CallStep(request, AuthRequests.Root)]

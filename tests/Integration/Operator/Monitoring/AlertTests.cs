@@ -107,7 +107,7 @@ public sealed partial class AlertTests
 
     [Fact]
     [Trait("Scenario", "B12")]
-    public async Task A_cluster_that_was_never_backed_up_is_stale_if_it_has_a_schedule()
+    public async Task The_stale_backup_alert_fires_for_a_cluster_with_a_schedule_but_no_backup()
     {
         var rules = await AlertRules.RenderAllAsync();
         var alert = rules.Alerts.Single(each => each.Name == "RaftBackupStale");

@@ -129,7 +129,7 @@ public sealed partial class PrometheusTests(ApiServer server) : IAsyncLifetime
         from Match selector in Selector().Matches(alert.Expr)
         select ProblemLabel().Replace(selector.Value, "");
 
-    /// <summary>Sends writes, reads and invalid requests until cancelled.</summary>
+    /// <summary>Sends writes, reads and invalid requests until canceled.</summary>
     private async Task SendRequestsAsync(CancellationToken enough)
     {
         var kv = new KV.KVClient(_cluster.GetChannel(_cluster.Members[0]));

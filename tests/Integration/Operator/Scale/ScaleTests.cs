@@ -43,7 +43,7 @@ public sealed class ScaleTests(ApiServer server)
 
             """);
         var clock = Stopwatch.StartNew();
-        // Server-side apply needs one request per cluster instead of two, so the busy API server delays the last cluster less.
+        // Server-side apply needs one request per cluster instead of two, so the busy API server creates the last cluster sooner.
         await Tool.RunAsync(
             "kubectl",
             ["--kubeconfig", server.Kubeconfig, "--namespace", @namespace, "apply", "--server-side", "--validate=false", "--filename=-"],

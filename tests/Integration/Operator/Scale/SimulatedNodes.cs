@@ -21,8 +21,8 @@ internal sealed class SimulatedNodes : IAsyncDisposable
     private const int Workers = 8;
 
     /// <summary>
-    /// The time until the first pods of a StatefulSet run. Real pods need at least this long, so they never start during the reconciliation
-    /// that creates the StatefulSet.
+    /// The delay before the first pods of a StatefulSet start. Real pods need at least this long, so they never start during the
+    /// reconciliation that creates the StatefulSet.
     /// </summary>
     private static readonly TimeSpan StartDelay = TimeSpan.FromSeconds(3);
 

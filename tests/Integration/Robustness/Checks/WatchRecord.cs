@@ -43,7 +43,7 @@ internal sealed class WatchRecord(string name, long first)
         return null;
     }
 
-    /// <summary>Called when the watch was cancelled because its next revision is compacted.</summary>
+    /// <summary>Called when the watch was canceled because its next revision is compacted.</summary>
     /// <returns>The violation, or null.</returns>
     public string? SkipTo(long compactRevision)
     {

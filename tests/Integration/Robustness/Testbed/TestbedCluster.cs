@@ -111,7 +111,7 @@ internal sealed class TestbedCluster : IAsyncDisposable
             _ = isExpected ? _expectedToExit.Add(member) : _expectedToExit.Remove(member);
     }
 
-    /// <summary>Acts as a supervisor: restarts members that have exited, until the token is cancelled.</summary>
+    /// <summary>Acts as a supervisor: restarts members that have exited, until the token is canceled.</summary>
     public async Task RestartExitedMembersAsync(CancellationToken stop)
     {
         while (!stop.IsCancellationRequested)

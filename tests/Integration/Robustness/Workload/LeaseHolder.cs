@@ -33,7 +33,7 @@ internal sealed class LeaseHolder : IDisposable
         (_random, _leases, _clock, _reportViolation) = (new Random(seed), leases, clock, reportViolation);
     }
 
-    /// <summary>Runs until the token is cancelled, then abandons the current lease.</summary>
+    /// <summary>Runs until the token is canceled, then abandons the current lease.</summary>
     public async Task WorkAsync(CancellationToken stop)
     {
         while (!stop.IsCancellationRequested)

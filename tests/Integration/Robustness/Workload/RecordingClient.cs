@@ -51,7 +51,7 @@ internal sealed class RecordingClient : IDisposable
     /// <summary>The time of the last linearizable response, on the history clock.</summary>
     public long LastResponse => Volatile.Read(ref _lastResponse);
 
-    /// <summary>Runs until the token is cancelled. A request in flight is allowed to complete.</summary>
+    /// <summary>Runs until the token is canceled. A request in flight is allowed to complete.</summary>
     public async Task WorkAsync(Func<string> generation, CancellationToken stop)
     {
         while (!stop.IsCancellationRequested)

@@ -39,7 +39,7 @@ internal sealed class RecordingWatcher : IDisposable
     /// <summary>The number of streams opened so far.</summary>
     public int Streams { get; private set; }
 
-    /// <summary>Watches until the token is cancelled.</summary>
+    /// <summary>Watches until the token is canceled.</summary>
     public async Task WatchAsync(CancellationToken stop)
     {
         while (!stop.IsCancellationRequested)

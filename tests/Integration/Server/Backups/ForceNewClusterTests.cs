@@ -39,7 +39,7 @@ public sealed class ForceNewClusterTests
         await AssertRecoveredAsync(client, request, writers);
         await RejectAsync(client, new(request) { NewClusterId = NewClusterId + 1 });
 
-        // The former members return one at a time. Together they would have a quorum, which only fencing prevents.
+        // The former members return one at a time. Together they would form a quorum, and only fencing prevents that.
         foreach (var former in cluster.Members.Where(member => member != survivor))
         {
             using var probe = new BackupClient(former);

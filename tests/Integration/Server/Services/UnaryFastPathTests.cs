@@ -55,7 +55,7 @@ public sealed class UnaryFastPathTests : IDisposable
     }
 
     [Fact]
-    public async Task Both_paths_enforce_and_count_the_deadline()
+    public async Task Both_paths_enforce_the_deadline_and_count_expired_calls()
     {
         const string Expired = """
             grpc_server_handled_total{grpc_code="DeadlineExceeded",grpc_method="Range",grpc_service="etcdserverpb.KV",grpc_type="unary"}

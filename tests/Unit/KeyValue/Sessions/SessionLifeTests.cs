@@ -36,7 +36,7 @@ public sealed class SessionLifeTests
     }
 
     [Fact]
-    public void Rejects_a_negative_time_to_live() =>
+    public void Rejects_a_negative_TTL() =>
         Assert.Equal(StoreError.InvalidTtl, _fixture.Send(new OpenSessionRequest { TtlMs = -1 }).Error);
 
     [Fact]
