@@ -78,6 +78,10 @@ public static class AuthError
     public static readonly StoreError TooMuchData =
         new(StoreErrorKind.ResourceExhausted, "raftserver: users and roles are limited to 16 MiB in total; delete unused ones");
 
+    /// <summary>The total size of the roles, counted once for each of their users, has reached its limit.</summary>
+    public static readonly StoreError TooManyGrants = new(
+        StoreErrorKind.ResourceExhausted, "raftserver: users have too many permissions in total; use larger ranges or revoke unused roles");
+
     /// <summary>The keys of the request's leases are spread over too many of the caller's permitted ranges.</summary>
     public static readonly StoreError LeaseCheckTooExpensive = new(
         StoreErrorKind.ResourceExhausted,

@@ -26,8 +26,8 @@ public sealed class AuthState
         AuthVersion version,
         ImmutableSortedDictionary<string, UserRecord> users,
         ImmutableSortedDictionary<string, RoleRecord> roles,
-        long bytes) =>
-        (Version, UserRecords, RoleRecords, Bytes) = (version, users, roles, bytes);
+        AuthSize size) =>
+        (Version, UserRecords, RoleRecords, Size) = (version, users, roles, size);
 
     public bool IsEnabled => Version.IsEnabled;
 
@@ -42,8 +42,7 @@ public sealed class AuthState
 
     internal AuthVersion Version { get; }
 
-    /// <summary>The total size of all users and roles (see <see cref="AuthSize"/>).</summary>
-    internal long Bytes { get; }
+    internal AuthSize Size { get; }
 
     internal ImmutableSortedDictionary<string, UserRecord> UserRecords { get; }
 
@@ -115,8 +114,7 @@ public sealed class AuthState
             Read(reader, KeyLayout.RolePrefix.Span, RoleRecord.Parser, static role => role.Name, roles);
         }
 
-        var bytes = users.Values.Sum(AuthSize.Of) + roles.Values.Sum(AuthSize.Of);
-        return new AuthState(version, users.ToImmutable(), roles.ToImmutable(), bytes);
+        return new AuthState(version, users.ToImmutable(), roles.ToImmutable(), AuthSize.Of(users.Values, roles.Values));
     }
 
     private static ImmutableSortedDictionary<string, T>.Builder CreateBuilder<T>() =>

@@ -83,7 +83,7 @@ internal sealed class AuthTable(Overlay overlay, AuthState state)
             return AuthError.RootUserMissing;
         if (!root.Roles.Contains(AuthState.Root))
             return AuthError.RootRoleMissing;
-        State = new AuthState(State.Version with { IsEnabled = true }, State.UserRecords, State.RoleRecords, State.Bytes);
+        State = new AuthState(State.Version with { IsEnabled = true }, State.UserRecords, State.RoleRecords, State.Size);
         return null;
     }
 
@@ -91,7 +91,7 @@ internal sealed class AuthTable(Overlay overlay, AuthState state)
     {
         if (!State.IsEnabled)
             return null;
-        State = new AuthState(State.Version.Next with { IsEnabled = false }, State.UserRecords, State.RoleRecords, State.Bytes);
+        State = new AuthState(State.Version.Next with { IsEnabled = false }, State.UserRecords, State.RoleRecords, State.Size);
         AddTokenChange(new TokenChange.AllRevoked());
         return null;
     }
@@ -138,7 +138,8 @@ internal sealed class AuthTable(Overlay overlay, AuthState state)
         if (State.FindUser(name) is not { } user)
             return AuthError.UserNotFound;
         overlay.Delete(KeyLayout.UserKey(name));
-        Change(-AuthSize.Of(user), users: State.UserRecords.Remove(name));
+        var grantedBytes = user.Roles.Distinct().Sum(role => AuthSize.Of(State.FindRole(role)));
+        Change(new(-AuthSize.Of(user), -grantedBytes), users: State.UserRecords.Remove(name));
         AddTokenChange(new TokenChange.UserRevoked(name));
         return null;
     }
@@ -179,7 +180,7 @@ internal sealed class AuthTable(Overlay overlay, AuthState state)
         var changed = WithRoles(user, user.Roles.Append(request.Role).Order(StringComparer.Ordinal));
         if (changed.CalculateSize() > UserBytesMax)
             return AuthError.TooManyRoles;
-        return Store(changed);
+        return Store(changed, grantedBytes: AuthSize.Of(State.FindRole(request.Role)));
     }
 
     private StoreError? Revoke(AuthUserRevokeRoleRequest request)
@@ -190,7 +191,8 @@ internal sealed class AuthTable(Overlay overlay, AuthState state)
             return AuthError.UserNotFound;
         if (!user.Roles.Contains(request.Role))
             return AuthError.RoleNotGranted;
-        return Store(WithRoles(user, user.Roles.Where(role => role != request.Role)));
+        var changed = WithRoles(user, user.Roles.Where(role => role != request.Role));
+        return Store(changed, grantedBytes: -AuthSize.Of(State.FindRole(request.Role)));
     }
 
     private StoreError? AddRole(string name)
@@ -212,11 +214,12 @@ internal sealed class AuthTable(Overlay overlay, AuthState state)
         if (State.FindRole(name) is not { } deleted)
             return AuthError.RoleNotFound;
         overlay.Delete(KeyLayout.RoleKey(name));
-        var (users, growth) = (State.UserRecords, -AuthSize.Of(deleted));
-        foreach (var user in State.UserRecords.Values.Where(user => user.Roles.Contains(name)))
+        var roleBytes = AuthSize.Of(deleted);
+        var (users, growth) = (State.UserRecords, new AuthSize(-roleBytes, GrantedBytes: 0));
+        foreach (var user in GetUsersWithRole(name))
         {
             var changed = WithRoles(user, user.Roles.Where(role => role != name));
-            growth += AuthSize.Of(changed) - AuthSize.Of(user);
+            growth += new AuthSize(AuthSize.Of(changed) - AuthSize.Of(user), -roleBytes);
             users = Put(users, changed);
         }
 
@@ -308,30 +311,34 @@ internal sealed class AuthTable(Overlay overlay, AuthState state)
         return users.SetItem(name, user);
     }
 
-    private StoreError? Store(UserRecord user)
+    private IEnumerable<UserRecord> GetUsersWithRole(string role) => State.UserRecords.Values.Where(user => user.Roles.Contains(role));
+
+    /// <param name="grantedBytes">The size of the role that is granted, or the negative size of the role that is revoked.</param>
+    private StoreError? Store(UserRecord user, long grantedBytes = 0)
     {
-        var growth = AuthSize.Of(user) - AuthSize.Of(State.FindUser(user.Name));
-        if (!AuthSize.Fits(State.Bytes, growth))
-            return AuthError.TooMuchData;
+        var growth = new AuthSize(AuthSize.Of(user) - AuthSize.Of(State.FindUser(user.Name)), grantedBytes);
+        if (State.Size.CheckGrowth(growth) is { } error)
+            return error;
         Change(growth, users: Put(State.UserRecords, user));
         return null;
     }
 
     private StoreError? Store(RoleRecord role)
     {
-        var growth = AuthSize.Of(role) - AuthSize.Of(State.FindRole(role.Name));
-        if (!AuthSize.Fits(State.Bytes, growth))
-            return AuthError.TooMuchData;
+        var addedBytes = AuthSize.Of(role) - AuthSize.Of(State.FindRole(role.Name));
+        var growth = new AuthSize(addedBytes, addedBytes * GetUsersWithRole(role.Name).Count());
+        if (State.Size.CheckGrowth(growth) is { } error)
+            return error;
         overlay.Put(KeyLayout.RoleKey(role.Name), role.ToByteArray());
         Change(growth, roles: State.RoleRecords.SetItem(role.Name, role));
         return null;
     }
 
     private void Change(
-        long growth,
+        AuthSize growth,
         ImmutableSortedDictionary<string, UserRecord>? users = null,
         ImmutableSortedDictionary<string, RoleRecord>? roles = null) =>
-        State = new AuthState(State.Version.Next, users ?? State.UserRecords, roles ?? State.RoleRecords, State.Bytes + growth);
+        State = new AuthState(State.Version.Next, users ?? State.UserRecords, roles ?? State.RoleRecords, State.Size + growth);
 
     private void AddTokenChange(TokenChange change) => (_tokenChanges ??= []).Add(change);
 }

@@ -98,7 +98,35 @@ public sealed class AuthManagementTests
 
         // A restarted member must calculate the same size, or it would make different decisions.
         store.Do<AuthRoleDeleteResponse>(new AuthRoleDeleteRequest { Role = "role" });
-        Assert.Equal(store.Store.Begin().Auth.Bytes, new KeyValueStore(store.Disk).Begin().Auth.Bytes);
+        Assert.Equal(store.Store.Begin().Auth.Size, new KeyValueStore(store.Disk).Begin().Auth.Size);
+    }
+
+    /// <summary>After any change to users or roles, other writes wait while each user's permissions are merged again.</summary>
+    [Fact]
+    public void A_role_counts_against_the_limit_once_for_each_of_its_users()
+    {
+        const int UsersMax = 50;
+        var store = new TestStore();
+        store.Do<AuthRoleAddResponse>(new AuthRoleAddRequest { Name = "role" });
+        Assert.Null(Permit(new string('a', 1_000_000)));
+        for (var i = 0; i < UsersMax + 2; i++)
+            store.Do<AuthUserAddResponse>(new AuthUserAddRequest { Name = $"user{i}" });
+        Assert.All(Enumerable.Range(0, UsersMax), user => Assert.Null(Grant(user)));
+
+        Assert.Equal(AuthError.TooManyGrants, Grant(UsersMax));
+        Assert.Equal(AuthError.TooManyGrants, Permit(new string('b', 10_000)));
+
+        store.Do<AuthUserDeleteResponse>(new AuthUserDeleteRequest { Name = "user0" });
+        Assert.Null(Grant(UsersMax));
+        store.Do<AuthUserRevokeRoleResponse>(new AuthUserRevokeRoleRequest { Name = "user1", Role = "role" });
+        Assert.Null(Grant(UsersMax + 1));
+        Assert.Null(Permit("b"));
+        Assert.Equal(store.Store.Begin().Auth.Size, new KeyValueStore(store.Disk).Begin().Auth.Size);
+
+        StoreError? Grant(int user) => store.GetError(new AuthUserGrantRoleRequest { User = $"user{user}", Role = "role" });
+
+        StoreError? Permit(string key) =>
+            store.GetError(new AuthRoleGrantPermissionRequest { Name = "role", Perm = new() { Key = Bytes(key) } });
     }
 
     public static TheoryData<string, IMessage, string?> Changes => new()
