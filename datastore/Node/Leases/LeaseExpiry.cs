@@ -27,6 +27,12 @@ internal sealed class LeaseExpiry
     /// </summary>
     private const long BatchReadMs = 10;
 
+    /// <summary>A lease with at most this many keys never waits for the revocation of larger leases.</summary>
+    private const int SmallLeaseKeys = 8;
+
+    /// <summary>The number of keys of larger leases that a tick can delete without counting as a batch.</summary>
+    private const int UnpacedKeys = 1_000;
+
     private static readonly AuthIdentity Root = new() { User = AuthState.Root };
 
     private readonly NodeOptions _options;
@@ -93,7 +99,7 @@ internal sealed class LeaseExpiry
         using var view = _store.OpenView();
         var deadline = UnixTimeMs + BatchReadMs;
         if (!view.IsCorrupt)
-            Propose(LeaseRevocation.Continue(view, lease, Root, shouldStop: () => UnixTimeMs >= deadline));
+            _revocations.HandleProposed(Propose(LeaseRevocation.Continue(view, lease, Root, shouldStop: () => UnixTimeMs >= deadline)));
     }
 
     /// <summary>Renews a lease. The response contains the TTL in seconds, or 0 if the lease does not exist or has expired.</summary>
@@ -117,7 +123,10 @@ internal sealed class LeaseExpiry
         _revocations.Apply(change);
     }
 
-    /// <summary>Proposes the revocation of expired leases. Limits the keys per tick, because deleting them blocks other writes.</summary>
+    /// <summary>
+    /// Proposes the revocation of expired leases. Deleting keys blocks other writes, so a tick that deletes many keys counts as a batch.
+    /// While a batch is in flight, and during the pause that follows it, only small leases are revoked.
+    /// </summary>
     private void RevokeExpired(EntryId applied)
     {
         var expired = _deadlines.TakeExpired(_clock.Now, _options.LeasesRevokedPerTick, RetryMs / _options.TickMs);
@@ -125,25 +134,30 @@ internal sealed class LeaseExpiry
             return;
 
         using var view = _store.OpenView();
-        var keysLeft = LeaseRevocation.KeysMax;
+        var keysMax = _revocations.CanProposeBatch(applied.Index) ? LeaseRevocation.KeysMax : 0;
+        var proposedKeys = 0;
         foreach (var lease in expired)
         {
-            var keys = view.GetRevocationCost(lease, keysLeft + 1);
-
-            // Measuring a large lease reads its keys, so only one such lease is processed per tick.
-            if (keys > keysLeft && (keysLeft == 0 || _revocations.HasBatchInFlight(applied.Index)))
+            // Measuring a lease reads its keys, so the measurement stops as soon as its result cannot affect the decision.
+            var keys = view.GetRevocationCost(lease, Math.Max(keysMax - proposedKeys, SmallLeaseKeys) + 1);
+            if (keys > SmallLeaseKeys && proposedKeys >= keysMax)
+            {
                 _deadlines.Retry(lease, _clock.Now + 1);
-            else
-                Propose(LeaseRevocation.Start(view, lease, Root));
-            keysLeft = Math.Max(0, keysLeft - keys);
+                continue;
+            }
+
+            var index = Propose(LeaseRevocation.Start(view, lease, Root));
+            if (keys <= SmallLeaseKeys)
+                continue;
+            proposedKeys += keys;
+            if (proposedKeys > UnpacedKeys)
+                _revocations.HandleProposed(index);
         }
     }
 
-    private void Propose(Command command)
+    private LogIndex Propose(Command command)
     {
         command.TimeUnixMs = UnixTimeMs;
-        var proposed = _consensus.Propose(command.ToByteArray());
-        if (command.RevocationBatch is not null)
-            _revocations.HandleProposed(proposed.Entry.Index);
+        return _consensus.Propose(command.ToByteArray()).Entry.Index;
     }
 }

@@ -46,7 +46,9 @@ internal sealed class RevocationQueue
         return null;
     }
 
-    public bool HasBatchInFlight(LogIndex applied) => applied < _lastBatch;
+    public bool CanProposeBatch(LogIndex applied) => !HasBatchInFlight(applied) && _pauseTicks == 0;
 
     public void HandleProposed(LogIndex batch) => _lastBatch = batch;
+
+    private bool HasBatchInFlight(LogIndex applied) => applied < _lastBatch;
 }

@@ -61,6 +61,26 @@ public sealed class LeaseTests
     }
 
     [Fact]
+    public void Only_small_leases_are_revoked_while_the_revocation_of_many_keys_is_in_flight()
+    {
+        var cluster = new TestCluster().Elect();
+        foreach (var lease in Enumerable.Range(1, 6))
+            GrantWithKeys(cluster, lease, ttl: 2, keys: 3_000);
+        GrantWithKeys(cluster, 7, ttl: 3, keys: 1);
+        cluster.Leader.BackgroundQueue = [];
+        var last = cluster.Leader.Status.Consensus.Last.Index;
+
+        cluster.Tick(4 * TicksPerSecond);
+
+        // Two of the larger leases exhaust the keys of one tick. The third entry revokes the small lease.
+        Assert.Equal(last.Value + 3, cluster.Leader.Status.Consensus.Last.Index.Value);
+        var paused = cluster.Leader.BackgroundQueue;
+        cluster.Leader.BackgroundQueue = null;
+        paused.Dequeue()();
+        cluster.TickUntil(() => CountKeys(cluster.Leader) == 0);
+    }
+
+    [Fact]
     public void A_lease_cannot_be_renewed_after_the_first_batch_of_its_revocation()
     {
         var cluster = new TestCluster().Elect();
@@ -246,10 +266,13 @@ public sealed class LeaseTests
 
     private static Task<LeaseTimeToLiveResponse> TimeToLive(TestMember member, long id) => member.Node.LeaseTimeToLiveAsync(id);
 
-    private static void GrantLargeLease(TestCluster cluster, long lease, long ttl)
+    private static void GrantLargeLease(TestCluster cluster, long lease, long ttl) =>
+        GrantWithKeys(cluster, lease, ttl, LargeLeaseBatches * KeysPerBatch);
+
+    private static void GrantWithKeys(TestCluster cluster, long lease, long ttl, int keys)
     {
         Grant(cluster, lease, ttl);
-        var puts = Enumerable.Range(0, LargeLeaseBatches * KeysPerBatch)
+        var puts = Enumerable.Range(0, keys)
             .Select(i => new RequestOp { RequestPut = new() { Key = ByteString.CopyFromUtf8($"{lease}/{i}"), Lease = lease } });
         cluster.Complete(cluster.Leader.Node.ProposeAsync(new Command { Txn = new TxnRequest { Success = { puts } } }));
     }
