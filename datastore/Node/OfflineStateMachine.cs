@@ -63,7 +63,7 @@ public sealed class OfflineStateMachine : IDisposable
     /// <summary>Applies the next entry. Also deletes some compacted revisions, so that a long log does not fill the disk.</summary>
     public void Apply(LogEntry entry)
     {
-        _applier.Apply([entry], out var expensive);
+        _applier.Apply([entry], shouldStop: static () => false, out var expensive);
         if (expensive is not null)
         {
             var (result, leaseChanges) = _applier.Run(expensive);

@@ -49,8 +49,9 @@ internal sealed class Applier
 
     /// <summary>Applies entries in one batch, up to the first expensive command.</summary>
     /// <param name="entries">The committed entries.</param>
-    /// <param name="expensive">The expensive command, which was not applied, or null if all entries were applied.</param>
-    public AppliedBatch Apply(IReadOnlyList<LogEntry> entries, out ExpensiveCommand? expensive)
+    /// <param name="shouldStop">Called between entries. If it returns true, the batch ends early.</param>
+    /// <param name="expensive">The expensive command that ended the batch, or null. It was not applied.</param>
+    public AppliedBatch Apply(IReadOnlyList<LogEntry> entries, Func<bool> shouldStop, out ExpensiveCommand? expensive)
     {
         expensive = null;
         var transaction = _store.Begin();
@@ -59,6 +60,8 @@ internal sealed class Applier
         var applied = 0;
         foreach (var entry in entries)
         {
+            if (applied > 0 && shouldStop())
+                break;
             var proposal = _proposals.Take(entry.Id);
             if (entry.Kind == EntryKind.ConfigurationChange)
             {

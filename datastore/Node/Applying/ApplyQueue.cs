@@ -8,8 +8,9 @@ namespace Raft.Node.Applying;
 
 /// <summary>
 /// Determines when committed entries are applied. Usually the event loop applies them as soon as the consensus core returns them. There are
-/// two exceptions. An expensive command runs in the background, so that heartbeats and log replication continue; later entries wait until
-/// it completes. An idle follower writes new entries to its log before it applies committed ones; see <see cref="Add"/>.
+/// three exceptions. An expensive command runs in the background, so that heartbeats and log replication continue; later entries wait until
+/// it completes. For the same reason, a slow batch continues in the next iteration. An idle follower writes new entries to
+/// its log before it applies committed ones; see <see cref="Add"/>.
 /// </summary>
 /// <param name="ports">Runs the expensive commands.</param>
 /// <param name="onApplied">Called after each batch.</param>
@@ -17,11 +18,16 @@ internal sealed class ApplyQueue(NodeOptions options, NodePorts ports, Inbox inb
 {
     private const int SlowApplyMs = 100;
 
+    /// <summary>Maximum duration of a batch, in milliseconds. Thousands of cheap commands can add up to an election timeout.</summary>
+    private const int BatchMs = 50;
+
     private readonly List<LogEntry> _pending = [];
     private readonly List<Action> _afterExpensive = [];
     private ulong _awaitedWrite;
     private ulong _durableWrite;
     private bool _hasAppliedPending;
+    private long _batchDeadline;
+    private Func<bool>? _isPastDeadline;
     private volatile int _lastBatchSize;
 
     /// <summary>
@@ -54,6 +60,7 @@ internal sealed class ApplyQueue(NodeOptions options, NodePorts ports, Inbox inb
         if (_pending.Count == 0 && !HasExpensiveCommand && afterWrite == 0)
         {
             Apply(committed);
+            ScheduleRemainingEntries();
             return;
         }
 
@@ -76,8 +83,7 @@ internal sealed class ApplyQueue(NodeOptions options, NodePorts ports, Inbox inb
 
         _hasAppliedPending = true;
         Apply(TakeBatch());
-        if (_pending.Count > 0 && !HasExpensiveCommand)
-            inbox.Post(static () => { }); // continue in the next iteration
+        ScheduleRemainingEntries();
         return true;
     }
 
@@ -90,6 +96,14 @@ internal sealed class ApplyQueue(NodeOptions options, NodePorts ports, Inbox inb
 
     /// <summary>Schedules an action to run in the event loop after the current expensive command completes.</summary>
     public void PostponeUntilCompleted(Action action) => _afterExpensive.Add(action);
+
+    private void ScheduleRemainingEntries()
+    {
+        if (_pending.Count == 0 || HasExpensiveCommand)
+            return;
+        _hasAppliedPending = true;
+        inbox.Post(static () => { }); // continue in the next iteration
+    }
 
     private LogEntry[] TakeBatch()
     {
@@ -105,12 +119,12 @@ internal sealed class ApplyQueue(NodeOptions options, NodePorts ports, Inbox inb
     private void Apply(IReadOnlyList<LogEntry> entries)
     {
         var started = Now;
-        var batch = applier.Apply(entries, out var expensive);
-        if (expensive is not null)
-        {
-            HasExpensiveCommand = true;
-            _pending.InsertRange(0, entries.Skip(batch.Entries.Count + 1));
-        }
+        _batchDeadline = started + BatchMs;
+        var batch = applier.Apply(entries, _isPastDeadline ??= () => Now >= _batchDeadline, out var expensive);
+        HasExpensiveCommand = expensive is not null;
+        var taken = batch.Entries.Count + (HasExpensiveCommand ? 1 : 0);
+        if (taken < entries.Count)
+            _pending.InsertRange(0, entries.Skip(taken));
 
         if (batch.Entries.Count > 0)
             Report(batch, started);

@@ -131,6 +131,25 @@ public sealed class ExpensiveCommandTests
     }
 
     [Fact]
+    public void A_slow_batch_of_cheap_commands_continues_in_later_iterations()
+    {
+        var now = 0L;
+        var cluster = new TestCluster(members: 1, configure: options => options with { UnixTimeMs = () => now += 10 }).Elect();
+        var leader = cluster.Leader;
+        var revision = leader.Node.Store.Revision;
+        var puts = Enumerable.Range(0, 100).Select(i => leader.Put("a", $"{i}")).ToList();
+
+        while (leader.Node.RunIteration() | leader.Log.Sync())
+        {
+            Assert.InRange(leader.Node.Store.Revision - revision, 0, 5);
+            revision = leader.Node.Store.Revision;
+        }
+
+        Assert.All(puts, static put => Assert.True(put.IsCompletedSuccessfully));
+        Assert.Equal("99", leader.Get("a"));
+    }
+
+    [Fact]
     public void A_snapshot_is_not_installed_while_an_expensive_command_is_running()
     {
         var cluster = new TestCluster(
