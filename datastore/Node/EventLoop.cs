@@ -191,7 +191,7 @@ internal sealed class EventLoop
             Proposals.RetryHeld();
         }
 
-        Transfers.CompleteFinished();
+        Transfers.Advance();
         if (!_applyQueue.HasExpensiveCommand)
             HistoryCompaction.RunStep();
         Volatile.Write(ref _status, CreateStatus());

@@ -18,14 +18,27 @@ internal sealed class LeadershipTransfers(
 
     private readonly List<Transfer> _transfers = [];
 
+    /// <summary>The requested transfers that have not started, because their target has not caught up.</summary>
+    private readonly List<(Transfer Transfer, LogIndex Commit)> _waiting = [];
+
     /// <summary>Transfers leadership. Completes when the target is the leader.</summary>
-    public Task TransferAsync(MemberId target) => inbox.CallAsync<bool>(call => Start(target, error =>
+    /// <remarks>
+    /// The leader accepts no writes during a transfer. The transfer therefore starts only after the target has stored all entries that were
+    /// committed before the request. Otherwise, an unreachable or lagging target would block writes for an election timeout.
+    /// </remarks>
+    public Task TransferAsync(MemberId target) => inbox.CallAsync<bool>(call =>
     {
-        if (error is null)
-            call.Complete(true);
-        else
-            call.Reject(error, isDefiniteError: error != NodeError.Timeout);
-    }));
+        var transfer = new Transfer(target, clock.Now + options.Consensus.ElectionTicks, error =>
+        {
+            if (error is null)
+                call.Complete(true);
+            else
+                call.Reject(error, isDefiniteError: error != NodeError.Timeout);
+        });
+        var commit = consensus.Status.Commit;
+        if (!TryStart(transfer, commit))
+            _waiting.Add((transfer, commit));
+    });
 
     /// <summary>
     /// Transfers leadership if this member is the leader, and then rejects new requests. Until then, requests are accepted and forwarded to
@@ -37,9 +50,17 @@ internal sealed class LeadershipTransfers(
         call.Complete(true);
     }));
 
-    /// <summary>Completes the transfers whose target is now the leader, and those whose deadline has passed.</summary>
-    public void CompleteFinished()
+    /// <summary>
+    /// Starts the transfers whose target has caught up. Completes those whose target is now the leader, and those that have timed out.
+    /// </summary>
+    public void Advance()
     {
+        for (var i = _waiting.Count - 1; i >= 0; i--)
+        {
+            if (TryStart(_waiting[i].Transfer, _waiting[i].Commit))
+                _waiting.RemoveAt(i);
+        }
+
         for (var i = _transfers.Count - 1; i >= 0; i--)
         {
             var transfer = _transfers[i];
@@ -50,6 +71,23 @@ internal sealed class LeadershipTransfers(
                 transfer.Done(hasSucceeded ? null : NodeError.Timeout);
             }
         }
+    }
+
+    /// <summary>Starts or rejects a requested transfer. Returns false if it has to wait for its target.</summary>
+    private bool TryStart(Transfer transfer, LogIndex commit)
+    {
+        var status = consensus.Status;
+        var isLagging = transfer.Target != status.Id
+            && status.Configuration.Voters.Contains(transfer.Target)
+            && status.Progress.TryGetValue(transfer.Target, out var progress)
+            && (!progress.RecentlyActive || progress.Match < commit);
+        if (!isLagging)
+            Start(transfer.Target, transfer.Done);
+        else if (clock.Now >= transfer.Deadline)
+            transfer.Done(NodeError.Timeout);
+        else
+            return false;
+        return true;
     }
 
     private void TryTransferLeadership(List<MemberId> tried, Action done)

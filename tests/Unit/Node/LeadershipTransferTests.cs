@@ -77,6 +77,42 @@ public sealed class LeadershipTransferTests
     }
 
     [Fact]
+    public void A_transfer_to_a_lagging_voter_does_not_block_writes_and_starts_when_the_voter_has_caught_up()
+    {
+        var cluster = new TestCluster().Elect();
+        cluster.Network.Isolate(cluster[3].Id);
+        cluster.Complete(cluster[1].Put("a", "1"));
+
+        var transfer = cluster[1].Node.TransferLeadershipAsync(cluster[3].Id);
+        var write = cluster[1].Put("b", "1");
+        cluster.Settle();
+
+        Assert.True(write.IsCompletedSuccessfully);
+        Assert.False(transfer.IsCompleted);
+        cluster.Network.Heal();
+        cluster.TickUntil(() => transfer.IsCompleted);
+        Assert.True(transfer.IsCompletedSuccessfully);
+        Assert.Same(cluster[3], cluster.Leader);
+    }
+
+    [Fact]
+    public void A_transfer_to_an_inactive_voter_times_out_without_blocking_writes()
+    {
+        var cluster = new TestCluster().Elect();
+        cluster.Tick(2);
+        cluster[3].Crash();
+        cluster.Tick(30);
+
+        var transfer = cluster[1].Node.TransferLeadershipAsync(cluster[3].Id);
+        var write = cluster[1].Put("a", "1");
+        cluster.Settle();
+
+        Assert.True(write.IsCompletedSuccessfully);
+        cluster.Tick(10);
+        Assert.Equal(NodeError.Timeout, cluster.GetRejection(transfer).Error);
+    }
+
+    [Fact]
     public void A_failed_transfer_times_out_and_the_leader_retains_leadership()
     {
         var cluster = new TestCluster().Elect();
