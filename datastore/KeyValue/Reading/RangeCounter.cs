@@ -19,21 +19,29 @@ internal sealed class RangeCounter(MeteredReader reader, IRangeCountCache cache,
     {
         var cached = cache.Find(first, end, compacted, revision);
         using var corrections = cached is null ? null : ReadCorrections(cached, first, revision).GetEnumerator();
-        var count = ScanOrCorrect(scan, scanned, corrections, cached?.Keys ?? 0);
+        var count = corrections is null ? scanned + CountRemaining(scan) : ScanOrCorrect(scan, scanned, corrections, cached!.Keys);
         cache.Add(new RangeCount(first, end, revision, count));
+        return count;
+    }
+
+    private static long CountRemaining(IPairScan scan)
+    {
+        var count = 0L;
+        while (scan.MoveNext())
+            count++;
         return count;
     }
 
     /// <summary>
     /// Interleaves the scan and the corrections, at equal cost, until one of them finishes. It is not known in advance which is cheaper.
     /// </summary>
-    private long ScanOrCorrect(IPairScan scan, long scanned, IEnumerator<int>? corrections, long corrected)
+    private long ScanOrCorrect(IPairScan scan, long scanned, IEnumerator<int> corrections, long corrected)
     {
         var (scanCost, correctionCost) = (0L, 0L);
         while (true)
         {
             var before = reader.Cost;
-            if (corrections is not null && correctionCost <= scanCost)
+            if (correctionCost <= scanCost)
             {
                 if (!corrections.MoveNext())
                     return corrected;

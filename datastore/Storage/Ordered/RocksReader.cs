@@ -58,6 +58,10 @@ internal sealed unsafe class RocksCursor : IOrderedCursor
     private readonly long _skippedBefore = PerformanceCounters.SkippedEntries;
     private bool _isValid;
 
+    // A scan reads each value more than once, so the cursor caches its address until the next move.
+    private byte* _value;
+    private nuint _valueLength;
+
     /// <param name="generation">The database. The caller has acquired a reference, which the cursor releases when it is disposed.</param>
     /// <param name="snapshot">The snapshot to read, or null for the latest state.</param>
     /// <param name="end">The exclusive upper bound, or null if there is none.</param>
@@ -85,8 +89,14 @@ internal sealed unsafe class RocksCursor : IOrderedCursor
     {
         get
         {
-            var data = NativeRocks.GetValue(ValidHandle(), out var length);
-            return new(data, checked((int)length));
+            var handle = ValidHandle();
+            if (_value is null)
+            {
+                _value = NativeRocks.GetValue(handle, out var length);
+                _valueLength = length;
+            }
+
+            return new(_value, checked((int)_valueLength));
         }
     }
 
@@ -147,6 +157,7 @@ internal sealed unsafe class RocksCursor : IOrderedCursor
 
     private bool UpdateValidity()
     {
+        _value = null;
         _isValid = NativeRocks.IsValid(_handle) != 0;
         if (!_isValid)
         {
