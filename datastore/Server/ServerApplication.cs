@@ -68,6 +68,7 @@ internal static class ServerApplication
         services.AddSingleton<MetadataAdmission>();
         services.AddSingleton<ResponseBudget>();
         services.AddSingleton<ReadScheduler>();
+        services.AddSingleton<ExpensiveWriteLimiter>();
         services.AddSingleton<WatchScheduler>();
         services.AddSingleton<SnapshotExports>();
         services.AddSingleton<Readiness>();

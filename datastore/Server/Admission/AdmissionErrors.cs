@@ -11,7 +11,7 @@ namespace Raft.Server.Admission;
 internal static class AdmissionErrors
 {
     /// <summary>
-    /// The status for a call that exceeds the limit on open calls. The message matches etcd's, so that etcd clients recognize the error.
+    /// The status for a call that exceeds a concurrency limit. The message matches etcd's, so that etcd clients recognize the error.
     /// </summary>
     public static readonly Status TooManyCalls = new(StatusCode.ResourceExhausted, NodeError.TooManyRequests.Message);
 
@@ -31,6 +31,9 @@ internal static class AdmissionErrors
 
     public static Status TooManyPairs(int pairsMax) => new(
         StatusCode.ResourceExhausted, $"raftserver: the response would need more than {pairsMax} key-value pairs; request fewer keys");
+
+    public static Status ReadTooSlow(int secondsMax) => new(
+        StatusCode.ResourceExhausted, $"raftserver: the read took more than {secondsMax} seconds; request fewer keys");
 
     /// <summary>
     /// The status for a write that was applied but whose response exceeds the budget. The status code must not suggest that the write was

@@ -6,7 +6,7 @@ using Raft.Server.Options;
 namespace Raft.Server.Admission;
 
 /// <summary>Tracks the cost of a running read and reserves memory as its response grows.</summary>
-internal sealed class ReadProgress(ResponseBudget budget, HttpContext context)
+internal sealed class ReadProgress(ResponseBudget budget, HttpContext context, TimeProvider time)
 {
     /// <summary>Estimated memory overhead per key-value pair, in bytes.</summary>
     public const int PartOverheadBytes = 128;
@@ -26,10 +26,18 @@ internal sealed class ReadProgress(ResponseBudget budget, HttpContext context)
     /// </summary>
     private const int StepBytes = 256 * 1024;
 
+    /// <summary>
+    /// Maximum duration of a read. An open view prevents the store from purging deleted entries, and these entries slow down writes.
+    /// </summary>
+    private static readonly TimeSpan DurationMax = TimeSpan.FromSeconds(30);
+
     private readonly CancellationToken _aborted = context.RequestAborted;
     private int _parts;
     private long _bytes;
     private Reservation? _reservation;
+
+    /// <summary>The time of the first progress report of the current attempt. Waiting in a queue does not count.</summary>
+    private long? _started;
 
     /// <summary>The memory that the call had already reserved before this read started, in bytes.</summary>
     private long _earlierBytes;
@@ -45,7 +53,9 @@ internal sealed class ReadProgress(ResponseBudget budget, HttpContext context)
     /// <param name="bytes">The size of the part, or 0 if the read has scanned more keys without adding to the response.</param>
     /// <exception cref="ExpensiveReadException">The read must run in the background.</exception>
     /// <exception cref="BudgetExceededException">There is not enough memory for the response.</exception>
-    /// <exception cref="RpcException">RESOURCE_EXHAUSTED: the response would be too large even if no other call needed memory.</exception>
+    /// <exception cref="RpcException">
+    /// RESOURCE_EXHAUSTED: the read exceeds its time limit, or the response would be too large even if no other call needed memory.
+    /// </exception>
     /// <exception cref="OperationCanceledException">The client has canceled the call.</exception>
     public void Report(int bytes)
     {
@@ -61,6 +71,11 @@ internal sealed class ReadProgress(ResponseBudget budget, HttpContext context)
 
         if (bytes == 0)
         {
+            if (time.GetElapsedTime(_started ??= time.GetTimestamp()) > DurationMax)
+            {
+                throw new RpcException(AdmissionErrors.ReadTooSlow((int)DurationMax.TotalSeconds));
+            }
+
             return;
         }
 
@@ -94,7 +109,7 @@ internal sealed class ReadProgress(ResponseBudget budget, HttpContext context)
     /// <summary>Discards the partial response and releases its memory.</summary>
     public void Restart()
     {
-        (_bytes, _parts) = (0, 0);
+        (_bytes, _parts, _started) = (0, 0, null);
         _reservation?.Release(ReservedBytes);
     }
 
@@ -102,7 +117,7 @@ internal sealed class ReadProgress(ResponseBudget budget, HttpContext context)
     /// Discards the partial response, then waits until enough memory can be reserved for a retry: 1.5 times the amount that the read has
     /// needed so far. Returns false on timeout.
     /// </summary>
-    public ValueTask<bool> RestartWithReservationAsync(TimeSpan timeout, TimeProvider time)
+    public ValueTask<bool> RestartWithReservationAsync(TimeSpan timeout)
     {
         var bytes = NeededBytes + (NeededBytes / 2);
         Restart();

@@ -18,12 +18,12 @@ internal sealed class ReadScheduler(ResponseBudget budget, TimeProvider time) : 
     /// Produces the response. It must report the size of each part in bytes before storing the part, and report 0 periodically while
     /// scanning keys that add nothing to the response. It may be called more than once.
     /// </param>
-    /// <exception cref="RpcException">RESOURCE_EXHAUSTED: there is not enough memory for the response.</exception>
+    /// <exception cref="RpcException">RESOURCE_EXHAUSTED: the read exceeds its time limit or needs too much memory.</exception>
     /// <exception cref="OperationCanceledException">The client has canceled the call.</exception>
     public async ValueTask<T> RunAsync<TArgument, T>(HttpContext context, TArgument argument, Func<TArgument, Action<int>, T> read)
     {
         context.RequestAborted.ThrowIfCancellationRequested();
-        var progress = new ReadProgress(budget, context);
+        var progress = new ReadProgress(budget, context, time);
         var started = time.GetTimestamp();
         while (true)
         {
@@ -47,7 +47,7 @@ internal sealed class ReadScheduler(ResponseBudget budget, TimeProvider time) : 
             }
 
             var remaining = ResponseBudget.Timeout - time.GetElapsedTime(started);
-            if (remaining <= TimeSpan.Zero || !await progress.RestartWithReservationAsync(remaining, time))
+            if (remaining <= TimeSpan.Zero || !await progress.RestartWithReservationAsync(remaining))
             {
                 throw new RpcException(AdmissionErrors.NoMemoryForResponse);
             }

@@ -18,6 +18,13 @@ internal sealed class WatchScheduler(ResponseBudget responses, TimeProvider time
     private readonly SemaphoreSlim _queued = new(QueuedStreamsMax);
     private readonly SemaphoreSlim _reserving = new(1);
     private readonly SemaphoreSlim _reading = new(1);
+    private readonly SemaphoreSlim _leaving = new(QueuedStreamsMax);
+
+    private readonly WakeUpQueue _wakeUps = new(
+        static work => ThreadPool.UnsafeQueueUserWorkItem(static action => action(), work, preferLocal: false));
+
+    /// <summary>Creates the signal with which the watch hub wakes a stream.</summary>
+    public WakeUpQueue.Signal CreateSignal() => _wakeUps.CreateSignal();
 
     /// <summary>Runs an operation that needs the watch hub's lock. At most one thread-pool thread waits for that lock.</summary>
     public async ValueTask CallHubAsync(Action operation)
@@ -62,6 +69,23 @@ internal sealed class WatchScheduler(ResponseBudget responses, TimeProvider time
         }
 
         return await read;
+    }
+
+    /// <summary>
+    /// Runs the write that removes a canceled waiter from its queue. One closed connection can cancel thousands of waiters, whose writes
+    /// would otherwise exhaust the limit on pending writes.
+    /// </summary>
+    public async Task LeaveQueueAsync(Func<Task> write)
+    {
+        await _leaving.WaitAsync();
+        try
+        {
+            await write();
+        }
+        finally
+        {
+            _leaving.Release();
+        }
     }
 
     /// <summary>

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-using System.Threading.Channels;
 using Google.Protobuf;
 using Grpc.Core;
 using Raft.Protocol.Etcd;
@@ -16,16 +15,16 @@ internal sealed class KeyWatch : IAsyncDisposable
     private readonly WatchScheduler _scheduler;
     private readonly HttpContext _context;
     private readonly Queue<Event> _events = [];
-
-    /// <summary>Signals that messages are available. Multiple signals are coalesced.</summary>
-    private readonly Channel<bool> _work = Channel.CreateBounded<bool>(
-        new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite, SingleReader = true });
+    private readonly WakeUpQueue.Signal _work;
 
     /// <summary>The memory reserved for the decoded events, if they are large.</summary>
     private IDisposable? _reservation;
 
-    public KeyWatch(WatchHub hub, WatchScheduler scheduler, HttpContext context) =>
-        (_stream, _scheduler, _context) = (hub.OpenChannel(() => _work.Writer.TryWrite(true)), scheduler, context);
+    public KeyWatch(WatchHub hub, WatchScheduler scheduler, HttpContext context)
+    {
+        (_scheduler, _context, _work) = (scheduler, context, scheduler.CreateSignal());
+        _stream = hub.OpenChannel(_work.Set);
+    }
 
     /// <summary>Watches a key or a key range, starting at the given revision.</summary>
     public ValueTask AddAsync(
@@ -61,7 +60,7 @@ internal sealed class KeyWatch : IAsyncDisposable
             }
             else
             {
-                await _work.Reader.ReadAsync(cancellation);
+                await _work.WaitAsync(cancellation);
             }
         }
 

@@ -96,9 +96,10 @@ internal sealed class WaiterQueue(CoordinationCall call, ByteString name)
                 await watch.NextAsync(call.Ended);
             }
         }
-        catch (OperationCanceledException) when (call.IsCanceled)
+        catch (Exception) when (call.IsCanceled)
         {
-            await LeaveAsync(position.Key, position.CreateRevision);
+            // A canceled wait throws OperationCanceledException, but a canceled read throws RpcException.
+            await call.LeaveQueueAsync(() => LeaveAsync(position.Key, position.CreateRevision));
             throw;
         }
     }

@@ -24,8 +24,7 @@ namespace Raft.Server.Services;
 /// <remarks>See <see cref="WriteAsync"/> for the write path and <see cref="RangeAsync"/> for the read path.</remarks>
 internal sealed class KvService(
     MemberHost host, ServerOptions options, CallerAuthenticator callers, ResponseBudget responses, ReadScheduler reads,
-    ErrorConverter errors,
-    TimeProvider time)
+    ExpensiveWriteLimiter expensiveWrites, ErrorConverter errors, TimeProvider time)
     : KV.KVBase
 {
     /// <summary>The page size for RangeStream responses, in bytes. It equals the default maximum request size.</summary>
@@ -33,6 +32,8 @@ internal sealed class KvService(
 
     /// <summary>Maximum number of attempts for a write whose cost check is invalidated by other writes or by compactions.</summary>
     private const int CostCheckAttempts = 10;
+
+    private int CheapKeysMax => Math.Min(ExpensiveWriteLimiter.CheapKeysMax, options.MaxRequestKeys);
 
     public override Task<RangeResponse> Range(RangeRequest request, ServerCallContext context) =>
         RangeAsync(request, context.GetHttpContext());
@@ -181,7 +182,7 @@ internal sealed class KvService(
             RpcErrors.ThrowIfError(ValidateKeySize(request));
             command.TimeUnixMs = time.GetUtcNow().ToUnixTimeMilliseconds();
             var result = command.OperationCase is Command.OperationOneofCase.Txn or Command.OperationOneofCase.DeleteRange
-                ? await ProposeWithCostLimitAsync(member, command)
+                ? await ProposeWithCostLimitAsync(member, command, context, CheapKeysMax)
                 : await member.Node.ProposeAsync(command);
             RpcErrors.ThrowIfError(result.Error);
             var response = (TResponse)result.Response!;
@@ -194,16 +195,25 @@ internal sealed class KvService(
         }
     }
 
-    private async Task<CommandResult> ProposeWithCostLimitAsync(RunningMember member, Command command)
+    /// <param name="keysMax">
+    /// The cost up to which the write is proposed immediately. A more expensive write waits for the <see cref="ExpensiveWriteLimiter"/>,
+    /// and is then checked against the configured limit.
+    /// </param>
+    private async Task<CommandResult> ProposeWithCostLimitAsync(RunningMember member, Command command, HttpContext context, int keysMax)
     {
         for (var attempt = 1; ; attempt++)
         {
-            var rejection = CheckCost(member, command);
+            var rejection = CheckCost(member, command, keysMax);
             if (rejection == AuthError.PermissionDenied || rejection == AuthError.UserEmpty)
             {
                 // This member's permissions may be stale. Catch up with the leader before rejecting the request.
                 await member.Node.ReadBarrierAsync();
-                rejection = CheckCost(member, command);
+                rejection = CheckCost(member, command, keysMax);
+            }
+
+            if (rejection is not null && keysMax < options.MaxRequestKeys && rejection == StoreError.TooManyKeys(keysMax))
+            {
+                return await ProposeExpensiveAsync(member, command, context);
             }
 
             RpcErrors.ThrowIfError(rejection);
@@ -217,6 +227,9 @@ internal sealed class KvService(
         }
     }
 
+    private Task<CommandResult> ProposeExpensiveAsync(RunningMember member, Command command, HttpContext context) =>
+        expensiveWrites.RunAsync(() => ProposeWithCostLimitAsync(member, command, context, options.MaxRequestKeys), context.RequestAborted);
+
     private StoreError? ValidateKeySize(IMessage request) => request switch
     {
         PutRequest put => RequestValidator.ValidateKeySize(put, options.MaxKeyBytes),
@@ -228,7 +241,7 @@ internal sealed class KvService(
     /// Checks the request for overlapping writes and excessive cost. These checks can be expensive, so they are skipped for unknown users,
     /// whose requests are rejected without being evaluated. Adds the cost limit to the command, because pending writes can raise its cost.
     /// </summary>
-    private StoreError? CheckCost(RunningMember member, Command command)
+    private StoreError? CheckCost(RunningMember member, Command command, int keysMax)
     {
         var store = member.Node.Store;
         var isKnownUser = store.Auth.CheckUser(command.Identity) is null;
@@ -245,7 +258,7 @@ internal sealed class KvService(
 
         using var view = store.OpenView();
         command.CostLimit = new() { Keys = options.MaxRequestKeys, CheckedRevision = view.Revision };
-        return view.CheckCost(command, options.MaxRequestKeys);
+        return view.CheckCost(command, keysMax);
     }
 
     private static RangeResponse Read(RunningMember member, RangeRequest request, AuthIdentity? identity, Action<int>? report = null)

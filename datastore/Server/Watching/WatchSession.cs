@@ -27,10 +27,7 @@ internal sealed class WatchSession : IAsyncDisposable
     private readonly WatchScheduler _scheduler;
     private readonly Func<WatchCreateRequest, ValueTask<string?>> _getRejection;
     private readonly WatchChannel _stream;
-
-    /// <summary>Signals that messages are pending. Multiple signals are coalesced.</summary>
-    private readonly Channel<bool> _work = Channel.CreateBounded<bool>(
-        new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite, SingleReader = true });
+    private readonly WakeUpQueue.Signal _work;
 
     /// <summary>Signals that messages have been sent. Multiple signals are coalesced.</summary>
     private readonly Channel<bool> _sent = Channel.CreateBounded<bool>(
@@ -48,8 +45,8 @@ internal sealed class WatchSession : IAsyncDisposable
         Func<WatchCreateRequest, ValueTask<string?>> getRejection)
     {
         (_member, _options, _requests, _responses, _getRejection) = (member, options, requests, responses, getRejection);
-        _scheduler = scheduler;
-        _stream = member.Node.Watches.OpenChannel(() => _work.Writer.TryWrite(true));
+        (_scheduler, _work) = (scheduler, scheduler.CreateSignal());
+        _stream = member.Node.Watches.OpenChannel(_work.Set);
     }
 
     /// <summary>Runs until canceled. The stream stays open after the client has sent its last request.</summary>
@@ -113,9 +110,9 @@ internal sealed class WatchSession : IAsyncDisposable
 
     private async Task WriteAsync(CancellationToken cancellation)
     {
-        while (await _work.Reader.WaitToReadAsync(cancellation))
+        while (true)
         {
-            _work.Reader.TryRead(out _);
+            await _work.WaitAsync(cancellation);
             while (_stream.TryTake(out var message))
             {
                 await WriteAsync(message, moreFollows: _stream.PendingCount > 0, cancellation);

@@ -2,6 +2,7 @@
 
 using Grpc.Core;
 using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.Time.Testing;
 using Raft.Server.Admission;
 
 namespace Raft.ServerComponents.Tests;
@@ -24,6 +25,27 @@ public sealed class ReadSchedulerTests
             for (var i = 0; i < count; i++)
                 report(1);
             return count;
+        });
+    }
+
+    [Fact]
+    public async Task Rejects_a_read_that_scans_for_more_than_thirty_seconds()
+    {
+        var time = new FakeTimeProvider();
+        using var reads = new ReadScheduler(new ResponseBudget(time), time);
+
+        Assert.Equal(30, await ScanAsync(seconds: 30));
+        var error = await Assert.ThrowsAsync<RpcException>(() => ScanAsync(seconds: 31));
+
+        Assert.Equal(StatusCode.ResourceExhausted, error.StatusCode);
+        Assert.Contains("30 seconds", error.Status.Detail, StringComparison.Ordinal);
+
+        async Task<int> ScanAsync(int seconds) => await reads.RunAsync(new DefaultHttpContext(), seconds, (duration, report) =>
+        {
+            report(0);
+            time.Advance(TimeSpan.FromSeconds(duration));
+            report(0);
+            return duration;
         });
     }
 }

@@ -180,6 +180,31 @@ public sealed class LimitsTests
     }
 
     [Fact]
+    public async Task An_expensive_write_waits_for_the_previous_one_but_a_cheap_write_does_not()
+    {
+        const int Keys = ExpensiveWriteLimiter.CheapKeysMax + 500;
+        await using var server = await InProcessServer.StartAsync();
+        using var channel = GrpcChannel.ForAddress(server.ClientUrl);
+        var kv = new KV.KVClient(channel);
+        foreach (var chunk in Enumerable.Range(0, Keys).Select(static i => new PutRequest { Key = Bytes($"a{i}") }).Chunk(125))
+        {
+            var puts = chunk.Select(static put => new RequestOp { RequestPut = put });
+            await kv.TxnAsync(new() { Success = { puts } }, cancellationToken: Stop);
+        }
+
+        var previous = new TaskCompletionSource<bool>();
+        var running = server.Application.Services.GetRequiredService<ExpensiveWriteLimiter>().RunAsync(() => previous.Task, Stop);
+
+        var expensive = kv.DeleteRangeAsync(new() { Key = Bytes("a"), RangeEnd = Bytes("b") }, cancellationToken: Stop).ResponseAsync;
+        await kv.DeleteRangeAsync(new() { Key = Bytes("b"), RangeEnd = Bytes("c") }, cancellationToken: Stop);
+        await Assert.ThrowsAsync<TimeoutException>(() => expensive.WaitAsync(TimeSpan.FromMilliseconds(500), Stop));
+
+        previous.SetResult(true);
+        await running;
+        Assert.Equal(Keys, (await expensive).Deleted);
+    }
+
+    [Fact]
     public async Task Rejects_a_member_with_too_many_peer_URLs()
     {
         await using var server = await InProcessServer.StartAsync();

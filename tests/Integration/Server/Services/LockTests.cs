@@ -81,6 +81,28 @@ public sealed class LockTests
     }
 
     [Fact]
+    public async Task A_request_that_is_canceled_while_it_reads_the_queue_leaves_the_queue()
+    {
+        const int Waiters = 4_000;
+        await using var cluster = await LocalCluster.StartAsync(1);
+        var client = new Client(cluster, 0);
+        await GrantAsync(client, 1);
+        foreach (var chunk in Enumerable.Range(0, Waiters).Chunk(125))
+        {
+            var puts = chunk.Select(static i => new RequestOp { RequestPut = new() { Key = Bytes($"my/waiter{i}") } });
+            await client.Kv.TxnAsync(new TxnRequest { Success = { puts } });
+        }
+
+        // Reading a long queue takes several milliseconds, so some of these cancellations interrupt the read.
+        for (var delayMs = 1; delayMs <= 60; delayMs++)
+        {
+            using var cancellation = new CancellationTokenSource(delayMs);
+            await Assert.ThrowsAsync<RpcException>(() => client.LockAsync("my", 1, cancellation.Token));
+            await client.WaitForKeysAsync(Waiters, "my/");
+        }
+    }
+
+    [Fact]
     public async Task Errors_match_etcd()
     {
         await using var cluster = await LocalCluster.StartAsync(1);
