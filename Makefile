@@ -8,7 +8,7 @@ export DOTNET_CLI_TELEMETRY_OPTOUT := 1
 export DOTNET_NOLOGO := 1
 
 .DEFAULT_GOAL := help
-.PHONY: help build up down run test quick scenarios-update docs-update e2e recovery-scenarios scale scale-faults sim lab robustness differential bench bench-backup images charts crds lint
+.PHONY: help build up down run test quick scenarios-update docs-update e2e test-arm64 recovery-scenarios scale scale-faults sim lab robustness differential bench bench-backup images charts crds lint
 
 help: ## show this list
 	@awk 'BEGIN { FS = ":.*## " } /^[a-z0-9-]+:.*## / { printf "  make %-18s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -25,7 +25,7 @@ down: ## stop the cluster started by `make up` (WIPE=1 also deletes its data)
 run: ## run three members as local processes until Ctrl-C (TLS=1: with certificates)
 	@datastore/run-local.sh
 
-test: ## run the unit, integration and simulation tests (PROJECT=Consensus: only one project)
+test: ## run the unit, integration and simulation tests (PROJECT=Consensus: only one project; NATIVE=1: with the image's server binary)
 	@tests/run.sh $(PROJECT)
 
 quick: ## run the tests that need no server or other process, in less than a minute
@@ -37,8 +37,11 @@ scenarios-update: ## rewrite the expected output in tests/Scenarios after changi
 docs-update: ## update the tables in docs/reference after changing flags, fields, metrics or errors
 	@UPDATE_DOCS=1 tests/run.sh Documentation -- -class Raft.Documentation.Tests.ReferencePageTests
 
-e2e: ## run the end-to-end tests on Kubernetes (FILTER=Scaling selects tests, STORE=raft as for `make up`)
+e2e: ## run the end-to-end tests on Kubernetes (QUICK=1: ten minutes; FILTER=Scaling selects tests; STORE=raft as for `make up`)
 	@STORE=$(STORE) tests/EndToEnd/run.sh $(FILTER)
+
+test-arm64: ## compile the programs for arm64 and run them in an emulator (QUICK=1: only the server)
+	@tests/EndToEnd/images/test-arm64.sh
 
 recovery-scenarios: ## run all backup and recovery scenarios at full size, with processes and on Kubernetes (more than an hour)
 	@LONG=1 tests/run.sh --scenarios

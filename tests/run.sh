@@ -6,6 +6,8 @@
 #   tests/run.sh [PROJECT ...] [-- OPTION ...]   runs only these projects, such as Consensus, with runner options such as -method '*Vote*'
 #   tests/run.sh --quick                         runs the unit, simulation and fuzz tests, with a tenth of the random cases
 #   tests/run.sh --scenarios                     runs the tests with the Scenario trait; LONG=1 selects their full size
+# NATIVE=1 compiles the server ahead of time, as for the image, and tests that binary. This adds two minutes to the build, but the members
+# start faster.
 set -euo pipefail
 
 repository=$(CDPATH='' cd "$(dirname "$0")/.." && pwd)
@@ -37,6 +39,14 @@ build() {
   else
     dotnet build Raft.sln -c "$configuration" --nologo -v quiet
   fi
+}
+
+use_native_server() {
+  local published=$repository/artifacts/publish/raft-datastore
+  need_linker
+  with_progress 'compiling the server' \
+    dotnet publish datastore/Server -c Release -p:ForImage=true --output "$published" --nologo -v quiet
+  export RAFT_SERVER=$published/Raft.Server
 }
 
 # Runs a project that is already built, and prints its result. A project that exits without a summary, for example after a crash, counts as
@@ -136,6 +146,7 @@ else
   [ ${#folders[@]} -gt 0 ] || folders=("${all_projects[@]}")
   install_prerequisites
   build
+  [ -z "${NATIVE:-}" ] || use_native_server
   for folder in "${folders[@]}"; do run_project "$folder" "$@"; done
 fi
 

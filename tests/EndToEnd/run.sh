@@ -5,6 +5,7 @@
 # together with the logs of each failed scenario.
 #   run.sh [FILTER]     only the test classes or methods whose name contains FILTER
 # STORE=raft stores Kubernetes objects in three members of this datastore, and kills their leader every 150 seconds.
+# QUICK=1 runs one scenario for each kind of operation.
 # LONG=1 adds the slow backup and recovery scenarios, and runs the others at full size.
 # KEEP=1 leaves the cluster running. A cluster that was already running is always left running.
 set -euo pipefail
@@ -55,6 +56,7 @@ dotnet build "$here/Raft.EndToEnd.Tests.csproj" -c Release --nologo -v quiet
 filter=()
 if [ $# -gt 0 ]; then filter=(-method "*$1*"); fi
 [ "${LONG:-}" = 1 ] || filter+=(-trait- Duration=long)
+[ "${QUICK:-}" != 1 ] || filter+=(-trait Duration=quick)
 if [ "${STORE:-etcd}" = raft ]; then
   kill_store_leaders > "$results/store.log" 2>&1 &
   killer=$!

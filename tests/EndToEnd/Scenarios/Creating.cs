@@ -9,6 +9,7 @@ public sealed class Creating(EndToEndEnvironment environment)
     [InlineData(1)]
     [InlineData(3)]
     [InlineData(5)]
+    [Trait("Duration", "quick")]
     public async Task A_new_cluster_becomes_available_and_keeps_acknowledged_writes(int replicas)
     {
         var cluster = new RaftClusterUnderTest(environment, $"create-{replicas}");

@@ -26,6 +26,7 @@ public sealed class HelmReleases(RunningCluster running) : IClassFixture<Running
     }
 
     [Fact]
+    [Trait("Duration", "quick")]
     public async Task The_cluster_chart_creates_scales_and_deletes_a_cluster()
     {
         var cluster = new RaftClusterUnderTest(_environment, "charted");

@@ -8,6 +8,7 @@ public sealed class LosingMembers(RunningCluster running) : IClassFixture<Runnin
     private readonly RaftClusterUnderTest _cluster = running.Cluster;
 
     [Fact]
+    [Trait("Duration", "quick")]
     public async Task Writes_resume_within_three_election_timeouts_after_the_leader_is_killed()
     {
         var outcome = await _cluster.UnderLoadAsync(
@@ -23,6 +24,7 @@ public sealed class LosingMembers(RunningCluster running) : IClassFixture<Runnin
     }
 
     [Fact]
+    [Trait("Duration", "quick")]
     public async Task Deleting_the_leader_pod_transfers_leadership()
     {
         var outcome = await _cluster.UnderLoadAsync(
@@ -66,6 +68,7 @@ public sealed class LosingMembers(RunningCluster running) : IClassFixture<Runnin
     [Theory]
     [InlineData(0)]
     [InlineData(2)]
+    [Trait("Duration", "quick")]
     public async Task A_member_that_lost_its_volume_rejoins_the_same_cluster(int ordinal)
     {
         var clusterId = (string?)(await _cluster.ResourceAsync())["status"]!["clusterId"];

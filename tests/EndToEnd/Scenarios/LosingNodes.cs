@@ -11,6 +11,7 @@ public sealed class LosingNodes(RunningCluster running) : IClassFixture<RunningC
     private readonly KubernetesAccess _kubernetes = running.Environment.Kubernetes;
 
     [Fact]
+    [Trait("Duration", "quick")]
     public async Task Draining_the_leader_node_does_not_cause_failed_writes()
     {
         var node = await LeadersNodeAsync();

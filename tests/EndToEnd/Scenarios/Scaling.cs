@@ -6,6 +6,7 @@ namespace Raft.EndToEnd.Tests.Scenarios;
 public sealed class Scaling(RunningCluster running) : IClassFixture<RunningCluster>
 {
     [Fact]
+    [Trait("Duration", "quick")]
     public async Task Scaling_out_and_in_does_not_lose_writes()
     {
         var size = 3;

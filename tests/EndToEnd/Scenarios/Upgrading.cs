@@ -10,6 +10,7 @@ public sealed class Upgrading(RunningCluster running) : IClassFixture<RunningClu
     private readonly EndToEndEnvironment _environment = running.Environment;
 
     [Fact]
+    [Trait("Duration", "quick")]
     public async Task An_upgrade_causes_one_leadership_change_and_no_failed_writes()
     {
         var outcome = await _cluster.UnderLoadAsync(

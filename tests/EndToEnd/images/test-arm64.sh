@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 
 # Compiles all three programs for linux-arm64, runs them in an emulator, and checks that the server can store a value. Needs root
-# on Debian 12 and the .NET SDK.
+# on Debian 12 and the .NET SDK. QUICK=1 tests only the server.
 set -euo pipefail
 
 images=$(CDPATH='' cd "$(dirname "$0")" && pwd)
@@ -15,6 +15,8 @@ published=$repository/artifacts/arm64
 client=http://127.0.0.1:32479 peer=http://127.0.0.1:32480 metrics=http://127.0.0.1:32481
 work=$(mktemp -d)
 server=
+programs=(datastore/Server)
+[ "${QUICK:-}" = 1 ] || programs+=(operator/Host datastore/Agent)
 
 publish() {
   dotnet publish "$repository/$1" -c Release -p:ForImage=true -p:ImageArchitecture=arm64 -p:ObjCopyName=aarch64-linux-gnu-objcopy \
@@ -30,16 +32,15 @@ finish() {
 }
 
 need_packages clang gcc-aarch64-linux-gnu libc6-dev-arm64-cross qemu-user-static curl
-with_progress 'compiling the operator for arm64' publish operator/Host
-with_progress 'compiling the server for arm64' publish datastore/Server
-with_progress 'compiling the agent for arm64' publish datastore/Agent
+for program in "${programs[@]}"; do with_progress "compiling $program for arm64" publish "$program"; done
 
 trap finish EXIT
 mkdir "$work/root"
 tar -C "$work/root" --extract --file "$("$images/base.sh" arm64)"
 export QEMU_LD_PREFIX=$work/root
-qemu-aarch64-static "$published/operator/Host/Raft.Operator.Host" --version
-qemu-aarch64-static "$published/datastore/Agent/Raft.Agent" --version
+for program in "${programs[@]}"; do
+  qemu-aarch64-static "$published/$program/$(basename "$repository/$program"/*.csproj .csproj)" --version
+done
 qemu-aarch64-static "$published/datastore/Server/Raft.Server" --data-dir="$work/data" --name=a --initial-cluster="a=$peer" \
   --listen-client-urls="$client" --advertise-client-urls="$client" --listen-peer-urls="$peer" --initial-advertise-peer-urls="$peer" \
   --listen-metrics-urls="$metrics" &

@@ -11,6 +11,7 @@ namespace Raft.EndToEnd.Tests.Scenarios.Recovery;
 public sealed class FollowingGuides(SampleCluster shared) : RecoveryScenario(shared)
 {
     [Fact]
+    [Trait("Duration", "quick")]
     public async Task The_backup_guide_restores_a_deleted_cluster()
     {
         await Sample.PatchAsync("""{"storage": {"retention": {"whenDeleted": "Retain"}}}""");

@@ -27,6 +27,7 @@ public sealed class LosingQuorum(SampleCluster shared) : RecoveryScenario(shared
     private Guide QuorumGuide => new(Environment, "recover-quorum");
 
     [Fact]
+    [Trait("Duration", "quick")]
     [Trait("Scenario", "Q3")]
     public Task The_quorum_guide_works_and_stale_approvals_are_ignored() => UnderLoadAsync("Q3, guide: recover quorum", async _ =>
     {
