@@ -18,7 +18,6 @@ internal sealed class WatchScheduler(ResponseBudget responses, TimeProvider time
     private readonly SemaphoreSlim _queued = new(QueuedStreamsMax);
     private readonly SemaphoreSlim _reserving = new(1);
     private readonly SemaphoreSlim _reading = new(1);
-    private readonly SemaphoreSlim _leaving = new(QueuedStreamsMax);
 
     private readonly WakeUpQueue _wakeUps = new(
         static work => ThreadPool.UnsafeQueueUserWorkItem(static action => action(), work, preferLocal: false));
@@ -69,23 +68,6 @@ internal sealed class WatchScheduler(ResponseBudget responses, TimeProvider time
         }
 
         return await read;
-    }
-
-    /// <summary>
-    /// Runs the write that removes a canceled waiter from its queue. One closed connection can cancel thousands of waiters, whose writes
-    /// would otherwise exhaust the limit on pending writes.
-    /// </summary>
-    public async Task LeaveQueueAsync(Func<Task> write)
-    {
-        await _leaving.WaitAsync();
-        try
-        {
-            await write();
-        }
-        finally
-        {
-            _leaving.Release();
-        }
     }
 
     /// <summary>

@@ -63,9 +63,6 @@ internal sealed class CoordinationCall(
         return await watches.ReadAsync(() => kv.Txn(request, context), ended);
     });
 
-    /// <inheritdoc cref="WatchScheduler.LeaveQueueAsync"/>
-    public Task LeaveQueueAsync(Func<Task> write) => watches.LeaveQueueAsync(write);
-
     /// <summary>Executes a linearizable range request.</summary>
     /// <exception cref="RpcException">The request was rejected.</exception>
     public Task<RangeResponse> RangeAsync(RangeRequest request) => SendAsync(() => kv.Range(request, context));

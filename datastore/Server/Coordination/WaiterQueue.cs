@@ -98,8 +98,9 @@ internal sealed class WaiterQueue(CoordinationCall call, ByteString name)
         }
         catch (Exception) when (call.IsCanceled)
         {
-            // A canceled wait throws OperationCanceledException, but a canceled read throws RpcException.
-            await call.LeaveQueueAsync(() => LeaveAsync(position.Key, position.CreateRevision));
+            // A canceled wait throws OperationCanceledException, but a canceled read throws RpcException. Do not delay this write: a retry
+            // with the same lease reuses the key, and a late deletion would release its lock.
+            await LeaveAsync(position.Key, position.CreateRevision);
             throw;
         }
     }

@@ -44,25 +44,6 @@ public sealed class WatchSchedulerTests
     }
 
     [Fact]
-    public async Task Canceled_waiters_leave_their_queues_a_few_at_a_time()
-    {
-        var scheduler = new WatchScheduler(new ResponseBudget(TimeProvider.System), TimeProvider.System);
-        var applied = new TaskCompletionSource();
-        var started = 0;
-
-        var leaving = Task.WhenAll(Enumerable.Range(0, 1_000).Select(_ => scheduler.LeaveQueueAsync(() =>
-        {
-            Interlocked.Increment(ref started);
-            return applied.Task;
-        })));
-
-        Assert.InRange(started, 1, 64);
-        applied.SetResult();
-        await leaving;
-        Assert.Equal(1_000, started);
-    }
-
-    [Fact]
     public async Task A_read_starts_after_the_previous_read_has_released_its_thread()
     {
         var scheduler = new WatchScheduler(new ResponseBudget(TimeProvider.System), TimeProvider.System);
