@@ -18,15 +18,18 @@ internal sealed class ApplyQueue(NodeOptions options, NodePorts ports, Inbox inb
 {
     private const int SlowApplyMs = 100;
 
-    /// <summary>Maximum duration of a batch, in milliseconds. Thousands of cheap commands can add up to an election timeout.</summary>
-    private const int BatchMs = 50;
+    /// <summary>
+    /// Maximum time that an iteration spends applying entries, in milliseconds. Thousands of cheap commands can add up to an election
+    /// timeout.
+    /// </summary>
+    private const int IterationMs = 50;
 
     private readonly List<LogEntry> _pending = [];
     private readonly List<Action> _afterExpensive = [];
     private ulong _awaitedWrite;
     private ulong _durableWrite;
     private bool _hasAppliedPending;
-    private long _batchDeadline;
+    private long? _deadline;
     private Func<bool>? _isPastDeadline;
     private volatile int _lastBatchSize;
 
@@ -45,7 +48,7 @@ internal sealed class ApplyQueue(NodeOptions options, NodePorts ports, Inbox inb
 
     public void Tick() => _lastBatchSize = 0;
 
-    public void BeginIteration() => _hasAppliedPending = false;
+    public void BeginIteration() => (_hasAppliedPending, _deadline) = (false, null);
 
     /// <summary>Reports that the log writes up to a sequence number are durable.</summary>
     public void HandleWritten(ulong sequence) => _durableWrite = sequence;
@@ -59,7 +62,10 @@ internal sealed class ApplyQueue(NodeOptions options, NodePorts ports, Inbox inb
     {
         if (_pending.Count == 0 && !HasExpensiveCommand && afterWrite == 0)
         {
-            Apply(committed);
+            if (IsPastDeadline())
+                _pending.AddRange(committed);
+            else
+                Apply(committed);
             ScheduleRemainingEntries();
             return;
         }
@@ -91,11 +97,16 @@ internal sealed class ApplyQueue(NodeOptions options, NodePorts ports, Inbox inb
     public void ApplyAllPending()
     {
         while (_pending.Count > 0 && !HasExpensiveCommand)
+        {
+            _deadline = null;
             Apply(TakeBatch());
+        }
     }
 
     /// <summary>Schedules an action to run in the event loop after the current expensive command completes.</summary>
     public void PostponeUntilCompleted(Action action) => _afterExpensive.Add(action);
+
+    private bool IsPastDeadline() => _deadline is { } deadline && Now >= deadline;
 
     private void ScheduleRemainingEntries()
     {
@@ -119,8 +130,8 @@ internal sealed class ApplyQueue(NodeOptions options, NodePorts ports, Inbox inb
     private void Apply(IReadOnlyList<LogEntry> entries)
     {
         var started = Now;
-        _batchDeadline = started + BatchMs;
-        var batch = applier.Apply(entries, _isPastDeadline ??= () => Now >= _batchDeadline, out var expensive);
+        _deadline ??= started + IterationMs;
+        var batch = applier.Apply(entries, _isPastDeadline ??= IsPastDeadline, out var expensive);
         HasExpensiveCommand = expensive is not null;
         var taken = batch.Entries.Count + (HasExpensiveCommand ? 1 : 0);
         if (taken < entries.Count)

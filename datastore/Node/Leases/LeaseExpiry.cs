@@ -27,7 +27,7 @@ internal sealed class LeaseExpiry
     /// </summary>
     private const long BatchReadMs = 10;
 
-    /// <summary>A lease with at most this many keys never waits for the revocation of larger leases.</summary>
+    /// <summary>A lease with at most this many small keys does not wait for a batch in flight.</summary>
     private const int SmallLeaseKeys = 8;
 
     /// <summary>The number of keys of larger leases that a tick can delete without counting as a batch.</summary>
@@ -97,9 +97,11 @@ internal sealed class LeaseExpiry
         if (_revocations.Tick(applied.Index) is not { } lease)
             return;
         using var view = _store.OpenView();
+        if (view.IsCorrupt)
+            return;
         var deadline = UnixTimeMs + BatchReadMs;
-        if (!view.IsCorrupt)
-            _revocations.HandleProposed(Propose(LeaseRevocation.Continue(view, lease, Root, shouldStop: () => UnixTimeMs >= deadline)));
+        var batch = LeaseRevocation.Continue(view, lease, Root, shouldStop: () => UnixTimeMs >= deadline);
+        _revocations.HandleProposed(Propose(batch), isForExpiry: false);
     }
 
     /// <summary>Renews a lease. The response contains the TTL in seconds, or 0 if the lease does not exist or has expired.</summary>
@@ -134,7 +136,7 @@ internal sealed class LeaseExpiry
             return;
 
         using var view = _store.OpenView();
-        var keysMax = _revocations.CanProposeBatch(applied.Index) ? LeaseRevocation.KeysMax : 0;
+        var keysMax = _revocations.CanProposeExpiry(applied.Index) ? LeaseRevocation.KeysMax : 0;
         var proposedKeys = 0;
         foreach (var lease in expired)
         {
@@ -151,7 +153,7 @@ internal sealed class LeaseExpiry
                 continue;
             proposedKeys += keys;
             if (proposedKeys > UnpacedKeys)
-                _revocations.HandleProposed(index);
+                _revocations.HandleProposed(index, isForExpiry: true);
         }
     }
 

@@ -21,6 +21,7 @@ internal sealed class RevocationQueue
     private readonly List<long> _leases = [];
     private LogIndex _lastBatch;
     private int _pauseTicks;
+    private bool _wasLastBatchForExpiry;
 
     public void Clear() => _leases.Clear();
 
@@ -46,9 +47,16 @@ internal sealed class RevocationQueue
         return null;
     }
 
-    public bool CanProposeBatch(LogIndex applied) => !HasBatchInFlight(applied) && _pauseTicks == 0;
+    /// <summary>Whether expired leases can use the next batch. They alternate with the queued leases, so that neither starves.</summary>
+    public bool CanProposeExpiry(LogIndex applied) =>
+        !HasBatchInFlight(applied) && _pauseTicks == 0 && !(_wasLastBatchForExpiry && _leases.Count > 0);
 
-    public void HandleProposed(LogIndex batch) => _lastBatch = batch;
+    /// <param name="batch">The index of the batch, or 0 if the proposal was rejected.</param>
+    public void HandleProposed(LogIndex batch, bool isForExpiry)
+    {
+        if (batch > _lastBatch)
+            (_lastBatch, _wasLastBatchForExpiry) = (batch, isForExpiry);
+    }
 
     private bool HasBatchInFlight(LogIndex applied) => applied < _lastBatch;
 }

@@ -130,11 +130,17 @@ public sealed class ExpensiveCommandTests
         cluster.AssertSameState();
     }
 
-    [Fact]
-    public void A_slow_batch_of_cheap_commands_continues_in_later_iterations()
+    [Theory]
+    [InlineData(1)]
+    [InlineData(1_000)]
+    public void Slow_batches_of_cheap_commands_continue_in_later_iterations(int entriesPerBatch)
     {
         var now = 0L;
-        var cluster = new TestCluster(members: 1, configure: options => options with { UnixTimeMs = () => now += 10 }).Elect();
+        var cluster = new TestCluster(members: 1, configure: options => options with
+        {
+            UnixTimeMs = () => now += 10,
+            Consensus = options.Consensus with { CommittedEntriesMax = entriesPerBatch },
+        }).Elect();
         var leader = cluster.Leader;
         var revision = leader.Node.Store.Revision;
         var puts = Enumerable.Range(0, 100).Select(i => leader.Put("a", $"{i}")).ToList();

@@ -81,6 +81,23 @@ public sealed class LeaseTests
     }
 
     [Fact]
+    public void A_backlog_of_expired_leases_does_not_starve_a_batched_revocation()
+    {
+        const int Large = 100;
+        var cluster = new TestCluster(members: 1).Elect();
+        GrantLargeLease(cluster, Large, ttl: 60);
+        foreach (var lease in Enumerable.Range(1, 40))
+            GrantWithKeys(cluster, lease, ttl: 2, keys: 2_500);
+        var keys = CountKeys(cluster.Leader);
+        cluster.TickUntil(() => CountKeys(cluster.Leader) < keys);
+        RevokeFirstBatch(cluster, Large);
+
+        cluster.TickUntil(() => cluster.Complete(TimeToLive(cluster.Leader, Large)).TTL < 0);
+
+        Assert.NotEqual(0, CountKeys(cluster.Leader));
+    }
+
+    [Fact]
     public void A_lease_cannot_be_renewed_after_the_first_batch_of_its_revocation()
     {
         var cluster = new TestCluster().Elect();

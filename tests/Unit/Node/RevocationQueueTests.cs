@@ -31,7 +31,7 @@ public sealed class RevocationQueueTests
     public void Pauses_for_as_many_ticks_as_a_batch_was_in_flight()
     {
         ApplyBatch(1);
-        _queue.HandleProposed(BatchIndex);
+        _queue.HandleProposed(BatchIndex, isForExpiry: false);
 
         LogIndex[] applied = [EarlierIndex, EarlierIndex, BatchIndex, BatchIndex, BatchIndex];
         Assert.Equal([null, null, null, null, 1], applied.Select(_queue.Tick));
@@ -41,7 +41,7 @@ public sealed class RevocationQueueTests
     public void A_new_leader_does_not_wait_for_a_batch_from_its_earlier_term()
     {
         ApplyBatch(1);
-        _queue.HandleProposed(BatchIndex);
+        _queue.HandleProposed(BatchIndex, isForExpiry: false);
 
         _queue.Start();
 
