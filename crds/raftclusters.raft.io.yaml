@@ -551,7 +551,7 @@ spec:
                     quotaBackendBytes:
                       type: integer
                       format: int64
-                      description: Maximum size of the store in bytes. Beyond it, the cluster rejects writes.
+                      description: Maximum size of the store in bytes. Above this size, the cluster rejects writes that add data.
                       minimum: 1048576
                     logLevel:
                       type: string
@@ -638,7 +638,7 @@ spec:
                   properties:
                     hold:
                       type: boolean
-                      description: Postpones rolling updates, whether this resource or an operator upgrade changed the pod template. Scaling and member replacement continue.
+                      description: Postpones rolling updates, including those caused by an operator upgrade. Scaling and member replacement continue.
                       default: false
                   default:
                     hold: false
@@ -760,7 +760,7 @@ spec:
                           description: Copies only keys with this prefix. By default, all keys are copied.
                         mode:
                           type: string
-                          description: Copy ends after the initial copy. Follow applies changes until the annotation raft.io/cutover=true is set.
+                          description: Whether to copy the data once (Copy), or to apply changes until the annotation raft.io/cutover=true is set (Follow).
                           enum:
                             - Copy
                             - Follow
@@ -912,7 +912,7 @@ spec:
                   description: ID of the first member, in hexadecimal. Only a recovery from quorum loss changes it.
                 bootstrapped:
                   type: boolean
-                  description: Whether the cluster has been bootstrapped. Once true, the operator never bootstraps it again.
+                  description: Whether the cluster has been bootstrapped. The operator never bootstraps a cluster twice.
                 formerClusterIds:
                   type: array
                   items:
@@ -920,7 +920,7 @@ spec:
                   description: Previous IDs of the Raft cluster, in hexadecimal. The operator replaces volumes that hold data from these clusters.
                 mirroring:
                   type: boolean
-                  description: Whether data is still being copied from spec.bootstrap.etcd. Once false, the operator never starts the mirror again.
+                  description: Whether data is still being copied from spec.bootstrap.etcd. The operator never restarts a finished mirror.
                 bootstrap:
                   type: object
                   properties:
@@ -1042,7 +1042,7 @@ spec:
                       reclaimPolicy:
                         type: string
                         description: Original reclaim policy. The operator restores it after the recovery if spec.recovery.keepLostVolumes is false.
-                  description: Persistent volumes of fenced members. They may contain writes that a recovery has lost.
+                  description: Persistent volumes of fenced members. They may contain writes that were lost in a recovery.
                 leader:
                   type: string
                   description: Name of the leader.
@@ -1140,7 +1140,7 @@ spec:
                         from:
                           type: string
                           format: date-time
-                          description: Earliest time of the newest range without gaps.
+                          description: Start of the most recent continuous recovery window.
                         to:
                           type: string
                           format: date-time

@@ -114,7 +114,7 @@ public sealed class EtcdBootstrapSpec
     [Description("Copies only keys with this prefix. By default, all keys are copied.")]
     public string? Prefix { get; set; }
 
-    [Description("Copy ends after the initial copy. Follow applies changes until the annotation raft.io/cutover=true is set.")]
+    [Description("Whether to copy the data once (Copy), or to apply changes until the annotation raft.io/cutover=true is set (Follow).")]
     [EnumValues(Copy, Follow)]
     [DefaultValue(Follow)]
     public string Mode { get; set; } = Follow;

@@ -20,7 +20,7 @@ public sealed class DisruptionBudgetSpec
 public sealed class UpdateSpec
 {
     [Description(
-        "Postpones rolling updates, whether this resource or an operator upgrade changed the pod template. Scaling and member "
+        "Postpones rolling updates, including those caused by an operator upgrade. Scaling and member "
         + "replacement continue.")]
     [DefaultValue(false)]
     public bool Hold { get; set; }

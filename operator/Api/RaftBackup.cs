@@ -48,7 +48,7 @@ public sealed class RaftBackupSpec
     [ValidationRule("self.name == oldSelf.name", message: "storeRef cannot be changed")]
     public LocalReference StoreRef { get; set; } = new();
 
-    [Description("Further RaftBackupStores that receive a copy of the backup.")]
+    [Description("Additional RaftBackupStores that receive a copy of the backup.")]
     [Items(maxItems: 8)]
     public IList<LocalReference>? CopyTo { get; set; }
 
@@ -63,7 +63,7 @@ public sealed class RaftBackupSpec
     public int DeadlineSeconds { get; set; } = 3600;
 
     [Description(
-        "Whether to restore the backup once after its completion. To request another restore, set the annotation raft.io/verify to a "
+        "Whether to verify the completed backup with a test restore. To verify it again, set the annotation raft.io/verify to a "
         + "new value.")]
     [DefaultValue(true)]
     public bool Verify { get; set; } = true;
@@ -76,7 +76,7 @@ public sealed class RaftBackupSpec
     [DefaultValue(Retain)]
     public string DeletionPolicy { get; set; } = Retain;
 
-    [Description("Time after completion or failure at which the operator deletes this resource, subject to deletionPolicy.")]
+    [Description("Seconds to wait after completion or failure before the operator deletes this resource, subject to deletionPolicy.")]
     [RangeMinimum(0)]
     public int? TtlSecondsAfterFinished { get; set; }
 }

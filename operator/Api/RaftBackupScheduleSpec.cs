@@ -20,7 +20,7 @@ public sealed class RaftBackupScheduleSpec
     [Required]
     public LocalReference StoreRef { get; set; } = new();
 
-    [Description("Further RaftBackupStores that receive a copy of each full backup.")]
+    [Description("Additional RaftBackupStores that receive a copy of each full backup.")]
     [Items(maxItems: 8)]
     public IList<LocalReference>? CopyTo { get; set; }
 
@@ -42,12 +42,12 @@ public sealed class RaftBackupScheduleSpec
     [DefaultValue(true)]
     public bool Immediate { get; set; } = true;
 
-    [Description("Maximum delay with which a missed backup still starts. Only the latest missed backup is taken.")]
+    [Description("Deadline for starting a missed backup, in seconds. Only the latest missed backup is taken.")]
     [RangeMinimum(10)]
     [DefaultValue(3600)]
     public int StartingDeadlineSeconds { get; set; } = 3600;
 
-    [Description("Whether a due backup waits for an unfinished one (Forbid), runs next to it (Allow) or cancels it (Replace).")]
+    [Description("Whether a due backup waits for an unfinished one (Forbid), runs concurrently (Allow) or cancels it (Replace).")]
     [EnumValues(Allow, Forbid, Replace)]
     [DefaultValue(Forbid)]
     public string ConcurrencyPolicy { get; set; } = Forbid;
@@ -74,17 +74,17 @@ public sealed class BackupRetentionSpec
     [DefaultValue(8)]
     public int Last { get; set; } = 8;
 
-    [Description("Number of days, in UTC, for which the newest backup is kept.")]
+    [Description("Number of daily backups to keep (the newest of each UTC day).")]
     [RangeMinimum(0)]
     [DefaultValue(7)]
     public int Daily { get; set; } = 7;
 
-    [Description("Number of weeks for which the newest backup is kept.")]
+    [Description("Number of weekly backups to keep (the newest of each week).")]
     [RangeMinimum(0)]
     [DefaultValue(4)]
     public int Weekly { get; set; } = 4;
 
-    [Description("Number of months for which the newest backup is kept.")]
+    [Description("Number of monthly backups to keep (the newest of each month).")]
     [RangeMinimum(0)]
     [DefaultValue(6)]
     public int Monthly { get; set; } = 6;

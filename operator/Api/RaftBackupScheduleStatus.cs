@@ -17,19 +17,19 @@ public sealed record RaftBackupScheduleStatus : JobOwnerStatus
     [Description("Next time at which a backup is due.")]
     public DateTime? NextAt { get; set; }
 
-    [Description("Longest time between two of the upcoming backups.")]
+    [Description("Longest interval between consecutive scheduled backups, in seconds.")]
     public long? IntervalSeconds { get; set; }
 
     [Description("Newest completed RaftBackup that is not known to be damaged.")]
     public string? LastCompleted { get; set; }
 
-    [Description("Time at which that backup was completed.")]
+    [Description("Completion time of the backup named in lastCompleted.")]
     public DateTime? LastCompletedAt { get; set; }
 
     [Description("RaftBackup that was most recently restored with matching hashes.")]
     public string? LastVerified { get; set; }
 
-    [Description("Time of that restore.")]
+    [Description("Verification time of the backup named in lastVerified.")]
     public DateTime? LastVerifiedAt { get; set; }
 
     [Description("Range for point-in-time recovery.")]
@@ -50,7 +50,7 @@ public sealed record RaftBackupScheduleStatus : JobOwnerStatus
 
 public sealed record RecoverableRangeStatus
 {
-    [Description("Earliest time of the newest range without gaps.")]
+    [Description("Start of the most recent continuous recovery window.")]
     public DateTime? From { get; set; }
 
     [Description("Latest time to which the cluster can be restored.")]
@@ -77,7 +77,7 @@ public sealed record LogArchiveStatus
     [Description("Log index of the newest full backup that the archiver has found.")]
     public long BackupIndex { get; set; }
 
-    [Description("Stored size of the log after that backup.")]
+    [Description("Stored size of the archived log after backupIndex, in bytes.")]
     public long BytesSinceBackup { get; set; }
 
     [Description("Time at which the operator requested the report.")]

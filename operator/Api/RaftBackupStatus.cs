@@ -83,10 +83,10 @@ public sealed record BackupContentStatus
     [Description("Number of keys.")]
     public long Keys { get; set; }
 
-    [Description("Size before compression.")]
+    [Description("Size before compression, in bytes.")]
     public long Bytes { get; set; }
 
-    [Description("Size in the store.")]
+    [Description("Size in the store, in bytes.")]
     public long StoredBytes { get; set; }
 
     [Description("Checksum of the snapshot before compression.")]
@@ -98,7 +98,7 @@ public sealed record BackupSourceStatus
     [Description("Name of the member.")]
     public string? Member { get; set; }
 
-    [Description("Version of its server.")]
+    [Description("Server version of the member.")]
     public string? SoftwareVersion { get; set; }
 }
 

@@ -33,6 +33,6 @@ public sealed record RaftBackupStoreStatus : JobOwnerStatus
     [Description("Time of the last successful probe.")]
     public DateTime? ProbedAt { get; set; }
 
-    [Description("Generation and value of the annotation raft.io/probe at the last successful probe.")]
+    [Description("Resource generation and value of the annotation raft.io/probe at the last successful probe.")]
     public string? ProbeTrigger { get; set; }
 }

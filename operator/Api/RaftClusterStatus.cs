@@ -24,13 +24,13 @@ public sealed class RaftClusterStatus
     [Description("ID of the first member, in hexadecimal. Only a recovery from quorum loss changes it.")]
     public string? FirstMemberId { get; set; }
 
-    [Description("Whether the cluster has been bootstrapped. Once true, the operator never bootstraps it again.")]
+    [Description("Whether the cluster has been bootstrapped. The operator never bootstraps a cluster twice.")]
     public bool? Bootstrapped { get; set; }
 
     [Description("Previous IDs of the Raft cluster, in hexadecimal. The operator replaces volumes that hold data from these clusters.")]
     public IList<string>? FormerClusterIds { get; set; }
 
-    [Description("Whether data is still being copied from spec.bootstrap.etcd. Once false, the operator never starts the mirror again.")]
+    [Description("Whether data is still being copied from spec.bootstrap.etcd. The operator never restarts a finished mirror.")]
     public bool? Mirroring { get; set; }
 
     [Description("Progress and result of the restore or the migration.")]
@@ -40,7 +40,7 @@ public sealed class RaftClusterStatus
     [Description("State of the latest recovery from quorum loss. Unset if the operator has never proposed one.")]
     public RecoveryStatus? Recovery { get; set; }
 
-    [Description("Persistent volumes of fenced members. They may contain writes that a recovery has lost.")]
+    [Description("Persistent volumes of fenced members. They may contain writes that were lost in a recovery.")]
     public IList<FencedVolume>? FencedVolumes { get; set; }
 
     [Description("Name of the leader.")]

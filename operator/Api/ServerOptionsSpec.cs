@@ -32,7 +32,7 @@ public sealed class ServerOptionsSpec
     [RangeMinimum(1)]
     public long? SnapshotCount { get; set; }
 
-    [Description("Maximum size of the store in bytes. Beyond it, the cluster rejects writes.")]
+    [Description("Maximum size of the store in bytes. Above this size, the cluster rejects writes that add data.")]
     [RangeMinimum(1048576)]
     public long? QuotaBackendBytes { get; set; }
 

@@ -29,7 +29,7 @@ internal abstract record BootstrapStep(string Reason) : Step(Reason)
 
     public sealed record ApplyMirror(string Reason, V1Deployment Deployment) : BootstrapStep(Reason);
 
-    /// <summary>Records that the mirror must never start again, because it could overwrite the writes of clients.</summary>
+    /// <summary>Records that the mirror must never start again, because it could overwrite data that clients have written.</summary>
     public sealed record EndMigration(string Reason, bool NeedsAttention) : BootstrapStep(Reason)
     {
         public override bool IsWarning => NeedsAttention;

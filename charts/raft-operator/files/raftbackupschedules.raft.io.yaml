@@ -71,7 +71,7 @@ spec:
                         pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                     required:
                       - name
-                  description: Further RaftBackupStores that receive a copy of each full backup.
+                  description: Additional RaftBackupStores that receive a copy of each full backup.
                   maxItems: 8
                 schedule:
                   type: string
@@ -94,12 +94,12 @@ spec:
                 startingDeadlineSeconds:
                   type: integer
                   format: int32
-                  description: Maximum delay with which a missed backup still starts. Only the latest missed backup is taken.
+                  description: Deadline for starting a missed backup, in seconds. Only the latest missed backup is taken.
                   minimum: 10
                   default: 3600
                 concurrencyPolicy:
                   type: string
-                  description: Whether a due backup waits for an unfinished one (Forbid), runs next to it (Allow) or cancels it (Replace).
+                  description: Whether a due backup waits for an unfinished one (Forbid), runs concurrently (Allow) or cancels it (Replace).
                   enum:
                     - Allow
                     - Forbid
@@ -123,19 +123,19 @@ spec:
                     daily:
                       type: integer
                       format: int32
-                      description: Number of days, in UTC, for which the newest backup is kept.
+                      description: Number of daily backups to keep (the newest of each UTC day).
                       minimum: 0
                       default: 7
                     weekly:
                       type: integer
                       format: int32
-                      description: Number of weeks for which the newest backup is kept.
+                      description: Number of weekly backups to keep (the newest of each week).
                       minimum: 0
                       default: 4
                     monthly:
                       type: integer
                       format: int32
-                      description: Number of months for which the newest backup is kept.
+                      description: Number of monthly backups to keep (the newest of each month).
                       minimum: 0
                       default: 6
                     recoveryWindowDays:
@@ -332,28 +332,28 @@ spec:
                 intervalSeconds:
                   type: integer
                   format: int64
-                  description: Longest time between two of the upcoming backups.
+                  description: Longest interval between consecutive scheduled backups, in seconds.
                 lastCompleted:
                   type: string
                   description: Newest completed RaftBackup that is not known to be damaged.
                 lastCompletedAt:
                   type: string
                   format: date-time
-                  description: Time at which that backup was completed.
+                  description: Completion time of the backup named in lastCompleted.
                 lastVerified:
                   type: string
                   description: RaftBackup that was most recently restored with matching hashes.
                 lastVerifiedAt:
                   type: string
                   format: date-time
-                  description: Time of that restore.
+                  description: Verification time of the backup named in lastVerified.
                 recoverable:
                   type: object
                   properties:
                     from:
                       type: string
                       format: date-time
-                      description: Earliest time of the newest range without gaps.
+                      description: Start of the most recent continuous recovery window.
                     to:
                       type: string
                       format: date-time
@@ -387,7 +387,7 @@ spec:
                     bytesSinceBackup:
                       type: integer
                       format: int64
-                      description: Stored size of the log after that backup.
+                      description: Stored size of the archived log after backupIndex, in bytes.
                     observedAt:
                       type: string
                       format: date-time

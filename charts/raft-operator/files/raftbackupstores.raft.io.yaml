@@ -388,7 +388,7 @@ spec:
                   description: Time of the last successful probe.
                 probeTrigger:
                   type: string
-                  description: Generation and value of the annotation raft.io/probe at the last successful probe.
+                  description: Resource generation and value of the annotation raft.io/probe at the last successful probe.
               description: Observed state of the store, with the condition Reachable. The operator writes it.
           required:
             - spec

@@ -22,8 +22,8 @@ internal static class LeaseTable
     public const int BatchCost = 2_000;
 
     /// <summary>
-    /// The number of bytes after which a proposer ends a batch. It limits the disk reads of a follower that has not cached the keys. Writes
-    /// through that follower wait for these reads.
+    /// The size of the keys and values, in bytes, at which the proposer ends a revocation batch. A follower that has not cached the keys
+    /// must read them from disk, and writes sent to that follower wait for those reads. This limit keeps the delay short.
     /// </summary>
     private const int BatchBytes = 256 * 1024;
 

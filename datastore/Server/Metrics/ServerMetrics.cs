@@ -55,11 +55,11 @@ internal sealed class ServerMetrics
             "etcd_mvcc_db_total_size_in_use_in_bytes", "Size of the live data in the store.",
             static member => member.Store.SizeBytes.InUse);
         Gauge("etcd_server_quota_backend_bytes", "Store size that triggers the NOSPACE alarm.", _ => _options.QuotaBackendBytes);
-        Counter("etcd_mvcc_range_total", "Ranges executed by this member.", static member => member.Node.Store.Operations.Ranges);
+        Counter("etcd_mvcc_range_total", "Range reads executed by this member.", static member => member.Node.Store.Operations.Ranges);
         Counter("etcd_mvcc_put_total", "Puts executed by this member.", static member => member.Node.Store.Operations.Puts);
         Counter("etcd_mvcc_delete_total", "Range deletes executed by this member.", static member => member.Node.Store.Operations.Deletes);
         Counter(
-            "etcd_mvcc_txn_total", "Transactions with several operations executed by this member.",
+            "etcd_mvcc_txn_total", "Multi-operation transactions executed by this member.",
             static member => member.Node.Store.Operations.Transactions);
         Gauge("etcd_debugging_mvcc_current_revision", "Current revision of the store.", static member => member.Node.Store.Revision);
         Gauge(

@@ -87,7 +87,7 @@ internal static class SettingList
             (o, v) => o with { MaxRequestBytes = (int)Number(v, 1024, 128 << 20) }),
         new(
             "max-key-bytes", "8192",
-            "Maximum size of a key in a put, in bytes. Many keys above the default size can slow down all reads and writes.",
+            "Maximum size of a key in a put, in bytes. Storing many keys larger than the default can slow down all requests.",
             (o, v) => o with { MaxKeyBytes = (int)Number(v, 1024, 128 << 20) }),
         new(
             "max-txn-ops", "128",

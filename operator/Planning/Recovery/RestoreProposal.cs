@@ -20,7 +20,7 @@ internal static class RestoreProposal
             ? reduced
             : FindBackups(view).FirstOrDefault());
 
-    /// <summary>Proposes an earlier state than the one that could not be restored. Returns null if there is none.</summary>
+    /// <summary>Proposes an earlier restore point after a failed restore. Returns null if there is none to fall back to.</summary>
     public static RecoveryStatus? AfterFailure(ClusterView view, AgentFailure failure)
     {
         if (view.Status.Recovery?.Backup is not { } failed || !(failure.IsDamage || failure.Reason == AgentFailureReason.TargetUnreachable))

@@ -31,7 +31,7 @@ internal static class LoadList
         .. Scans("list", $"list {ListedKeys} of", new() { KeysOnly = true, Limit = ListedKeys }),
         Of("range", $"range of {KeySpace.RangeKeys} keys", 16, _ => [Range()]) with { KeysBehind = KeySpace.RangeKeys },
         WithTarget(Puts(1)), Puts(16), WithTarget(Puts(64)), WithTarget(Puts(256)), WithTarget(Puts(1000)),
-        Of("mix", "9 gets to 1 put", 256, number => [Put(number), .. Enumerable.Repeat(Get(isSerializable: false), 9)]),
+        Of("mix", "90% gets, 10% puts", 256, number => [Put(number), .. Enumerable.Repeat(Get(isSerializable: false), 9)]),
         Of("txn", "transaction: compare, put", 64, number => [Transaction(number)]),
         Of("lease", "lease: grant, put, revoke", 64, LeaseCycle) with { IsCycle = true },
         Of("watch", "watch, delivered events", Watchers, _ => []) with { Watchers = Watchers },
@@ -39,7 +39,8 @@ internal static class LoadList
 
     /// <summary>A mixed workload that warms up a new cluster's caches before the measurements.</summary>
     public static Load Preparation { get; } = Of(
-        "prepare", "preparation", 64, number => [Put(number), Get(isSerializable: false), Get(isSerializable: true), Transaction(number)]);
+        "prepare", "cache warm-up", 64,
+        number => [Put(number), Get(isSerializable: false), Get(isSerializable: true), Transaction(number)]);
 
     /// <summary>Returns the workloads that match the given names.</summary>
     /// <param name="names">Comma-separated names, or prefixes ending in a dash. Null selects all workloads.</param>
@@ -70,7 +71,7 @@ internal static class LoadList
         return
         [
             Scan(name, $"{KeySpace.RangeKeys} keys", RequestTemplate.Key(), RequestTemplate.Key(KeySpace.RangeKeys)),
-            Scan($"{name}-all", "all keys, repeated", unbounded, unbounded),
+            Scan($"{name}-all", "all keys, repeated range", unbounded, unbounded),
             Scan($"{name}-new", "all keys, new range", unbounded, RequestTemplate.Key(BeyondAllKeys)),
         ];
 

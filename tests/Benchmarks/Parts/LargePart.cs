@@ -26,14 +26,17 @@ internal sealed class LargePart(BenchmarkPlan plan, CancellationToken stop)
         TargetRow[] targets =
         [
             TargetRow.AtMost(2000, $"{plan.Keys:N0} keys: restart after kill -9", restart, "#,0 ms"),
-            TargetRow.AtMost(300, $"{plan.Keys:N0} keys: resident memory, highest round", memory, "0 MiB"),
+            TargetRow.AtMost(300, $"{plan.Keys:N0} keys: resident memory, maximum of all rounds", memory, "0 MiB"),
         ];
+        string[] header =
+            ["server", "load time (ms)", "peak memory during load (MiB)", "requests/s", "resident memory (MiB)", "restart time (ms)"];
         var text = $"""
-            The keys are written once. Each round runs {_load.Clients} clients ({_load.Title}) for {_load.Seconds} s, records the highest
-            memory usage of any member, and kills all members. The restart lasts until the first acknowledged write, and includes the
-            election. The benchmark does not clear the page cache.
+            The keys are loaded once, before the first round. Each round runs {_load.Clients} clients ({_load.Title}) for {_load.Seconds} s,
+            records the highest memory usage of any member, and then kills and restarts all members. The restart time is measured from
+            starting the members to the first acknowledged write, so it includes the leader election. The benchmark does not clear the page
+            cache.
 
-            {Markdown.Table(["server", "writing, ms", "peak MiB while writing", "requests/s", "resident MiB", "restart, ms"], rows)}
+            {Markdown.Table(header, rows)}
             """;
         return new(targets, text, _results.HasFailures);
     }

@@ -14,11 +14,11 @@ internal sealed class PausePart(BenchmarkPlan plan, CancellationToken stop)
     private static readonly (string Title, Func<Measurement, double> Value)[] Columns =
     [
         ("puts/s", static one => one.PerSecond),
-        ("longest pause, ms", static one => one.LongestPauseMs),
-        ("p99 ms", static one => one.P99Ms),
-        ("p99.9 ms", static one => one.P999Ms),
-        ("slowest put, ms", static one => one.Latencies.Percentile(1).TotalMilliseconds),
-        ("resident MiB", static one => one.ResidentMiB),
+        ("longest pause (ms)", static one => one.LongestPauseMs),
+        ("p99 (ms)", static one => one.P99Ms),
+        ("p99.9 (ms)", static one => one.P999Ms),
+        ("slowest put (ms)", static one => one.Latencies.Percentile(1).TotalMilliseconds),
+        ("resident memory (MiB)", static one => one.ResidentMiB),
         ("failed requests", static one => one.Failures),
     ];
 
@@ -36,12 +36,12 @@ internal sealed class PausePart(BenchmarkPlan plan, CancellationToken stop)
             select cells.Prepend(kind.Name).ToArray();
         var text = $"""
             {_load.Clients:N0} clients send puts for {_load.Seconds} s. A pause is a period in which no member acknowledges a write.
-            The history is compacted every {CompactionInterval.TotalSeconds} s, because it would otherwise exceed the quota of 8 GiB.
+            The history is compacted every {CompactionInterval.TotalSeconds} s, because the store would otherwise exceed its quota of 8 GiB.
 
             {Markdown.Table(["server", .. Columns.Select(static column => column.Title)], rows)}
             """;
         var pause = _results.Of(ServerKind.Raft, _load.Name, static one => one.LongestPauseMs).Highest;
-        var target = TargetRow.AtMost(100, $"longest pause of writes under full load for {_load.Seconds} s", pause, "#,0 ms");
+        var target = TargetRow.AtMost(100, $"longest write pause during {_load.Seconds} s of full load", pause, "#,0 ms");
         return new([target], text, _results.HasFailures);
     }
 

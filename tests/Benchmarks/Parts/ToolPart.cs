@@ -30,10 +30,10 @@ internal sealed class ToolPart(BenchmarkPlan plan, string tool, CancellationToke
         }
 
         var text = $"""
-            The `benchmark` tool of etcd 3.4, built from Debian's source package, sends the same number of requests to each server in
-            alternating rounds, without a warm-up. It reads a single key, and writes the same value to random keys. The tool uses more CPU
-            time per request than this project's load generator does. That cost is the same for both servers, so it moves the throughput
-            ratios towards 1. The ratio of server CPU time excludes the tool's own cost.
+            The `benchmark` tool from etcd 3.4, built from Debian's source package, sends the same number of requests to each server in
+            alternating rounds, without a warm-up. Gets read a single key, and puts write the same value to random keys. The tool uses more
+            CPU time per request than this project's load generator does. This overhead is the same for both servers, so it moves the
+            throughput ratios closer to 1. The server CPU ratio excludes the overhead.
 
             {string.Join("\n\n", plan.Servers.Where(static kind => kind.Name != ServerKind.Raft).Select(kind => Compare(kind.Name)))}
             """;
@@ -79,8 +79,8 @@ internal sealed class ToolPart(BenchmarkPlan plan, string tool, CancellationToke
 
     private string Compare(string other) => Markdown.Table(
         [
-            "workload", "clients", "requests", $"seconds, raft / {other}", $"requests/s, raft / {other}", "throughput", "p99", "p99.9",
-            "server CPU",
+            "workload", "clients", "requests", $"duration (s), raft / {other}", $"requests/s, raft / {other}", "throughput",
+            "p99", "p99.9", "server CPU",
         ],
         _loads.Select(load => Compare(other, load)));
 

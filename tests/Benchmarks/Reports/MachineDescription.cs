@@ -20,8 +20,8 @@ internal static class MachineDescription
             $"Date: {DateTime.UtcNow:yyyy-MM-dd HH:mm} UTC",
             $"Machine: {Environment.ProcessorCount} cores ({Fact("/proc/cpuinfo", "model name")}), {MemoryGiB():0} GiB, "
                 + $"Linux {Fact("/proc/sys/kernel/osrelease")}",
-            $"Disk: {new DriveInfo(plan.Data.FullName).DriveFormat}, "
-                + $"appending and syncing 4 KiB takes {SyncMs(plan.Data):0.00} ms (median of {Syncs})",
+            $"Disk: {new DriveInfo(plan.Data.FullName).DriveFormat}; "
+                + $"appending and syncing 4 KiB takes {SyncMs(plan.Data):0.00} ms (median of {Syncs} syncs)",
         };
         foreach (var kind in plan.Servers)
         {
@@ -35,10 +35,10 @@ internal static class MachineDescription
         }
 
         if (part == Part.Workloads && plan.Servers.All(static kind => kind.Name != ServerKind.NewerEtcd))
-            lines.Add("etcd 3.6 or later: not measured, because Debian does not package it; set `NEWER_ETCD` to its binary");
+            lines.Add("etcd 3.6 or later: not measured, because Debian does not package it; to include it, set `NEWER_ETCD` to its path");
 
-        var called = plan.Target == Target.All ? "all members round-robin (a single client calls the leader)" : "the leader";
-        lines.Add($"{plan.Keys:N0} keys, values of {KeySpace.ValueBytes} bytes");
+        var called = plan.Target == Target.All ? "all members round-robin (single-client workloads call the leader)" : "the leader";
+        lines.Add($"{plan.Keys:N0} keys with values of {KeySpace.ValueBytes} bytes");
         lines.Add($"Clients call {called}, with {Connections.PerMember} connections per member");
         return string.Join('\n', lines.Select(static line => $"- {line}"));
     }

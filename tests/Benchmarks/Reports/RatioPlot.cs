@@ -30,7 +30,7 @@ internal static class RatioPlot
         var width = LabelWidth + BarsWidth + 60;
         Add($"<svg xmlns=\"http://www.w3.org/2000/svg\" width=\"{width}\" height=\"{height}\" font-family=\"sans-serif\" font-size=\"12\">");
         Add($"<rect width=\"100%\" height=\"100%\" fill=\"white\"/>");
-        Add($"<text x=\"{LabelWidth}\" y=\"18\">requests per second relative to etcd</text>");
+        Add($"<text x=\"{LabelWidth}\" y=\"18\">Throughput relative to etcd, by workload and number of clients</text>");
         for (var row = 0; row < bars.Count; row++)
         {
             var (load, ratio) = (bars[row].load, bars[row].Ratio!.Value);

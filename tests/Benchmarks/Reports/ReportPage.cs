@@ -30,13 +30,22 @@ internal static class ReportPage
 
             ## Targets
 
+            The *ceiling* is a no-op gRPC server that shows the maximum throughput of this server's network stack. The *cache warm-up* is a
+            fixed number of mixed requests that each cluster receives before the [workloads](#workloads) run.
+
+            The rows for counting and listing keys compare this server with itself: they divide the CPU time of a request for all keys by
+            that of a request for a range of 1,000 keys. With a *repeated range*, every request covers the same range, so the server can
+            reuse a cached count. With a *new range*, the end of the range varies between requests, which bypasses the cache.
+
             {Markdown.Table(["measurement", "target", "measured", "met", "run"], rows)}
 
-            Ratios compare this server (raft) with etcd 3.5 in the same round, unless the row names another reference. Values are medians,
-            with the lowest and the highest round in parentheses. The median decides whether a target is met. All clusters have three
-            members, which sync their writes and share the machine with the load generator.
-            "Prebuilt server" marks a run that measured an existing binary (`RAFT_SERVER`) instead of building the named commit.
-            See [Performance](explanation/performance.md) for profiles and attempted optimizations.
+            Each ratio divides the result of this server (raft) by that of etcd 3.5 in the same round, unless the row names another
+            reference. Values are medians across rounds, with the minimum and maximum in parentheses. A target is met if the median meets
+            it. All clusters have three members, which share the machine with the load generator. Both raft and etcd sync their writes to
+            disk.
+
+            "Prebuilt server" marks a run that measured an existing binary (`RAFT_SERVER`) instead of building the listed commit. See
+            [Performance](explanation/performance.md) for profiles and attempted optimizations.
 
             {string.Join("\n\n", texts)}
 

@@ -19,43 +19,47 @@ internal sealed class WorkloadTables(BenchmarkPlan plan, Results results)
     private static readonly (string Title, Func<Measurement, double> Value, string Format)[] Details =
     [
         ("requests/s", static one => one.PerSecond, "N0"),
-        ("p50 ms", static one => one.MedianMs, "0.00"),
-        ("p99 ms", static one => one.P99Ms, "0.00"),
-        ("p99.9 ms", static one => one.P999Ms, "0.00"),
-        ("server CPU µs/request", static one => one.ServerCpuUs, "0.0"),
-        ("generator CPU µs/request", static one => one.GeneratorCpuUs, "0.0"),
-        ("resident MiB", static one => one.ResidentMiB, "0"),
-        ("anonymous MiB", static one => one.AnonymousMiB, "0"),
-        ("written bytes/request", static one => one.WrittenBytes, "0"),
-        ("seconds", static one => one.Resources.Time.TotalSeconds, "0.#"),
+        ("p50 (ms)", static one => one.MedianMs, "0.00"),
+        ("p99 (ms)", static one => one.P99Ms, "0.00"),
+        ("p99.9 (ms)", static one => one.P999Ms, "0.00"),
+        ("server CPU (µs/request)", static one => one.ServerCpuUs, "0.0"),
+        ("load generator CPU (µs/request)", static one => one.GeneratorCpuUs, "0.0"),
+        ("resident memory (MiB)", static one => one.ResidentMiB, "0"),
+        ("anonymous memory (MiB)", static one => one.AnonymousMiB, "0"),
+        ("disk writes (bytes/request)", static one => one.WrittenBytes, "0"),
+        ("duration (s)", static one => one.Resources.Time.TotalSeconds, "0.#"),
     ];
 
     public string Write() => $"""
         The servers run in alternating rounds with their default settings, except for a quota of 8 GiB. Each round starts a new cluster,
-        writes the keys and sends {LoadList.PreparationRequests:N0} mixed requests (the preparation). Reads run before writes, so that all
-        servers read the same amount of data. The history is not compacted, so a faster server accumulates more of it. Each workload has a
-        warm-up of up to 1 s. Workloads without a target and failures run on separate clusters.
+        writes the keys and warms up the caches with {LoadList.PreparationRequests:N0} mixed requests. Read workloads run before write
+        workloads, so that all servers read the same amount of data. The history is not compacted, so a faster server accumulates more of
+        it. Each workload also runs for up to 1 s before its measurement starts.
 
-        In the comparisons, higher is better for throughput, and lower is better for latency and server CPU (the total of all members).
+        The benchmark uses separate clusters for each of three stages: the workloads that have a target, the remaining workloads, and the
+        failure tests.
 
-        ![Requests per second relative to etcd](benchmarks.svg)
+        In the tables of ratios, higher is better for throughput, and lower is better for latency (p99, p99.9) and server CPU. Server CPU is
+        the CPU time per request, summed over all members.
+
+        ![Throughput relative to etcd](benchmarks.svg)
 
         {string.Join("\n\n", plan.Servers.Where(static kind => kind.Name != ServerKind.Raft).Select(kind => Compare(kind.Name)))}
 
         ### Absolute values
 
         Each cell lists the values for {string.Join(" / ", plan.Servers.Select(static kind => kind.Name))}.
-        Memory is the highest usage of any member after the workload. Anonymous memory excludes mapped files, because etcd maps its database
-        into memory. Written bytes include only data that reached the disk.
+        Memory is the highest usage of any member after the workload. Anonymous memory excludes memory-mapped files, such as etcd's
+        database. Disk writes include only the data that reached the disk.
 
         {ListDetails()}
 
-        ### Starts and failures
+        ### Startup and failure recovery
 
         {ListMoments([.. plan.Servers.Where(static kind => kind.IsDurable).Select(static kind => kind.Name)])}
         """;
 
-    private string Compare(string other) => $"### Relative to {other}\n\n" + Markdown.Table(
+    private string Compare(string other) => $"### Ratios: raft / {other}\n\n" + Markdown.Table(
         ["workload", "clients", "rounds", .. Ratios.Select(static ratio => ratio.Title)],
         from load in plan.Loads
         let seconds = results.Of(other, load.Name, static one => one.Resources.Time.TotalSeconds)
@@ -78,10 +82,10 @@ internal sealed class WorkloadTables(BenchmarkPlan plan, Results results)
 
     private string Describe(Moment moment) => moment switch
     {
-        Moment.Fill => $"write {plan.Keys:N0} keys, 100 per transaction, 16 concurrent transactions",
+        Moment.Fill => $"time to write {plan.Keys:N0} keys (100 per transaction, 16 concurrent transactions)",
         Moment.FillStall => "longest time without an acknowledged write while writing these keys",
         Moment.StartEmpty => "time to the first acknowledged write after starting an empty cluster",
-        Moment.RestartWithData => "time to the first acknowledged write on restart after kill -9 of all members",
+        Moment.RestartWithData => "time to the first acknowledged write after kill -9 and restart of all members",
         _ => "longest time without an acknowledged write after kill -9 of the leader",
     };
 }

@@ -19,11 +19,13 @@ internal sealed class WorkloadTargets(Results results)
         AtLeast(2.5, "linearizable reads, 64 clients: throughput", Throughput("get-64")),
         AtLeast(2.5, "linearizable reads, 1,000 clients: throughput", Throughput("get-1000")),
         AtLeast(3, "serializable reads, 1,000 clients: throughput", Throughput(LoadList.CeilingLoad)),
-        AtLeast(0.85, "serializable reads, 1,000 clients: share of ceiling", Throughput(LoadList.CeilingLoad, ServerKind.Ceiling), "0 %"),
+        AtLeast(
+            0.85, "serializable reads, 1,000 clients: throughput relative to the ceiling",
+            Throughput(LoadList.CeilingLoad, ServerKind.Ceiling), "0 %"),
         AtMost(0.33, "server CPU per put, 1,000 clients", ToEtcd("put-1000", static one => one.ServerCpuUs)),
-        AtMost(1, "resident memory after the preparation", ToEtcd(LoadList.Preparation.Name, static one => one.ResidentMiB)),
-        AtMost(1, "resident memory after the reads, with the same data", ToEtcd(LoadList.CeilingLoad, static one => one.ResidentMiB)),
-        AtMost(1, "resident memory after the puts, with more history than etcd", ToEtcd("put-1000", static one => one.ResidentMiB)),
+        AtMost(1, "resident memory after the cache warm-up", ToEtcd(LoadList.Preparation.Name, static one => one.ResidentMiB)),
+        AtMost(1, "resident memory after the reads (same data as etcd)", ToEtcd(LoadList.CeilingLoad, static one => one.ResidentMiB)),
+        AtMost(1, "resident memory after the puts (more history than etcd)", ToEtcd("put-1000", static one => one.ResidentMiB)),
         .. RangeCost("count", "counting keys"),
         .. RangeCost("list", $"listing {LoadList.ListedKeys} keys"),
     ];
@@ -44,8 +46,8 @@ internal sealed class WorkloadTargets(Results results)
         Series Cpu(string load) => results.Of(ServerKind.Raft, $"{load}-{LoadList.ScanClients}", static one => one.ServerCpuUs);
         return
         [
-            AtMost(2, $"{title}, repeated range: CPU, all keys / 1,000 keys", Cpu($"{name}-all").RelativeTo(Cpu(name))),
-            AtMost(2, $"{title}, new range: CPU, all keys / 1,000 keys", Cpu($"{name}-new").RelativeTo(Cpu(name))),
+            AtMost(2, $"{title}, repeated range: CPU for all keys vs. 1,000 keys", Cpu($"{name}-all").RelativeTo(Cpu(name))),
+            AtMost(2, $"{title}, new range: CPU for all keys vs. 1,000 keys", Cpu($"{name}-new").RelativeTo(Cpu(name))),
         ];
     }
 

@@ -68,7 +68,7 @@ spec:
                         pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                     required:
                       - name
-                  description: Further RaftBackupStores that receive a copy of the backup.
+                  description: Additional RaftBackupStores that receive a copy of the backup.
                   maxItems: 8
                 source:
                   type: string
@@ -85,7 +85,7 @@ spec:
                   default: 3600
                 verify:
                   type: boolean
-                  description: Whether to restore the backup once after its completion. To request another restore, set the annotation raft.io/verify to a new value.
+                  description: Whether to verify the completed backup with a test restore. To verify it again, set the annotation raft.io/verify to a new value.
                   default: true
                 verification:
                   type: object
@@ -119,7 +119,7 @@ spec:
                 ttlSecondsAfterFinished:
                   type: integer
                   format: int32
-                  description: Time after completion or failure at which the operator deletes this resource, subject to deletionPolicy.
+                  description: Seconds to wait after completion or failure before the operator deletes this resource, subject to deletionPolicy.
                   minimum: 0
               required:
                 - clusterRef
@@ -284,11 +284,11 @@ spec:
                     bytes:
                       type: integer
                       format: int64
-                      description: Size before compression.
+                      description: Size before compression, in bytes.
                     storedBytes:
                       type: integer
                       format: int64
-                      description: Size in the store.
+                      description: Size in the store, in bytes.
                     sha256:
                       type: string
                       description: Checksum of the snapshot before compression.
@@ -301,7 +301,7 @@ spec:
                       description: Name of the member.
                     softwareVersion:
                       type: string
-                      description: Version of its server.
+                      description: Server version of the member.
                   description: Member that streamed the data.
                 verification:
                   type: object
