@@ -17,8 +17,9 @@ public sealed class OverloadTests
     private const long ResidentBytesMax = 1024L << 20;
 
     /// <summary>A server with a heap limit, as in a container, where the runtime caps the heap at 75% of the memory limit.</summary>
+    /// <remarks>The limit is hexadecimal. The native runtime ignores a value that has the 0x prefix.</remarks>
     private static readonly ServerProgram LimitedHeap =
-        ServerProgram.Raft with { Variables = new Dictionary<string, string> { ["DOTNET_GCHeapHardLimit"] = $"0x{HeapBytesMax:x}" } };
+        ServerProgram.Raft with { Variables = new Dictionary<string, string> { ["DOTNET_GCHeapHardLimit"] = $"{HeapBytesMax:x}" } };
 
     /// <summary>On most machines, this load makes the leader miss heartbeats. Clients must then receive a meaningful error.</summary>
     [Fact]
