@@ -53,6 +53,8 @@ with_progress_lines() {
 
 need_packages etcd-client make git
 trap finish EXIT
+# A run that was killed can leave an inconsistent image store behind.
+"$here/engine.sh" down
 environment=$("$here/engine.sh" up) || {
   code=$?
   [ $code -ne 3 ] || { echo 'SKIPPED: Docker requires privileges that this machine does not grant'; exit 0; }
