@@ -64,7 +64,8 @@ internal sealed class LeaseService(
             RpcErrors.ThrowIfError(result.Error);
             var header = ((LeaseRevokeResponse)result.Response!).Header;
 
-            // A retry in a session can receive the stored response to a first batch, even if its own command is not a batch.
+            // The original attempt may have started a batched revocation even if this retry did not, so a request in a session always
+            // waits for the remaining batches.
             if (command.RevocationBatch is not null || session is not null)
             {
                 var revision = await WaitForRemainingBatchesAsync(member, request.ID, context.CancellationToken);

@@ -14,7 +14,7 @@ public sealed class BackupPrunerTests
 {
     [Fact]
     [Trait("Scenario", "B10")]
-    public async Task Keeps_manual_backups_the_last_verified_backup_and_its_log()
+    public async Task Keeps_manual_backups_and_the_last_verified_backup_with_its_log()
     {
         await using var scenario = await BackupScenario.StartAsync();
         await using var archiver = scenario.StartArchiver();
