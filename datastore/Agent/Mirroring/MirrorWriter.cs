@@ -104,14 +104,17 @@ internal sealed class MirrorWriter
 
     public Task CommitAsync() => CommitAsync(_pending);
 
+    /// <summary>
+    /// Commits the writes with a checkpoint. The target's cost limit also counts the values that the writes replace, whose sizes the mirror
+    /// does not know. If the writes exceed that limit, they are committed in smaller parts, and only the last part advances the checkpoint.
+    /// </summary>
     public async Task CommitAsync(MirrorCheckpoint checkpoint)
     {
         if (_writes.Count == 0 && checkpoint == Checkpoint)
             return;
-        checkpoint = checkpoint with { TargetRevision = _fence + 1 };
-        await ExecuteAsync(Put(MirrorCheckpoint.Key, checkpoint.Encode()));
-        Checkpoint = _pending = checkpoint;
-        RequireNoForeignWrites(_fence);
+        if (!await TryCommitAsync(_writes.Count, checkpoint))
+            await CommitInPartsAsync(checkpoint with { SplitRevisions = checkpoint.SplitRevisions + 1 });
+        _pending = Checkpoint;
     }
 
     /// <summary>Raises the revision, then deletes the checkpoint. The deletion is the commit point of the cutover.</summary>
@@ -119,7 +122,7 @@ internal sealed class MirrorWriter
     {
         await new Migration.MigrationClient(_target.Invoker).RaiseRevisionAsync(
             new() { Revision = Checkpoint.Revision + RevisionMargin }, await _target.GetOptionsAsync());
-        await ExecuteAsync(Delete(MirrorCheckpoint.Key));
+        await TryExecuteAsync(count: 0, Delete(MirrorCheckpoint.Key));
     }
 
     private static ByteString GetKey(RequestOp write) => write.RequestPut?.Key ?? write.RequestDeleteRange.Key;
@@ -140,9 +143,32 @@ internal sealed class MirrorWriter
             + "Save these writes if you need them, then start again with a new cluster.");
     }
 
-    private async Task ExecuteAsync(RequestOp checkpointWrite)
+    private async Task CommitInPartsAsync(MirrorCheckpoint checkpoint)
     {
-        var groups = _writes.Values.Chunk(GroupWrites).Select(static group => new RequestOp { RequestTxn = new() { Success = { group } } });
+        var count = _writes.Count / 2;
+        while (_writes.Count > 0)
+        {
+            count = Math.Min(count, _writes.Count);
+            if (!await TryCommitAsync(count, count == _writes.Count ? checkpoint : Checkpoint))
+                count /= 2;
+        }
+    }
+
+    private async Task<bool> TryCommitAsync(int count, MirrorCheckpoint checkpoint)
+    {
+        checkpoint = checkpoint with { TargetRevision = _fence + 1 };
+        if (!await TryExecuteAsync(count, Put(MirrorCheckpoint.Key, checkpoint.Encode())))
+            return false;
+        Checkpoint = checkpoint;
+        RequireNoForeignWrites(_fence);
+        return true;
+    }
+
+    /// <summary>Executes the first <paramref name="count"/> writes. Returns false if they exceed the cost limit and can be split.</summary>
+    private async Task<bool> TryExecuteAsync(int count, RequestOp checkpointWrite)
+    {
+        var groups = _writes.Values.Take(count).Chunk(GroupWrites)
+            .Select(static group => new RequestOp { RequestTxn = new() { Success = { group } } });
         var request = new TxnRequest
         {
             Compare = { new Compare { Key = MirrorCheckpoint.Key, Target = Compare.Types.CompareTarget.Mod, ModRevision = _fence } },
@@ -153,18 +179,24 @@ internal sealed class MirrorWriter
         {
             response = await _target.Keys.TxnAsync(request, await _target.GetOptionsAsync());
         }
+        catch (RpcException error) when (count > 1 && error.Status.Detail.Contains("--max-request-keys", StringComparison.Ordinal))
+        {
+            return false;
+        }
         catch (RpcException error) when (error.StatusCode is StatusCode.InvalidArgument or StatusCode.ResourceExhausted)
         {
             throw new AgentException(
                 AgentFailureReason.MemberRejected,
-                $"The target rejected {_writes.Count} writes with {request.CalculateSize()} bytes: {error.Status.Detail}. Check its "
+                $"The target rejected {count} writes with {request.CalculateSize()} bytes: {error.Status.Detail}. Check its "
                 + "--max-request-bytes, --max-key-bytes, --max-txn-ops and --quota-backend-bytes.",
                 error);
         }
 
         if (!response.Succeeded)
             throw new AgentException(AgentFailureReason.MemberRejected, "Another mirror has changed the target. Run only one at a time.");
-        _writes.Clear();
+        for (var index = count - 1; index >= 0; index--)
+            _writes.RemoveAt(index);
         (_fence, _bytes) = (response.Header.Revision, 0);
+        return true;
     }
 }

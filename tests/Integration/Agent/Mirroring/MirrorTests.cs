@@ -87,6 +87,21 @@ public sealed class MirrorTests
     }
 
     [Fact]
+    public async Task Splits_a_revision_that_exceeds_the_cost_limit_of_the_target()
+    {
+        await using var clusters = new MirroredClusters();
+        await clusters.StartAsync();
+        await using var mirror = new RunningMirror(clusters.Follow);
+        foreach (var number in Enumerable.Range(0, 20))
+            await mirror.WaitForRevisionAsync(await clusters.PutAsync([$"large/{number}"], new string('x', 1_000_000)));
+
+        await clusters.SourceKeys.DeleteRangeAsync(new() { Key = Bytes("large/"), RangeEnd = Bytes("large0") });
+
+        Assert.Equal(1, (await mirror.WaitForRevisionAsync(await clusters.PutAsync(["a"]))).SplitRevisions);
+        await clusters.AssertEqualAsync(end: "r");
+    }
+
+    [Fact]
     public async Task Copies_leases_and_users_despite_lost_responses_and_never_writes_after_the_cutover()
     {
         await using var clusters = new MirroredClusters();
