@@ -95,7 +95,7 @@ internal static class SettingList
             + "across all lists, including nested transactions, is limited to eight times this value.",
             (o, v) => o with { MaxTxnOps = (int)Number(v, 1, 1 << 20) }),
         new(
-            "max-request-keys", "50000",
+            "max-request-keys", "20000",
             "Maximum estimated cost of a write request, such as a range delete or a transaction. Each key read or deleted, each "
             + "operation and each KiB of data copied adds 1 to the cost. More expensive requests are rejected. 0 disables the limit.",
             (o, v) => o with { MaxRequestKeys = (int)Number(v, 0, int.MaxValue - 1) }),
