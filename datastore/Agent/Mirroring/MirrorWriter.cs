@@ -127,6 +127,10 @@ internal sealed class MirrorWriter
 
     private static ByteString GetKey(RequestOp write) => write.RequestPut?.Key ?? write.RequestDeleteRange.Key;
 
+    /// <summary>The message is the only difference from other RESOURCE_EXHAUSTED errors, such as an exceeded quota.</summary>
+    private static bool IsCostLimitError(RpcException error) =>
+        error.StatusCode == StatusCode.ResourceExhausted && error.Status.Detail.Contains("--max-request-keys", StringComparison.Ordinal);
+
     private bool Fits(IReadOnlyList<RequestOp> writes) =>
         _writes.Count + writes.Count <= WritesMax && _bytes + writes.Sum(static write => (long)write.CalculateSize()) <= BytesMax;
 
@@ -179,7 +183,7 @@ internal sealed class MirrorWriter
         {
             response = await _target.Keys.TxnAsync(request, await _target.GetOptionsAsync());
         }
-        catch (RpcException error) when (count > 1 && error.Status.Detail.Contains("--max-request-keys", StringComparison.Ordinal))
+        catch (RpcException error) when (count > 1 && IsCostLimitError(error))
         {
             return false;
         }
