@@ -37,7 +37,7 @@ scenarios-update: ## rewrite the expected output in tests/Scenarios after changi
 docs-update: ## update the tables in docs/reference after changing flags, fields, metrics or errors
 	@UPDATE_DOCS=1 tests/run.sh Documentation -- -class Raft.Documentation.Tests.ReferencePageTests
 
-e2e: ## run the end-to-end tests on Kubernetes (QUICK=1: ten minutes; FILTER=Scaling selects tests; STORE=raft as for `make up`)
+e2e: ## run the end-to-end tests on Kubernetes (QUICK=1 runs the core scenarios; FILTER=Scaling selects tests; STORE=raft as for `make up`)
 	@STORE=$(STORE) tests/EndToEnd/run.sh $(FILTER)
 
 test-arm64: ## compile the programs for arm64 and run them in an emulator (QUICK=1: only the server)

@@ -5,7 +5,7 @@
 # together with the logs of each failed scenario.
 #   run.sh [FILTER]     only the test classes or methods whose name contains FILTER
 # STORE=raft stores Kubernetes objects in three members of this datastore, and kills their leader every 150 seconds.
-# QUICK=1 runs one scenario for each kind of operation.
+# QUICK=1 runs only the core scenarios, which have the trait Duration=quick.
 # LONG=1 adds the slow backup and recovery scenarios, and runs the others at full size.
 # KEEP=1 leaves the cluster running. A cluster that was already running is always left running.
 set -euo pipefail

@@ -9,8 +9,8 @@ namespace Raft.Node.Applying;
 /// <summary>
 /// Determines when committed entries are applied. Usually the event loop applies them as soon as the consensus core returns them. There are
 /// three exceptions. An expensive command runs in the background, so that heartbeats and log replication continue; later entries wait until
-/// it completes. For the same reason, a slow batch continues in the next iteration. An idle follower writes new entries to
-/// its log before it applies committed ones; see <see cref="Add"/>.
+/// it completes. For the same reason, a slow batch continues in the next iteration. An idle follower writes new entries to its log before
+/// it applies committed ones; see <see cref="Add"/>.
 /// </summary>
 /// <param name="ports">Runs the expensive commands.</param>
 /// <param name="onApplied">Called after each batch.</param>
