@@ -46,7 +46,7 @@ public sealed partial class MigrationGuideTests
             Assert.False(shell.HasExited, shell.RecentOutput);
             Assert.Contains("The data is identical.", shell.Output, StringComparison.Ordinal);
             await AssertDataAsync($"http://127.0.0.1:{ports["12379"]}", lease);
-            await AssertDataAsync($"http://127.0.0.1:{ports["22379"]}", lease);
+            await AssertDataAsync($"http://127.0.0.1:{ports["13379"]}", lease);
         }
         finally
         {
