@@ -19,6 +19,8 @@ namespace Raft.Transport.Listening;
 internal sealed class PeerSession(
     PeerConnection connection, PeerEndpoint.ServedMember? member, string address, TimeSpan timeout, ILogger logger)
 {
+    private static readonly TimeSpan RemovalCheckInterval = TimeSpan.FromSeconds(1);
+
     private readonly RequestHandler? _requests = member is null ? null : new(connection, member.Options, member.Inbox);
     private MemberId _from = MemberId.None;
     private bool _isVerified;
@@ -93,6 +95,7 @@ internal sealed class PeerSession(
         transport.NotifyConnected(_from);
 
         var receivedBytes = TransportMetrics.ReceivedBytes.With(_from);
+        using var removalCheck = CloseAfterRemoval(inbox);
         using var snapshots = new IncomingSnapshots(_from, options, inbox, logger);
         for (PeerFrame? frame = hello; frame is not null; frame = await connection.ReadAsync(PeerFrame.Parser).ConfigureAwait(false))
         {
@@ -108,6 +111,26 @@ internal sealed class PeerSession(
             {
                 await connection.WriteAsync(new PeerReply { SnapshotStored = true }).ConfigureAwait(false);
             }
+        }
+    }
+
+    /// <summary>
+    /// Closes the connection if the caller has been removed. A learner does not campaign, so it may never send another frame. It learns of
+    /// its removal when it reconnects. Closing waits for one more interval, so that responses in flight can still be sent.
+    /// </summary>
+    private Timer CloseAfterRemoval(IPeerInbox inbox)
+    {
+        var wasRemoved = false;
+        return new Timer(Check, state: null, RemovalCheckInterval, RemovalCheckInterval);
+
+        void Check(object? state)
+        {
+            if (wasRemoved)
+            {
+                connection.Abort();
+            }
+
+            wasRemoved = inbox.IsRemoved(_from);
         }
     }
 

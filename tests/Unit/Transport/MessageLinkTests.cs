@@ -172,6 +172,19 @@ public sealed class MessageLinkTests
     }
 
     [Fact]
+    public async Task Notifies_an_idle_member_of_its_removal()
+    {
+        await using var one = await TestPeer.StartAsync(Options(One));
+        await using var two = await TestPeer.StartAsync(Options(Two));
+        one.SetPeers(two);
+        await one.UntilConnectedAsync(Two);
+
+        two.Inbox.RemovedMembers[One] = true;
+
+        Assert.Equal(Two, await one.Inbox.ReportedRemoval.Task.WaitAsync(TimeSpan.FromSeconds(30), TestContext.Current.CancellationToken));
+    }
+
+    [Fact]
     public async Task An_uninitialized_member_rejects_connections()
     {
         await using var one = await TestPeer.StartAsync(Options(One));
