@@ -115,7 +115,7 @@ internal sealed class PeerSession(
     }
 
     /// <summary>
-    /// Closes the connection if the caller has been removed. A learner does not campaign, so it may never send another frame. It learns of
+    /// Closes the connection if the caller has been removed. A learner does not campaign, so it may send only keepalives. It learns of
     /// its removal when it reconnects. Closing waits for one more interval, so that responses in flight can still be sent.
     /// </summary>
     private Timer CloseAfterRemoval(IPeerInbox inbox)
