@@ -51,6 +51,7 @@ internal sealed class BackupScenario : IAsyncDisposable
     {
         var bucket = await TestBucket.CreateAsync(store);
         var cluster = await LocalCluster.StartAsync(members, options);
+        await WaitUntilStartupEntriesAreAppliedAsync(cluster);
         var status = await new Maintenance.MaintenanceClient(cluster.GetChannel(cluster.Members[0])).StatusAsync(new());
         var scenario = new BackupScenario(cluster, bucket, status.Header.ClusterId);
         await scenario.Writers.WaitForWritesAsync();
@@ -166,6 +167,17 @@ internal sealed class BackupScenario : IAsyncDisposable
         await Cluster.DisposeAsync();
         await Bucket.DisposeAsync();
     }
+
+    /// <remarks>
+    /// A member can become ready before it publishes its client URLs. That log entry creates no revision, so it would break the tests that
+    /// derive a revision from a log index.
+    /// </remarks>
+    private static Task WaitUntilStartupEntriesAreAppliedAsync(LocalCluster cluster) =>
+        LocalCluster.WaitUntilAsync("all members have published their client URLs", cluster.Members[0], async () =>
+        {
+            var client = new Protocol.Etcd.Cluster.ClusterClient(cluster.GetChannel(cluster.Members[0]));
+            return (await client.MemberListAsync(new())).Members.All(static member => member.ClientURLs.Count > 0);
+        });
 
     private TaskRunner CreateRunner() =>
         new(new ScenarioLogger()) { Safeguards = Safeguards, CreateStore = (settings, _, _) => Bucket.Open(settings) };
