@@ -71,7 +71,7 @@ public sealed class PeerTransport : IPeers, IForwarder, IAsyncDisposable
 
     public void SendSnapshot(Message message, IStateSnapshot snapshot, Action<bool> completed)
     {
-        var urls = _peers.TryGetValue(message.To, out var peer) ? peer.Urls : [];
+        var urls = _peers.TryGetValue(message.To, out var peer) ? peer.Messages.GetUrls() : [];
         TrackBackgroundTask(Task.Run(async () =>
         {
             var isStored = false;
@@ -117,7 +117,7 @@ public sealed class PeerTransport : IPeers, IForwarder, IAsyncDisposable
         }
 
         // Hashing can take minutes. Use a dedicated connection, so that closing it cancels the request.
-        using var link = new RequestLink(member, peer.Urls, _options);
+        using var link = new RequestLink(member, peer.Messages.GetUrls, _options);
         try
         {
             var response = await link.SendAsync(new() { StateHash = request }).WaitAsync(timeout, cancellation).ConfigureAwait(false);
@@ -188,7 +188,7 @@ public sealed class PeerTransport : IPeers, IForwarder, IAsyncDisposable
                 }
                 else if (!urls.SequenceEqual(peer.Urls))
                 {
-                    peers[id] = peer.WithUrls(urls, _options);
+                    peers[id] = peer.WithUrls(urls);
                 }
             }
 
@@ -197,12 +197,9 @@ public sealed class PeerTransport : IPeers, IForwarder, IAsyncDisposable
                 if (id != _options.Self && !peers.ContainsKey(id) && !_stop.IsCancellationRequested)
                 {
                     TransportMetrics.AddPeer(id);
-                    peers[id] = new(
-                        id,
-                        urls,
-                        new(id, "messages", urls, _options, _inbox, _logger),
-                        new(id, "appends", urls, _options, _inbox, _logger),
-                        new(id, urls, _options));
+                    var messages = new MessageLink(id, "messages", urls, _options, _inbox, _logger);
+                    var appends = new MessageLink(id, "appends", urls, _options, _inbox, _logger);
+                    peers[id] = new(urls, messages, appends, new RequestLink(id, messages.GetUrls, _options));
                 }
             }
 
@@ -218,15 +215,14 @@ public sealed class PeerTransport : IPeers, IForwarder, IAsyncDisposable
             CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
     }
 
-    private sealed record Peer(MemberId Id, IReadOnlyList<string> Urls, MessageLink Messages, MessageLink Appends, RequestLink Requests)
+    private sealed record Peer(IReadOnlyList<string> Urls, MessageLink Messages, MessageLink Appends, RequestLink Requests)
         : IAsyncDisposable
     {
-        public Peer WithUrls(IReadOnlyList<string> urls, PeerOptions options)
+        public Peer WithUrls(IReadOnlyList<string> urls)
         {
             Messages.ChangeUrls(urls);
             Appends.ChangeUrls(urls);
-            Requests.Dispose();
-            return this with { Urls = urls, Requests = new(Id, urls, options) };
+            return this with { Urls = urls };
         }
 
         public async ValueTask DisposeAsync()

@@ -31,7 +31,7 @@ internal sealed class MessageLink : IAsyncDisposable
     private readonly Gauge _connections;
     private readonly CancellationTokenSource _stop = new();
     private readonly Task _loop;
-    private volatile bool _isConnected;
+    private volatile string? _connectedUrl;
     private string[] _urls;
     private string? _lastError;
     private int _refusedConnections;
@@ -53,7 +53,15 @@ internal sealed class MessageLink : IAsyncDisposable
     }
 
     /// <summary>Whether the connection is established.</summary>
-    public bool IsConnected => _isConnected;
+    public bool IsConnected => _connectedUrl is not null;
+
+    /// <summary>Returns the URLs to try for other connections to the peer, starting with the URL of the established connection.</summary>
+    /// <remarks>
+    /// The connection stays open if a peer URL is changed to a wrong one. A leader then keeps its leadership, so its followers must still
+    /// be able to forward requests to it.
+    /// </remarks>
+    public IReadOnlyList<string> GetUrls() =>
+        _connectedUrl is { } connected ? [.. Volatile.Read(ref _urls).Prepend(connected).Distinct()] : Volatile.Read(ref _urls);
 
     /// <summary>Sets the peer URLs to use for subsequent connection attempts.</summary>
     public void ChangeUrls(IReadOnlyList<string> urls)
@@ -65,7 +73,7 @@ internal sealed class MessageLink : IAsyncDisposable
     /// <summary>Reconnects immediately. Called when the peer is known to be available.</summary>
     public void SkipBackoff()
     {
-        if (!_isConnected)
+        if (!IsConnected)
         {
             _backoff.Skip();
         }
@@ -219,7 +227,7 @@ internal sealed class MessageLink : IAsyncDisposable
     private void SetConnected(string url)
     {
         Volatile.Write(ref _heartbeatTimestamp, 0); // exclude the time spent disconnected from the round-trip time
-        _isConnected = true;
+        _connectedUrl = url;
         _lastError = null;
         _connections.Add(1);
         TransportLog.Connected(_logger, _peer, _purpose, url);
@@ -227,7 +235,7 @@ internal sealed class MessageLink : IAsyncDisposable
 
     private void SetDisconnected()
     {
-        _isConnected = false;
+        _connectedUrl = null;
         _connections.Add(-1);
     }
 }

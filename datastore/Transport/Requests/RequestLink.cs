@@ -8,7 +8,8 @@ using Raft.Protocol.V1;
 namespace Raft.Transport.Requests;
 
 /// <summary>Sends requests to one peer. Connects on the first request, and reconnects on demand after a connection failure.</summary>
-internal sealed class RequestLink(MemberId peer, IReadOnlyList<string> urls, PeerOptions options) : IDisposable
+/// <param name="getUrls">Returns the URLs to try for a new connection, in order.</param>
+internal sealed class RequestLink(MemberId peer, Func<IReadOnlyList<string>> getUrls, PeerOptions options) : IDisposable
 {
     private readonly Lock _gate = new();
     private readonly CancellationTokenSource _stop = new();
@@ -61,7 +62,7 @@ internal sealed class RequestLink(MemberId peer, IReadOnlyList<string> urls, Pee
 
             if (_connection is null or { HasEnded: true })
             {
-                _connection = new RequestConnection(peer, urls, options, _stop.Token);
+                _connection = new RequestConnection(peer, getUrls(), options, _stop.Token);
             }
 
             return _connection;

@@ -54,6 +54,25 @@ public sealed class RequestTests
         }
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Requests_still_reach_a_connected_member_after_its_peer_URL_is_changed_to_a_wrong_one(bool hasSentRequest)
+    {
+        await using var one = await TestPeer.StartAsync(Options(One));
+        await using var two = await TestPeer.StartAsync(Options(Two));
+        one.SetPeers(two);
+        await one.UntilConnectedAsync(Two);
+        if (hasSentRequest)
+        {
+            await one.Transport.ReadIndexAsync(Two, Stop);
+        }
+
+        one.SetPeers((Two, ["http://127.0.0.1:1"]));
+
+        Assert.Equal(new LogIndex(42), await one.Transport.ReadIndexAsync(Two, Stop));
+    }
+
     [Fact]
     public async Task Matches_out_of_order_responses_to_concurrent_requests()
     {
