@@ -29,6 +29,9 @@ public sealed class WireTests
             server => server.CallAsync(Kv + "Put", new PutRequest { Key = Bytes("a"), Value = ByteString.CopyFrom(new byte[1_600_000]) }));
         // Unknown fields are ignored.
         await pair.CompareAsync(server => server.CallAsync(Kv + "Range", new byte[] { 0x0a, 1, (byte)'a', 0xf8, 0x3f, 1 }));
+        // The last occurrence of a oneof field replaces the first, so this operation reads "a" without count_only.
+        await pair.CompareAsync(
+            server => server.CallAsync(Kv + "Txn", new byte[] { 0x12, 9, 0x0a, 2, 0x48, 1, 0x0a, 3, 0x0a, 1, (byte)'a' }));
         await pair.CompareAsync(server => server.CallAsync(Kv + "Range", new RangeRequest { Key = Bytes("a") }, ("hasleader", "true")));
         await pair.CompareAsync(server => server.CallAsync(Kv + "Range", new RangeRequest { Key = Bytes("a") }, ("hasleader", "maybe")));
         await pair.CompareAsync(server => server.CallAsync(Kv + "Range", new RangeRequest { Key = Bytes("a") }, ("token", "unknown.7")));

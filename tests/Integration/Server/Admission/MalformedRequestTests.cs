@@ -2,6 +2,7 @@
 
 using System.Buffers.Binary;
 using System.Net;
+using Google.Protobuf;
 using Google.Protobuf.Reflection;
 using Grpc.Core;
 using Raft.Protocol.Etcd;
@@ -67,6 +68,30 @@ public sealed class MalformedRequestTests
         byte[] putWithUnknownGroup = [0x12, 4, 0x12, 2, 0x7b, 0x7c];
 
         Assert.Equal(new PutRequest(), TxnRequest.Parser.ParseFrom(putWithUnknownGroup).Success[0].RequestPut);
+    }
+
+    [Fact]
+    public void The_cost_of_parsing_a_repeated_oneof_field_is_linear()
+    {
+        var transaction = new RequestOp { RequestTxn = new() { Success = { new RequestOp() } } };
+        var watch = new WatchRequest { CreateRequest = new() { Filters = { WatchCreateRequest.Types.FilterType.Nodelete } } };
+
+        Assert.All<IMessage>([transaction, watch], message =>
+        {
+            Assert.Equal(message, message.Descriptor.Parser.ParseFrom(Repeat(message, 2)));
+            Assert.InRange(MeasureAllocatedBytes(message, 2_000), 1, 2.2 * MeasureAllocatedBytes(message, 1_000));
+        });
+
+        static byte[] Repeat(IMessage message, int count) =>
+            [.. Enumerable.Repeat(message.ToByteArray(), count).SelectMany(bytes => bytes)];
+
+        static double MeasureAllocatedBytes(IMessage message, int count)
+        {
+            var encoded = Repeat(message, count);
+            var before = GC.GetAllocatedBytesForCurrentThread();
+            message.Descriptor.Parser.ParseFrom(encoded);
+            return GC.GetAllocatedBytesForCurrentThread() - before;
+        }
     }
 
     private static byte[] Frame(byte flag, uint announced, params byte[] message)
