@@ -26,8 +26,7 @@ public sealed class MalformedRequestTests
     {
         await using var cluster = await LocalCluster.StartAsync(1);
         var url = cluster.Members[0].ClientUrl;
-        using var http =
-            new HttpClient { DefaultRequestVersion = HttpVersion.Version20, DefaultVersionPolicy = HttpVersionPolicy.RequestVersionExact };
+        using var http = CreateHttp2Client();
         foreach (var method in new[]
         {
             "etcdserverpb.KV/Put", "etcdserverpb.Maintenance/Status", "etcdserverpb.Maintenance/Snapshot", "grpc.health.v1.Health/Watch",
@@ -46,6 +45,21 @@ public sealed class MalformedRequestTests
         }
 
         Assert.DoesNotContain("failed unexpectedly", cluster.Members[0].Process!.Output, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Reflection_rejects_large_requests_before_it_parses_them()
+    {
+        await using var cluster = await LocalCluster.StartAsync(1);
+        using var http = CreateHttp2Client();
+        byte[] extensionWithUnknownField = [0x2a, 2, 0x18, 1];
+        var body = Frame(0, 4096, [.. Enumerable.Repeat(extensionWithUnknownField, 1024).SelectMany(bytes => bytes)]);
+
+        foreach (var version in new[] { "v1", "v1alpha" })
+        {
+            var url = $"{cluster.Members[0].ClientUrl}/grpc.reflection.{version}.ServerReflection/ServerReflectionInfo";
+            Assert.Equal(StatusCode.ResourceExhausted, await CallAsync(http, url, body));
+        }
     }
 
     [Fact]
@@ -93,6 +107,9 @@ public sealed class MalformedRequestTests
             return GC.GetAllocatedBytesForCurrentThread() - before;
         }
     }
+
+    private static HttpClient CreateHttp2Client() =>
+        new() { DefaultRequestVersion = HttpVersion.Version20, DefaultVersionPolicy = HttpVersionPolicy.RequestVersionExact };
 
     private static byte[] Frame(byte flag, uint announced, params byte[] message)
     {
