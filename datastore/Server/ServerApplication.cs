@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using Grpc.AspNetCore.Server;
+using Grpc.Reflection;
 using Raft.Protocol.Etcd;
 using Raft.Server.Admission;
 using Raft.Server.Archiving;
@@ -108,9 +110,18 @@ internal static class ServerApplication
             .AddServiceOptions<SessionsService>(ErrorInterceptor.Use)
             .AddServiceOptions<MemberStatusService>(ErrorInterceptor.Use)
             .AddServiceOptions<AuthService>(ErrorInterceptor.Use)
-            .AddServiceOptions<GrpcHealthService>(ErrorInterceptor.Use);
+            .AddServiceOptions<GrpcHealthService>(ErrorInterceptor.Use)
+            .AddServiceOptions<GrpcHealthService>(LimitLibraryRequests)
+            .AddServiceOptions<ReflectionServiceImpl>(LimitLibraryRequests)
+            .AddServiceOptions<ReflectionV1ServiceImpl>(LimitLibraryRequests);
         services.AddReflection();
     }
+
+    /// <summary>
+    /// Limits the requests of a service whose messages come from a library. They contain only a few names. Their parsers keep unknown
+    /// fields and merge repeated oneof fields, and both can take quadratic time, so a large request could occupy a CPU for minutes.
+    /// </summary>
+    private static void LimitLibraryRequests(GrpcServiceOptions service) => service.MaxReceiveMessageSize = 1024;
 
     private static void MapEndpoints(WebApplication app, ServerOptions options)
     {

@@ -13,12 +13,6 @@ namespace Raft.Server.Services;
 /// </summary>
 internal static class ServerReflection
 {
-    /// <summary>
-    /// The maximum size of a request, in bytes. A request contains only a host name and the name of a file or a symbol. The library's
-    /// parser needs quadratic time for a request that repeats a oneof field, so larger requests could occupy a CPU for minutes.
-    /// </summary>
-    private const int RequestBytesMax = 1024;
-
     private static readonly Google.Protobuf.Reflection.ServiceDescriptor[] Described =
     [
         KV.Descriptor, Watch.Descriptor, Lease.Descriptor, Cluster.Descriptor, Maintenance.Descriptor, Auth.Descriptor,
@@ -32,8 +26,5 @@ internal static class ServerReflection
         services.AddSingleton(new ReflectionServiceImpl(Described));
         services.AddSingleton(new ReflectionV1ServiceImpl(Described));
         services.AddGrpcReflection();
-        services.AddGrpc()
-            .AddServiceOptions<ReflectionServiceImpl>(static service => service.MaxReceiveMessageSize = RequestBytesMax)
-            .AddServiceOptions<ReflectionV1ServiceImpl>(static service => service.MaxReceiveMessageSize = RequestBytesMax);
     }
 }

@@ -3,8 +3,10 @@
 using System.Buffers.Binary;
 using System.Net;
 using Google.Protobuf;
-using Google.Protobuf.Reflection;
+using Grpc.AspNetCore.Server;
 using Grpc.Core;
+using Microsoft.AspNetCore.Routing;
+using Microsoft.Extensions.DependencyInjection;
 using Raft.Protocol.Etcd;
 
 namespace Raft.Server.Tests.Admission;
@@ -48,17 +50,24 @@ public sealed class MalformedRequestTests
     }
 
     [Fact]
-    public async Task Reflection_rejects_large_requests_before_it_parses_them()
+    public async Task Methods_that_keep_unknown_fields_reject_large_requests()
     {
         await using var cluster = await LocalCluster.StartAsync(1);
+        await using var server = await InProcessServer.StartAsync();
         using var http = CreateHttp2Client();
-        byte[] extensionWithUnknownField = [0x2a, 2, 0x18, 1];
-        var body = Frame(0, 4096, [.. Enumerable.Repeat(extensionWithUnknownField, 1024).SelectMany(bytes => bytes)]);
+        byte[] unknownField = [0x78, 1];
+        var body = Frame(0, 2048, [.. Enumerable.Repeat(unknownField, 1024).SelectMany(bytes => bytes)]);
+        var methods = server.Application.Services.GetRequiredService<EndpointDataSource>().Endpoints
+            .Select(endpoint => endpoint.Metadata.GetMetadata<GrpcMethodMetadata>()?.Method)
+            .OfType<IMethod>()
+            .Where(method => method.GetType().GenericTypeArguments[0].Assembly != typeof(KV).Assembly)
+            .ToList();
 
-        foreach (var version in new[] { "v1", "v1alpha" })
+        Assert.NotEmpty(methods);
+        foreach (var method in methods.Select(method => method.FullName))
         {
-            var url = $"{cluster.Members[0].ClientUrl}/grpc.reflection.{version}.ServerReflection/ServerReflectionInfo";
-            Assert.Equal(StatusCode.ResourceExhausted, await CallAsync(http, url, body));
+            var status = await CallAsync(http, cluster.Members[0].ClientUrl + method, body);
+            Assert.Equal((method, StatusCode.ResourceExhausted), (method, status));
         }
     }
 
@@ -68,7 +77,7 @@ public sealed class MalformedRequestTests
         byte[] unknownField = [0xf8, 0x3f, 1];
         var methods = typeof(KV).Assembly.GetExportedTypes()
             .Select(type => type.GetProperty("Descriptor")?.GetValue(null))
-            .OfType<ServiceDescriptor>()
+            .OfType<Google.Protobuf.Reflection.ServiceDescriptor>()
             .SelectMany(service => service.Methods)
             .ToList();
 
