@@ -61,13 +61,14 @@ internal sealed class EventLoop
         Consensus = new ConsensusModule(options.Consensus, recovery.State);
 
         _intake = new RequestIntake(options, Inbox, _clock, Membership);
+        Transfers = new LeadershipTransfers(options, Consensus, _clock, Inbox, _intake);
         Proposals = new Proposals(
-            options, Consensus, ports.Forwarder, Inbox, _intake, Membership.Directory, _proposalQueue, Store.OpenView);
+            options, Consensus, ports.Forwarder, Inbox, _intake, Membership.Directory, _proposalQueue, Store.OpenView,
+            Transfers.TransferBeforeRemoval);
         Reads = new ReadBarrier(options, Consensus, ports.Forwarder, Inbox, _intake);
         _leaseExpiry = new LeaseExpiry(options, Consensus, Store, _clock);
         Leases = new LeaseRequests(options, ports.Forwarder, Inbox, Reads, _leaseExpiry, () => Status.Consensus.Leader);
         CommitBatching = new CommitBatching(Consensus, ports.Wake);
-        Transfers = new LeadershipTransfers(options, Consensus, _clock, Inbox, _intake);
         HistoryCompaction = new HistoryCompaction(options, Store, Inbox);
         Snapshots = new SnapshotSender(Consensus, ports, Inbox, _applyQueue, _applier);
         _logCompactor = new LogCompactor(options, Consensus, ports, Inbox, Snapshots);

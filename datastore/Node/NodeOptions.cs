@@ -46,6 +46,12 @@ public sealed record NodeOptions
     /// </summary>
     public bool RunsContinuationsInline { get; init; }
 
+    /// <summary>
+    /// Whether a leader tries to transfer leadership before it is removed. The simulator disables this, so that it tests the harder case:
+    /// the transfer fails, and the leader removes itself.
+    /// </summary>
+    public bool TransfersLeadershipBeforeRemoval { get; init; } = true;
+
     // ---- State ----
 
     /// <summary>

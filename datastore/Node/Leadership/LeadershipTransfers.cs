@@ -7,8 +7,8 @@ using Raft.Node.Requests;
 namespace Raft.Node.Leadership;
 
 /// <summary>
-/// Transfers leadership to another voter (Raft thesis, §3.10), on request or before this member shuts down. The consensus core performs the
-/// transfer; this class selects the target and waits for the result.
+/// Transfers leadership to another voter (Raft thesis, §3.10): on request, before this member shuts down, or before it is removed. The
+/// consensus core performs the transfer; this class selects the target and waits for the result.
 /// </summary>
 internal sealed class LeadershipTransfers(
     NodeOptions options, ConsensusModule consensus, TickClock clock, Inbox inbox, RequestIntake intake)
@@ -20,6 +20,9 @@ internal sealed class LeadershipTransfers(
 
     /// <summary>The requested transfers that have not started, because their target has not caught up.</summary>
     private readonly List<(Transfer Transfer, LogIndex Commit)> _waiting = [];
+
+    /// <summary>The last term in which this member started a transfer before its removal.</summary>
+    private Term _removalTerm;
 
     /// <summary>Transfers leadership. Completes when the target is the leader.</summary>
     /// <remarks>
@@ -49,6 +52,20 @@ internal sealed class LeadershipTransfers(
         intake.Close();
         call.Complete(true);
     }));
+
+    /// <summary>Starts a transfer, so that the next leader removes this member. Tries only once per term.</summary>
+    /// <remarks>
+    /// A leader can remove itself (Raft thesis, §4.2.2), and does so if the transfer fails. However, peers reject the messages of a removed
+    /// member, including its TimeoutNow message, so the cluster would then accept no writes for an election timeout.
+    /// </remarks>
+    public void TransferBeforeRemoval()
+    {
+        var term = consensus.Status.Term;
+        if (!options.TransfersLeadershipBeforeRemoval || term == _removalTerm || SelectTransferTarget(tried: []) is not { } target)
+            return;
+        _removalTerm = term;
+        consensus.TransferLeadership(target);
+    }
 
     /// <summary>
     /// Starts the transfers whose target has caught up. Completes those whose target is now the leader, and those that have timed out.

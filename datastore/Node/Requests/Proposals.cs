@@ -25,13 +25,15 @@ internal sealed class Proposals
     private readonly ProposalQueue _queue;
     private readonly ForwardedProposals _forwarded;
     private readonly Func<StoreView> _openView;
+    private readonly Action _transferBeforeRemoval;
     private readonly Action<PendingProposal> _process;
 
     public Proposals(
         NodeOptions options, ConsensusModule consensus, IForwarder forwarder, Inbox inbox, RequestIntake intake, MemberDirectory directory,
-        ProposalQueue queue, Func<StoreView> openView)
+        ProposalQueue queue, Func<StoreView> openView, Action transferBeforeRemoval)
     {
         (_options, _consensus, _inbox, _intake, _queue, _openView) = (options, consensus, inbox, intake, queue, openView);
+        _transferBeforeRemoval = transferBeforeRemoval;
         _membershipRules = new MembershipRules(options, directory);
         _forwarded = new ForwardedProposals(forwarder, inbox, queue);
         _process = Process; // cached to avoid a delegate allocation per proposal
@@ -135,6 +137,11 @@ internal sealed class Proposals
         }
 
         var decision = _membershipRules.Decide(proposal.MembershipRequest, _consensus.Status);
+
+        // During the transfer, the consensus core rejects the change. The proposal is then retried at the next leader.
+        if (decision.Change is { Kind: ConfigurationChangeKind.RemoveMember } removal && removal.Member == _options.Consensus.Id)
+            _transferBeforeRemoval();
+
         if (decision.Error is { } error)
             proposal.Reject(error, isDefiniteError: true);
         else if (decision.Change is { } change)

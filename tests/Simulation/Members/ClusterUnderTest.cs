@@ -89,6 +89,7 @@ internal sealed class ClusterUnderTest
         NewMemberId = Membership.NewMemberId,
         UnixTimeMs = member.UnixTimeMs,
         RunsContinuationsInline = true,
+        TransfersLeadershipBeforeRemoval = false,
         SnapshotEntries = Settings.SnapshotEntries,
         CatchUpEntries = Settings.CatchUpEntries,
         LeasesRevokedPerTick = Settings.LeasesRevokedPerTick,

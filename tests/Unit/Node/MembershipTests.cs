@@ -176,11 +176,33 @@ public sealed class MembershipTests
         Assert.Equal(NodeError.Stopped, cluster.GetRejection(cluster[3].Node.ReadIndexAsync()).Error);
     }
 
-    [Fact]
-    public void A_leader_that_removes_itself_responds_and_steps_down()
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    [InlineData(3)]
+    public void Removing_the_leader_does_not_wait_for_an_election_timeout(ulong receiver)
     {
         var cluster = new TestCluster().Elect();
-        cluster.Complete(cluster[1].Node.RemoveMemberAsync(new() { ID = 1 }));
+
+        // Like the transport, reject the messages of a removed member.
+        cluster.Network.Drops = message => cluster[message.To.Value].Node.IsRemoved(message.From);
+        var removal = cluster[receiver].Node.RemoveMemberAsync(new() { ID = 1 });
+        cluster.Settle();
+        cluster.Tick();
+
+        cluster.Complete(removal);
+        Assert.True(cluster[1].Status.IsRemoved);
+        cluster.Complete(cluster[2].Put("a", "1"));
+    }
+
+    [Fact]
+    public void A_leader_that_cannot_transfer_its_leadership_removes_itself_and_steps_down()
+    {
+        var cluster = new TestCluster().Elect();
+        cluster.Network.Drops = message => message.Kind == MessageKind.TimeoutNow;
+        var removal = cluster[1].Node.RemoveMemberAsync(new() { ID = 1 });
+        cluster.TickUntil(() => removal.IsCompleted);
+        cluster.Complete(removal);
         Assert.True(cluster[1].Status.IsRemoved);
         Assert.False(cluster[1].Status.IsLeader);
         cluster.TickUntil(() => cluster.Running.Any(member => member.Status.IsLeader));
