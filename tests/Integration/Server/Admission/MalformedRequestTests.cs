@@ -15,7 +15,7 @@ namespace Raft.Server.Tests.Admission;
 public sealed class MalformedRequestTests
 {
     private static readonly byte[] Undecodable = Frame(0, 3, 0x0a, 0xff, 0xff);
-    private static readonly byte[] Incomplete = Frame(0, 4096, 0x0a);
+    private static readonly byte[] Incomplete = Frame(0, 1000, 0x0a);
     private static readonly byte[] UnknownFlag = Frame(2, 2, 0x0a, 0);
     private static readonly byte[] WithoutEncoding = Frame(1, 2, 0x0a, 0);
     private static readonly byte[] LargerThanLimit = Frame(0, 4 * 1024 * 1024, 0x0a);
