@@ -14,8 +14,11 @@ internal static class ConnectionSetup
     /// <summary>Maximum size of a request's metadata, in bytes. The limit is advertised to clients in the HTTP/2 SETTINGS frame.</summary>
     public const int MetadataBytesMax = 1024 * 1024;
 
-    /// <summary>Maximum number of headers per request.</summary>
-    public const int MetadataCountMax = 10_000;
+    /// <summary>
+    /// Maximum number of headers per request. The time to parse a repeated header is quadratic, and Kestrel parses up to twice this number
+    /// before it rejects the request. With a limit of 10,000, an unauthenticated request of 20 kB took two seconds of CPU time.
+    /// </summary>
+    public const int MetadataCountMax = 1_000;
 
     public static void AcceptHeadersOfEtcdClients(this KestrelServerOptions kestrel)
     {

@@ -45,7 +45,7 @@ internal static class MetadataScenario
     {
         foreach (var bytes in new[] { 1_000, 10_000, 40_000, 100_000, 400_000 })
             yield return ($"one entry of {bytes} bytes", null, [("x-large", new string('x', bytes))]);
-        foreach (var count in new[] { 50, 101, 500, 2_000 })
+        foreach (var count in new[] { 50, 101, 500, 900 })
             yield return ($"{count} entries", null, [.. Enumerable.Range(0, count).Select(i => ($"x-entry-{i}", "value"))]);
         yield return ("the same entry 200 times", null, [.. Enumerable.Repeat(("x-entry", "value"), 200)]);
         yield return ("binary metadata", null, [("trace-bin", "AAECAwQ=")]);

@@ -16,12 +16,15 @@ public sealed class MetadataTests
 {
     private const string RangeMethod = "/etcdserverpb.KV/Range";
 
+    /// <summary>The HPACK encoding of <c>:status: 200</c> (RFC 7541, appendix A).</summary>
+    private const byte Status200 = 0x88;
+
     private static CancellationToken Stop => TestContext.Current.CancellationToken;
 
     [Theory]
     [InlineData(1, 1_000_000)]
     [InlineData(20, 50_000)]
-    [InlineData(9_000, 10)]
+    [InlineData(900, 10)]
     public async Task Accepts_large_metadata(int count, int valueBytes)
     {
         await using var cluster = await LocalCluster.StartAsync(1);
@@ -48,11 +51,14 @@ public sealed class MetadataTests
         [
             [.. Header("a", half), .. Header("b", half)],
             [.. Enumerable.Range(0, ConnectionSetup.MetadataCountMax + 1).SelectMany(index => Header($"a{index}", "x"u8))],
+            [.. Enumerable.Range(0, 1_500).SelectMany(_ => Header("repeated", "x"u8))], // takes quadratic time, so the limit must stay low
         ];
         foreach (var headers in excessive)
         {
             var rejected = await client.RequestAsync(RangeMethod, headers, RangeMessage);
-            Assert.Equal(FrameType.Headers, (await client.ReadUntilAsync(rejected, FrameType.Headers, FrameType.Reset)).Type);
+            var (type, payload) = await client.ReadUntilAsync(rejected, FrameType.Headers, FrameType.Reset);
+            Assert.Equal(FrameType.Headers, type);
+            Assert.NotEqual(Status200, payload[0]);
 
             var served = await client.RequestAsync(RangeMethod, [], RangeMessage);
             Assert.Equal(FrameType.Data, (await client.ReadUntilAsync(served, FrameType.Data, FrameType.Reset)).Type);
