@@ -118,8 +118,8 @@ internal static class ServerApplication
     }
 
     /// <summary>
-    /// Limits the requests of a service whose messages come from a library. They contain only a few names. Their parsers keep unknown
-    /// fields and merge repeated oneof fields, and both can take quadratic time, so a large request could occupy a CPU for minutes.
+    /// Limits the request size of a service whose message types come from a library. The library's parsers can take quadratic time for
+    /// unknown fields and repeated oneof fields. Valid health and reflection requests contain only a few names.
     /// </summary>
     private static void LimitLibraryRequests(GrpcServiceOptions service) => service.MaxReceiveMessageSize = 1024;
 
