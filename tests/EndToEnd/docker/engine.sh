@@ -79,7 +79,7 @@ build_node_image() {
   archive=$(root_file_system node systemd,systemd-sysv,iptables,iproute2,kmod,conntrack,ethtool,mount,procps,curl,openssl,jq,dnsmasq-base,containerd,runc,containernetworking-plugins,etcd-server) || return 1
   docker import "$archive" "$node_image-root"
   context=$(mktemp -d)
-  cp "$here"/node/* "$here/../cluster/plain/"{name-records,volumes}.sh "$kubernetes_home/pause.tar" "$binaries"/kube* "$(command -v kubectl)" "$context" &&
+  cp "$here"/node/* "$here/../cluster/plain/"{name-records,reconcile-loop,volumes}.sh "$kubernetes_home/pause.tar" "$binaries"/kube* "$(command -v kubectl)" "$context" &&
     docker build --build-arg ROOT="$node_image-root" --build-arg VERSION="v$kubernetes_version" --tag "$node_image" "$context" || code=1
   rm -rf "$context"
   return $code

@@ -5,6 +5,8 @@
 # published pods, and each of these pods also gets its own record.
 #   name-records.sh FILE NAME_SERVER_PID_FILE
 set -uo pipefail
+# shellcheck source=tests/EndToEnd/cluster/plain/reconcile-loop.sh
+source "$(dirname "$0")/reconcile-loop.sh"
 records=$1
 name_server=$2
 
@@ -29,13 +31,4 @@ write_records() {
   kill -HUP "$(cut -d ' ' -f 1 "$name_server")"
 }
 
-# Changes within 0.1 s of each other are batched. The watch restarts every five minutes, and all records are then rewritten in case a change
-# was missed.
-while :; do
-  write_records
-  kubectl get endpoints --all-namespaces --watch-only --no-headers --request-timeout=300s 2> /dev/null | while read -r _; do
-    while read -r -t 0.1 _; do :; done
-    write_records
-  done
-  sleep 1
-done
+reconcile_loop write_records endpoints

@@ -6,6 +6,8 @@
 #   volumes.sh FOLDER        all nodes can access FOLDER, so each of them can use a volume, as with a network disk
 #   volumes.sh FOLDER NODE   only NODE can access FOLDER: provisions the PVCs of pods that are scheduled to it
 set -uo pipefail
+# shellcheck source=tests/EndToEnd/cluster/plain/reconcile-loop.sh
+source "$(dirname "$0")/reconcile-loop.sh"
 volumes=$1
 node=${2:-}
 provisioner=raft.io/folder
@@ -84,13 +86,4 @@ reconcile() {
   done
 }
 
-# Both watches feed one loop. Changes within 0.1 s of each other are batched.
-while :; do
-  reconcile
-  { kubectl get pvc --all-namespaces --watch-only --no-headers --request-timeout=300s & kubectl get pv --watch-only --no-headers --request-timeout=300s; wait; } 2> /dev/null |
-    while read -r _; do
-      while read -r -t 0.1 _; do :; done
-      reconcile
-    done
-  sleep 1
-done
+reconcile_loop reconcile pvc pv

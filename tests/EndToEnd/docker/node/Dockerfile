@@ -4,7 +4,7 @@ ARG ROOT
 FROM ${ROOT}
 ARG VERSION
 COPY kube* /usr/bin/
-COPY entrypoint run make-certificates name-records.sh volumes.sh pause.tar /kind/
+COPY entrypoint run make-certificates name-records.sh reconcile-loop.sh volumes.sh pause.tar /kind/
 COPY node@.service /etc/systemd/system/
 COPY containerd.toml /etc/containerd/config.toml
 RUN echo "$VERSION" > /kind/version \

@@ -1,0 +1,83 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using System.Diagnostics;
+
+namespace Raft.Scripts.Tests;
+
+/// <summary>
+/// Verifies that the volume provisioner and the DNS controller of the test clusters never miss an object. A missed volume claim would keep
+/// a pod pending until the scenario times out.
+/// </summary>
+public sealed class ClusterAddOnTests : IDisposable
+{
+    private const string Objects =
+        """
+        {"items": [
+          {"kind": "PersistentVolumeClaim", "metadata": {"uid": "1", "namespace": "test", "name": "data"},
+           "spec": {"storageClassName": "standard", "resources": {"requests": {"storage": "1Gi"}}}, "status": {"phase": "Pending"}},
+          {"kind": "Service", "metadata": {"namespace": "test", "name": "client"}, "spec": {"clusterIP": "10.96.0.2"}}]}
+        """;
+
+    /// <summary>Simulates an API server on which the objects are created immediately after the first list request.</summary>
+    private const string Kubectl =
+        """
+        case "$*" in
+          get*--watch-only*) exec sleep 300 ;;
+          get*--watch*) [ ! -e "$STATE/listed" ] || echo object; exec sleep 300 ;;
+          get*) if [ -e "$STATE/listed" ]; then cat "$STATE/objects"; else echo '{"items": []}'; touch "$STATE/listed"; fi ;;
+          create*) rm "$STATE/fail-once" 2> /dev/null && exit 1; cat > "$STATE/result" ;;
+        esac
+        """;
+
+    private readonly SimulatedMachine _machine = new();
+
+    public ClusterAddOnTests()
+    {
+        _machine.Install("kubectl", Kubectl, "tools");
+        File.WriteAllText(_machine.PathOf("state/objects"), Objects);
+    }
+
+    [Fact]
+    public Task Provisions_a_claim_that_is_created_between_the_list_and_the_watch() =>
+        RunUntilResultContainsAsync("name: pvc-1", "volumes.sh", "volumes");
+
+    [Fact]
+    public Task Retries_provisioning_after_a_failed_request()
+    {
+        _machine.Set("listed");
+        _machine.Set("fail-once");
+        _machine.Install("kubectl", $"[[ $* != *--watch* ]] || exec sleep 300\n{Kubectl}", "tools");
+
+        return RunUntilResultContainsAsync("name: pvc-1", "volumes.sh", "volumes");
+    }
+
+    [Fact]
+    public Task Publishes_a_service_that_is_created_between_the_list_and_the_watch() =>
+        RunUntilResultContainsAsync("10.96.0.2 client.test.svc.cluster.local", "name-records.sh", "result", "name-server.pid");
+
+    public void Dispose() => _machine.Dispose();
+
+    private async Task RunUntilResultContainsAsync(string expected, string script, params string[] arguments)
+    {
+        Assert.SkipUnless(OperatingSystem.IsLinux(), "the add-ons run only on Linux");
+        var result = _machine.PathOf("state/result");
+        var start = new ProcessStartInfo(SimulatedMachine.FullPath($"tests/EndToEnd/cluster/plain/{script}"), arguments)
+        {
+            WorkingDirectory = _machine.PathOf("state"),
+            Environment = { ["PATH"] = $"{_machine.PathOf("tools")}:/usr/bin:/bin", ["STATE"] = _machine.PathOf("state") },
+            RedirectStandardError = true,
+        };
+        using var process = Process.Start(start)!;
+        try
+        {
+            await Until.TrueAsync(
+                $"{script} has written '{expected}'",
+                () => File.Exists(result) && File.ReadAllText(result).Contains(expected, StringComparison.Ordinal));
+        }
+        finally
+        {
+            process.Kill(entireProcessTree: true);
+            await process.WaitForExitAsync(TestContext.Current.CancellationToken);
+        }
+    }
+}
