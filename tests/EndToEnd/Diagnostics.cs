@@ -31,6 +31,21 @@ internal sealed class Diagnostics(EndToEndEnvironment environment)
         }
     }
 
+    /// <summary>
+    /// Describes the state of a RaftCluster, its volume claims and its pods in two lines. A CI system may keep only the test output,
+    /// without the report.
+    /// </summary>
+    public async Task<string> SummarizeAsync(string cluster)
+    {
+        var progress = await GetOutputAsync(
+            "get", "raftcluster", cluster, "-n", Clusters, "-o",
+            """jsonpath={.status.phase}: {.status.conditions[?(@.type=="Progressing")].message}""");
+        var objects = await GetOutputAsync(
+            "get", "pvc,pods", "-n", Clusters, "-l", $"raft.io/cluster={cluster}", "-o",
+            "jsonpath={range .items[*]}{.metadata.name} is {.status.phase} {.status.containerStatuses[*].state.waiting.reason}; {end}");
+        return $"{progress}\n{objects}";
+    }
+
     private async Task<string> GetPodNamesAsync()
     {
         try
@@ -43,18 +58,18 @@ internal sealed class Diagnostics(EndToEndEnvironment environment)
         }
     }
 
-    private async Task SaveAsync(string folder, string file, params string[] arguments)
+    private async Task SaveAsync(string folder, string file, params string[] arguments) =>
+        await File.WriteAllTextAsync(Path.Combine(folder, file), await GetOutputAsync(arguments));
+
+    private async Task<string> GetOutputAsync(params string[] arguments)
     {
-        string text;
         try
         {
-            text = await environment.Kubernetes.KubectlAsync(arguments);
+            return await environment.Kubernetes.KubectlAsync(arguments);
         }
         catch (Exception exception) when (exception is CommandFailedException or TimeoutException)
         {
-            text = exception.Message;
+            return exception.Message;
         }
-
-        await File.WriteAllTextAsync(Path.Combine(folder, file), text);
     }
 }

@@ -35,9 +35,18 @@ internal sealed class RaftClusterUnderTest(EndToEndEnvironment environment, stri
     /// <summary>Creates the cluster and waits until it is available. Then verifies its members.</summary>
     public async Task CreateAsync(int replicas)
     {
-        await _kubernetes.ApplyAsync(Manifest(replicas));
-        await KubectlAsync("wait", "--for=condition=Available", $"raftcluster/{name}", "--timeout=240s");
-        await WaitUntilStableAsync(replicas);
+        try
+        {
+            await _kubernetes.ApplyAsync(Manifest(replicas));
+            await KubectlAsync("wait", "--for=condition=Available", $"raftcluster/{name}", "--timeout=240s");
+            await WaitUntilStableAsync(replicas);
+        }
+        catch (Exception exception) when (exception is CommandFailedException or TimeoutException)
+        {
+            var diagnostics = new Diagnostics(environment);
+            await diagnostics.WriteReportAsync($"creating {name}", exception);
+            throw new InvalidOperationException($"failed to create {name}: {await diagnostics.SummarizeAsync(name)}", exception);
+        }
     }
 
     public string Manifest(int replicas) =>

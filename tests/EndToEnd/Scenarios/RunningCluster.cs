@@ -11,18 +11,7 @@ public class RunningCluster(EndToEndEnvironment environment) : IAsyncLifetime
 
     internal RaftClusterUnderTest Cluster { get; } = new(environment, $"shared-{Interlocked.Increment(ref _created)}");
 
-    public async ValueTask InitializeAsync()
-    {
-        try
-        {
-            await Cluster.CreateAsync(3);
-        }
-        catch (Exception exception)
-        {
-            await new Diagnostics(Environment).WriteReportAsync($"creating {Cluster.Name}", exception);
-            throw;
-        }
-    }
+    public async ValueTask InitializeAsync() => await Cluster.CreateAsync(3);
 
     public async ValueTask DisposeAsync()
     {
