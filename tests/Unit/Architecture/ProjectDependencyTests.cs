@@ -47,11 +47,11 @@ public sealed class ProjectDependencyTests
     }
 
     /// <summary>
-    /// With <c>-p:UseKubeOpsPackage=true</c>, no operator assembly contains or references the bundled runtime. The runtime's own tests are
-    /// the only exception.
+    /// With <c>-p:UseKubeOpsPackage=true</c>, no operator assembly contains or references the KubeOps substitute. The substitute's own
+    /// tests are the only exception.
     /// </summary>
     [Fact]
-    public void UseKubeOpsPackage_switches_from_the_bundled_runtime_to_the_published_package()
+    public void UseKubeOpsPackage_switches_from_the_substitute_to_the_published_package()
     {
         var users = SourceTree.Files(".", "*.csproj")
             .Where(project => SourceTree.References(project, "ProjectReference").Contains("Raft.Operator.KubeOps"))
@@ -60,9 +60,9 @@ public sealed class ProjectDependencyTests
 
         foreach (var project in users.Values)
         {
-            var bundled = Find(project, "ProjectReference", "../KubeOps/Raft.Operator.KubeOps.csproj");
+            var substitute = Find(project, "ProjectReference", "../KubeOps/Raft.Operator.KubeOps.csproj");
             var published = Find(project, "PackageReference", "KubeOps.Operator");
-            Assert.Equal("'$(UseKubeOpsPackage)' != 'true'", bundled);
+            Assert.Equal("'$(UseKubeOpsPackage)' != 'true'", substitute);
             Assert.Equal("'$(UseKubeOpsPackage)' == 'true'", published);
         }
 

@@ -7,7 +7,7 @@ using KubeOps.Abstractions.Builder;
 namespace Raft.Operator.KubeOps.Tests;
 
 /// <summary>
-/// Verifies that the bundled runtime exposes only members that also exist in KubeOps 13.1.2. The other operator projects can use only these
+/// Verifies that the substitute exposes only members that also exist in KubeOps 13.1.2. The other operator projects can use only these
 /// members, so they also compile against the published packages.
 /// </summary>
 /// <remarks>
