@@ -102,7 +102,7 @@ install_prerequisites() {
       Lab) need_packages chromium fonts-dejavu-core; tests/Lab/build.sh > /dev/null ;;
       Operator) need_packages jq openssl prometheus; need_kubernetes_tools; need_current_kubectl; need_api_servers ;;
       Robustness) [ "$(id -u)" != 0 ] || need_packages iproute2 iptables gcc libc6-dev ;;
-      Scripts) need_packages jq; [ "$(id -u)" != 0 ] || need_packages iproute2 iptables ;;
+      Scripts) need_packages jq; [ "$(id -u)" != 0 ] || need_packages iproute2 iptables procps ;;
       Server)
         need_packages etcd-client curl jq openssl python3-grpcio prometheus
         tests/etcd.sh > /dev/null

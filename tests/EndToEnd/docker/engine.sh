@@ -98,17 +98,40 @@ up() {
   printf 'export PATH=%q DOCKER_HOST=%q DOCKER_CONFIG=%q KIND_IMAGE=%q DOCKER_NETWORK=host\n' "$PATH" "$DOCKER_HOST" "$DOCKER_CONFIG" "$node_image"
 }
 
+# Containers outlive a Docker daemon that was killed. Their shims, like containerd, have the exec root in their command line.
+kill_orphaned_containers() {
+  local pid
+  for pid in $(pgrep --full "$state/exec/"); do
+    pkill -KILL --parent "$pid" || true
+    kill -KILL "$pid" 2> /dev/null || true
+  done
+}
+
+# Unmounts nested mounts before their parents.
+unmount_all() {
+  findmnt --list --noheadings --output TARGET | awk -v prefix="$state/" 'index($0, prefix) == 1' | sort --reverse |
+    xargs --no-run-if-empty --delimiter '\n' umount --lazy
+}
+
+# Removes the bridges, the firewall rules and the FORWARD DROP policy that Docker leaves behind.
+remove_networks() {
+  local bridges='docker0|br-[0-9a-f]{12}' bridge
+  for bridge in $(ip -brief link show type bridge | awk '{ print $1 }' | grep -Ex "$bridges"); do ip link delete "$bridge"; done
+  iptables-save | sed -E -e "/DOCKER|$bridges/d" -e 's/^:FORWARD DROP/:FORWARD ACCEPT/' | iptables-restore
+}
+
+# Also cleans up after a run that was killed.
 down() {
   [ -d "$state" ] || return 0
   if docker_answers; then
     docker ps --all --quiet | xargs -r docker rm --force --volumes > /dev/null
     docker network prune --force > /dev/null
   fi
-  pkill --pidfile "$state/pid" dockerd || true
+  pkill --pidfile "$state/pid" dockerd 2> /dev/null || true
   while pgrep --pidfile "$state/pid" dockerd > /dev/null 2>&1; do sleep 0.2; done
-  # Remove the firewall rules and the FORWARD DROP policy that Docker leaves behind.
-  iptables-save | sed -E -e '/DOCKER|docker0|br-[0-9a-f]{12}/d' -e 's/^:FORWARD DROP/:FORWARD ACCEPT/' | iptables-restore
-  ip link delete docker0 2> /dev/null || true
+  kill_orphaned_containers
+  unmount_all
+  remove_networks
   rm -rf "$state"
 }
 

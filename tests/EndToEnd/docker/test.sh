@@ -14,7 +14,6 @@ home=$(mktemp -d)
 as_user() { unshare --mount "$here/as-user.sh" "$home" "$@"; }
 
 finish() {
-  as_user make -C raft down WIPE=1 || true
   "$here/engine.sh" down
   rm -rf "$home"
 }
@@ -70,3 +69,4 @@ timed 60 as_user make -C raft up
 as_user make -C raft down
 as_user make -C raft up
 [ "$(with_client etcdctl get kept --print-value-only)" = yes ]
+as_user make -C raft down WIPE=1

@@ -3,8 +3,8 @@
 namespace Raft.Scripts.Tests;
 
 /// <summary>
-/// Verifies that <c>tests/EndToEnd/docker/test.sh</c> is skipped where Docker is not permitted, and fails if Docker does not start for
-/// another reason.
+/// Verifies that <c>tests/EndToEnd/docker/test.sh</c> is skipped where Docker is not permitted, fails if Docker does not start for another
+/// reason, and cleans up after a run that was killed.
 /// </summary>
 public sealed class DockerEngineTests : IDisposable
 {
@@ -45,4 +45,8 @@ public sealed class DockerEngineTests : IDisposable
 
         Assert.Equal(NotPermitted, exitCode);
     }
+
+    [Fact]
+    public Task Removes_the_containers_mounts_and_bridges_of_a_killed_engine() =>
+        IsolatedScript.AssertSucceedsAsync("clean-up-killed-engine.sh", "tests/EndToEnd/docker");
 }

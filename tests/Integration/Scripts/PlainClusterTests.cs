@@ -1,7 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-using System.Diagnostics;
-
 namespace Raft.Scripts.Tests;
 
 public sealed class PlainClusterTests
@@ -11,21 +9,6 @@ public sealed class PlainClusterTests
     /// other.
     /// </summary>
     [Fact]
-    public async Task Nodes_can_connect_even_if_docker_drops_forwarded_packets()
-    {
-        Assert.SkipUnless(OperatingSystem.IsLinux() && Environment.UserName == "root", "network namespaces require root on Linux");
-        var start = new ProcessStartInfo(
-            "unshare",
-            ["--net", "--mount", SimulatedMachine.FullPath(
-                "tests/Integration/Scripts/connect-nodes.sh"), SimulatedMachine.FullPath("tests/EndToEnd/cluster")])
-        {
-            RedirectStandardError = true,
-        };
-
-        using var process = Process.Start(start)!;
-        var errors = await process.StandardError.ReadToEndAsync(TestContext.Current.CancellationToken);
-        await process.WaitForExitAsync(TestContext.Current.CancellationToken);
-
-        Assert.True(process.ExitCode == 0, errors);
-    }
+    public Task Nodes_can_connect_even_if_docker_drops_forwarded_packets() =>
+        IsolatedScript.AssertSucceedsAsync("connect-nodes.sh", "tests/EndToEnd/cluster");
 }
