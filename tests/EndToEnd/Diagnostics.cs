@@ -31,10 +31,7 @@ internal sealed class Diagnostics(EndToEndEnvironment environment)
         }
     }
 
-    /// <summary>
-    /// Describes the state of a RaftCluster, its volume claims and its pods in two lines. A CI system may keep only the test output,
-    /// without the report.
-    /// </summary>
+    /// <summary>Summarizes the cluster for the failure message, because CI may not keep the report.</summary>
     public async Task<string> SummarizeAsync(string cluster)
     {
         var progress = await GetOutputAsync(
@@ -52,7 +49,7 @@ internal sealed class Diagnostics(EndToEndEnvironment environment)
         {
             return await environment.Kubernetes.KubectlAsync("get", "pods", "-n", Clusters, "-o", "name");
         }
-        catch (CommandFailedException)
+        catch (Exception exception) when (exception is CommandFailedException or TimeoutException)
         {
             return string.Empty;
         }

@@ -41,7 +41,7 @@ internal sealed class RaftClusterUnderTest(EndToEndEnvironment environment, stri
             await KubectlAsync("wait", "--for=condition=Available", $"raftcluster/{name}", "--timeout=240s");
             await WaitUntilStableAsync(replicas);
         }
-        catch (Exception exception) when (exception is CommandFailedException or TimeoutException)
+        catch (Exception exception)
         {
             var diagnostics = new Diagnostics(environment);
             await diagnostics.WriteReportAsync($"creating {name}", exception);

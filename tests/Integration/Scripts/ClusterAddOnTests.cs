@@ -5,8 +5,8 @@ using System.Diagnostics;
 namespace Raft.Scripts.Tests;
 
 /// <summary>
-/// Verifies that the volume provisioner and the DNS controller of the test clusters never miss an object. A missed volume claim would keep
-/// a pod pending until the scenario times out.
+/// Verifies that the volume provisioner and the DNS controller of the test clusters recover from missed events and failed requests. A
+/// missed volume claim would keep a pod pending until the scenario times out.
 /// </summary>
 public sealed class ClusterAddOnTests : IDisposable
 {
@@ -23,13 +23,16 @@ public sealed class ClusterAddOnTests : IDisposable
         """
         case "$*" in
           get*--watch-only*) exec sleep 300 ;;
-          get*--watch*) [ ! -e "$STATE/listed" ] || echo object; exec sleep 300 ;;
+          get*--watch*) until [ -e "$STATE/listed" ]; do sleep 0.05; done; echo object; exec sleep 300 ;;
           get*) if [ -e "$STATE/listed" ]; then cat "$STATE/objects"; else echo '{"items": []}'; touch "$STATE/listed"; fi ;;
           create*) rm "$STATE/fail-once" 2> /dev/null && exit 1; cat > "$STATE/result" ;;
         esac
         """;
 
     private readonly SimulatedMachine _machine = new();
+
+    /// <summary>By default, the resync period exceeds the timeout of a test, so only a watch event triggers a reconciliation.</summary>
+    private string _resyncSeconds = "300";
 
     public ClusterAddOnTests()
     {
@@ -44,6 +47,7 @@ public sealed class ClusterAddOnTests : IDisposable
     [Fact]
     public Task Retries_provisioning_after_a_failed_request()
     {
+        _resyncSeconds = "0.2";
         _machine.Set("listed");
         _machine.Set("fail-once");
         _machine.Install("kubectl", $"[[ $* != *--watch* ]] || exec sleep 300\n{Kubectl}", "tools");
@@ -61,11 +65,16 @@ public sealed class ClusterAddOnTests : IDisposable
     {
         Assert.SkipUnless(OperatingSystem.IsLinux(), "the add-ons run only on Linux");
         var result = _machine.PathOf("state/result");
-        var start = new ProcessStartInfo(SimulatedMachine.FullPath($"tests/EndToEnd/cluster/plain/{script}"), arguments)
+        var path = SimulatedMachine.FullPath($"tests/EndToEnd/cluster/plain/{script}");
+        var start = new ProcessStartInfo("bash", ["-c", "exec \"$@\" 2> errors", "bash", path, .. arguments])
         {
             WorkingDirectory = _machine.PathOf("state"),
-            Environment = { ["PATH"] = $"{_machine.PathOf("tools")}:/usr/bin:/bin", ["STATE"] = _machine.PathOf("state") },
-            RedirectStandardError = true,
+            Environment =
+            {
+                ["PATH"] = $"{_machine.PathOf("tools")}:/usr/bin:/bin",
+                ["STATE"] = _machine.PathOf("state"),
+                ["RESYNC_SECONDS"] = _resyncSeconds,
+            },
         };
         using var process = Process.Start(start)!;
         try
@@ -78,6 +87,7 @@ public sealed class ClusterAddOnTests : IDisposable
         {
             process.Kill(entireProcessTree: true);
             await process.WaitForExitAsync(TestContext.Current.CancellationToken);
+            TestContext.Current.TestOutputHelper!.Write(File.ReadAllText(_machine.PathOf("state/errors")));
         }
     }
 }

@@ -18,7 +18,7 @@ else
   binding=Immediate reachable='operator: Exists'
 fi
 
-kubectl apply -f - <<YAML
+until kubectl apply -f - <<YAML
 apiVersion: storage.k8s.io/v1
 kind: StorageClass
 metadata: {name: standard, annotations: {storageclass.kubernetes.io/is-default-class: "true"}}
@@ -27,6 +27,7 @@ reclaimPolicy: Delete
 volumeBindingMode: $binding
 allowVolumeExpansion: true
 YAML
+do sleep 1; done
 
 # Prints the pending actions, one per line: `create UID NAMESPACE CLAIM SIZE`, `grow UID NAMESPACE CLAIM SIZE`, `wipe UID`.
 # shellcheck disable=SC2016
