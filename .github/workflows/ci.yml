@@ -41,6 +41,7 @@ jobs:
         with: {global-json-file: global.json}
       - uses: mamba-org/setup-micromamba@v2
       - run: make build
+      - run: git diff --exit-code # the build must not modify the tracked lock files
       - run: sudo --preserve-env=PATH,CI,DOTNET_ROOT,UseKubeOpsPackage make test PROJECT="Extensions Planning Operator"
       - uses: actions/upload-artifact@v4
         if: failure()
