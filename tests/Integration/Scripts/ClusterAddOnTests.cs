@@ -6,10 +6,13 @@ namespace Raft.Scripts.Tests;
 
 /// <summary>
 /// Verifies that the volume provisioner and the DNS controller of the test clusters recover from missed events and failed requests. A
-/// missed volume claim would keep a pod pending until the scenario times out.
+/// missed PVC would keep a pod pending until the scenario times out.
 /// </summary>
 public sealed class ClusterAddOnTests : IDisposable
 {
+    /// <summary>This resync period exceeds the timeout of a test, so only a watch event triggers a reconciliation.</summary>
+    private const string NoResync = "300";
+
     private const string Objects =
         """
         {"items": [
@@ -31,9 +34,6 @@ public sealed class ClusterAddOnTests : IDisposable
 
     private readonly SimulatedMachine _machine = new();
 
-    /// <summary>By default, the resync period exceeds the timeout of a test, so only a watch event triggers a reconciliation.</summary>
-    private string _resyncSeconds = "300";
-
     public ClusterAddOnTests()
     {
         _machine.Install("kubectl", Kubectl, "tools");
@@ -41,27 +41,26 @@ public sealed class ClusterAddOnTests : IDisposable
     }
 
     [Fact]
-    public Task Provisions_a_claim_that_is_created_between_the_list_and_the_watch() =>
-        RunUntilResultContainsAsync("name: pvc-1", "volumes.sh", "volumes");
+    public Task Provisions_a_PVC_that_is_created_between_the_list_and_the_watch() =>
+        RunUntilResultContainsAsync("name: pvc-1", NoResync, "volumes.sh", "volumes");
 
     [Fact]
     public Task Retries_provisioning_after_a_failed_request()
     {
-        _resyncSeconds = "0.2";
         _machine.Set("listed");
         _machine.Set("fail-once");
         _machine.Install("kubectl", $"[[ $* != *--watch* ]] || exec sleep 300\n{Kubectl}", "tools");
 
-        return RunUntilResultContainsAsync("name: pvc-1", "volumes.sh", "volumes");
+        return RunUntilResultContainsAsync("name: pvc-1", resyncSeconds: "0.2", "volumes.sh", "volumes");
     }
 
     [Fact]
     public Task Publishes_a_service_that_is_created_between_the_list_and_the_watch() =>
-        RunUntilResultContainsAsync("10.96.0.2 client.test.svc.cluster.local", "name-records.sh", "result", "name-server.pid");
+        RunUntilResultContainsAsync("10.96.0.2 client.test.svc.cluster.local", NoResync, "name-records.sh", "result", "name-server.pid");
 
     public void Dispose() => _machine.Dispose();
 
-    private async Task RunUntilResultContainsAsync(string expected, string script, params string[] arguments)
+    private async Task RunUntilResultContainsAsync(string expected, string resyncSeconds, string script, params string[] arguments)
     {
         Assert.SkipUnless(OperatingSystem.IsLinux(), "the add-ons run only on Linux");
         var result = _machine.PathOf("state/result");
@@ -73,7 +72,7 @@ public sealed class ClusterAddOnTests : IDisposable
             {
                 ["PATH"] = $"{_machine.PathOf("tools")}:/usr/bin:/bin",
                 ["STATE"] = _machine.PathOf("state"),
-                ["RESYNC_SECONDS"] = _resyncSeconds,
+                ["RESYNC_SECONDS"] = resyncSeconds,
             },
         };
         using var process = Process.Start(start)!;

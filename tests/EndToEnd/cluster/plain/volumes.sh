@@ -18,7 +18,8 @@ else
   binding=Immediate reachable='operator: Exists'
 fi
 
-until kubectl apply -f - <<YAML
+create_storage_class() {
+  kubectl apply -f - <<YAML
 apiVersion: storage.k8s.io/v1
 kind: StorageClass
 metadata: {name: standard, annotations: {storageclass.kubernetes.io/is-default-class: "true"}}
@@ -27,7 +28,7 @@ reclaimPolicy: Delete
 volumeBindingMode: $binding
 allowVolumeExpansion: true
 YAML
-do sleep 1; done
+}
 
 # Prints the pending actions, one per line: `create UID NAMESPACE CLAIM SIZE`, `grow UID NAMESPACE CLAIM SIZE`, `wipe UID`.
 # shellcheck disable=SC2016
@@ -87,4 +88,5 @@ reconcile() {
   done
 }
 
+until create_storage_class; do sleep 1; done
 reconcile_loop reconcile pvc pv
