@@ -47,7 +47,11 @@ need_packages() {
 
 install_packages() (
   lock_cache packages
-  apt-get update -q && DEBIAN_FRONTEND=noninteractive apt-get install -yq --no-install-recommends "$@"
+  export DEBIAN_FRONTEND=noninteractive
+  apt-get update -q || return 1
+  # apt-get refuses to run after an interrupted installation. If dpkg cannot complete it, --fix-broken installs the missing dependencies.
+  dpkg --configure --pending || apt-get install -yq --fix-broken --no-remove --no-install-recommends
+  apt-get install -yq --no-install-recommends "$@"
 )
 
 # Uses the machine's package sources with separate package lists, so that the system is not modified. Does not require root.

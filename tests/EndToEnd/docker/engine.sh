@@ -4,6 +4,7 @@
 # Sets up Docker and kind on a machine that has neither and cannot pull images, so that CI can test `make up` with Docker. The binaries
 # come from Debian 13, and images built from Debian packages replace the public images. Needs root on Debian 12 and the .NET SDK.
 #   engine.sh up     starts Docker and prints the environment in which to run `make up`; exits with code 3 if privileges are missing
+#                    or another Docker daemon is running
 #   engine.sh down   stops Docker and deletes its containers, images and networks
 # Containers cannot reach other machines, except while an image is being built.
 set -euo pipefail
@@ -30,6 +31,9 @@ fetch_programs() {
 
 # Exits with code 3 if mounts or firewall rules are not permitted, as in an unprivileged container.
 require_privileges() { unshare --mount true && iptables --list-rules > /dev/null || exit 3; }
+
+# Two daemons in one network namespace would overwrite each other's bridges and firewall rules.
+is_daemon_running() { pgrep --exact --ns $$ --nslist net dockerd > /dev/null; }
 
 start_engine() {
   local interface deadline=$((SECONDS + ${ENGINE_TIMEOUT:-300}))
@@ -89,7 +93,10 @@ up() {
   need_packages mmdebstrap runc iptables iproute2 openssl procps
   require_privileges
   with_progress 'fetching Docker and kind' fetch_programs
-  docker_answers || with_progress 'starting Docker' start_engine
+  if ! docker_answers; then
+    ! is_daemon_running || { echo 'another Docker daemon is running; stop it to run this test' >&2; exit 3; }
+    with_progress 'starting Docker' start_engine
+  fi
   need_kubernetes_tools
   "$here/../cluster/plain/install-kubernetes.sh"
   has_image "$sdk_image" || with_progress 'making the image of the .NET SDK' import_sdk
@@ -98,10 +105,10 @@ up() {
   printf 'export PATH=%q DOCKER_HOST=%q DOCKER_CONFIG=%q KIND_IMAGE=%q DOCKER_NETWORK=host\n' "$PATH" "$DOCKER_HOST" "$DOCKER_CONFIG" "$node_image"
 }
 
-# Containers outlive a Docker daemon that was killed. Their shims, like containerd, have the exec root in their command line.
+# Containers outlive a Docker daemon that was killed. Finds containerd and its shims by the exec root in their command lines.
 kill_orphaned_containers() {
   local pid
-  for pid in $(pgrep --full "$state/exec/"); do
+  for pid in $(pgrep --full "^[^ ]*containerd.* $state/exec/"); do
     pkill -KILL --parent "$pid" || true
     kill -KILL "$pid" 2> /dev/null || true
   done
@@ -109,7 +116,7 @@ kill_orphaned_containers() {
 
 # Unmounts nested mounts before their parents.
 unmount_all() {
-  findmnt --list --noheadings --output TARGET | awk -v prefix="$state/" 'index($0, prefix) == 1' | sort --reverse |
+  findmnt --list --noheadings --output TARGET | awk -v prefix="$(realpath "$state")/" 'index($0, prefix) == 1' | sort --reverse |
     xargs --no-run-if-empty --delimiter '\n' umount --lazy
 }
 
@@ -120,7 +127,7 @@ remove_networks() {
   iptables-save | sed -E -e "/DOCKER|$bridges/d" -e 's/^:FORWARD DROP/:FORWARD ACCEPT/' | iptables-restore
 }
 
-# Also cleans up after a run that was killed.
+# Stops Docker and removes its state, including state left by a killed run.
 down() {
   [ -d "$state" ] || return 0
   if docker_answers; then
@@ -131,7 +138,8 @@ down() {
   while pgrep --pidfile "$state/pid" dockerd > /dev/null 2>&1; do sleep 0.2; done
   kill_orphaned_containers
   unmount_all
-  remove_networks
+  # If a daemon is still running, it is not ours, and it needs its networks.
+  is_daemon_running || remove_networks
   rm -rf "$state"
 }
 

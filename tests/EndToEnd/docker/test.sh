@@ -56,7 +56,7 @@ trap finish EXIT
 "$here/engine.sh" down
 environment=$("$here/engine.sh" up) || {
   code=$?
-  [ $code -ne 3 ] || { echo 'SKIPPED: Docker requires privileges that this machine does not grant'; exit 0; }
+  [ $code -ne 3 ] || { echo 'SKIPPED: privileges are missing, or another Docker daemon is running'; exit 0; }
   exit $code
 }
 eval "$environment"

@@ -14,6 +14,7 @@ public sealed class DockerEngineTests : IDisposable
     public DockerEngineTests()
     {
         foreach (var program in new[] { "unshare", "iptables", "ip" }) _machine.Install(program, "exit 0");
+        _machine.Install("pgrep", "exit 1");
         _machine.Install("setsid", "exec \"$@\"");
         _machine.Install("kind", "exit 1", "home/.cache/raft/docker-26/usr/bin");
         _machine.Set("docker-is-stopped");
@@ -47,6 +48,17 @@ public sealed class DockerEngineTests : IDisposable
     }
 
     [Fact]
-    public Task Removes_the_containers_mounts_and_bridges_of_a_killed_engine() =>
-        IsolatedScript.AssertSucceedsAsync("clean-up-killed-engine.sh", "tests/EndToEnd/docker");
+    public async Task Does_not_start_if_another_daemon_is_running()
+    {
+        _machine.Install("pgrep", "exit 0");
+
+        var (exitCode, output) = await _machine.RunAsync("tests/EndToEnd/docker/engine.sh", ["up"]);
+
+        Assert.Equal(NotPermitted, exitCode);
+        Assert.Contains("another Docker daemon is running", output);
+    }
+
+    [Fact]
+    public Task Removes_the_containers_mounts_and_bridges_of_a_killed_daemon() =>
+        IsolatedScript.AssertSucceedsAsync("clean-up-killed-daemon.sh", "tests/EndToEnd/docker");
 }

@@ -31,8 +31,9 @@ C
   gcc -Os -static -o "$folder/pause" "$folder/pause.c"
   printf 'FROM scratch\nCOPY pause /pause\nENTRYPOINT ["/pause"]\n' > "$folder/Dockerfile"
   buildah bud --isolation chroot --quiet --tag "$pause_image" "$folder" > /dev/null
-  rm -f "$kubernetes_home/pause.tar"
-  buildah push --quiet "$pause_image" "oci-archive:$kubernetes_home/pause.tar:$pause_image"
+  rm -f "$kubernetes_home/pause.tar.new"
+  buildah push --quiet "$pause_image" "oci-archive:$kubernetes_home/pause.tar.new:$pause_image"
+  mv "$kubernetes_home/pause.tar.new" "$kubernetes_home/pause.tar"
   rm -rf "$folder"
 }
 

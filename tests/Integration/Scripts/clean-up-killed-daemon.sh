@@ -1,0 +1,51 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: Apache-2.0
+
+# Checks that `engine.sh down` removes the containers, mounts, bridges and firewall policy that a killed Docker daemon leaves behind, and
+# keeps the networks of another daemon. Run this script in separate network and mount namespaces.
+#   clean-up-killed-daemon.sh FOLDER   the directory that contains engine.sh
+set -euo pipefail
+
+work=$(mktemp -d)
+container='' other_daemon=''
+trap 'kill $container $other_daemon 2> /dev/null || true; umount --lazy "$work"; rmdir "$work"' EXIT
+mount -t tmpfs tmpfs "$work"
+# The mount table contains resolved paths, which differ from the paths below this link.
+mkdir "$work/cache"
+ln -s cache "$work/link"
+export XDG_CACHE_HOME=$work/link
+state=$XDG_CACHE_HOME/raft/docker-run
+
+fail() { echo "$1" >&2; exit 1; }
+is_running() { [[ $(ps -o state= -p "$1") == [RSD] ]]; }
+has_bridge() { ip link show "$1" > /dev/null 2>&1; }
+
+ip link add br-0123456789ab type bridge
+ip link add other type bridge
+iptables --policy FORWARD DROP
+
+mkdir -p "$state"
+ln -s "$BASH" "$work/dockerd"
+read -r other_daemon < <(exec "$work/dockerd" -c 'echo $$; while sleep 0.1; do :; done' 2> /dev/null)
+"$1/engine.sh" down
+has_bridge br-0123456789ab || fail 'the bridge of another daemon was deleted'
+kill "$other_daemon"
+while [ -e "/proc/$other_daemon/ns/net" ]; do sleep 0.1; done
+
+for folder in data data/overlay2/1/merged exec/netns; do
+  mkdir -p "$state/$folder"
+  mount -t tmpfs tmpfs "$state/$folder"
+done
+# Simulates a shim and its container.
+read -r container < <(exec -a containerd-shim bash -c 'sleep 300 & echo $!; wait' -address "$state/exec/containerd.sock" 2> /dev/null)
+
+"$1/engine.sh" down
+
+[ ! -e "$state" ] || fail 'the state directory still exists'
+! has_bridge br-0123456789ab || fail "Docker's bridge still exists"
+has_bridge other || fail 'an unrelated bridge was deleted'
+[ "$(iptables --list-rules FORWARD)" = '-P FORWARD ACCEPT' ] || fail 'forwarded packets are still dropped'
+while is_running "$container"; do
+  [ $SECONDS -lt 60 ] || fail 'the container is still running'
+  sleep 0.1
+done
