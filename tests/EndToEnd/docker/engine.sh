@@ -105,7 +105,7 @@ up() {
   printf 'export PATH=%q DOCKER_HOST=%q DOCKER_CONFIG=%q KIND_IMAGE=%q DOCKER_NETWORK=host\n' "$PATH" "$DOCKER_HOST" "$DOCKER_CONFIG" "$node_image"
 }
 
-# Containers outlive a Docker daemon that was killed. Finds containerd and its shims by the exec root in their command lines.
+# Kills the containers that outlive a killed Docker daemon. Finds containerd and its shims by the exec root in their command lines.
 kill_orphaned_containers() {
   local pid
   for pid in $(pgrep --full "^[^ ]*containerd.* $state/exec/"); do
@@ -138,7 +138,7 @@ down() {
   while pgrep --pidfile "$state/pid" dockerd > /dev/null 2>&1; do sleep 0.2; done
   kill_orphaned_containers
   unmount_all
-  # If a daemon is still running, it is not ours, and it needs its networks.
+  # Keep the networks if another Docker daemon is running.
   is_daemon_running || remove_networks
   rm -rf "$state"
 }
