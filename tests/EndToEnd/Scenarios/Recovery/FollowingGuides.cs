@@ -50,8 +50,12 @@ public sealed class FollowingGuides(SampleCluster shared) : RecoveryScenario(sha
     {
         var guide = new Guide(Environment, "restore-to-a-point-in-time");
         var restored = Track("restored");
+
+        // The guide deletes all keys in one request, so the number of keys must stay below --max-request-keys.
+        await RecreateSampleAsync();
         await BackupGuide.RunAsync("Create a store");
-        await UnderLoadAsync("guide: enable log archiving", _ => guide.RunAsync("Enable log archiving"));
+        await guide.RunAsync("Enable log archiving");
+        await UnderLoadAsync("guide: write before the accident", client => client.WaitForWritesAsync(500, Timeout));
 
         var output = await guide.RunAsync("Simulate the accident", "Choose the target", "Restore into a new cluster");
 

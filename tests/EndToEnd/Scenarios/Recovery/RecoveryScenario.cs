@@ -52,6 +52,13 @@ public abstract class RecoveryScenario(SampleCluster shared) : IAsyncLifetime
     /// <summary>Deletes the sample cluster, so that the next scenario starts with a new one.</summary>
     internal Task DiscardSampleAsync() => shared.DeleteAsync();
 
+    /// <summary>Replaces the sample cluster, which contains the writes of earlier scenarios, with an empty one.</summary>
+    internal async Task RecreateSampleAsync()
+    {
+        await shared.DeleteAsync();
+        await shared.EnsureCreatedAsync();
+    }
+
     internal CustomResource Resource(RaftClusterUnderTest cluster) => new(Kubernetes, "RaftCluster", cluster.Name);
 
     internal CustomResource Backup(string name) => new(Kubernetes, "RaftBackup", name);
