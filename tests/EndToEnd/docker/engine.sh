@@ -4,7 +4,7 @@
 # Sets up Docker and kind on a machine that has neither and cannot pull images, so that CI can test `make up` with Docker. The binaries
 # come from Debian 13, and images built from Debian packages replace the public images. Needs root on Debian 12 and the .NET SDK.
 #   engine.sh up     starts Docker and prints the environment in which to run `make up`; exits with code 3 if privileges are missing
-#                    or another Docker daemon is running
+#                    or the machine has another Docker daemon or its networks
 #   engine.sh down   stops Docker and deletes its containers, images and networks
 # Containers cannot reach other machines, except while an image is being built.
 set -euo pipefail
@@ -17,6 +17,10 @@ source "$here/../cluster/plain/settings.sh"
 
 programs=$raft_cache/docker-26
 state=$raft_cache/docker-run
+# Marks Docker's networks as created by this script, and stores the previous FORWARD policy. The name contains the boot ID, because the
+# networks do not survive a reboot.
+saved_policy=$state/forward-policy-$(< /proc/sys/kernel/random/boot_id)
+bridge_pattern='docker0|br-[0-9a-f]{12}'
 node_image=localhost/kind-node
 sdk_image=mcr.microsoft.com/dotnet/sdk:10.0-noble-aot
 base_image=mcr.microsoft.com/dotnet/runtime-deps:10.0-noble-chiseled
@@ -35,10 +39,23 @@ require_privileges() { unshare --mount true && iptables --list-rules > /dev/null
 # Two daemons in one network namespace would overwrite each other's bridges and firewall rules.
 is_daemon_running() { pgrep --exact --ns $$ --nslist net dockerd > /dev/null; }
 
+docker_bridges() { ip -brief link show type bridge | cut -d ' ' -f 1 | grep -Ex "$bridge_pattern" || true; }
+
+# Exits with code 3 if starting Docker would change the bridges or firewall rules of another Docker daemon, even a stopped one.
+require_no_other_docker() {
+  ! is_daemon_running || { echo 'another Docker daemon is running; stop it to run this test' >&2; exit 3; }
+  [ ! -f "$saved_policy" ] || return 0
+  if [ -n "$(docker_bridges)" ] || [[ $(iptables --list-rules) == *DOCKER* ]]; then
+    echo 'another Docker daemon has left bridges or firewall rules; run this test on a machine without Docker' >&2
+    exit 3
+  fi
+}
+
 start_engine() {
   local interface deadline=$((SECONDS + ${ENGINE_TIMEOUT:-300}))
   mkdir -p "$DOCKER_CONFIG/cli-plugins"
   ln -sf "$programs/usr/libexec/docker/cli-plugins/docker-buildx" "$DOCKER_CONFIG/cli-plugins/"
+  [ -f "$saved_policy" ] || iptables --list-rules FORWARD | sed -n 's/^-P FORWARD //p' > "$saved_policy"
   # Docker preserves the rules in this chain and evaluates them first.
   iptables --new-chain DOCKER-USER 2> /dev/null || iptables --flush DOCKER-USER
   for interface in $(ip route show default | sed -nE 's/.* dev ([^ ]+).*/\1/p'); do
@@ -94,7 +111,7 @@ up() {
   require_privileges
   with_progress 'fetching Docker and kind' fetch_programs
   if ! docker_answers; then
-    ! is_daemon_running || { echo 'another Docker daemon is running; stop it to run this test' >&2; exit 3; }
+    require_no_other_docker
     with_progress 'starting Docker' start_engine
   fi
   need_kubernetes_tools
@@ -120,11 +137,12 @@ unmount_all() {
     xargs --no-run-if-empty --delimiter '\n' umount --lazy
 }
 
-# Removes the bridges, the firewall rules and the FORWARD DROP policy that Docker leaves behind.
+# Removes the bridges and firewall rules that Docker leaves behind, and restores the FORWARD policy, which Docker sets to DROP.
 remove_networks() {
-  local bridges='docker0|br-[0-9a-f]{12}' bridge
-  for bridge in $(ip -brief link show type bridge | awk '{ print $1 }' | grep -Ex "$bridges"); do ip link delete "$bridge"; done
-  iptables-save | sed -E -e "/DOCKER|$bridges/d" -e 's/^:FORWARD DROP/:FORWARD ACCEPT/' | iptables-restore
+  local bridge
+  for bridge in $(docker_bridges); do ip link delete "$bridge"; done
+  iptables-save | sed -E "/DOCKER|$bridge_pattern/d" | iptables-restore
+  [ ! -s "$saved_policy" ] || iptables --policy FORWARD "$(< "$saved_policy")"
 }
 
 # Stops Docker and removes its state, including state left by a killed run.
@@ -138,8 +156,8 @@ down() {
   while pgrep --pidfile "$state/pid" dockerd > /dev/null 2>&1; do sleep 0.2; done
   kill_orphaned_containers
   unmount_all
-  # Keep the networks if another Docker daemon is running.
-  is_daemon_running || remove_networks
+  # Keep the networks if this script did not create them, or if another Docker daemon now uses them.
+  if [ -f "$saved_policy" ] && ! is_daemon_running; then remove_networks; fi
   rm -rf "$state"
 }
 

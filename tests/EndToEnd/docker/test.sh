@@ -56,7 +56,7 @@ trap finish EXIT
 "$here/engine.sh" down
 environment=$("$here/engine.sh" up) || {
   code=$?
-  [ $code -ne 3 ] || { echo 'SKIPPED: privileges are missing, or another Docker daemon is running'; exit 0; }
+  [ $code -ne 3 ] || { echo 'SKIPPED: privileges are missing, or the machine has another Docker daemon or its networks'; exit 0; }
   exit $code
 }
 eval "$environment"

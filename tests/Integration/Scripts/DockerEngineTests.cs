@@ -58,6 +58,19 @@ public sealed class DockerEngineTests : IDisposable
         Assert.Contains("another Docker daemon is running", output);
     }
 
+    [Theory]
+    [InlineData("ip", "docker0 DOWN")]
+    [InlineData("iptables", "-N DOCKER-USER")]
+    public async Task Does_not_start_if_a_stopped_daemon_has_left_its_networks(string program, string leftover)
+    {
+        _machine.Install(program, $"echo '{leftover}'");
+
+        var (exitCode, output) = await _machine.RunAsync("tests/EndToEnd/docker/engine.sh", ["up"]);
+
+        Assert.Equal(NotPermitted, exitCode);
+        Assert.Contains("another Docker daemon has left bridges or firewall rules", output);
+    }
+
     [Fact]
     public Task Removes_the_containers_mounts_and_bridges_of_a_killed_daemon() =>
         IsolatedScript.AssertSucceedsAsync("clean-up-killed-daemon.sh", "tests/EndToEnd/docker");

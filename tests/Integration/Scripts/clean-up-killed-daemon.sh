@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 
 # Checks that `engine.sh down` removes the containers, mounts, bridges and firewall policy that a killed Docker daemon leaves behind, and
-# keeps the networks of another daemon. Run this script in separate network and mount namespaces.
+# keeps the networks of other daemons. Run this script in separate network and mount namespaces.
 #   clean-up-killed-daemon.sh FOLDER   the directory that contains engine.sh
 set -euo pipefail
 
@@ -19,12 +19,20 @@ state=$XDG_CACHE_HOME/raft/docker-run
 fail() { echo "$1" >&2; exit 1; }
 is_running() { [[ $(ps -o state= -p "$1") == [RSD] ]]; }
 has_bridge() { ip link show "$1" > /dev/null 2>&1; }
+# save_policy POLICY [BOOT_ID]: simulates `engine.sh up` on a machine with this FORWARD policy.
+save_policy() { mkdir -p "$state" && echo "$1" > "$state/forward-policy-${2:-$(< /proc/sys/kernel/random/boot_id)}"; }
+has_policy() { [ "$(iptables --list-rules FORWARD)" = "-P FORWARD $1" ]; }
 
 ip link add br-0123456789ab type bridge
 ip link add other type bridge
 iptables --policy FORWARD DROP
 
-mkdir -p "$state"
+save_policy ACCEPT earlier-boot
+"$1/engine.sh" down
+has_bridge br-0123456789ab || fail 'the bridge of a stopped daemon was deleted'
+has_policy DROP || fail 'the FORWARD policy from before the reboot was restored'
+
+save_policy ACCEPT
 ln -s "$BASH" "$work/dockerd"
 read -r other_daemon < <(exec "$work/dockerd" -c 'echo $$; while sleep 0.1; do :; done' 2> /dev/null)
 "$1/engine.sh" down
@@ -32,6 +40,7 @@ has_bridge br-0123456789ab || fail 'the bridge of another daemon was deleted'
 kill "$other_daemon"
 while [ -e "/proc/$other_daemon/ns/net" ]; do sleep 0.1; done
 
+save_policy ACCEPT
 for folder in data data/overlay2/1/merged exec/netns; do
   mkdir -p "$state/$folder"
   mount -t tmpfs tmpfs "$state/$folder"
@@ -44,8 +53,13 @@ read -r container < <(exec -a containerd-shim bash -c 'sleep 300 & echo $!; wait
 [ ! -e "$state" ] || fail 'the state directory still exists'
 ! has_bridge br-0123456789ab || fail "Docker's bridge still exists"
 has_bridge other || fail 'an unrelated bridge was deleted'
-[ "$(iptables --list-rules FORWARD)" = '-P FORWARD ACCEPT' ] || fail 'forwarded packets are still dropped'
+has_policy ACCEPT || fail 'forwarded packets are still dropped'
 while is_running "$container"; do
   [ $SECONDS -lt 60 ] || fail 'the container is still running'
   sleep 0.1
 done
+
+iptables --policy FORWARD DROP
+save_policy DROP
+"$1/engine.sh" down
+has_policy DROP || fail "the administrator's FORWARD policy was changed"
