@@ -122,6 +122,16 @@ up() {
   printf 'export PATH=%q DOCKER_HOST=%q DOCKER_CONFIG=%q KIND_IMAGE=%q DOCKER_NETWORK=host\n' "$PATH" "$DOCKER_HOST" "$DOCKER_CONFIG" "$node_image"
 }
 
+# Kills the daemon if it does not exit within a minute.
+stop_engine() {
+  local deadline=$((SECONDS + 60))
+  pkill --pidfile "$state/pid" dockerd 2> /dev/null || true
+  while pgrep --pidfile "$state/pid" dockerd > /dev/null 2>&1; do
+    [ $SECONDS -lt $deadline ] || pkill -KILL --pidfile "$state/pid" dockerd || true
+    sleep 0.2
+  done
+}
+
 # Kills the containers that outlive a killed Docker daemon. Finds containerd and its shims by the exec root in their command lines.
 kill_orphaned_containers() {
   local pid
@@ -152,12 +162,15 @@ down() {
     docker ps --all --quiet | xargs -r docker rm --force --volumes > /dev/null
     docker network prune --force > /dev/null
   fi
-  pkill --pidfile "$state/pid" dockerd 2> /dev/null || true
-  while pgrep --pidfile "$state/pid" dockerd > /dev/null 2>&1; do sleep 0.2; done
+  stop_engine
   kill_orphaned_containers
   unmount_all
-  # Keep the networks if this script did not create them, or if another Docker daemon now uses them.
-  if [ -f "$saved_policy" ] && ! is_daemon_running; then remove_networks; fi
+  if [ -f "$saved_policy" ] && is_daemon_running; then
+    find "$state/" -mindepth 1 ! -path "$saved_policy" -delete
+    echo "another Docker daemon now uses the networks; stop it, and run '$0 down' to remove them" >&2
+    return 0
+  fi
+  [ ! -f "$saved_policy" ] || remove_networks
   rm -rf "$state"
 }
 

@@ -26,6 +26,9 @@ has_policy() { [ "$(iptables --list-rules FORWARD)" = "-P FORWARD $1" ]; }
 ip link add br-0123456789ab type bridge
 ip link add other type bridge
 iptables --policy FORWARD DROP
+iptables --new-chain DOCKER-USER
+iptables --append DOCKER-USER --out-interface other --jump DROP
+iptables --append INPUT --in-interface other --jump ACCEPT
 
 save_policy ACCEPT earlier-boot
 "$1/engine.sh" down
@@ -40,7 +43,7 @@ has_bridge br-0123456789ab || fail 'the bridge of another daemon was deleted'
 kill "$other_daemon"
 while [ -e "/proc/$other_daemon/ns/net" ]; do sleep 0.1; done
 
-save_policy ACCEPT
+# The next cleanup must remove the networks that the previous one kept.
 for folder in data data/overlay2/1/merged exec/netns; do
   mkdir -p "$state/$folder"
   mount -t tmpfs tmpfs "$state/$folder"
@@ -53,6 +56,8 @@ read -r container < <(exec -a containerd-shim bash -c 'sleep 300 & echo $!; wait
 [ ! -e "$state" ] || fail 'the state directory still exists'
 ! has_bridge br-0123456789ab || fail "Docker's bridge still exists"
 has_bridge other || fail 'an unrelated bridge was deleted'
+[[ $(iptables --list-rules) != *DOCKER* ]] || fail "Docker's firewall rules still exist"
+iptables --check INPUT --in-interface other --jump ACCEPT || fail 'an unrelated firewall rule was deleted'
 has_policy ACCEPT || fail 'forwarded packets are still dropped'
 while is_running "$container"; do
   [ $SECONDS -lt 60 ] || fail 'the container is still running'
