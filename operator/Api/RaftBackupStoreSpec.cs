@@ -108,7 +108,7 @@ public sealed class AzureStoreSpec
 
 public sealed class VolumeStoreSpec
 {
-    [Description("Name of the claim. Several pods can mount it at the same time, so prefer the access mode ReadWriteMany.")]
+    [Description("Name of the PVC. Several pods can mount it at the same time, so prefer the access mode ReadWriteMany.")]
     [Required]
     [Pattern(LocalReference.NamePattern)]
     public string ClaimName { get; set; } = string.Empty;

@@ -83,7 +83,7 @@ public static class RecoveryStates
     /// <summary>The operator checks the evidence again before it assigns a new cluster ID.</summary>
     public const string Approved = "Approved";
 
-    /// <summary>The operator deletes the volume claims and pods of all members except the survivor.</summary>
+    /// <summary>The operator deletes the PVCs and pods of all members except the survivor.</summary>
     public const string Fencing = "Fencing";
 
     /// <summary>The survivor or a restored member forms the new cluster.</summary>

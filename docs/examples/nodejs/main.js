@@ -1,3 +1,5 @@
+// SPDX-License-Identifier: Apache-2.0
+
 // Writes, reads, replaces and watches a key.
 const { Etcd3 } = require('etcd3');
 

@@ -127,7 +127,7 @@ internal static class AgentBuilder
     }
 
     /// <summary>
-    /// Prefers the node on which another agent has mounted the same claim, because a ReadWriteOnce volume can be attached to only one node.
+    /// Prefers the node on which another agent has mounted the same PVC, because a ReadWriteOnce volume can be attached to only one node.
     /// </summary>
     private static V1Affinity? ClaimAffinity(AgentWorkload workload)
     {

@@ -60,7 +60,7 @@ internal static class AgentMounts
     public static IEnumerable<string> Claims(AgentWorkload workload) =>
         workload.StoreSpecs.Select(store => store.Volume?.ClaimName).OfType<string>().Distinct();
 
-    /// <summary>Returns each volume once. A pod that lists the same claim twice does not start.</summary>
+    /// <summary>Returns each volume once. A pod that lists the same PVC twice does not start.</summary>
     public static IEnumerable<(V1Volume Volume, string Path)> Volumes(AgentWorkload workload)
     {
         var size = workload.Capacity?.VolumeSize is { } text ? new ResourceQuantity(text) : null;

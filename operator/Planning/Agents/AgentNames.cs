@@ -21,7 +21,7 @@ internal static class AgentNames
 
     private const int LabelLengthMax = 63;
 
-    /// <summary>Returns the label shared by all agent pods that mount the given claim.</summary>
+    /// <summary>Returns the label shared by all agent pods that mount the given PVC.</summary>
     public static string ClaimLabel(string claim) => $"raft.io/claim-{Hash(claim)}";
 
     public static string OwnerKey(IKubernetesObject<V1ObjectMeta> owner) => $"{owner.Kind}/{owner.Metadata.Name}";

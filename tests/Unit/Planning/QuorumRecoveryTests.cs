@@ -216,7 +216,7 @@ public sealed class QuorumRecoveryTests
         RunUntil(RecoveryStates.Rebuilding);
         _simulation.Run(20);
 
-        // An administrator makes the retained volumes available, and Kubernetes binds them to the pending claims.
+        // An administrator makes the retained volumes available, and Kubernetes binds them to the pending PVCs.
         foreach (var (index, disk) in disks.Index())
         {
             disk.ExitCode = 0;

@@ -144,7 +144,7 @@ spec:
                   properties:
                     claimName:
                       type: string
-                      description: Name of the claim. Several pods can mount it at the same time, so prefer the access mode ReadWriteMany.
+                      description: Name of the PVC. Several pods can mount it at the same time, so prefer the access mode ReadWriteMany.
                       pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                     subPath:
                       type: string

@@ -5,7 +5,10 @@ using System.Security.Cryptography;
 namespace Raft.Agent.Stores.Encryption;
 
 /// <summary>The start of an encrypted object: <c>RAFTENC</c>, version (1 byte), key ID (8), salt (32) and checksum (4).</summary>
-/// <remarks>The checksum distinguishes a damaged header from one with an unknown key or version. The chunks authenticate it.</remarks>
+/// <remarks>
+/// The checksum distinguishes a damaged header from one with an unknown key or version. The object's key is derived from the
+/// header, so the chunks fail authentication if the header has been modified.
+/// </remarks>
 internal static class EncryptionHeader
 {
     public const int Bytes = ChecksumOffset + ChecksumBytes;

@@ -287,7 +287,7 @@ public sealed class LosingQuorum(SampleCluster shared) : RecoveryScenario(shared
         await SetPausedAsync(false);
     }
 
-    /// <summary>Marks the claims for deletion. Kubernetes deletes each claim when its pod has been deleted.</summary>
+    /// <summary>Marks the PVCs for deletion. Kubernetes deletes each PVC when its pod has been deleted.</summary>
     private Task<string> DeleteClaimsAsync(string[] pods) =>
         Sample.KubectlAsync(["delete", "pvc", "--wait=false", .. pods.Select(pod => $"data-{pod}")]);
 
@@ -309,7 +309,7 @@ public sealed class LosingQuorum(SampleCluster shared) : RecoveryScenario(shared
     private Task<string> PatchVolumeAsync(V1PersistentVolumeClaim claim, string field) =>
         Kubernetes.KubectlAsync("patch", "pv", claim.Spec.VolumeName, "--patch", $"spec: {{{field}}}");
 
-    /// <summary>Restarts five pods, and binds the given deleted claims to their retained volumes. The operator must be paused.</summary>
+    /// <summary>Restarts five pods, and binds the given deleted PVCs to their retained volumes. The operator must be paused.</summary>
     private async Task<MemberConnection[]> StartWithOldVolumesAsync(V1PersistentVolumeClaim[] claims)
     {
         await Sample.KubectlAsync("scale", "statefulset", "sample", "--replicas=0");

@@ -20,10 +20,10 @@ internal static class ConnectionScenario
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(20);
 
-    /// <param name="Sent">Description of the bytes that the client sends before it closes the connection.</param>
+    /// <param name="Description">Describes the bytes that the client sends before it closes the connection.</param>
     /// <param name="Bytes">The bytes to send.</param>
-    /// <param name="IsAnswered">Whether the bytes received so far are the expected response.</param>
-    private sealed record Case(string Sent, byte[] Bytes, Func<string, bool> IsAnswered);
+    /// <param name="IsExpectedResponse">Whether the bytes received so far are the expected response.</param>
+    private sealed record Case(string Description, byte[] Bytes, Func<string, bool> IsExpectedResponse);
 
     private static readonly byte[] OpenWatch = Http2Frames.Call(
         "/etcdserverpb.Watch/Watch", new WatchRequest { CreateRequest = new() { Key = ByteString.CopyFromUtf8("a") } }, "localhost",
@@ -58,7 +58,7 @@ internal static class ConnectionScenario
                 foreach (var each in Cases)
                 {
                     report.Compare(
-                        $"the client ends the connection{(options.Length > 0 ? " with TLS" : "")} after {each.Sent}",
+                        $"the client ends the connection{(options.Length > 0 ? " with TLS" : "")} after {each.Description}",
                         await EndAsync(
                             etcd.Members[0].ClientUrl, each, authority), await EndAsync(raft.Members[0].ClientUrl, each, authority));
                 }
@@ -97,7 +97,7 @@ internal static class ConnectionScenario
         await stream.WriteAsync(sent.Bytes, limit.Token);
         try
         {
-            for (var received = ""; !sent.IsAnswered(received);)
+            for (var received = ""; !sent.IsExpectedResponse(received);)
             {
                 var bytes = await stream.ReadAsync(buffer, limit.Token);
                 if (bytes == 0) return "closed by the server first";

@@ -1,3 +1,5 @@
+// SPDX-License-Identifier: Apache-2.0
+
 // Intercepts libc functions in one process, to shift its clock and slow down its disk while it is running. The fault settings are read on
 // each call from a small file, which the tests have mapped into memory (FaultShim.cs).
 #define _GNU_SOURCE

@@ -93,7 +93,7 @@ internal sealed class Kubernetes(Random random, ClusterNames names)
     public SortedDictionary<int, Claim> Claims { get; } = [];
     public List<IKubernetesObject<V1ObjectMeta>> Objects { get; } = [];
 
-    /// <summary>Whether pods remain unscheduled, because no volume is available for their claims.</summary>
+    /// <summary>Whether pods remain unscheduled, because no volume is available for their PVCs.</summary>
     public bool LacksVolumes { get; set; }
 
     /// <summary>Removes the objects that the cluster does not own.</summary>
