@@ -4,7 +4,7 @@
 # Builds the solution and runs the tests of all projects except EndToEnd and Benchmarks. Prints a line for each project, and at the end
 # `N passed, N failed`. The complete output is in artifacts/tests/.
 #   tests/run.sh [PROJECT ...] [-- OPTION ...]   runs only these projects, such as Consensus, with runner options such as -method '*Vote*'
-#   tests/run.sh --quick                         runs the unit, simulation and fuzz tests, with a tenth of the random cases
+#   tests/run.sh --quick                         runs the tests that start no process, with a tenth of the random cases
 #   tests/run.sh --scenarios                     runs the tests with the Scenario trait; LONG=1 selects their full size
 # NATIVE=1 compiles the server ahead of time, as for the image, and tests that binary. This adds two minutes to the build, but the members
 # start faster.
@@ -22,6 +22,10 @@ all_projects=(tests/Unit/* tests/Simulation tests/Integration/*)
 
 # Some unit test projects include tests that start processes. This trait identifies them.
 without_processes=(-trait- Starts=processes)
+
+# Some integration test projects include tests that start no process, but share helpers with the others. This trait identifies them.
+mixed_projects=(tests/Integration/Agent tests/Integration/Robustness)
+only_without_processes=(-trait Starts=nothing)
 
 # Prints the directory of a project, given its name.
 folder_of() {
@@ -138,10 +142,11 @@ done
 mkdir -p "$logs"
 rm -f "$logs"/*.log
 if [ -n "$quick" ]; then
-  folders=("${quick_projects[@]}")
+  folders=("${quick_projects[@]}" "${mixed_projects[@]}")
   build
   export QUICK=1
-  printf '%s\n' "${folders[@]}" | xargs -P 2 -I '{}' "$repository/tests/run.sh" --run '{}' "${without_processes[@]}" "$@"
+  printf '%s\n' "${quick_projects[@]}" | xargs -P 2 -I '{}' "$repository/tests/run.sh" --run '{}' "${without_processes[@]}" "$@"
+  printf '%s\n' "${mixed_projects[@]}" | xargs -P 2 -I '{}' "$repository/tests/run.sh" --run '{}' "${only_without_processes[@]}" "$@"
 else
   [ ${#folders[@]} -gt 0 ] || folders=("${all_projects[@]}")
   install_prerequisites

@@ -7,11 +7,8 @@ internal static class DocumentationExample
 {
     public static void AssertTested(string documentedFile, string testFile)
     {
-        var root = new DirectoryInfo(AppContext.BaseDirectory);
-        while (!File.Exists(Path.Combine(root.FullName, "Raft.sln")))
-            root = root.Parent!;
-        var test = File.ReadAllLines(Path.Combine(root.FullName, testFile)).Select(static line => line.Trim());
-        var example = File.ReadAllText(Path.Combine(root.FullName, documentedFile))
+        var test = File.ReadAllLines(Repository.Find(testFile)).Select(static line => line.Trim());
+        var example = File.ReadAllText(Repository.Find(documentedFile))
             .Split("<example>")[1].Split("<code>")[1].Split("</code>")[0].Split('\n')
             .Select(static line => line.Replace("///", "", StringComparison.Ordinal).Trim())
             .Where(static line => line.Length > 0);

@@ -72,15 +72,8 @@ public sealed class DifferentialTests
     public void Every_known_difference_is_documented()
     {
         var page = File.ReadAllText(
-            Directory.EnumerateFiles(Path.Combine(FindRepository(), "docs"), "compatibility.md", SearchOption.AllDirectories).Single());
+            Directory.EnumerateFiles(Path.Combine(Repository.Root, "docs"), "compatibility.md", SearchOption.AllDirectories).Single());
         foreach (var name in KnownDifference.All.Select(difference => difference.Name).Concat(KnownDifference.InScenarios))
             Assert.Contains($"**{name}", page, StringComparison.Ordinal);
-    }
-
-    private static string FindRepository()
-    {
-        var folder = new DirectoryInfo(AppContext.BaseDirectory);
-        while (!File.Exists(Path.Combine(folder!.FullName, "Raft.sln"))) folder = folder.Parent;
-        return folder.FullName;
     }
 }

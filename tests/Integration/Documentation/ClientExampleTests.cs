@@ -11,7 +11,7 @@ namespace Raft.Documentation.Tests;
 /// </summary>
 public sealed class ClientExampleTests : IDisposable
 {
-    private static readonly string Examples = Path.Combine(ReferencePage.Root, "docs", "examples");
+    private static readonly string Examples = Path.Combine(Repository.Root, "docs", "examples");
 
     /// <summary>The output directory of a project, such as <c>bin/Release/net10.0</c>.</summary>
     private static readonly string BuildFolder = Path.GetRelativePath(
@@ -65,7 +65,7 @@ public sealed class ClientExampleTests : IDisposable
     [InlineData("nodejs/main.js")]
     public async Task The_tutorial_contains_the_example(string file)
     {
-        var tutorial = await File.ReadAllTextAsync(Path.Combine(ReferencePage.Root, "docs", "tutorials", "clients.md"), Stop);
+        var tutorial = await File.ReadAllTextAsync(Path.Combine(Repository.Root, "docs", "tutorials", "clients.md"), Stop);
         var example = await File.ReadAllTextAsync(Path.Combine(Examples, file), Stop);
 
         Assert.Contains(example, tutorial, StringComparison.Ordinal);

@@ -10,10 +10,7 @@ namespace Raft.Documentation.Tests;
 /// </summary>
 internal sealed partial class ReferencePage(string name)
 {
-    private readonly string _path = Path.Combine(Root, "docs", "reference", name);
-
-    /// <summary>The root directory of the repository.</summary>
-    public static string Root { get; } = FindRoot(AppContext.BaseDirectory);
+    private readonly string _path = Path.Combine(Repository.Root, "docs", "reference", name);
 
     /// <summary>Whether the pages are rewritten instead of compared (<c>make docs-update</c>).</summary>
     private static bool IsUpdate => Environment.GetEnvironmentVariable("UPDATE_DOCS") is { Length: > 0 };
@@ -55,10 +52,6 @@ internal sealed partial class ReferencePage(string name)
     }
 
     private static string Format(string name, string[] cells) => $"| `{name}` | {string.Join(" | ", cells.Select(cell => cell.Trim()))} |";
-
-    private static string FindRoot(string folder) => File.Exists(Path.Combine(folder, "Raft.sln"))
-        ? folder
-        : FindRoot(Path.GetDirectoryName(folder) ?? throw new DirectoryNotFoundException("no Raft.sln above the tests"));
 
     /// <summary>
     /// Matches a generated row. A name with an ellipsis covers several messages; such rows are handwritten and do not match.

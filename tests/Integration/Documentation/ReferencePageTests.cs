@@ -27,7 +27,7 @@ public sealed partial class ReferencePageTests
     public void The_reference_page_for_each_resource_matches_its_CRD(string resource)
     {
         var yaml = new YamlStream();
-        using var file = File.OpenText(Path.Combine(ReferencePage.Root, "crds", $"{resource}s.raft.io.yaml"));
+        using var file = File.OpenText(Path.Combine(Repository.Root, "crds", $"{resource}s.raft.io.yaml"));
         yaml.Load(file);
         var schema = yaml.Documents[0].RootNode["spec"]["versions"][0]["schema"]["openAPIV3Schema"]["properties"];
         new ReferencePage($"{resource}.md").Verify([.. FieldsOf(schema["spec"], "spec"), .. FieldsOf(schema["status"], "status")]);

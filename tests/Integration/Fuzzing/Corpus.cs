@@ -12,7 +12,7 @@ internal static class Corpus
 {
     private const string SeedPrefix = "seed-";
 
-    private static readonly string Root = FindRoot();
+    private static readonly string Root = Repository.Find("tests/Integration/Fuzzing/Corpus");
 
     /// <summary>Returns all inputs of a target, sorted by name.</summary>
     public static IReadOnlyList<(string Name, byte[] Input)> Read(IFuzzTarget target)
@@ -42,14 +42,5 @@ internal static class Corpus
         var path = Path.Combine(Root, target.Name, name);
         File.WriteAllBytes(path, input);
         return path;
-    }
-
-    private static string FindRoot()
-    {
-        var directory = new DirectoryInfo(AppContext.BaseDirectory);
-        while (!File.Exists(Path.Combine(directory.FullName, "Raft.sln")))
-            directory = directory.Parent
-                ?? throw new DirectoryNotFoundException("Raft.sln does not exist in any parent directory of the tests");
-        return Path.Combine(directory.FullName, "tests", "Integration", "Fuzzing", "Corpus");
     }
 }

@@ -6,7 +6,7 @@ namespace Raft.Lab.Tests;
 
 internal static class LabBrowser
 {
-    public static string File { get; } = Path.Combine(FindRoot(AppContext.BaseDirectory), "artifacts", "lab", "raft-lab.html");
+    public static string File { get; } = Repository.Find("artifacts/lab/raft-lab.html");
 
     /// <summary>Opens the lab and waits until the consensus core is running.</summary>
     public static async Task<OpenPage> OpenLabAsync(
@@ -30,7 +30,4 @@ internal static class LabBrowser
         await open.Page.WaitForFunctionAsync("() => lab.player.isPlaying && lab.run.end >= lab.experiment.end");
         await open.EvaluateAsync<object>("lab.player.isPlaying = false, lab.show(lab.experiment.end)");
     }
-
-    private static string FindRoot(string folder) =>
-        System.IO.File.Exists(Path.Combine(folder, "Raft.sln")) ? folder : FindRoot(Path.GetDirectoryName(folder)!);
 }

@@ -8,6 +8,7 @@ using Raft.Robustness.Tests.Checks;
 namespace Raft.Robustness.Tests;
 
 /// <summary>Verifies that the watch and lease checkers accept correct histories and detect each kind of violation.</summary>
+[Trait("Starts", "nothing")]
 public sealed class CheckTests
 {
     private const long Second = 1_000_000;

@@ -14,14 +14,13 @@ internal sealed class SimulatedMachine : IDisposable
     private const string BasicCommands =
         "awk base64 basename bash cat chmod cp cut date dirname env find grep head ln ls mkdir mktemp mv printf rm sed sha256sum sleep sort tail tee touch tr uname wc xargs";
 
-    private static readonly DirectoryInfo Repository = FindRepository();
     private readonly string _folder = Directory.CreateTempSubdirectory("raft-scripts-").FullName;
 
     public SimulatedMachine()
     {
         foreach (var folder in new[] { "bin", "state/content", "home" }) Directory.CreateDirectory(PathOf(folder));
         foreach (var command in BasicCommands.Split(' ')) File.CreateSymbolicLink(PathOf($"bin/{command}"), FindProgram(command));
-        foreach (var program in Directory.EnumerateFiles(Path.Combine(Repository.FullName, "tests/Integration/Scripts/Programs")))
+        foreach (var program in Directory.EnumerateFiles(Path.Combine(Repository.Root, "tests/Integration/Scripts/Programs")))
             File.Copy(program, PathOf($"bin/{Path.GetFileName(program)}"));
         foreach (var script in ScriptsOf("tests")) CopyIntoRepository(script);
         CopyIntoRepository("docs/examples/raftcluster.yaml");
@@ -114,12 +113,12 @@ internal sealed class SimulatedMachine : IDisposable
 
     /// <summary>Returns the shell scripts under a directory, as paths relative to the repository root.</summary>
     public static IEnumerable<string> ScriptsOf(string folder) =>
-        new DirectoryInfo(Path.Combine(Repository.FullName, folder)).EnumerateFiles("*", SearchOption.AllDirectories)
-            .Select(file => Path.GetRelativePath(Repository.FullName, file.FullName))
+        new DirectoryInfo(Path.Combine(Repository.Root, folder)).EnumerateFiles("*", SearchOption.AllDirectories)
+            .Select(file => Path.GetRelativePath(Repository.Root, file.FullName))
             .Where(path => path.EndsWith(".sh", StringComparison.Ordinal) || path is "tests/EndToEnd/cluster/cluster" or ".ci/run")
             .Where(path => !path.Contains("/bin/", StringComparison.Ordinal) && !path.Contains("/obj/", StringComparison.Ordinal));
 
-    public static string FullPath(string path) => Path.Combine(Repository.FullName, path);
+    public static string FullPath(string path) => Path.Combine(Repository.Root, path);
 
     public static string Read(string path) => File.ReadAllText(FullPath(path));
 
@@ -127,17 +126,9 @@ internal sealed class SimulatedMachine : IDisposable
     {
         var copy = PathOf($"repository/{path}");
         Directory.CreateDirectory(Path.GetDirectoryName(copy)!);
-        File.Copy(Path.Combine(Repository.FullName, path), copy);
+        File.Copy(Path.Combine(Repository.Root, path), copy);
     }
 
     private static string FindProgram(string name) =>
         new[] { "/usr/bin", "/bin" }.Select(folder => Path.Combine(folder, name)).First(File.Exists);
-
-    private static DirectoryInfo FindRepository()
-    {
-        var folder = new DirectoryInfo(AppContext.BaseDirectory);
-        while (!File.Exists(Path.Combine(folder.FullName, "Raft.sln")))
-            folder = folder.Parent ?? throw new DirectoryNotFoundException("Raft.sln is in no folder above the tests");
-        return folder;
-    }
 }

@@ -11,7 +11,7 @@ internal static class SourceTree
     private static readonly HashSet<string> GeneratedFolders =
         ["bin", "obj", "artifacts", "TestResults", "BenchmarkDotNet.Artifacts", ".git", ".run", ".vs"];
 
-    public static DirectoryInfo Root { get; } = FindRoot();
+    public static DirectoryInfo Root { get; } = new(Repository.Root);
 
     /// <summary>The production projects: <c>datastore/*</c> and <c>operator/*</c>.</summary>
     public static IEnumerable<FileInfo> Projects() =>
@@ -47,12 +47,4 @@ internal static class SourceTree
 
     private static IEnumerable<FileInfo> Files(DirectoryInfo folder, string pattern) => folder.EnumerateFiles(pattern).Concat(
         folder.EnumerateDirectories().Where(inner => !GeneratedFolders.Contains(inner.Name)).SelectMany(inner => Files(inner, pattern)));
-
-    private static DirectoryInfo FindRoot()
-    {
-        var folder = new DirectoryInfo(AppContext.BaseDirectory);
-        while (!File.Exists(Path.Combine(folder.FullName, "Raft.sln")))
-            folder = folder.Parent ?? throw new DirectoryNotFoundException($"no folder above {AppContext.BaseDirectory} contains Raft.sln");
-        return folder;
-    }
 }

@@ -50,20 +50,12 @@ public class ExampleTests
     [Fact]
     public void The_documented_example_matches_the_test_code()
     {
-        var test = File.ReadAllLines(Path.Combine(Root(), "tests/Unit/Consensus/ExampleTests.cs")).Select(static line => line.Trim());
-        var module = File.ReadAllText(Path.Combine(Root(), "datastore/Consensus/ConsensusModule.cs"));
+        var test = File.ReadAllLines(Path.Combine(Repository.Root, "tests/Unit/Consensus/ExampleTests.cs")).Select(static line => line.Trim());
+        var module = File.ReadAllText(Path.Combine(Repository.Root, "datastore/Consensus/ConsensusModule.cs"));
         var example = module.Split("<code>")[1].Split("</code>")[0].Split('\n')
             .Select(static line => line.Replace("///", "", StringComparison.Ordinal).Split(" // ")[0].Trim())
             .Where(static line => line.Length > 0);
 
         Assert.All(example, line => Assert.Contains(line, test));
-    }
-
-    internal static string Root()
-    {
-        var folder = new DirectoryInfo(AppContext.BaseDirectory);
-        while (!File.Exists(Path.Combine(folder.FullName, "Raft.sln")))
-            folder = folder.Parent!;
-        return folder.FullName;
     }
 }

@@ -23,7 +23,7 @@ internal sealed class LabLinkAttribute : BeforeAfterTestAttribute
     {
         if (TestContext.Current.TestState is not { Result: TestResult.Failed } state || !Recordings.TryGetValue(test, out var recording))
             return;
-        var page = new Uri(Path.Combine(ExampleTests.Root(), "artifacts", "lab", "raft-lab.html"));
+        var page = new Uri(Path.Combine(Repository.Root, "artifacts", "lab", "raft-lab.html"));
         var fragment = recording.Finish(methodUnderTest.Name.Replace('_', ' '), state.ExceptionMessages?[0] ?? "");
         TestContext.Current.TestOutputHelper?.WriteLine($"To see this failure, run 'make lab' and open {page.AbsoluteUri}#{fragment}");
     }

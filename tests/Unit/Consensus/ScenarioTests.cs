@@ -7,7 +7,7 @@ namespace Raft.Consensus.Tests;
 /// </summary>
 public class ScenarioTests
 {
-    private static readonly string Folder = Path.Combine(ExampleTests.Root(), "tests/Scenarios");
+    private static readonly string Folder = Path.Combine(Repository.Root, "tests/Scenarios");
 
     public static TheoryData<string> Files =>
         [.. Directory.EnumerateFiles(Folder, "*.txt").Select(static path => Path.GetFileName(path)).Order(StringComparer.Ordinal)];

@@ -11,11 +11,8 @@ internal static class ConsensusSource
     public static bool Declares(string code)
     {
         var (file, method) = (code.Split('#')[0], code.Split('#')[1]);
-        var path = Path.Combine(Root(AppContext.BaseDirectory), "datastore", "Consensus", file);
+        var path = Path.Combine(Repository.Root, "datastore", "Consensus", file);
         return File.Exists(path)
             && Regex.IsMatch(File.ReadAllText(path), $@"^    (public|private|internal) .*\b{method}\b", RegexOptions.Multiline);
     }
-
-    private static string Root(string folder) =>
-        File.Exists(Path.Combine(folder, "Raft.sln")) ? folder : Root(Path.GetDirectoryName(folder)!);
 }

@@ -9,6 +9,7 @@ using Raft.AgentApi;
 
 namespace Raft.Agent.Tests.Backups;
 
+[Trait("Starts", "nothing")]
 public sealed class ManifestTests
 {
     private const string Name = "manifest.json";

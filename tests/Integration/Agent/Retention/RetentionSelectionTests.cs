@@ -8,6 +8,7 @@ using Xunit.Sdk;
 
 namespace Raft.Agent.Tests.Retention;
 
+[Trait("Starts", "nothing")]
 public sealed class RetentionSelectionTests
 {
     private const string VerifiedLost = "The newest verified backup was deleted";

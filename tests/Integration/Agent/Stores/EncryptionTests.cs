@@ -7,6 +7,7 @@ using Raft.Agent.Stores.Encryption;
 
 namespace Raft.Agent.Tests.Stores;
 
+[Trait("Starts", "nothing")]
 public sealed class EncryptionTests : IDisposable
 {
     private const string Name = "a/data";

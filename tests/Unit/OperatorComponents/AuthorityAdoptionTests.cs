@@ -9,7 +9,7 @@ using Raft.Operator.Effects.Certificates;
 using Raft.Operator.Planning;
 using Raft.Operator.Planning.Observation;
 
-namespace Raft.Operator.Host.Tests;
+namespace Raft.OperatorComponents.Tests;
 
 /// <summary>Tests the adoption of user-created CAs.</summary>
 public sealed class AuthorityAdoptionTests

@@ -4,10 +4,10 @@ using System.Text.Json;
 using Raft.Consensus;
 using Raft.Simulation.Tests.Timeline;
 
-namespace Raft.Timeline.Tests;
+namespace Raft.Simulation.Tests;
 
 /// <summary>Verifies that the page contains the data that the recorder has received.</summary>
-public sealed class RecorderTests
+public sealed class TimelineRecorderTests
 {
     private static readonly MemberId One = new(1);
     private static readonly MemberId Ten = new(10);

@@ -7,7 +7,7 @@ using k8s.Models;
 using Raft.Operator.Effects.Certificates;
 using Raft.Operator.Effects.Members;
 
-namespace Raft.Operator.Effects.Tests;
+namespace Raft.OperatorComponents.Tests;
 
 public sealed class CertificateTests
 {

@@ -7,7 +7,7 @@ using Raft.Server.Admission;
 using Raft.Server.Snapshots;
 using Raft.Serving;
 
-namespace Raft.Server.Tests.Snapshots;
+namespace Raft.ServerComponents.Tests;
 
 public sealed class SnapshotExportsTests
 {

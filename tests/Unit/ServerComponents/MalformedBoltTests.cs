@@ -5,7 +5,7 @@ using Raft.Backup.Bolt;
 using Raft.InMemory;
 using Raft.KeyValue;
 
-namespace Raft.Server.Tests.Snapshots;
+namespace Raft.ServerComponents.Tests;
 
 /// <summary>Tests malformed files that have a valid SHA-256 checksum, such as files crafted by an attacker.</summary>
 public sealed class MalformedBoltTests

@@ -16,7 +16,7 @@ using Raft.Operator.Host.Options;
 using Raft.Operator.Planning;
 using Raft.Operator.Planning.Observation;
 
-namespace Raft.Operator.Host.Tests;
+namespace Raft.OperatorComponents.Tests;
 
 /// <summary>Tests individual reconciliations with fakes that record the call order.</summary>
 public sealed class RaftClusterControllerTests : IClusterObserver, IStepExecutor, IStatusWriter

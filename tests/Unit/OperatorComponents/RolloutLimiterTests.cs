@@ -8,7 +8,7 @@ using Raft.Operator.Api;
 using Raft.Operator.Host.Controllers;
 using Raft.Operator.Host.Options;
 
-namespace Raft.Operator.Host.Tests;
+namespace Raft.OperatorComponents.Tests;
 
 /// <summary>Tests the limit on concurrent rolling updates across clusters.</summary>
 public sealed class RolloutLimiterTests

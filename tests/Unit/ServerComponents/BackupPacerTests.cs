@@ -3,7 +3,7 @@
 using Microsoft.Extensions.Time.Testing;
 using Raft.Server.Archiving;
 
-namespace Raft.Server.Tests.Backups;
+namespace Raft.ServerComponents.Tests;
 
 public sealed class BackupPacerTests
 {
