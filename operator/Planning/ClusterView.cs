@@ -97,7 +97,7 @@ internal sealed class ClusterView
             : TemplateHash.Of(Template);
 
     /// <summary>Whether a rolling update may proceed: either it is already in progress, or the rollout limit allows it to start.</summary>
-    public bool CanRoll => Observation.CanStartRollout || Rollout.IsActive(Status);
+    public bool CanUpdatePods => Observation.CanStartRollout || Rollout.IsActive(Status);
 
     public MemberSlot? FindSlot(int ordinal) => Slots.FirstOrDefault(slot => slot.Ordinal == ordinal);
 

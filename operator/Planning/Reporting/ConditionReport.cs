@@ -214,6 +214,6 @@ internal static class ConditionReport
 
     private static DateTimeOffset Utc(DateTime time) => new(DateTime.SpecifyKind(time, DateTimeKind.Utc));
 
-    private static string PascalCase(string words) =>
+    internal static string PascalCase(string words) =>
         string.Concat(words.Split(' ').Select(word => char.ToUpperInvariant(word[0]) + word[1..]));
 }

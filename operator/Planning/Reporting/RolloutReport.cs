@@ -32,7 +32,7 @@ internal static class RolloutReport
         var pods = string.Join(", ", outdated);
         if (isHeld)
             return new Finding(false, "Held", $"updates are postponed: {pods}");
-        if (!view.CanRoll)
+        if (!view.CanUpdatePods)
             return new Finding(false, "Queued", $"the update is queued behind other clusters; pods with an outdated template: {pods}");
         // Count the update as active only once its first step is planned, so that a blocked cluster does not delay other clusters.
         return isActive || (view.IsComplete && rule.Phase == Phases.Updating && step.Changes)

@@ -19,7 +19,7 @@ internal static class RollingUpdateRule
     public static Step? Decide(ClusterView view)
     {
         var outdated = view.Slots.Where(view.IsOutdated).ToList();
-        if (outdated.Count == 0 || !view.CanRoll)
+        if (outdated.Count == 0 || !view.CanUpdatePods)
             return null;
         if (FindUnhealthyMember(view) is { } unhealthy)
             return WaitFor(view, unhealthy);
@@ -46,7 +46,7 @@ internal static class RollingUpdateRule
     /// Waits while too many other clusters are being updated. An operator upgrade can change every cluster's pod template, and the rollout
     /// limit reduces the impact if the new template is broken.
     /// </summary>
-    public static Step? WaitForOtherClusters(ClusterView view) => !view.CanRoll && view.Slots.Any(view.IsOutdated)
+    public static Step? WaitForOtherClusters(ClusterView view) => !view.CanUpdatePods && view.Slots.Any(view.IsOutdated)
         ? new Step.Wait("the rolling update is queued behind other clusters", QueueInterval(view))
         : null;
 
