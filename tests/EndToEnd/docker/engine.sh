@@ -21,6 +21,7 @@ state=$raft_cache/docker-run
 # networks do not survive a reboot.
 saved_policy=$state/forward-policy-$(< /proc/sys/kernel/random/boot_id)
 bridge_pattern='docker0|br-[0-9a-f]{12}'
+rule_pattern="DOCKER|$bridge_pattern"
 node_image=localhost/kind-node
 sdk_image=mcr.microsoft.com/dotnet/sdk:10.0-noble-aot
 base_image=mcr.microsoft.com/dotnet/runtime-deps:10.0-noble-chiseled
@@ -45,22 +46,28 @@ docker_bridges() { ip -brief link show type bridge | cut -d ' ' -f 1 | grep -Ex 
 require_no_other_docker() {
   ! is_daemon_running || { echo 'another Docker daemon is running; stop it to run this test' >&2; exit 3; }
   [ ! -f "$saved_policy" ] || return 0
-  if [ -n "$(docker_bridges)" ] || [[ $(iptables --list-rules) == *DOCKER* ]]; then
+  if [ -n "$(docker_bridges)" ] || [[ $(iptables-save) =~ $rule_pattern ]]; then
     echo 'another Docker daemon has left bridges or firewall rules; run this test on a machine without Docker' >&2
     exit 3
   fi
 }
 
+# blocking_rules --append|--delete: changes the rules that prevent containers from reaching other machines.
+blocking_rules() {
+  local interface
+  for interface in $(ip route show default | sed -nE 's/.* dev ([^ ]+).*/\1/p'); do
+    iptables "$1" DOCKER-USER --out-interface "$interface" --jump DROP || return 1
+  done
+}
+
 start_engine() {
-  local interface deadline=$((SECONDS + ${ENGINE_TIMEOUT:-300}))
+  local deadline=$((SECONDS + ${ENGINE_TIMEOUT:-300}))
   mkdir -p "$DOCKER_CONFIG/cli-plugins"
   ln -sf "$programs/usr/libexec/docker/cli-plugins/docker-buildx" "$DOCKER_CONFIG/cli-plugins/"
   [ -f "$saved_policy" ] || iptables --list-rules FORWARD | sed -n 's/^-P FORWARD //p' > "$saved_policy"
   # Docker preserves the rules in this chain and evaluates them first.
   iptables --new-chain DOCKER-USER 2> /dev/null || iptables --flush DOCKER-USER
-  for interface in $(ip route show default | sed -nE 's/.* dev ([^ ]+).*/\1/p'); do
-    iptables --append DOCKER-USER --out-interface "$interface" --jump DROP || return 1
-  done
+  blocking_rules --append || return 1
   setsid dockerd --data-root "$state/data" --exec-root "$state/exec" --pidfile "$state/pid" --host "$DOCKER_HOST" > "$state/log" 2>&1 < /dev/null &
   until docker_answers; do
     kill -0 $! 2> /dev/null && [ $SECONDS -lt $deadline ] || { tail -n 30 "$state/log" >&2; return 1; }
@@ -151,7 +158,7 @@ unmount_all() {
 remove_networks() {
   local bridge
   for bridge in $(docker_bridges); do ip link delete "$bridge"; done
-  iptables-save | sed -E "/DOCKER|$bridge_pattern/d" | iptables-restore
+  iptables-save | sed -E "/$rule_pattern/d" | iptables-restore
   [ ! -s "$saved_policy" ] || iptables --policy FORWARD "$(< "$saved_policy")"
 }
 
@@ -166,6 +173,7 @@ down() {
   kill_orphaned_containers
   unmount_all
   if [ -f "$saved_policy" ] && is_daemon_running; then
+    blocking_rules --delete 2> /dev/null || true
     find "$state/" -mindepth 1 ! -path "$saved_policy" -delete
     echo "another Docker daemon now uses the networks; stop it, and run '$0 down' to remove them" >&2
     return 0

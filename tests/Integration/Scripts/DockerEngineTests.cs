@@ -13,7 +13,7 @@ public sealed class DockerEngineTests : IDisposable
 
     public DockerEngineTests()
     {
-        foreach (var program in new[] { "unshare", "iptables", "ip" }) _machine.Install(program, "exit 0");
+        foreach (var program in new[] { "unshare", "iptables", "iptables-save", "ip" }) _machine.Install(program, "exit 0");
         _machine.Install("pgrep", "exit 1");
         _machine.Install("setsid", "exec \"$@\"");
         _machine.Install("kind", "exit 1", "home/.cache/raft/docker-26/usr/bin");
@@ -60,7 +60,8 @@ public sealed class DockerEngineTests : IDisposable
 
     [Theory]
     [InlineData("ip", "docker0 DOWN")]
-    [InlineData("iptables", "-N DOCKER-USER")]
+    [InlineData("iptables-save", ":DOCKER_OUTPUT - [0:0]")]
+    [InlineData("iptables-save", "-A INPUT -i docker0 -j ACCEPT")]
     public async Task Does_not_start_if_a_stopped_daemon_has_left_its_networks(string program, string leftover)
     {
         _machine.Install(program, $"echo '{leftover}'");
@@ -69,6 +70,18 @@ public sealed class DockerEngineTests : IDisposable
 
         Assert.Equal(NotPermitted, exitCode);
         Assert.Contains("another Docker daemon has left bridges or firewall rules", output);
+    }
+
+    [Fact]
+    public async Task Saves_the_forward_policy_before_it_starts_the_daemon()
+    {
+        _machine.Install("iptables", "echo '-P FORWARD DROP'");
+        _machine.Install("dockerd", "exit 1");
+
+        await _machine.RunAsync("tests/EndToEnd/docker/engine.sh", ["up"]);
+
+        var saved = Assert.Single(Directory.GetFiles(_machine.PathOf("home/.cache/raft/docker-run"), "forward-policy-*"));
+        Assert.Equal(["DROP"], await File.ReadAllLinesAsync(saved, TestContext.Current.CancellationToken));
     }
 
     [Fact]

@@ -24,7 +24,8 @@ save_policy() { mkdir -p "$state" && echo "$1" > "$state/forward-policy-${2:-$(<
 has_policy() { [ "$(iptables --list-rules FORWARD)" = "-P FORWARD $1" ]; }
 
 ip link add br-0123456789ab type bridge
-ip link add other type bridge
+ip link add other up type bridge
+ip route add default dev other
 iptables --policy FORWARD DROP
 iptables --new-chain DOCKER-USER
 iptables --append DOCKER-USER --out-interface other --jump DROP
@@ -40,6 +41,7 @@ ln -s "$BASH" "$work/dockerd"
 read -r other_daemon < <(exec "$work/dockerd" -c 'echo $$; while sleep 0.1; do :; done' 2> /dev/null)
 "$1/engine.sh" down
 has_bridge br-0123456789ab || fail 'the bridge of another daemon was deleted'
+[[ $(iptables --list-rules DOCKER-USER) != *DROP* ]] || fail 'the containers of another daemon cannot reach other machines'
 kill "$other_daemon"
 while [ -e "/proc/$other_daemon/ns/net" ]; do sleep 0.1; done
 
