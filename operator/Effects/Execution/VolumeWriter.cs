@@ -52,7 +52,7 @@ internal sealed class VolumeWriter(IKubernetesClient kubernetes, ObjectWriter wr
         var live = await kubernetes.ApiClient.CoreV1.ReadNamespacedPersistentVolumeClaimAsync(
             claim, cluster.Namespace(), cancellationToken: cancellationToken).ConfigureAwait(false);
         if (live.Metadata.Uid != uid)
-            throw new StepRejectedException($"volume claim {claim} has been replaced");
+            throw new StepRejectedException($"PVC {claim} has been replaced");
         return live.Spec.VolumeName is { Length: > 0 } name
             ? await FindBoundAsync(name, uid, cancellationToken).ConfigureAwait(false)
             : null;

@@ -26,7 +26,7 @@ internal static class BootstrapCheckRule
             slot => slot.Volume?.MemberId is null ? slot.Identity is not null : slot.Volume.ClusterUid != view.Desired.Uid);
         return used is null ? null : new(
             "ExistingData",
-            $"volume claim {names.Claim(used.Ordinal)} was used by an earlier cluster. To keep its data, remove spec.bootstrap or use "
+            $"PVC {names.Claim(used.Ordinal)} was used by an earlier cluster. To keep its data, remove spec.bootstrap or use "
             + "another name for the RaftCluster. To discard its data, run: "
             + $"kubectl delete pvc,pod -n {names.Namespace} -l {Labels.Cluster}={names.Cluster}");
     }

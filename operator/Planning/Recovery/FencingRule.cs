@@ -44,7 +44,7 @@ internal static class FencingRule
                 new RecoveryStep.FencePod($"force-deleting {pod.Name} on the lost node {pod.Node}", pod.Name, pod.Uid, Force: true),
             { Pod.Terminating: true } => new Step.Wait($"waiting for node {slot.Pod.Node} to stop {slot.Name}", RequeueIntervals.Short),
             { Volume: null or { Terminating: true }, Pod: var pod } =>
-                new RecoveryStep.FencePod($"stopping {pod.Name}, whose volume claim was deleted", pod.Name, pod.Uid, Force: false),
+                new RecoveryStep.FencePod($"stopping {pod.Name}, whose PVC was deleted", pod.Name, pod.Uid, Force: false),
             { AwaitsIdentity: true } => null,
             _ => new Step.Wait($"waiting for {slot.Name} to report an empty volume", RequeueIntervals.Short),
         };

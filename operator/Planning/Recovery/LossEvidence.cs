@@ -18,8 +18,8 @@ internal static class LossEvidence
             ? null
             : $"its volume contains data of member {actual}",
         { Probe: MemberProbe.Uninitialized } => "its volume is empty",
-        null or { Volume: null or { Terminating: true } } => "its volume claim was deleted",
-        _ when slot.IsUninitialized(view.Desired.Uid) => "its volume claim was replaced",
+        null or { Volume: null or { Terminating: true } } => "its PVC was deleted",
+        _ when slot.IsUninitialized(view.Desired.Uid) => "its PVC was replaced",
         _ => FindUnusable(view, slot),
     };
 

@@ -118,7 +118,7 @@ internal static class QuorumRecoveryRule
 
     private static Step Force(ClusterView view, MemberSlot slot) => slot is { Pod.Ip: { } address, Volume: { } volume }
         ? new RecoveryStep.ForceNewCluster($"forming cluster {view.ClusterId} from {slot.Name}", address, volume.Name, volume.Uid)
-        : new Step.Wait($"{slot.Name} has no volume claim", RequeueIntervals.Short);
+        : new Step.Wait($"{slot.Name} has no PVC", RequeueIntervals.Short);
 
     /// <summary>
     /// Abandons the recovery and reverts to the former cluster ID. If the cluster still has no quorum, the next proposal requires a new

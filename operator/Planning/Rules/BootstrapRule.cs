@@ -41,7 +41,7 @@ internal static class BootstrapRule
         {
             return new Step.Wait(
                 $"{first.Name} belongs to cluster {identity.ClusterId}, but {other.Name} belongs to cluster {other.Identity!.ClusterId}: "
-                + "delete the volume claims of the cluster that you do not need",
+                + "delete the PVCs of the cluster that you do not need",
                 RequeueIntervals.Long);
         }
 
@@ -49,7 +49,7 @@ internal static class BootstrapRule
         {
             return new Step.Wait(
                 $"{first.Name} contains data of cluster {identity.ClusterId}, but cluster {recorded} is being bootstrapped: "
-                + "delete its volume claim",
+                + "delete its PVC",
                 RequeueIntervals.Long);
         }
 
@@ -90,14 +90,14 @@ internal static class BootstrapRule
             ? new Step.InitializeMember(
                 $"bootstrapping cluster {clusterId} with {first.Name} as member {memberId}",
                 first.Name, first.Pod!.Uid, volume.Name, volume.Uid, clusterId, memberId, FormNewCluster: true)
-            : new Step.Wait($"{first.Name} has no volume claim yet", RequeueIntervals.Short);
+            : new Step.Wait($"{first.Name} has no PVC yet", RequeueIntervals.Short);
     }
 
     private static Step.Wait WaitForVolume(MemberSlot unknown) => unknown switch
     {
-        { Volume.Terminating: true } => new($"the volume claim of {unknown.Name} is being deleted", RequeueIntervals.Short),
+        { Volume.Terminating: true } => new($"the PVC of {unknown.Name} is being deleted", RequeueIntervals.Short),
         { Pod: null } => new(
-            $"volume claim {unknown.Volume!.Name} may contain data of an earlier cluster: delete it, or increase spec.replicas to use it",
+            $"PVC {unknown.Volume!.Name} may contain data of an earlier cluster: delete it, or increase spec.replicas to use it",
             RequeueIntervals.Long),
         _ => new($"it is unknown whether {unknown.Name} contains data: {DescribeProblem(unknown)}", RequeueIntervals.Short),
     };

@@ -55,7 +55,7 @@ internal static class LearnerRule
             ? new Step.InitializeMember(
                 $"initializing {slot.Name} as member {learner.Id}",
                 slot.Name, pod.Uid, volume.Name, volume.Uid, view.ClusterId!.Value, learner.Id, FormNewCluster: false)
-            : new Step.Wait($"{slot.Name} has no volume claim yet", RequeueIntervals.Short);
+            : new Step.Wait($"{slot.Name} has no PVC yet", RequeueIntervals.Short);
 
     private static Step.RemoveMember Remove(ListedMember learner, MemberSlot? slot, string reason)
     {

@@ -18,7 +18,7 @@ internal static class ScaleOutRule
             if (view.Observation.ForeignClaims is [var foreign, ..])
             {
                 return AddLearner(view, view.StatefulSetReplicas) ?? new Step.Wait(
-                    $"volume claim {foreign.Name} was not created for this RaftCluster: delete it, or reduce spec.replicas",
+                    $"PVC {foreign.Name} was not created for this RaftCluster: delete it, or reduce spec.replicas",
                     RequeueIntervals.Long);
             }
 
@@ -56,10 +56,10 @@ internal static class ScaleOutRule
         if (claim is null)
             return null;
         if (claim.Terminating)
-            return new Step.Wait($"volume claim {claim.Name} is being deleted", RequeueIntervals.Short);
+            return new Step.Wait($"PVC {claim.Name} is being deleted", RequeueIntervals.Short);
         return claim.ClusterUid == view.Desired.Uid
             ? new Step.DeleteVolumeClaim($"{claim.Name} contains data of a removed member", claim.Name, claim.Uid)
-            : new Step.Wait($"volume claim {claim.Name} belongs to another cluster: delete it", RequeueIntervals.Long);
+            : new Step.Wait($"PVC {claim.Name} belongs to another cluster: delete it", RequeueIntervals.Long);
     }
 
     private static string DescribeProblem(MemberSlot vacant, ClusterView view) => vacant switch
@@ -68,7 +68,7 @@ internal static class ScaleOutRule
         { Pod.Problem: { } problem } => problem,
         { Volume.Terminating: true } => "its previous volume is being deleted",
         { Identity: { } identity } when identity.ClusterId != view.ClusterId =>
-            $"its volume belongs to cluster {identity.ClusterId}: delete the volume claim",
+            $"its volume belongs to cluster {identity.ClusterId}: delete the PVC",
         { Probe: MemberProbe.Unreachable unreachable } => unreachable.Reason,
         _ => "it is starting",
     };

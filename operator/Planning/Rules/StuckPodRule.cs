@@ -24,7 +24,7 @@ internal static class StuckPodRule
         var stuck = view.Slots.FirstOrDefault(slot =>
             slot is { Volume: null, Pod: { Node: null, Ready: false, Terminating: false } pod }
             && view.Now - pod.CreatedAt > ClaimCreationTimeout);
-        return stuck is null ? null : new Step.DeletePod($"the volume claim of {stuck.Name} was deleted", stuck.Name, stuck.Pod!.Uid);
+        return stuck is null ? null : new Step.DeletePod($"the PVC of {stuck.Name} was deleted", stuck.Name, stuck.Pod!.Uid);
     }
 
     /// <summary>Replaces a pod left over from an earlier cluster with the same name. The new pod uses the same volume.</summary>

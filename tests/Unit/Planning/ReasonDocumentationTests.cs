@@ -9,11 +9,15 @@ public sealed class ReasonDocumentationTests
     [Fact]
     public void The_reference_lists_every_reason_of_the_Progressing_condition()
     {
-        var reference = File.ReadAllText(Repository.Find("docs/reference/raftcluster.md"));
+        var documented = File.ReadLines(Repository.Find("docs/reference/raftcluster.md"))
+            .SkipWhile(line => line != "### Reasons of the Progressing condition")
+            .TakeWhile(line => !line.StartsWith("## ", StringComparison.Ordinal))
+            .Where(line => line.StartsWith("| `", StringComparison.Ordinal))
+            .Select(line => line.Split('`')[1]);
 
         // The rule for a cluster that is being deleted takes no step, so it reports Settled.
         var reasons = Planner.Rules.Where(rule => rule.Name != "deleting").Select(rule => ConditionReport.PascalCase(rule.Name));
 
-        Assert.All(reasons, reason => Assert.Contains($"`{reason}`", reference, StringComparison.Ordinal));
+        Assert.Equal(reasons.Distinct().Order(), documented.Order());
     }
 }
