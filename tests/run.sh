@@ -20,12 +20,9 @@ logs=$repository/artifacts/tests
 quick_projects=(tests/Simulation tests/Unit/* tests/Integration/Fuzzing)
 all_projects=(tests/Unit/* tests/Simulation tests/Integration/*)
 
-# Some unit test projects include tests that start processes. This trait identifies them.
-without_processes=(-trait- Starts=processes)
-
-# Some integration test projects include tests that start no process, but share helpers with the others. This trait identifies them.
+# A few tests in the quick projects start processes, and have the trait Starts=processes. A few tests in the following projects start none,
+# and have the trait Starts=nothing.
 mixed_projects=(tests/Integration/Agent tests/Integration/Robustness)
-only_without_processes=(-trait Starts=nothing)
 
 # Prints the directory of a project, given its name.
 folder_of() {
@@ -145,8 +142,8 @@ if [ -n "$quick" ]; then
   folders=("${quick_projects[@]}" "${mixed_projects[@]}")
   build
   export QUICK=1
-  printf '%s\n' "${quick_projects[@]}" | xargs -P 2 -I '{}' "$repository/tests/run.sh" --run '{}' "${without_processes[@]}" "$@"
-  printf '%s\n' "${mixed_projects[@]}" | xargs -P 2 -I '{}' "$repository/tests/run.sh" --run '{}' "${only_without_processes[@]}" "$@"
+  printf '%s\n' "${quick_projects[@]}" | xargs -P 2 -I '{}' "$repository/tests/run.sh" --run '{}' -trait- Starts=processes "$@"
+  printf '%s\n' "${mixed_projects[@]}" | xargs -P 2 -I '{}' "$repository/tests/run.sh" --run '{}' -trait Starts=nothing "$@"
 else
   [ ${#folders[@]} -gt 0 ] || folders=("${all_projects[@]}")
   install_prerequisites

@@ -42,7 +42,7 @@ jobs:
       - uses: mamba-org/setup-micromamba@v2
       - run: make build
       - run: git diff --exit-code # the build must not modify the tracked lock files
-      - run: sudo --preserve-env=PATH,CI,DOTNET_ROOT,UseKubeOpsPackage make test PROJECT="Extensions Planning Operator"
+      - run: sudo --preserve-env=PATH,CI,DOTNET_ROOT,UseKubeOpsPackage make test PROJECT="Extensions Planning OperatorComponents Operator"
       - uses: actions/upload-artifact@v4
         if: failure()
         with: {name: kubeops-logs, path: artifacts/tests}

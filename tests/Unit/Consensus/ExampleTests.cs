@@ -50,8 +50,8 @@ public class ExampleTests
     [Fact]
     public void The_documented_example_matches_the_test_code()
     {
-        var test = File.ReadAllLines(Path.Combine(Repository.Root, "tests/Unit/Consensus/ExampleTests.cs")).Select(static line => line.Trim());
-        var module = File.ReadAllText(Path.Combine(Repository.Root, "datastore/Consensus/ConsensusModule.cs"));
+        var test = File.ReadAllLines(Repository.Find("tests/Unit/Consensus/ExampleTests.cs")).Select(static line => line.Trim());
+        var module = File.ReadAllText(Repository.Find("datastore/Consensus/ConsensusModule.cs"));
         var example = module.Split("<code>")[1].Split("</code>")[0].Split('\n')
             .Select(static line => line.Replace("///", "", StringComparison.Ordinal).Split(" // ")[0].Trim())
             .Where(static line => line.Length > 0);

@@ -5,7 +5,7 @@ using Microsoft.Extensions.Logging;
 using Raft.AgentApi;
 using Raft.Operator.Effects.Agents;
 
-namespace Raft.Operator.Host.Tests.Backups;
+namespace Raft.OperatorComponents.Tests;
 
 public sealed class AgentStatusReaderTests
 {
