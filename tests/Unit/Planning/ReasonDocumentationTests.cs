@@ -12,8 +12,9 @@ public sealed class ReasonDocumentationTests
         var documented = File.ReadLines(Repository.Find("docs/reference/raftcluster.md"))
             .SkipWhile(line => line != "### Reasons of the Progressing condition")
             .TakeWhile(line => !line.StartsWith("## ", StringComparison.Ordinal))
-            .Where(line => line.StartsWith("| `", StringComparison.Ordinal))
-            .Select(line => line.Split('`')[1]);
+            .Where(line => line.StartsWith("| ", StringComparison.Ordinal))
+            .Skip(1) // the header row
+            .Select(line => line.Split('|')[1].Trim());
 
         // The rule for a cluster that is being deleted takes no step, so it reports Settled.
         var reasons = Planner.Rules.Where(rule => rule.Name != "deleting").Select(rule => ConditionReport.PascalCase(rule.Name));
