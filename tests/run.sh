@@ -142,8 +142,12 @@ if [ -n "$quick" ]; then
   folders=("${quick_projects[@]}" "${mixed_projects[@]}")
   build
   export QUICK=1
-  printf '%s\n' "${quick_projects[@]}" | xargs -P 2 -I '{}' "$repository/tests/run.sh" --run '{}' -trait- Starts=processes "$@"
-  printf '%s\n' "${mixed_projects[@]}" | xargs -P 2 -I '{}' "$repository/tests/run.sh" --run '{}' -trait Starts=nothing "$@"
+  # Each project runs for only a few seconds, so dynamic PGO and frequent garbage collections would use a third of the CPU time.
+  export DOTNET_TieredPGO=0 DOTNET_gcConcurrent=0 DOTNET_GCgen0size=0x4000000
+  {
+    printf '%s -trait Starts=nothing\n' "${mixed_projects[@]}"
+    printf '%s -trait- Starts=processes\n' "${quick_projects[@]}"
+  } | xargs -P 2 -I '{}' bash -c 'tests/run.sh --run {} "$@"' bash "$@"
 else
   [ ${#folders[@]} -gt 0 ] || folders=("${all_projects[@]}")
   install_prerequisites
