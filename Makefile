@@ -28,7 +28,7 @@ run: ## run three members as local processes until Ctrl-C (TLS=1: with certifica
 test: ## run the unit, integration and simulation tests (PROJECT=Consensus: only one project; NATIVE=1: with the image's server binary)
 	@tests/run.sh $(PROJECT)
 
-quick: ## run the tests that need no server or other process, in less than a minute
+quick: ## run the tests that need no server or other process, in about a minute
 	@tests/run.sh --quick
 
 scenarios-update: ## rewrite the expected output in tests/Scenarios after changing the consensus core
