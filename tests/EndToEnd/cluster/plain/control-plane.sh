@@ -13,6 +13,7 @@ isolation=(FORWARD --in-interface "$bridge" ! --out-interface "$bridge" --jump D
 forwarding=(FORWARD --in-interface "$bridge" --out-interface "$bridge" --jump ACCEPT)
 
 network_up() {
+  "$repository/tests/private-networks.sh" "$node_network.0/24" "$pod_network.0.0/16" "$service_network"
   ip link show "$bridge" > /dev/null 2>&1 || ip link add "$bridge" type bridge
   ip addr replace "$control_address/24" dev "$bridge"
   ip link set "$bridge" up

@@ -35,8 +35,10 @@ internal sealed class BridgeNetwork
         }
         Directory.CreateDirectory($"/run/raft-robustness/{id}");
         await File.WriteAllTextAsync($"/run/raft-robustness/{id}.pid", $"{System.Environment.ProcessId}");
+        await Shell.RunAsync($"bash {Path.Combine(Repository.Root, "tests", "private-networks.sh")} 10.213.{id}.0/24");
         await Shell.RunAsync($"ip addr add 10.213.{id}.254/24 dev rbt{id}");
         await Shell.RunAsync($"ip link set rbt{id} up");
+        await Shell.RunAsync($"iptables -w -I FORWARD -i rbt{id} ! -o rbt{id} -j DROP");
         // Docker sets the FORWARD policy to DROP, which also applies to traffic within a bridge.
         await Shell.RunAsync($"iptables -w -I FORWARD -i rbt{id} -o rbt{id} -j ACCEPT");
         var hasNetem = (await Shell.TryAsync($"tc qdisc add dev rbt{id} root netem delay 0ms")).ExitCode == 0;

@@ -16,6 +16,7 @@ clean_up() {
   # Delete the veth links explicitly, because a deleted namespace lingers until all its connections have closed.
   for link in $(ip -o link show type veth | grep -o "rbt${id}v[0-9]*"); do ip link del "$link"; done
   iptables -w -D FORWARD -i "rbt$id" -o "rbt$id" -j ACCEPT 2> /dev/null
+  iptables -w -D FORWARD -i "rbt$id" ! -o "rbt$id" -j DROP 2> /dev/null
   ip link del "rbt$id" 2> /dev/null
   for mount in $(awk -v prefix="$runs/$id/" 'index($2, prefix) == 1 { print $2 }' /proc/mounts); do umount -l "$mount"; done
   rm -rf "${runs:?}/$id" "$runs/$id.pid"
