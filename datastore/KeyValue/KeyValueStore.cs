@@ -92,6 +92,7 @@ public sealed class KeyValueStore
         _cache?.Update(batch, state.Revision);
         _ordered.Write(batch);
         (State, Auth) = (state, transaction.Auth);
+        _overlay.Begin(Reader); // releases the batch, which can be large
         return true;
     }
 

@@ -134,14 +134,9 @@ public sealed record StoreError(StoreErrorKind Kind, string Message)
     public static readonly StoreError TooManyResponses = new(
         StoreErrorKind.ResourceExhausted, OwnPrefix + "too many stored responses: acknowledge received responses and retry");
 
-    /// <summary>The history that is needed to check the cost of the request has been compacted. This attempt had no effect.</summary>
-    public static readonly StoreError CostCheckOutdated = new(
-        StoreErrorKind.ResourceExhausted, OwnPrefix + "the history was compacted while the request was pending; retry");
-
-    /// <summary>A forwarded request exceeds the cost limit on the leader, although it was within the limit on the proposer.</summary>
-    public static readonly StoreError TooManyKeysOnLeader = new(
+    public static readonly StoreError TooManyScans = new(
         StoreErrorKind.ResourceExhausted,
-        OwnPrefix + "the request would access too many keys on the leader; use smaller ranges or raise --max-request-keys");
+        OwnPrefix + "too many ranges in the transaction overlap: merge them, split the transaction, or raise --max-txn-ops");
 
     private const string OwnPrefix = "raftserver: ";
 
@@ -154,12 +149,19 @@ public sealed record StoreError(StoreErrorKind Kind, string Message)
             CultureInfo.InvariantCulture,
             $"{OwnPrefix}the request was executed by revision {revision}, but its response was too large to be stored"));
 
-    /// <summary>The request was rejected because it is so expensive that it would delay other writes.</summary>
+    /// <summary>A write accesses more live keys than the administrator allows.</summary>
     public static StoreError TooManyKeys(int max) => new(
         StoreErrorKind.ResourceExhausted,
         string.Create(
             CultureInfo.InvariantCulture,
-            $"{OwnPrefix}the request would read or delete more than {max} keys or KiB; use smaller ranges, or raise --max-request-keys"));
+            $"{OwnPrefix}the request would read or delete more than {max} keys; use smaller ranges, or raise --max-request-keys"));
+
+    /// <summary>The data that a write replaces, deletes or returns does not fit into memory.</summary>
+    public static StoreError WriteTooLarge(long bytesMax) => new(
+        StoreErrorKind.ResourceExhausted,
+        string.Create(
+            CultureInfo.InvariantCulture,
+            $"{OwnPrefix}the write would need more than {bytesMax >> 20} MiB of memory; use smaller ranges, or give all members more memory"));
 
     private static StoreError Invalid(string text) => new(StoreErrorKind.InvalidArgument, Prefix + text);
 

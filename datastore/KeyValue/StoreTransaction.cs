@@ -6,6 +6,7 @@ using Raft.KeyValue.Leases;
 using Raft.KeyValue.Maintenance;
 using Raft.KeyValue.Ports;
 using Raft.KeyValue.Reading;
+using Raft.KeyValue.ReleasedLogs;
 using Raft.KeyValue.Requests;
 using Raft.KeyValue.Sessions;
 using Raft.KeyValue.Writing;
@@ -64,6 +65,9 @@ public sealed class StoreTransaction
     /// <summary>The total size of the keys that <see cref="CompactStep"/> has deleted from the ordered store, in bytes.</summary>
     public long CompactedKeyBytes { get; private set; }
 
+    /// <summary>The size of the uncommitted changes, in bytes.</summary>
+    public long PendingBytes => _arena.AllocatedBytes;
+
     internal AuthState Auth => _auth.State;
 
     /// <inheritdoc cref="Overlay.Steps"/>
@@ -80,11 +84,11 @@ public sealed class StoreTransaction
         || AuthTable.IsSupported(command.OperationCase);
 
     /// <summary>
-    /// Whether applying a command costs more than reading the given number of keys (see <see cref="CostEstimate"/>). The same limit bounds
-    /// the cost of the check itself.
+    /// Whether applying a command can take more than a few milliseconds (see <see cref="WriteFootprint.IsExpensive"/>). Enforcing a cost
+    /// limit can take longer than the command itself.
     /// </summary>
     public bool IsExpensive(Command command, int keysMax) =>
-        CostEstimate.Exceeds(command, _overlay, CompactedRevision, keysMax) || CostRecheck.IsExpensive(command, _overlay, _state, keysMax);
+        command.CostLimit is not null || WriteFootprint.IsExpensive(command, _overlay, _state, WriteLimits.Cheap with { Keys = keysMax });
 
     /// <summary>
     /// Applies a command. A rejected command does not change any client data. A command with a session stamp takes effect only once; when
@@ -175,7 +179,7 @@ public sealed class StoreTransaction
         return _overlay.IsEmpty ? null : _overlay.TakeBatch();
     }
 
-    private StoreError? CheckCost(Command command) => CostRecheck.Run(command, _overlay, _state);
+    private StoreError? CheckCost(Command command) => CostLimitReplay.Check(command, _overlay, _state);
 
     private CommandResult Execute(Command command)
     {
@@ -294,7 +298,7 @@ public sealed class StoreTransaction
         if (CheckWrite(invalid: null) is { } error)
             return error;
         var writer = BeginRevision();
-        var notFound = batch is null ? LeaseTable.Revoke(_overlay, writer, id) : LeaseTable.RevokeBatch(_overlay, writer, id, batch);
+        var notFound = batch is null ? LeaseTable.Revoke(_overlay, writer, id) : RevocationBatches.Apply(_overlay, writer, id, batch);
         if (notFound is not null)
             return notFound;
         EndRevision(writer);

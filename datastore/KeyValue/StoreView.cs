@@ -8,6 +8,7 @@ using Raft.KeyValue.Leases;
 using Raft.KeyValue.Maintenance;
 using Raft.KeyValue.Reading;
 using Raft.KeyValue.Requests;
+using Raft.KeyValue.Sessions;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
 
@@ -83,25 +84,18 @@ public sealed class StoreView : IDisposable
             : TransactionExecutor.ReadOnly(new MeteredReader(Reader, read), State, read).Run(request);
     }
 
-    /// <summary>
-    /// Rejects a command that would read or delete too many keys, before it is proposed. Other writes wait while such a command is
-    /// applied.
-    /// </summary>
-    /// <param name="command">The command, with the identity of its caller.</param>
-    /// <param name="keysMax">The limit (see <see cref="CostEstimate"/>).</param>
-    /// <remarks>
-    /// Permissions are checked first, because the estimate is expensive and reveals how many keys a range contains.
-    /// </remarks>
-    public StoreError? CheckCost(Command command, int keysMax) =>
-        State.Auth.IsEnabled && new RequestAccess(Auth, command.Identity, Reader).Check(command) is { } denied ? denied
-        : CostEstimate.Exceeds(command, Reader, CompactedRevision, keysMax) ? StoreError.TooManyKeys(keysMax)
-        : null;
+    /// <summary>Checks the permissions of the command's caller.</summary>
+    public StoreError? CheckAccess(Command command) =>
+        State.Auth.IsEnabled ? new RequestAccess(Auth, command.Identity, Reader).Check(command) : null;
 
-    /// <summary>
-    /// Checks a forwarded command against the leader's local storage (see <see cref="CostRecheck.NeedsLeaderCheck"/>). A range can contain
-    /// many deleted entries on the leader and none on the proposer, for example if only the proposer has been defragmented.
-    /// </summary>
-    public StoreError? CheckForwardedCost(Command command) => CostRecheck.RunOnLeader(command, Reader, CompactedRevision);
+    /// <summary>Rejects a write that exceeds the limits. Check permissions first, because the result reveals the size of a range.</summary>
+    public StoreError? CheckFootprint(Command command, WriteLimits limits) => WriteFootprint.Check(command, Reader, State, limits);
+
+    /// <inheritdoc cref="WriteFootprint.IsExpensive"/>
+    public bool IsExpensive(Command command) => WriteFootprint.IsExpensive(command, Reader, State, WriteLimits.Cheap);
+
+    /// <summary>Whether the command repeats a request that its session has completed. It will then never be executed.</summary>
+    public bool IsRetry(Command command) => command.Session is { } stamp && SessionTable.HasCompleted(Reader, stamp);
 
     /// <summary>
     /// Returns a hash of all data that can be read from the compacted revision to the given revision; 0 selects the current revision.
@@ -169,14 +163,6 @@ public sealed class StoreView : IDisposable
 
     /// <summary>Enumerates the keys attached to a lease, sorted. The view must stay open during the enumeration.</summary>
     public IEnumerable<byte[]> LeaseKeys(long id) => LeaseTable.Keys(Reader, id);
-
-    /// <summary>Returns the cost of revoking a lease, capped at the given maximum. Deleting a small key costs 1.</summary>
-    public int GetRevocationCost(long id, int max) => LeaseTable.GetRevocationCost(Reader, id, max);
-
-    /// <summary>Checks whether the caller can revoke a lease and attach keys to it.</summary>
-    /// <returns>The error, or null if the caller has permission or the lease does not exist.</returns>
-    public StoreError? CheckLease(long id, AuthIdentity? identity) =>
-        State.Auth.IsEnabled ? new RequestAccess(Auth, identity, Reader).CheckLease(id) : null;
 
     /// <summary>Returns a value that was stored with <see cref="StoreTransaction.PutNodeValue"/>, or null.</summary>
     public byte[]? GetNodeValue(ReadOnlySpan<byte> name) => _committed.Ordered.Get(KeyLayout.NodeKey(name));

@@ -60,13 +60,12 @@ internal sealed class EventLoop
         var recovery = Recovery.Combine(log, _applier.Record);
         Consensus = new ConsensusModule(options.Consensus, recovery.State);
 
-        _intake = new RequestIntake(options, Inbox, _clock, Membership);
+        _intake = new RequestIntake(options, Inbox, Membership);
         Transfers = new LeadershipTransfers(options, Consensus, _clock, Inbox, _intake);
         Proposals = new Proposals(
-            options, Consensus, ports.Forwarder, Inbox, _intake, Membership.Directory, _proposalQueue, Store.OpenView,
-            Transfers.TransferBeforeRemoval);
+            options, Consensus, ports.Forwarder, Inbox, _intake, Membership.Directory, _proposalQueue, Transfers.TransferBeforeRemoval);
         Reads = new ReadBarrier(options, Consensus, ports.Forwarder, Inbox, _intake);
-        _leaseExpiry = new LeaseExpiry(options, Consensus, Store, _clock);
+        _leaseExpiry = new LeaseExpiry(options, Consensus, Store, _clock, ports, Inbox);
         Leases = new LeaseRequests(options, ports.Forwarder, Inbox, Reads, _leaseExpiry, () => Status.Consensus.Leader);
         CommitBatching = new CommitBatching(Consensus, ports.Wake);
         HistoryCompaction = new HistoryCompaction(options, Store, Inbox);
@@ -209,7 +208,8 @@ internal sealed class EventLoop
         CommitBatching.MeasureWriteRate();
         _applyQueue.Tick();
         Consensus.Tick();
-        if (_intake.RejectExpired(Consensus.Term))
+        // Timeouts detect a lack of progress. A large write takes as long as its data requires, and others wait for it.
+        if (!_applyQueue.HasExpensiveCommand && _intake.Tick(Consensus.Term))
             _proposalQueue.RemoveCompleted();
         Reads.Tick();
         Proposals.RetryHeld();

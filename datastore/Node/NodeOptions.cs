@@ -66,6 +66,9 @@ public sealed record NodeOptions
     /// <summary>Maximum number of expired leases revoked per tick. The rest are revoked in later ticks.</summary>
     public int LeasesRevokedPerTick { get; init; } = 200;
 
+    /// <summary>The memory that one write may use, in bytes. An expired lease that needs more is revoked in batches.</summary>
+    public long WriteBytesMax { get; init; } = long.MaxValue;
+
     /// <summary>Size of the cache for recently used values, in bytes.</summary>
     public long VersionCacheBytes { get; init; } = 1024 * 1024;
 

@@ -11,7 +11,7 @@ namespace Raft.Node;
 /// <param name="Forwarder">Forwards requests to the leader.</param>
 /// <param name="Wake">Called from any thread when the node has new input. The owner must then call <see cref="Node.RunIteration"/>.</param>
 /// <param name="RunInBackground">
-/// Runs an expensive command outside the event loop. Close the store only after the command has completed.
+/// Runs expensive work on the store outside the event loop. Close the store only after the work has completed.
 /// </param>
 /// <param name="Failed">Called once by the event loop after an unrecoverable error. The owner must stop the process.</param>
 public sealed record NodePorts(

@@ -122,6 +122,13 @@ internal static partial class LogMessages
     [LoggerMessage(70, LogLevel.Error, "{Task} failed and will not run again until the member restarts")]
     public static partial void BackgroundTaskEnded(this ILogger logger, Exception error, string task);
 
+    [LoggerMessage(75, LogLevel.Information, "Memory: {TotalMiB} MiB, with {CacheMiB} MiB for caches and up to {WriteMiB} MiB per write")]
+    public static partial void MemoryDivided(this ILogger logger, long totalMiB, long cacheMiB, long writeMiB);
+
+    [LoggerMessage(76, LogLevel.Warning,
+        "The member has {TotalMiB} MiB of memory and may be killed under load; raise its memory limit to at least {MinimumMiB} MiB")]
+    public static partial void MemoryBelowMinimum(this ILogger logger, long totalMiB, long minimumMiB);
+
     [LoggerMessage(80, LogLevel.Information, "Restored a backup at revision {Revision} and log index {Index}; revision bump: {Bump}")]
     public static partial void BackupRestored(this ILogger logger, long revision, ulong index, long bump);
 

@@ -31,6 +31,14 @@ ThreadPool.SetMinThreads(Math.Max(2, Environment.ProcessorCount), completionPort
 
 using var startLoggers = LoggerFactory.Create(logging => Logging.Configure(logging, options));
 var startLogger = startLoggers.CreateLogger("Raft.Server");
+ProcessMemory.Configure();
+var memory = options.Memory;
+startLogger.MemoryDivided(
+    memory.TotalBytes >> 20, (memory.BlockCacheBytes + memory.VersionCacheBytes + memory.WriteBufferBytes) >> 20, memory.WriteBytes >> 20);
+if (memory.TotalBytes < MemoryLimits.MinimumBytes)
+{
+    startLogger.MemoryBelowMinimum(memory.TotalBytes >> 20, MemoryLimits.MinimumBytes >> 20);
+}
 
 WebApplication app;
 try

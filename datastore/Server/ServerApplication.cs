@@ -44,6 +44,7 @@ internal static class ServerApplication
         var peerCertificates = options.PeerTls.IsEnabled ? new CertificateFiles(options.PeerTls, startLogger) : null;
         var tokenSigning = new TokenSigning(options.AuthToken.IsSigned ? new SignedTokens(options.AuthToken, TimeProvider.System) : null);
 
+        builder.WebHost.UseSockets(sockets => sockets.MaxReadBufferSize = options.Memory.SocketBufferBytes);
         builder.WebHost.ConfigureKestrel(
             kestrel => ListenerConfiguration.Configure(kestrel, options, clientCertificates, peerCertificates));
         builder.Services.AddSingleton(new PeerCertificates(peerCertificates));
@@ -68,9 +69,9 @@ internal static class ServerApplication
         services.AddSingleton<CallLimiter>();
         services.AddSingleton<RequestBudget>();
         services.AddSingleton<MetadataAdmission>();
-        services.AddSingleton<ResponseBudget>();
+        services.AddSingleton(new ResponseBudget(TimeProvider.System, options.Memory.ResponseBytes, options.Memory.SingleResponseBytes));
         services.AddSingleton<ReadScheduler>();
-        services.AddSingleton<ExpensiveWriteLimiter>();
+        services.AddSingleton<WriteAdmission>();
         services.AddSingleton<WatchScheduler>();
         services.AddSingleton<SnapshotExports>();
         services.AddSingleton<Readiness>();

@@ -105,7 +105,7 @@ internal sealed class MirrorWriter
     public Task CommitAsync() => CommitAsync(_pending);
 
     /// <summary>
-    /// Commits the writes with a checkpoint. The target's cost limit also counts the values that the writes replace, whose sizes the mirror
+    /// Commits the writes with a checkpoint. The target's memory bound counts the values that the writes replace, whose sizes the mirror
     /// does not know. If the writes exceed that limit, they are committed in smaller parts, and only the last part advances the checkpoint.
     /// </summary>
     public async Task CommitAsync(MirrorCheckpoint checkpoint)
@@ -128,8 +128,8 @@ internal sealed class MirrorWriter
     private static ByteString GetKey(RequestOp write) => write.RequestPut?.Key ?? write.RequestDeleteRange.Key;
 
     /// <summary>The message is the only difference from other RESOURCE_EXHAUSTED errors, such as an exceeded quota.</summary>
-    private static bool IsCostLimitError(RpcException error) =>
-        error.StatusCode == StatusCode.ResourceExhausted && error.Status.Detail.Contains("--max-request-keys", StringComparison.Ordinal);
+    private static bool IsTooLarge(RpcException error) =>
+        error.StatusCode == StatusCode.ResourceExhausted && error.Status.Detail.Contains("use smaller ranges", StringComparison.Ordinal);
 
     private bool Fits(IReadOnlyList<RequestOp> writes) =>
         _writes.Count + writes.Count <= WritesMax && _bytes + writes.Sum(static write => (long)write.CalculateSize()) <= BytesMax;
@@ -168,7 +168,7 @@ internal sealed class MirrorWriter
         return true;
     }
 
-    /// <summary>Executes the first <paramref name="count"/> writes. Returns false if they exceed the cost limit and can be split.</summary>
+    /// <summary>Executes the first <paramref name="count"/> writes. Returns false if they are too large and can be split.</summary>
     private async Task<bool> TryExecuteAsync(int count, RequestOp checkpointWrite)
     {
         var groups = _writes.Values.Take(count).Chunk(GroupWrites)
@@ -183,7 +183,7 @@ internal sealed class MirrorWriter
         {
             response = await _target.Keys.TxnAsync(request, await _target.GetOptionsAsync());
         }
-        catch (RpcException error) when (count > 1 && IsCostLimitError(error))
+        catch (RpcException error) when (count > 1 && IsTooLarge(error))
         {
             return false;
         }

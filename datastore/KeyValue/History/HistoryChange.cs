@@ -11,7 +11,7 @@ namespace Raft.KeyValue.History;
 /// <param name="Record">The stored change (see <see cref="StoredChange"/>). It contains the replaced version, but not the new one.</param>
 internal readonly record struct HistoryChange(ChangePosition Position, ReadOnlyMemory<byte> Record)
 {
-    /// <summary>The version created by a put. Set by <see cref="HistoryVersions"/>.</summary>
+    /// <summary>The version created by a put. Empty unless <see cref="HistoryVersions"/> has found it.</summary>
     public ReadOnlyMemory<byte> Version { get; init; }
 
     public ReadOnlySpan<byte> Key => new StoredChange(Record.Span).Key;
@@ -33,7 +33,7 @@ internal readonly record struct HistoryChange(ChangePosition Position, ReadOnlyM
 
     private StoreEvent ToPutEvent(IStateReader reader, long compacted)
     {
-        var pair = StoredVersion.PairOf(Version);
+        var pair = StoredVersion.PairOf(Version.IsEmpty ? HistoryVersions.LookUp(reader, this) : Version);
         var isCreated = new StoredPair(pair.Span).CreateRevision == Position.Main;
         return new(Event.Types.EventType.Put, Position.Main, Position.Sub, pair, isCreated ? default : GetPrevious(reader, compacted));
     }

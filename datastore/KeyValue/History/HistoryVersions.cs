@@ -24,13 +24,18 @@ internal sealed class HistoryVersions
     /// </summary>
     private const int ChangesPerLookup = 64;
 
+    /// <summary>The size of the versions at which the search stops. A small record can stand for a large value.</summary>
+    private const int FoundBytesMax = 8 * 1024 * 1024;
+
+    private long _foundBytes;
+
     /// <summary>For each key, the version that its next change replaced.</summary>
     private readonly Dictionary<ByteString, ReadOnlyMemory<byte>> _replacedByNext = new(KeyComparer.Instance);
 
     /// <summary>Maps a key to the index of its last put. The entry is removed once the version created by that put is found.</summary>
     private readonly Dictionary<ByteString, int> _missing = new(KeyComparer.Instance);
 
-    /// <summary>Sets <see cref="HistoryChange.Version"/> on every put.</summary>
+    /// <summary>Sets <see cref="HistoryChange.Version"/> on as many puts as memory allows.</summary>
     /// <param name="changes">The changes in history order. Changes that no watcher needs may be omitted.</param>
     /// <param name="scan">A scan positioned after the last change. This method advances the scan.</param>
     /// <exception cref="InvalidDataException">A version is missing.</exception>
@@ -40,13 +45,14 @@ internal sealed class HistoryVersions
         {
             FindBackwards(changes, reader);
             FindForwards(changes, scan, reader);
-            foreach (var index in _missing.Values)
+            foreach (var index in _missing.Values.TakeWhile(_ => _foundBytes < FoundBytesMax))
                 SetVersion(ref changes[index], LookUp(reader, changes[index]));
         }
         finally
         {
             _replacedByNext.Clear();
             _missing.Clear();
+            _foundBytes = 0;
         }
     }
 
@@ -54,7 +60,7 @@ internal sealed class HistoryVersions
     {
         var replacedByNext = _replacedByNext.GetAlternateLookup<ReadOnlySpan<byte>>();
         var missing = _missing.GetAlternateLookup<ReadOnlySpan<byte>>();
-        for (var i = changes.Length - 1; i >= 0; i--)
+        for (var i = changes.Length - 1; i >= 0 && _foundBytes < FoundBytesMax; i--)
         {
             ref var change = ref changes[i];
             ref var replaced = ref CollectionsMarshal.GetValueRefOrAddDefault(replacedByNext, change.Key, out _);
@@ -83,7 +89,7 @@ internal sealed class HistoryVersions
     private void FindForwards(Span<HistoryChange> changes, ChangeScan scan, IStateReader reader)
     {
         var missing = _missing.GetAlternateLookup<ReadOnlySpan<byte>>();
-        for (var read = 0; scan.HasCurrent && read < ChangesPerLookup * _missing.Count; scan.MoveNext(), read++)
+        for (var read = 0; scan.HasCurrent && read < ChangesPerLookup * _missing.Count && _foundBytes < FoundBytesMax; scan.MoveNext(), read++)
         {
             var next = new StoredChange(scan.Record);
             if (!missing.Remove(next.Key, out _, out var index))
@@ -96,7 +102,11 @@ internal sealed class HistoryVersions
     private static bool IsCreatedBy(HistoryChange change, ReadOnlySpan<byte> version) =>
         !version.IsEmpty && StoredVersion.PositionOf(version) == change.Position;
 
-    private static void SetVersion(ref HistoryChange change, ReadOnlyMemory<byte> version) => change = change with { Version = version };
+    private void SetVersion(ref HistoryChange change, ReadOnlyMemory<byte> version)
+    {
+        change = change with { Version = version };
+        _foundBytes += version.Length;
+    }
 
     /// <summary>Finds the version that a put created, starting at the current version of its key.</summary>
     public static ReadOnlyMemory<byte> LookUp(IStateReader reader, HistoryChange change) =>

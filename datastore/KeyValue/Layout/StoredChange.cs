@@ -44,9 +44,12 @@ internal readonly ref struct StoredChange
     public static int EncodedLength(ReadOnlySpan<byte> key, ReadOnlySpan<byte> replaced) =>
         1 + (replaced.IsEmpty ? key.Length : replaced.Length);
 
-    public static void Encode(Span<byte> target, bool isDelete, bool isIndexed, ReadOnlySpan<byte> key, ReadOnlySpan<byte> replaced)
+    public static void Encode(Span<byte> target, ReadOnlySpan<byte> key, ReadOnlySpan<byte> replaced)
     {
-        target[0] = (byte)((isDelete ? DeleteFlag : 0) | (isIndexed ? IndexedFlag : 0) | (replaced.IsEmpty ? 0 : ReplacesFlag));
+        target[0] = replaced.IsEmpty ? (byte)0 : ReplacesFlag;
         (replaced.IsEmpty ? key : replaced).CopyTo(target[1..]);
     }
+
+    public static void SetFlags(Span<byte> record, bool isDelete, bool isIndexed) =>
+        record[0] |= (byte)((isDelete ? DeleteFlag : 0) | (isIndexed ? IndexedFlag : 0));
 }

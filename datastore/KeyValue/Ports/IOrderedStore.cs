@@ -45,12 +45,6 @@ public interface IOrderedCursor : IDisposable
     /// </summary>
     long SkippedEntries => 0;
 
-    /// <summary>
-    /// A counter that increases with each seek, including internal seeks past the old values of a frequently overwritten key.
-    /// Compare only values that were read on the same thread. The counts are not the same on all members.
-    /// </summary>
-    long Seeks => 0;
-
     ReadOnlySpan<byte> Key { get; }
 
     ReadOnlySpan<byte> Value { get; }

@@ -42,8 +42,6 @@ internal sealed class CommittedReader(IOrderedReader ordered, IVersionCache? cac
 
         public long SkippedEntries => cursor.SkippedEntries;
 
-        public long Seeks => cursor.Seeks;
-
         public bool SeekAtOrAfter(ReadOnlySpan<byte> key) => cursor.SeekAtOrAfter(key);
 
         public bool MoveNext() => cursor.MoveNext();

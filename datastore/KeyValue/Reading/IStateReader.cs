@@ -8,9 +8,6 @@ namespace Raft.KeyValue.Reading;
 /// </summary>
 internal interface IStateReader
 {
-    /// <inheritdoc cref="Ports.IOrderedReader.LoadedBytes"/>
-    long LoadedBytes => 0;
-
     /// <summary>Looks up a value. The returned memory remains valid and unchanged.</summary>
     bool TryGet(ReadOnlySpan<byte> key, out ReadOnlyMemory<byte> value);
 
@@ -32,9 +29,6 @@ internal interface IForwardCursor : IDisposable
 
     /// <inheritdoc cref="Ports.IOrderedCursor.SkippedEntries"/>
     long SkippedEntries { get; }
-
-    /// <inheritdoc cref="Ports.IOrderedCursor.Seeks"/>
-    long Seeks { get; }
 
     /// <summary>Moves to the first key that is greater than or equal to the given key. Returns false if there is none.</summary>
     bool SeekAtOrAfter(ReadOnlySpan<byte> key);

@@ -27,6 +27,8 @@ internal sealed class MeteredReader(IStateReader reader, Action<int>? report) : 
 
     public IForwardCursor OpenCursor() => new MeteredCursor(this, reader.OpenCursor());
 
+    public IForwardCursor OpenCursor(byte[] end) => new MeteredCursor(this, reader.OpenCursor(end));
+
     private void Charge(int bytes, long skippedEntries)
     {
         Cost += 1 + (bytes / BytesPerRecord) + (skippedEntries / SkippedEntriesPerRecord);
@@ -43,8 +45,6 @@ internal sealed class MeteredReader(IStateReader reader, Action<int>? report) : 
         public ReadOnlySpan<byte> Value => cursor.Value;
 
         public long SkippedEntries { get; private set; }
-
-        public long Seeks => cursor.Seeks;
 
         public bool SeekAtOrAfter(ReadOnlySpan<byte> key) => ChargeMove(cursor.SeekAtOrAfter(key));
 

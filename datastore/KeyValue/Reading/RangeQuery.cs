@@ -33,10 +33,6 @@ internal sealed class RangeQuery
     private readonly Action<int>? _read;
     private readonly List<PairMessage> _pairs = [];
 
-    /// <summary>
-    /// Whether the request selects the oldest or the newest key, as locks and elections do. Such a request does not need to hold and sort
-    /// all key-value pairs.
-    /// </summary>
     private readonly bool _keepsOnlyFirst;
 
     private bool _hasDroppedPairs;
@@ -47,7 +43,7 @@ internal sealed class RangeQuery
     {
         (_request, _read) = (request, read);
         _pairsMax = GetPairsMax(request);
-        _keepsOnlyFirst = request is { Limit: 1, SortTarget: SortTarget.Create, SortOrder: SortOrder.Ascend or SortOrder.Descend };
+        _keepsOnlyFirst = KeepsOnlyFirst(request);
     }
 
     /// <param name="read">
@@ -74,6 +70,15 @@ internal sealed class RangeQuery
     public static bool IsFiltered(RangeRequest request) =>
         (request.MinModRevision | request.MaxModRevision | request.MinCreateRevision | request.MaxCreateRevision) != 0;
 
+    /// <summary>
+    /// Whether the request selects the oldest or the newest key, as locks and elections do. Such a request does not need to hold and sort
+    /// all key-value pairs.
+    /// </summary>
+    public static bool KeepsOnlyFirst(RangeRequest request) =>
+        request is { Limit: 1, SortTarget: SortTarget.Create, SortOrder: SortOrder.Ascend or SortOrder.Descend };
+
+    public static bool NeedsValues(RangeRequest request) => !request.KeysOnly || request.SortTarget == SortTarget.Value;
+
     /// <summary>Opens a scan of a range at a revision, in key order.</summary>
     public static IPairScan Scan(IStateReader reader, KeyRange range, long revision, long current) =>
         revision == current ? new CurrentScan(reader, range) : new HistoryScan(reader, range, revision);
@@ -82,7 +87,7 @@ internal sealed class RangeQuery
     /// Returns the number of key-value pairs to read. Filters and sorting need all pairs; otherwise, one pair beyond the limit shows
     /// whether there are more. As in etcd, a sort target without a sort order sorts only the pairs within the limit.
     /// </summary>
-    private static long GetPairsMax(RangeRequest request)
+    public static long GetPairsMax(RangeRequest request)
     {
         if (request.CountOnly)
             return 0;
@@ -121,7 +126,7 @@ internal sealed class RangeQuery
         if (_pairs.Count >= _pairsMax)
             return;
         var pair = new StoredPair(encoded);
-        if (!PassesFilters(pair))
+        if (!PassesFilters(_request, pair))
             return;
         if (_keepsOnlyFirst && _pairs.Count > 0)
         {
@@ -131,7 +136,7 @@ internal sealed class RangeQuery
             _pairs.Clear();
         }
 
-        var withoutValue = _request.KeysOnly && _request.SortTarget != SortTarget.Value;
+        var withoutValue = !NeedsValues(_request);
         _read?.Invoke(withoutValue ? pair.Key.Length : encoded.Length);
         _pairs.Add(pair.ToMessage(withoutValue));
     }
@@ -139,11 +144,11 @@ internal sealed class RangeQuery
     private bool SortsBefore(StoredPair pair, PairMessage other) =>
         _request.SortOrder == SortOrder.Descend ? pair.CreateRevision > other.CreateRevision : pair.CreateRevision < other.CreateRevision;
 
-    private bool PassesFilters(StoredPair pair) =>
-        (_request.MaxModRevision == 0 || pair.ModRevision <= _request.MaxModRevision)
-        && (_request.MinModRevision == 0 || pair.ModRevision >= _request.MinModRevision)
-        && (_request.MaxCreateRevision == 0 || pair.CreateRevision <= _request.MaxCreateRevision)
-        && (_request.MinCreateRevision == 0 || pair.CreateRevision >= _request.MinCreateRevision);
+    public static bool PassesFilters(RangeRequest request, StoredPair pair) =>
+        (request.MaxModRevision == 0 || pair.ModRevision <= request.MaxModRevision)
+        && (request.MinModRevision == 0 || pair.ModRevision >= request.MinModRevision)
+        && (request.MaxCreateRevision == 0 || pair.CreateRevision <= request.MaxCreateRevision)
+        && (request.MinCreateRevision == 0 || pair.CreateRevision >= request.MinCreateRevision);
 
     private RangeResponse Respond(long current)
     {

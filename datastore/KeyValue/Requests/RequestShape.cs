@@ -2,6 +2,7 @@
 
 using Google.Protobuf.Collections;
 using Raft.Protocol.Etcd;
+using Raft.Protocol.V1;
 using static Raft.Protocol.Etcd.RequestOp;
 
 namespace Raft.KeyValue.Requests;
@@ -25,23 +26,20 @@ public static class RequestShape
     public static bool MayPut(TxnRequest request) =>
         !All(request, static op => op.RequestCase is not RequestOneofCase.RequestPut);
 
-    /// <summary>Whether any comparison or operation in the transaction has a range end.</summary>
-    public static bool ScansRange(TxnRequest request) =>
-        request.Compare.Any(static compare => !compare.RangeEnd.IsEmpty)
-        || request.Success.Concat(request.Failure).Any(static op => op
-            is { RequestRange.RangeEnd.IsEmpty: false } or { RequestDeleteRange.RangeEnd.IsEmpty: false }
-            || (op.RequestTxn is { } nested && ScansRange(nested)));
+    /// <summary>Whether the command accesses at most a few single keys, as most commands do. It is then never measured.</summary>
+    public static bool TouchesFewKeys(Command command) => command.Txn is { } txn
+        ? TouchesAtMost(txn, FewKeys)
+        : command is { LeaseRevoke: null, DeleteRange: null or { RangeEnd.IsEmpty: true } };
+
+    /// <summary>Returns the puts, ranges and deletes of both branches at all nesting levels.</summary>
+    internal static IEnumerable<RequestOp> Operations(TxnRequest request) =>
+        request.Success.Concat(request.Failure).SelectMany(static op => op.RequestTxn is { } nested ? Operations(nested) : [op]);
 
     /// <summary>
-    /// Whether the transaction accesses only a few single keys in total and neither reads historical revisions nor copies values with
-    /// <c>ignore_value</c>. Such a transaction is cheap even if the values are large. This applies to most transactions, so their cost need
-    /// not be estimated.
+    /// Whether the transaction accesses only this many single keys, and neither reads historical revisions nor copies values with
+    /// <c>ignore_value</c>. The replay of released logs depends on this definition.
     /// </summary>
-    public static bool TouchesFewKeys(TxnRequest request)
-    {
-        var remaining = FewKeys;
-        return TouchesAtMost(request, ref remaining);
-    }
+    internal static bool TouchesAtMost(TxnRequest request, int keys) => TouchesAtMost(request, ref keys);
 
     private static bool TouchesAtMost(TxnRequest request, ref int remaining)
     {

@@ -33,6 +33,9 @@ public static class RequestValidator
     /// </summary>
     private const int MaxNestedTransactions = 32;
 
+    /// <summary>The ratio of --max-txn-ops to the number of a write's ranges that may contain the same key.</summary>
+    private const int OperationsPerScan = 4;
+
     /// <summary>The default for --max-request-bytes: 1.5 MiB, as in etcd.</summary>
     public const int DefaultMaxRequestBytes = 3 * 512 * 1024;
 
@@ -100,6 +103,13 @@ public static class RequestValidator
 
     /// <summary>Rejects a transaction that would write a key twice.</summary>
     public static StoreError? ValidateWrites(TxnRequest request) => WriteOverlap.Check(request);
+
+    /// <summary>
+    /// Rejects a transaction that would scan the same keys again and again. A request of a few kilobytes could otherwise block all writes
+    /// for a thousand passes over the data.
+    /// </summary>
+    public static StoreError? ValidateScans(TxnRequest request, int maxOperations = DefaultMaxOperations) =>
+        RangeOverlap.OfScans(request) > Math.Max(maxOperations, DefaultMaxOperations) / OperationsPerScan ? StoreError.TooManyScans : null;
 
     /// <param name="totalLeft">The remaining budget of comparisons and operations, shared by all nesting levels.</param>
     private struct TransactionCheck(long totalLeft)

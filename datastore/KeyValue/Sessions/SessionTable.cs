@@ -3,6 +3,7 @@
 using Google.Protobuf;
 using Raft.KeyValue.Auth;
 using Raft.KeyValue.Layout;
+using Raft.KeyValue.Reading;
 using Raft.KeyValue.Writing;
 using Raft.Protocol.V1;
 
@@ -41,6 +42,11 @@ internal sealed class SessionTable(Overlay overlay, SessionState state, SessionL
 
     /// <summary>The state as of the last applied command.</summary>
     public SessionState State { get; private set; } = state;
+
+    /// <summary>Whether the response to a request is stored or has been acknowledged.</summary>
+    public static bool HasCompleted(IStateReader reader, SessionStamp stamp) =>
+        reader.TryGet(KeyLayout.SessionKey(stamp.Session), out var record) && SessionRecord.Parser.ParseFrom(record.Span) is var session
+        && (stamp.Sequence <= session.Acknowledged || session.Responses.Any(response => response.Sequence == stamp.Sequence));
 
     /// <summary>Advances the session clock to the timestamp of the next command, and deletes expired sessions.</summary>
     public void AdvanceTo(long unixMs)

@@ -21,16 +21,17 @@ internal sealed class ByteArena
 
     private Memory<byte> _free;
     private int _chunk = SmallestChunk;
-    private long _allocated;
+
+    public long AllocatedBytes { get; private set; }
 
     public Memory<byte> Allocate(int length)
     {
+        AllocatedBytes += length;
         if (length > LargestChunk / 4)
             return new byte[length];
         if (length > _free.Length)
         {
-            _chunk = _allocated > LargeTransaction ? LargeTransactionChunk : Math.Min(Math.Max(_chunk * 2, length), LargestChunk);
-            _allocated += _chunk;
+            _chunk = AllocatedBytes > LargeTransaction ? LargeTransactionChunk : Math.Min(Math.Max(_chunk * 2, length), LargestChunk);
             _free = new byte[_chunk];
         }
 

@@ -25,8 +25,8 @@ internal sealed class Overlay : IStateReader
     private const int KeptWritesMax = 10_000;
 
     /// <summary>
-    /// Marks a key in <see cref="_indices"/> that has no write and is not in the committed state. The cost checks look up each key before
-    /// a command writes it, and the version cache does not store absent keys.
+    /// Marks a key in <see cref="_indices"/> that has no write and is not in the committed state. A command is measured before it is
+    /// applied, and the version cache does not store absent keys.
     /// </summary>
     private const int Absent = -1;
 

@@ -32,8 +32,6 @@ internal sealed class OverlayCursor(Overlay overlay, OrderedBatch writes, int[][
 
     public long SkippedEntries => below.SkippedEntries;
 
-    public long Seeks => below.Seeks;
-
     private OrderedWrite Write => NextOf(_first);
 
     public bool SeekAtOrAfter(ReadOnlySpan<byte> key)

@@ -34,37 +34,36 @@ internal sealed class RevisionWriter(Overlay overlay, ByteArena arena, List<Stor
         var exists = StoredVersion.Exists(replaced.Span);
         if (StoredVersion.IsCompactedTombstone(replaced.Span, compacted))
             replaced = default;
-        var previous = exists ? StoredVersion.PairOf(replaced) : default;
+        var change = CreateChange(key, replaced.Span);
+        var previous = exists ? StoredVersion.PairOf(StoredChange.ReplacedBy(change)) : default;
         var old = new StoredPair(previous.Span);
         var created = exists ? old.CreateRevision : revision;
 
         var version = CreateVersion(key, created, old.Version + 1, value, lease);
         if (old.Lease != lease)
             MoveToLease(key, old.Lease, lease);
-        Write(Event.Types.EventType.Put, key, storeKey, version, replaced, previous);
+        Write(Event.Types.EventType.Put, key, storeKey, version, change, previous);
         return previous;
     }
 
     /// <summary>Deletes a range. Returns the deleted key-value pairs in key order.</summary>
     public List<ReadOnlyMemory<byte>> Delete(ByteString key, ByteString end)
     {
-        var versions = FindExisting(new KeyRange(key, end));
-        if (versions.Count > ManyDeletes)
+        var changes = FindExisting(new KeyRange(key, end));
+        if (changes.Count > ManyDeletes)
         {
-            overlay.Reserve(WritesPerDelete * versions.Count);
-            events.EnsureCapacity(events.Count + versions.Count);
+            overlay.Reserve(WritesPerDelete * changes.Count);
+            events.EnsureCapacity(events.Count + changes.Count);
         }
 
-        for (var i = 0; i < versions.Count; i++)
-            versions[i] = Delete(versions[i]);
-        return versions;
+        return changes.ConvertAll(WriteTombstone);
     }
 
     /// <summary>Deletes a key. Has no effect if the key does not exist.</summary>
     public void Delete(ReadOnlySpan<byte> key)
     {
         if (PairLookup.TryGetCurrentVersion(overlay, key, out var version) && StoredVersion.Exists(version.Span))
-            Delete(version);
+            WriteTombstone(CreateChange(key, version.Span));
     }
 
     /// <summary>
@@ -80,19 +79,21 @@ internal sealed class RevisionWriter(Overlay overlay, ByteArena arena, List<Stor
         if (oldLease != content.Lease)
             MoveToLease(pair.Key, oldLease, content.Lease);
         _changes = sub;
-        Write(isTombstone ? Event.Types.EventType.Delete : Event.Types.EventType.Put, pair.Key, storeKey, version, replaced, default);
+        var change = CreateChange(pair.Key, replaced.Span);
+        Write(isTombstone ? Event.Types.EventType.Delete : Event.Types.EventType.Put, pair.Key, storeKey, version, change, default);
     }
 
-    /// <summary>Replaces a version with a tombstone. Returns the deleted key-value pair.</summary>
-    private ReadOnlyMemory<byte> Delete(ReadOnlyMemory<byte> version)
+    /// <summary>Replaces the version in a history record with a tombstone. Returns the deleted key-value pair.</summary>
+    private ReadOnlyMemory<byte> WriteTombstone(Memory<byte> change)
     {
+        var version = StoredChange.ReplacedBy(change);
         var pair = StoredVersion.PairOf(version);
         var old = new StoredPair(pair.Span);
         var tombstone = CreateVersion(old.Key, created: 0, version: 0, value: default, lease: 0);
         if (old.Lease != 0)
             MoveToLease(old.Key, old.Lease, lease: 0);
         var previous = old.ModRevision == revision ? GetAtPreviousRevision(version) : pair;
-        Write(Event.Types.EventType.Delete, old.Key, CurrentKey(old.Key), tombstone, version, previous);
+        Write(Event.Types.EventType.Delete, old.Key, CurrentKey(old.Key), tombstone, change, previous);
         return pair;
     }
 
@@ -108,29 +109,29 @@ internal sealed class RevisionWriter(Overlay overlay, ByteArena arena, List<Stor
             : default;
 
     /// <summary>
-    /// Returns the versions of all existing keys in a range. They are collected up front, because the overlay must not change while a
+    /// Returns history records for all existing keys in a range. They are collected up front, because the overlay must not change while a
     /// cursor is open.
     /// </summary>
-    private List<ReadOnlyMemory<byte>> FindExisting(KeyRange range)
+    private List<Memory<byte>> FindExisting(KeyRange range)
     {
-        var versions = new List<ReadOnlyMemory<byte>>();
+        var changes = new List<Memory<byte>>();
         if (range.IsSingleKey)
         {
             if (PairLookup.TryGetCurrentVersion(overlay, range.First, out var version) && StoredVersion.Exists(version.Span))
-                versions.Add(version);
-            return versions;
+                changes.Add(CreateChange(range.First, version.Span));
+            return changes;
         }
 
         if (range.IsEmpty)
-            return versions;
+            return changes;
         using var scan = new VersionScan(overlay, range);
         while (scan.MoveNext())
         {
             if (StoredVersion.Exists(scan.Version))
-                versions.Add(Copy(scan.Version));
+                changes.Add(CreateChange(key: default, scan.Version));
         }
 
-        return versions;
+        return changes;
     }
 
     /// <summary>Creates a version without its trailer, which <see cref="Write"/> adds.</summary>
@@ -145,17 +146,18 @@ internal sealed class RevisionWriter(Overlay overlay, ByteArena arena, List<Stor
     /// <param name="key">The user key.</param>
     /// <param name="storeKey">The key of the current version in the ordered store.</param>
     /// <param name="version">The new version.</param>
-    /// <param name="replaced">The replaced version or tombstone; empty if there is none.</param>
+    /// <param name="change">The history record, from <see cref="CreateChange"/>.</param>
     /// <param name="previous">The previous key-value pair for watchers.</param>
     private void Write(
         Event.Types.EventType type,
         ReadOnlySpan<byte> key,
         Memory<byte> storeKey,
         Memory<byte> version,
-        ReadOnlyMemory<byte> replaced,
+        Memory<byte> change,
         ReadOnlyMemory<byte> previous)
     {
         var position = new ChangePosition(revision, _changes);
+        var replaced = StoredChange.ReplacedBy(change);
         var age = replaced.IsEmpty ? 0 : StoredVersion.AgeOf(replaced.Span) + 1;
         var isIndexed = age == StoredVersion.IndexInterval;
         if (isIndexed)
@@ -166,8 +168,7 @@ internal sealed class RevisionWriter(Overlay overlay, ByteArena arena, List<Stor
 
         var changeKey = arena.Allocate(KeyLayout.ChangeLength);
         KeyLayout.WriteChange(changeKey.Span, position);
-        var change = arena.Allocate(StoredChange.EncodedLength(key, replaced.Span));
-        StoredChange.Encode(change.Span, isDelete, isIndexed, key, replaced.Span);
+        StoredChange.SetFlags(change.Span, isDelete, isIndexed);
         overlay.Put(changeKey, change);
 
         events.Add(new StoreEvent(type, revision, position.Sub, StoredVersion.PairOf(version), previous));
@@ -190,10 +191,11 @@ internal sealed class RevisionWriter(Overlay overlay, ByteArena arena, List<Stor
         return storeKey;
     }
 
-    private Memory<byte> Copy(ReadOnlySpan<byte> bytes)
+    /// <summary>Creates a history record. Events and responses refer to it, so that a replaced value is in memory only once.</summary>
+    private Memory<byte> CreateChange(ReadOnlySpan<byte> key, ReadOnlySpan<byte> replaced)
     {
-        var copy = arena.Allocate(bytes.Length);
-        bytes.CopyTo(copy.Span);
-        return copy;
+        var change = arena.Allocate(StoredChange.EncodedLength(key, replaced));
+        StoredChange.Encode(change.Span, key, replaced);
+        return change;
     }
 }

@@ -109,12 +109,8 @@ internal sealed class LeaseDeadlines(long tickMs, LeaseRules rules)
         return expired;
     }
 
-    /// <summary>Makes <see cref="TakeExpired"/> return an expired lease again at the given tick.</summary>
-    public void Retry(long id, long tick)
-    {
-        if (_leases.TryGetValue(id, out var lease))
-            Schedule(id, lease, tick);
-    }
+    /// <summary>Whether <see cref="TakeExpired"/> has returned this lease since this member last became the leader.</summary>
+    public bool HasExpired(long id) => IsRunning && _leases.TryGetValue(id, out var lease) && lease.IsExpired;
 
     private void Start(long id, Lease lease, long now)
     {

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using System.Runtime.ExceptionServices;
 using Google.Protobuf;
 using Raft.Consensus;
 using Raft.KeyValue;
@@ -21,18 +22,6 @@ internal sealed class LeaseExpiry
     /// <summary>Time in milliseconds after which a revocation is proposed again if it has not been applied.</summary>
     private const long RetryMs = 3000;
 
-    /// <summary>
-    /// Maximum time that the leader spends reading the keys for one batch, in milliseconds. The cost of a batch does not bound its
-    /// duration, because uncached keys are read from a disk that is busy with the earlier batches.
-    /// </summary>
-    private const long BatchReadMs = 10;
-
-    /// <summary>A lease with at most this many small keys does not wait for a batch in flight.</summary>
-    private const int SmallLeaseKeys = 8;
-
-    /// <summary>The number of keys of larger leases that a tick can delete without counting as a batch.</summary>
-    private const int UnpacedKeys = 1_000;
-
     private static readonly AuthIdentity Root = new() { User = AuthState.Root };
 
     private readonly NodeOptions _options;
@@ -40,11 +29,18 @@ internal sealed class LeaseExpiry
     private readonly ConcurrentStore _store;
     private readonly TickClock _clock;
     private readonly LeaseDeadlines _deadlines;
-    private readonly RevocationQueue _revocations = new();
+    private readonly NodePorts _ports;
+    private readonly Inbox _inbox;
 
-    public LeaseExpiry(NodeOptions options, ConsensusModule consensus, ConcurrentStore store, TickClock clock)
+    /// <summary>The leases that are being revoked in batches, in round-robin order. A new leader continues their revocation.</summary>
+    private readonly List<long> _revoking = [];
+
+    private EntryId _lastProposed;
+    private bool _isMeasuring;
+
+    public LeaseExpiry(NodeOptions options, ConsensusModule consensus, ConcurrentStore store, TickClock clock, NodePorts ports, Inbox inbox)
     {
-        (_options, _consensus, _store, _clock) = (options, consensus, store, clock);
+        (_options, _consensus, _store, _clock, _ports, _inbox) = (options, consensus, store, clock, ports, inbox);
         _deadlines = new LeaseDeadlines(options.TickMs, options.LeaseRules);
         Load();
     }
@@ -52,14 +48,12 @@ internal sealed class LeaseExpiry
     /// <summary>Whether lease expiry is running, which is the case only on the leader.</summary>
     public bool IsRunning => _deadlines.IsRunning;
 
-    private long UnixTimeMs => _options.UnixTimeMs?.Invoke() ?? 0;
-
     /// <summary>Loads the leases from the store, at startup and after a snapshot is installed.</summary>
     public void Load()
     {
         using var view = _store.OpenView();
         _deadlines.Clear();
-        _revocations.Clear();
+        _revoking.Clear();
         foreach (var lease in view.Leases())
             Apply(new LeaseChange(lease.Id, lease));
     }
@@ -83,25 +77,27 @@ internal sealed class LeaseExpiry
         }
         else if (!_deadlines.IsRunning && applied.Term == _consensus.Term)
         {
-            _revocations.Start();
+            _lastProposed = applied;
             _deadlines.Start(_clock.Now);
         }
     }
 
-    /// <summary>Proposes the revocations and the batch that are due in this tick.</summary>
+    /// <summary>Proposes the revocations and the batch that are due, once the previous ones have been applied.</summary>
     public void Tick(EntryId applied)
     {
-        if (!_deadlines.IsRunning)
+        if (!_deadlines.IsRunning || _isMeasuring || applied.Index < _lastProposed.Index)
             return;
-        RevokeExpired(applied);
-        if (_revocations.Tick(applied.Index) is not { } lease)
+        if (_deadlines.TakeExpired(_clock.Now, _options.LeasesRevokedPerTick, RetryMs / _options.TickMs) is { Count: > 0 } expired)
+        {
+            // Reading the keys of a large lease in the event loop would delay heartbeats.
+            _isMeasuring = true;
+            _ports.RunInBackground(() => Measure(expired));
+        }
+        if (_revoking.Count == 0)
             return;
         using var view = _store.OpenView();
-        if (view.IsCorrupt)
-            return;
-        var deadline = UnixTimeMs + BatchReadMs;
-        var batch = LeaseRevocation.Continue(view, lease, Root, shouldStop: () => UnixTimeMs >= deadline);
-        _revocations.HandleProposed(Propose(batch), isForExpiry: false);
+        if (!view.IsCorrupt)
+            Propose(LeaseRevocation.Continue(_revoking[0], Root));
     }
 
     /// <summary>Renews a lease. The response contains the TTL in seconds, or 0 if the lease does not exist or has expired.</summary>
@@ -122,44 +118,38 @@ internal sealed class LeaseExpiry
     private void Apply(LeaseChange change)
     {
         _deadlines.Apply(change, _clock.Now);
-        _revocations.Apply(change);
+        _revoking.Remove(change.Id);
+        if (change.Lease is { IsRevoking: true })
+            _revoking.Add(change.Id);
     }
 
-    /// <summary>
-    /// Proposes the revocation of expired leases. Deleting keys blocks other writes, so a tick that deletes many keys counts as a batch.
-    /// While a batch is in flight, and during the pause that follows it, only small leases are revoked.
-    /// </summary>
-    private void RevokeExpired(EntryId applied)
+    /// <summary>Creates the revocations on a background thread, and passes them or the failure to the event loop.</summary>
+    private void Measure(List<long> expired)
     {
-        var expired = _deadlines.TakeExpired(_clock.Now, _options.LeasesRevokedPerTick, RetryMs / _options.TickMs);
-        if (expired.Count == 0)
-            return;
-
-        using var view = _store.OpenView();
-        var keysMax = _revocations.CanProposeExpiry(applied.Index) ? LeaseRevocation.KeysMax : 0;
-        var proposedKeys = 0;
-        foreach (var lease in expired)
+        try
         {
-            // Measuring a lease reads its keys, so the measurement stops as soon as its result cannot affect the decision.
-            var keys = view.GetRevocationCost(lease, Math.Max(keysMax - proposedKeys, SmallLeaseKeys) + 1);
-            if (keys > SmallLeaseKeys && proposedKeys >= keysMax)
-            {
-                _deadlines.Retry(lease, _clock.Now + 1);
-                continue;
-            }
-
-            var index = Propose(LeaseRevocation.Start(view, lease, Root));
-            if (keys <= SmallLeaseKeys)
-                continue;
-            proposedKeys += keys;
-            if (proposedKeys > UnpacedKeys)
-                _revocations.HandleProposed(index, isForExpiry: true);
+            using var view = _store.OpenView();
+            var revocations = expired.ConvertAll(lease => LeaseRevocation.Start(view, lease, Root, _options.WriteBytesMax));
+            _inbox.Post(() => ProposeMeasured(revocations));
+        }
+        catch (Exception error)
+        {
+            _inbox.Post(ExceptionDispatchInfo.Capture(error).Throw);
         }
     }
 
-    private LogIndex Propose(Command command)
+    private void ProposeMeasured(List<Command> revocations)
     {
-        command.TimeUnixMs = UnixTimeMs;
-        return _consensus.Propose(command.ToByteArray()).Entry.Index;
+        _isMeasuring = false;
+        // In the meantime, an election may have renewed a lease, or a client may have reused its ID.
+        foreach (var revocation in revocations.Where(command => _deadlines.HasExpired(command.LeaseRevoke.ID)))
+            Propose(revocation);
+    }
+
+    private void Propose(Command command)
+    {
+        command.TimeUnixMs = _options.UnixTimeMs?.Invoke() ?? 0;
+        if (_consensus.Propose(command.ToByteArray()) is { Outcome: ProposalOutcome.Accepted } result)
+            _lastProposed = result.Entry;
     }
 }

@@ -3,7 +3,6 @@
 using Google.Protobuf;
 using Raft.Consensus;
 using Raft.KeyValue;
-using Raft.KeyValue.Requests;
 using Raft.Node.Inputs;
 using Raft.Node.Membership;
 using Raft.Node.Ports;
@@ -24,15 +23,14 @@ internal sealed class Proposals
     private readonly MembershipRules _membershipRules;
     private readonly ProposalQueue _queue;
     private readonly ForwardedProposals _forwarded;
-    private readonly Func<StoreView> _openView;
     private readonly Action _transferBeforeRemoval;
     private readonly Action<PendingProposal> _process;
 
     public Proposals(
         NodeOptions options, ConsensusModule consensus, IForwarder forwarder, Inbox inbox, RequestIntake intake, MemberDirectory directory,
-        ProposalQueue queue, Func<StoreView> openView, Action transferBeforeRemoval)
+        ProposalQueue queue, Action transferBeforeRemoval)
     {
-        (_options, _consensus, _inbox, _intake, _queue, _openView) = (options, consensus, inbox, intake, queue, openView);
+        (_options, _consensus, _inbox, _intake, _queue) = (options, consensus, inbox, intake, queue);
         _transferBeforeRemoval = transferBeforeRemoval;
         _membershipRules = new MembershipRules(options, directory);
         _forwarded = new ForwardedProposals(forwarder, inbox, queue);
@@ -76,8 +74,6 @@ internal sealed class Proposals
             throw new RequestRejectedException(NodeError.UnknownRequest, isDefiniteError: true);
         }
 
-        if (command is not null && CostRecheck.NeedsLeaderCheck(command))
-            await CheckCostAsync(command).ConfigureAwait(false);
 
         // Run the continuation inline in the event loop. It only passes the response to the transport, which is cheaper than waking another
         // thread.
@@ -173,16 +169,5 @@ internal sealed class Proposals
                 proposal.Reject(NodeError.MemberNotFound, isDefiniteError: true);
                 break;
         }
-    }
-
-    /// <exception cref="CommandRejectedException">The forwarded command is too expensive for this member.</exception>
-    private async Task CheckCostAsync(Command command)
-    {
-        // Yield, because the caller's thread also reads the follower's other requests. The simulator runs everything on one thread.
-        if (!_options.RunsContinuationsInline)
-            await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
-        using var view = _openView();
-        if (view.CheckForwardedCost(command) is { } error)
-            throw new CommandRejectedException(error);
     }
 }

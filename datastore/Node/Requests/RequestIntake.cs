@@ -11,14 +11,15 @@ namespace Raft.Node.Requests;
 /// The common entry point for client requests. <see cref="Submit"/> admits a request and passes it to the event loop, where
 /// <see cref="TryAccept"/> checks whether this member can serve the request and starts its timeout.
 /// </summary>
-internal sealed class RequestIntake(NodeOptions options, Inbox inbox, TickClock clock, MembershipView membership)
+internal sealed class RequestIntake(NodeOptions options, Inbox inbox, MembershipView membership)
 {
     private readonly Deadlines _deadlines = new();
+    private readonly TickClock _clock = new();
 
     public PendingRequestLimiter Limiter { get; } = new(options.PendingRequestsMax, options.PendingBytesMax);
 
     /// <summary>The deadline of a request that arrives now.</summary>
-    public long NextDeadline => clock.Now + options.RequestTicks;
+    public long NextDeadline => _clock.Now + options.RequestTicks;
 
     /// <summary>The number of requests that have expired since startup.</summary>
     public long Expired => _deadlines.Expired;
@@ -61,9 +62,13 @@ internal sealed class RequestIntake(NodeOptions options, Inbox inbox, TickClock 
         return true;
     }
 
-    /// <summary>Rejects the requests whose deadline has passed.</summary>
+    /// <summary>Advances the clock of the timeouts, and rejects the requests whose deadline has passed.</summary>
     /// <returns>Whether any requests expired.</returns>
-    public bool RejectExpired(Term term) => _deadlines.RejectExpired(clock.Now, term);
+    public bool Tick(Term term)
+    {
+        _clock.Advance();
+        return _deadlines.RejectExpired(_clock.Now, term);
+    }
 
     /// <summary>Stops accepting new requests. Pending requests are not affected.</summary>
     public void Close() => IsClosed = true;

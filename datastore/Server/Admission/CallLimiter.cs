@@ -11,7 +11,7 @@ namespace Raft.Server.Admission;
 /// </summary>
 internal sealed class CallLimiter(ServerOptions options)
 {
-    private readonly int _max = options.MaxOpenCalls > 0 ? options.MaxOpenCalls : MemoryLimits.OpenCalls;
+    private readonly int _max = options.MaxOpenCalls > 0 ? options.MaxOpenCalls : options.Memory.OpenCalls;
 
     private int _open;
 

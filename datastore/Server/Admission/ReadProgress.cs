@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using Grpc.Core;
-using Raft.Server.Options;
 
 namespace Raft.Server.Admission;
 
@@ -91,9 +90,9 @@ internal sealed class ReadProgress(ResponseBudget budget, HttpContext context, T
         }
 
         var needed = NeededBytes;
-        if (needed > MemoryLimits.SingleResponseBytes)
+        if (needed > budget.SingleBytesMax)
         {
-            throw new RpcException(AdmissionErrors.ResponseTooLarge(MemoryLimits.SingleResponseBytes));
+            throw new RpcException(AdmissionErrors.ResponseTooLarge(budget.SingleBytesMax));
         }
 
         if (needed >= ResponseBudget.LargeBytes && needed > ReservedBytes

@@ -14,7 +14,7 @@ namespace Raft.Server.Admission;
 /// </summary>
 internal sealed class RequestBudget(ServerOptions options, TimeProvider time, IHostApplicationLifetime lifetime)
 {
-    private readonly MemoryBudget _budget = new(MemoryLimits.RequestBytes);
+    private readonly MemoryBudget _budget = new(options.Memory.RequestBytes);
 
     /// <summary>Creates an empty reservation for a request.</summary>
     public Reservation CreateReservation(HttpContext context) => _budget.CreateReservation(context.Connection.RemoteIpAddress);

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using Grpc.Core;
-using Raft.Server.Options;
 
 namespace Raft.Server.Admission;
 
@@ -9,7 +8,7 @@ namespace Raft.Server.Admission;
 /// Limits the memory held by large responses that clients have not received yet. Without this limit, clients that request a lot of data and
 /// never read it could exhaust memory. A call waits a few seconds for memory before it is rejected.
 /// </summary>
-internal sealed class ResponseBudget(TimeProvider time, long bytesMax)
+internal sealed class ResponseBudget(TimeProvider time, long bytesMax, long singleBytesMax = int.MaxValue)
 {
     /// <summary>
     /// Minimum size of a response that needs a reservation, in bytes. <see cref="CallLimiter"/> limits the number of smaller responses.
@@ -38,10 +37,8 @@ internal sealed class ResponseBudget(TimeProvider time, long bytesMax)
     /// </summary>
     private readonly MemoryBudget _writeBudget = new(bytesMax / 2);
 
-    public ResponseBudget(TimeProvider time)
-        : this(time, MemoryLimits.ResponseBytes)
-    {
-    }
+    /// <summary>The maximum size of one response to a read, in bytes.</summary>
+    public long SingleBytesMax => singleBytesMax;
 
     /// <summary>The total memory reserved for all responses, in bytes.</summary>
     public long ReservedBytes => _budget.ReservedBytes + _writeBudget.ReservedBytes;
@@ -68,7 +65,11 @@ internal sealed class ResponseBudget(TimeProvider time, long bytesMax)
     /// <param name="isWrite">Whether the call has changed the store. If so, the error must not suggest that the call was rejected.</param>
     /// <exception cref="RpcException">There is not enough memory: RESOURCE_EXHAUSTED, or UNAVAILABLE for a write.</exception>
     public ValueTask ReserveAsync(HttpContext context, long bytes, bool isWrite) =>
-        bytes < SmallBytes || bytes * GetCopies(context) < LargeBytes ? default : ReserveLargeAsync(context, bytes, isWrite);
+        IsSmall(context, bytes) ? default : ReserveLargeAsync(context, bytes, isWrite);
+
+    /// <summary>Reserves memory for the response to a read if it is available now.</summary>
+    public bool TryReserve(HttpContext context, long bytes) =>
+        IsSmall(context, bytes) || GetReservation(context).Memory.TryReserve(bytes * GetCopies(context));
 
     /// <summary>Reserves memory for a response unless the call already did so when it read the store.</summary>
     /// <exception cref="RpcException">There is not enough memory: RESOURCE_EXHAUSTED, or UNAVAILABLE for a write.</exception>
@@ -87,6 +88,8 @@ internal sealed class ResponseBudget(TimeProvider time, long bytesMax)
             ? reservation
             : throw new RpcException(AdmissionErrors.NoMemoryForResponse);
     }
+
+    private static bool IsSmall(HttpContext context, long bytes) => bytes < SmallBytes || bytes * GetCopies(context) < LargeBytes;
 
     private async ValueTask ReserveLargeAsync(HttpContext context, long bytes, bool isWrite)
     {

@@ -24,7 +24,7 @@ internal static class ListenerConfiguration
 
         // The stream limit also bounds the number of small, unread responses per connection. CallLimiter no longer counts those calls,
         // because they have completed.
-        kestrel.Limits.Http2.MaxStreamsPerConnection = Math.Min(options.MaxConcurrentStreams, MemoryLimits.OpenCalls);
+        kestrel.Limits.Http2.MaxStreamsPerConnection = Math.Min(options.MaxConcurrentStreams, options.Memory.OpenCalls);
         foreach (var url in options.ListenClientUrls)
         {
             Listen(kestrel, url, Listeners.Client, client, HttpProtocols.Http1AndHttp2);

@@ -6,6 +6,8 @@ using Raft.Node;
 using Raft.Server.Options;
 using Raft.Serving.Watching;
 using Raft.Storage;
+using Raft.Storage.Log;
+using Raft.Storage.Ordered;
 using Raft.Transport;
 
 namespace Raft.Server.Lifecycle;
@@ -13,9 +15,6 @@ namespace Raft.Server.Lifecycle;
 /// <summary>Derives the settings for a member's components from the server options and the member identity.</summary>
 internal static class MemberConfiguration
 {
-    /// <summary>Size of the cache for recent versions of keys. The store has its own block cache for all other data.</summary>
-    private const long VersionCacheBytes = 40L << 20;
-
     /// <summary>
     /// Maximum number of log entries retained after log compaction, so that slightly lagging followers can catch up without a snapshot.
     /// </summary>
@@ -36,6 +35,12 @@ internal static class MemberConfiguration
         };
     }
 
+    public static StoreOptions CreateStoreOptions(ServerOptions options) =>
+        new() { BlockCacheBytes = options.Memory.BlockCacheBytes, WriteBufferBytes = options.Memory.WriteBufferBytes };
+
+    /// <summary>Recovery reads whole segments into memory, so their size follows that of the log.</summary>
+    public static LogOptions CreateLogOptions(ServerOptions options) => new() { SegmentBytes = options.Memory.LogBytes >> 20 << 20 };
+
     public static NodeOptions CreateNodeOptions(ServerOptions options, MemberIdentity identity) => new()
     {
         Consensus = new ConsensusOptions
@@ -43,23 +48,27 @@ internal static class MemberConfiguration
             Id = new MemberId(identity.MemberId),
             Random = RandomNumberGenerator.GetInt32,
             ElectionTicks = options.ElectionTicks,
-            UncommittedBytesMax = Math.Max(256L << 20, 2L * options.MaxRequestBytes),
+            UncommittedBytesMax = Math.Max(2 * options.Memory.RequestBytes, 2L * options.MaxRequestBytes),
         },
         JoinedMembers = identity.FormedCluster ? [] : InitialIdentity.GetMembers(identity),
         NewMemberId = () => BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong))),
         RequestTicks = (int)(GetRequestTimeout(options) / options.HeartbeatInterval),
         TickMs = (long)options.HeartbeatInterval.TotalMilliseconds,
         UnixTimeMs = () => DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(),
-        VersionCacheBytes = VersionCacheBytes,
+        VersionCacheBytes = options.Memory.VersionCacheBytes,
+        PendingBytesMax = options.Memory.RequestBytes,
+        WriteBytesMax = options.Memory.WriteBytes,
+        SnapshotBytes = options.Memory.LogBytes,
         SnapshotEntries = options.SnapshotCount,
         CatchUpEntries = Math.Min(CatchUpEntriesMax, options.SnapshotCount),
         Watching = new WatchLimits
         {
-            WatchersMax = options.MaxWatchers > 0 ? options.MaxWatchers : MemoryLimits.Watchers,
-            WatchedBytesMax = MemoryLimits.WatchedKeyBytes,
+            WatchersMax = options.MaxWatchers > 0 ? options.MaxWatchers : options.Memory.Watchers,
+            WatchedBytesMax = options.Memory.WatchedKeyBytes,
             ChannelWatchersMax = options.MaxWatchersPerStream,
-            QueuedBytesMax = MemoryLimits.UnsentEventBytes,
-            QueuedEventsMax = MemoryLimits.UnsentEvents,
+            QueuedBytesMax = options.Memory.UnsentEventBytes,
+            PublishedBytesMax = options.Memory.UnsentEventBytes / 2,
+            QueuedEventsMax = options.Memory.UnsentEvents,
         },
     };
 

@@ -66,8 +66,8 @@ internal sealed class RunningMember : IAsyncDisposable
 
         // Open the log first, so that corruption is detected before any file is modified. Opening the store immediately starts its
         // recovery.
-        var (log, recovered) = directory.OpenLog(new LogOptions());
-        var store = directory.OpenStore(new StoreOptions());
+        var (log, recovered) = directory.OpenLog(MemberConfiguration.CreateLogOptions(options));
+        var store = directory.OpenStore(MemberConfiguration.CreateStoreOptions(options));
         if (identity.FormedCluster)
         {
             await InitialState.WriteAsync(store, InitialIdentity.GetMembers(identity));

@@ -3,49 +3,85 @@
 namespace Raft.Server.Options;
 
 /// <summary>
-/// Default limits derived from the memory available to the process (the container's memory limit, if set). Together, the limits can exceed
-/// that memory, but they are rarely all reached at the same time.
+/// All sizes and limits that follow from the member's memory. Together, the limits can exceed that memory, but they are rarely all reached
+/// at the same time.
 /// </summary>
-internal static class MemoryLimits
+/// <param name="TotalBytes">The member's memory.</param>
+/// <param name="IsDedicated">Whether the memory is meant for this member alone. Otherwise, it is that of the whole machine.</param>
+internal sealed record MemoryLimits(long TotalBytes, bool IsDedicated = true)
 {
+    /// <summary>The least memory with which a member serves requests of the default maximum size.</summary>
+    public const long MinimumBytes = 128L << 20;
+
+    /// <summary>The memory for code, stacks and buffers of fixed size.</summary>
+    private const long ProgramBytes = 64L << 20;
+
     /// <summary>Estimated memory per idle stream, in bytes (measured: 12 KiB).</summary>
     private const int CallBytes = 16 * 1024;
 
     /// <summary>Estimated memory per watcher of a single short key, in bytes (measured: 380 bytes).</summary>
     private const int WatcherBytes = 512;
 
-    private static readonly long Available = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes;
+    public long BlockCacheBytes => Cacheable / 15;
 
-    public static int OpenCalls { get; } = Count(Available / 4, CallBytes);
+    public long VersionCacheBytes => Cacheable / 24;
 
-    public static int Watchers { get; } = Count(Available / 8, WatcherBytes);
+    /// <summary>The size of one of the store's write buffers. Larger ones would only lengthen the flushes.</summary>
+    public long WriteBufferBytes => Math.Min(128L << 20, Cacheable / 24);
+
+    /// <summary>The size of the applied entries that triggers a log compaction. The log can be five times as large.</summary>
+    public long LogBytes => Math.Min(16L << 20, Available / 48);
+
+    /// <summary>
+    /// The memory that one write may use for the data that it replaces, deletes or returns. The upper limit keeps its response below
+    /// 2 GiB.
+    /// </summary>
+    public long WriteBytes => Math.Min(4L << 30, Available * 3 / 8);
+
+    /// <summary>
+    /// The limit for the managed heap. The rest is for the program, the block cache, the write buffers, and the two thirds of
+    /// <see cref="WriteBytes"/> that RocksDB holds.
+    /// </summary>
+    public long HeapBytes => Math.Max(TotalBytes, MinimumBytes) * 3 / 5;
+
+    public int OpenCalls => Count(Available / 4, CallBytes);
+
+    public int Watchers => Count(Available / 8, WatcherBytes);
 
     /// <summary>Maximum total size of all watched keys and ranges, in bytes.</summary>
-    public static long WatchedKeyBytes { get; } = Available / 16;
+    public long WatchedKeyBytes => Available / 16;
 
     /// <summary>Maximum total size of unsent events, in bytes.</summary>
-    public static long UnsentEventBytes { get; } = Math.Min(128L << 20, Available / 8);
+    public long UnsentEventBytes => Math.Min(128L << 20, Available / 8);
 
     /// <summary>Maximum number of unsent events. Watchers share the encoded events, but each needs a reference of 16 bytes.</summary>
-    public static long UnsentEvents { get; } = UnsentEventBytes / 16;
+    public long UnsentEvents => UnsentEventBytes / 16;
 
     /// <summary>
     /// Maximum total size of all large requests in flight, in bytes. A request exists in several forms at the same time: received, parsed,
     /// logged and applied.
     /// </summary>
-    public static long RequestBytes { get; } = Math.Min(128L << 20, Available / 8);
+    public long RequestBytes => Math.Min(128L << 20, Available / 8);
 
     /// <summary>
     /// Maximum total size of all large read responses in flight, in bytes. Write responses have a separate budget of half this size. A
     /// response is held twice: as a message object and in encoded form.
     /// </summary>
-    public static long ResponseBytes { get; } = Math.Min(1L << 30, Available / 8);
+    public long ResponseBytes => Math.Min(1L << 30, Available / 8);
 
     /// <summary>
     /// Maximum size of one response to a read, in bytes. It can exceed <see cref="ResponseBytes"/> while no other large response is in
     /// flight. Protobuf cannot encode a message of 2 GiB or more.
     /// </summary>
-    public static long SingleResponseBytes { get; } = Math.Min(int.MaxValue, Available / 3);
+    public long SingleResponseBytes => Math.Min(int.MaxValue, Available / 4);
+
+    /// <summary>The number of bytes that a connection receives ahead of their processing.</summary>
+    public long SocketBufferBytes => Math.Min(1L << 20, Available / 2048);
+
+    private long Available => Math.Max(TotalBytes, MinimumBytes) - ProgramBytes;
+
+    /// <summary>The basis of the caches. They fill up and stay full, so they must not grow with a machine that others share.</summary>
+    private long Cacheable => IsDedicated ? Available : Math.Min(Available, (1L << 30) - ProgramBytes);
 
     private static int Count(long bytes, int bytesEach) => (int)Math.Clamp(bytes / bytesEach, 1000, int.MaxValue);
 }

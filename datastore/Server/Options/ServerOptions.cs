@@ -53,6 +53,8 @@ internal sealed record ServerOptions
 
     public long QuotaBackendBytes { get; init; }
 
+    public MemoryLimits Memory { get; init; } = ProcessMemory.Detected;
+
     public int MaxRequestBytes { get; init; }
 
     /// <summary>
@@ -65,7 +67,7 @@ internal sealed record ServerOptions
 
     public int MaxTxnOps { get; init; }
 
-    /// <summary>Maximum estimated cost of a write request, where each key accessed adds 1 to the cost. 0 means no limit.</summary>
+    /// <summary>Maximum number of live keys that a write may access. 0 means no limit.</summary>
     public int MaxRequestKeys { get; init; }
 
     public int MaxConcurrentStreams { get; init; }

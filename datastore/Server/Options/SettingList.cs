@@ -83,6 +83,11 @@ internal static class SettingList
                 QuotaBackendBytes = Number(v, long.MinValue, long.MaxValue) switch { 0 => 2L << 30, < 0 => long.MaxValue, var n => n },
             }),
         new(
+            "memory-limit", "0",
+            "Memory from which the member derives its cache sizes and limits, in bytes or with a unit, such as 512Mi or 2G. 0 uses the "
+            + "container's limit, or else the machine's memory.",
+            (o, v) => o with { Memory = ByteSize.Parse(v) is > 0 and var bytes ? new(bytes) : ProcessMemory.Detected }),
+        new(
             "max-request-bytes", "1572864", "Maximum size of a request, in bytes.",
             (o, v) => o with { MaxRequestBytes = (int)Number(v, 1024, 128 << 20) }),
         new(
@@ -95,9 +100,8 @@ internal static class SettingList
             + "across all lists, including nested transactions, is limited to eight times this value.",
             (o, v) => o with { MaxTxnOps = (int)Number(v, 1, 1 << 20) }),
         new(
-            "max-request-keys", "20000",
-            "Maximum estimated cost of a write request, such as a range delete or a transaction. Each key read or deleted, each "
-            + "operation and each KiB of data copied adds 1 to the cost. More expensive requests are rejected. 0 disables the limit.",
+            "max-request-keys", "0",
+            "Maximum number of live keys that a range delete or a transaction with writes may read, replace or delete. 0 means no limit.",
             (o, v) => o with { MaxRequestKeys = (int)Number(v, 0, int.MaxValue - 1) }),
         new(
             "max-concurrent-streams", "4294967295", "Maximum number of concurrent calls on one client connection.",

@@ -3,7 +3,6 @@
 using Google.Protobuf;
 using Grpc.Core;
 using Raft.KeyValue;
-using Raft.KeyValue.Auth;
 using Raft.KeyValue.Requests;
 using Raft.Node;
 using Raft.Protocol.Etcd;
@@ -24,16 +23,11 @@ namespace Raft.Server.Services;
 /// <remarks>See <see cref="WriteAsync"/> for the write path and <see cref="RangeAsync"/> for the read path.</remarks>
 internal sealed class KvService(
     MemberHost host, ServerOptions options, CallerAuthenticator callers, ResponseBudget responses, ReadScheduler reads,
-    ExpensiveWriteLimiter expensiveWrites, ErrorConverter errors, TimeProvider time)
+    WriteAdmission writes, ErrorConverter errors, TimeProvider time)
     : KV.KVBase
 {
     /// <summary>The page size for RangeStream responses, in bytes. It equals the default maximum request size.</summary>
     private const int PageBytes = RequestValidator.DefaultMaxRequestBytes;
-
-    /// <summary>Maximum number of attempts for a write whose cost check is invalidated by other writes or by compactions.</summary>
-    private const int CostCheckAttempts = 10;
-
-    private int CheapKeysMax => Math.Min(ExpensiveWriteLimiter.CheapKeysMax, options.MaxRequestKeys);
 
     public override Task<RangeResponse> Range(RangeRequest request, ServerCallContext context) =>
         RangeAsync(request, context.GetHttpContext());
@@ -103,16 +97,13 @@ internal sealed class KvService(
             RpcErrors.ThrowIfError(RequestValidator.Validate(request));
             await AwaitReadBarrierAsync(member, request.Serializable);
             var identity = await callers.AuthenticateAsync(member, context);
-            if (!request.RangeEnd.IsEmpty)
+            if (request.RangeEnd.IsEmpty && TryReadKey(member, request, identity, context) is { } response)
             {
-                return await reads.RunAsync(
-                    context, (member, request, identity),
-                    static (read, report) => Read(read.member, read.request, read.identity, report));
+                return response;
             }
 
-            var response = Read(member, request, identity);
-            await responses.ReserveAsync(context, ResponseSize.Of(response), isWrite: false);
-            return response;
+            return await reads.RunAsync(
+                context, (member, request, identity), static (read, report) => Read(read.member, read.request, read.identity, report));
         }
         catch (Exception error) when (error is not RpcException)
         {
@@ -180,10 +171,9 @@ internal sealed class KvService(
             command.Identity = await callers.AuthenticateAsync(member, context);
             RpcErrors.ThrowIfError(RequestValidator.ValidateSize(request, options.MaxRequestBytes));
             RpcErrors.ThrowIfError(ValidateKeySize(request));
+            using var turn = await writes.AdmitAsync(member.Node, command, context);
             command.TimeUnixMs = time.GetUtcNow().ToUnixTimeMilliseconds();
-            var result = command.OperationCase is Command.OperationOneofCase.Txn or Command.OperationOneofCase.DeleteRange
-                ? await ProposeWithCostLimitAsync(member, command, context, CheapKeysMax)
-                : await member.Node.ProposeAsync(command);
+            var result = await member.Node.ProposeAsync(command);
             RpcErrors.ThrowIfError(result.Error);
             var response = (TResponse)result.Response!;
             await responses.ReserveAsync(context, ResponseSize.Of(response), isWrite: true);
@@ -195,41 +185,6 @@ internal sealed class KvService(
         }
     }
 
-    /// <param name="keysMax">
-    /// The cost up to which the write is proposed immediately. A more expensive write waits for the <see cref="ExpensiveWriteLimiter"/>,
-    /// and is then checked against the configured limit.
-    /// </param>
-    private async Task<CommandResult> ProposeWithCostLimitAsync(RunningMember member, Command command, HttpContext context, int keysMax)
-    {
-        for (var attempt = 1; ; attempt++)
-        {
-            var rejection = CheckCost(member, command, keysMax);
-            if (rejection == AuthError.PermissionDenied || rejection == AuthError.UserEmpty)
-            {
-                // This member's permissions may be stale. Catch up with the leader before rejecting the request.
-                await member.Node.ReadBarrierAsync();
-                rejection = CheckCost(member, command, keysMax);
-            }
-
-            if (rejection is not null && keysMax < options.MaxRequestKeys && rejection == StoreError.TooManyKeys(keysMax))
-            {
-                return await ProposeExpensiveAsync(member, command, context);
-            }
-
-            RpcErrors.ThrowIfError(rejection);
-            var result = await member.Node.ProposeAsync(command);
-            if (!CostRecheck.HasRejected(command, result.Error) || attempt == CostCheckAttempts)
-            {
-                return result;
-            }
-
-            await member.Node.ReadBarrierAsync();
-        }
-    }
-
-    private Task<CommandResult> ProposeExpensiveAsync(RunningMember member, Command command, HttpContext context) =>
-        expensiveWrites.RunAsync(() => ProposeWithCostLimitAsync(member, command, context, options.MaxRequestKeys), context.RequestAborted);
-
     private StoreError? ValidateKeySize(IMessage request) => request switch
     {
         PutRequest put => RequestValidator.ValidateKeySize(put, options.MaxKeyBytes),
@@ -237,31 +192,15 @@ internal sealed class KvService(
         _ => null,
     };
 
-    /// <summary>
-    /// Checks the request for overlapping writes and excessive cost. These checks can be expensive, so they are skipped for unknown users,
-    /// whose requests are rejected without being evaluated. Adds the cost limit to the command, because pending writes can raise its cost.
-    /// </summary>
-    private StoreError? CheckCost(RunningMember member, Command command, int keysMax)
+    /// <summary>Reads a single key. Returns null if the value must wait for memory, because a waiting call must not hold it.</summary>
+    private RangeResponse? TryReadKey(RunningMember member, RangeRequest request, AuthIdentity? identity, HttpContext context)
     {
-        var store = member.Node.Store;
-        var isKnownUser = store.Auth.CheckUser(command.Identity) is null;
-        if (isKnownUser && command.Txn is { } transaction && RequestValidator.ValidateWrites(transaction) is { } overlap)
-        {
-            return overlap;
-        }
-
-        var isCheap = command.Txn is { } txn ? RequestShape.TouchesFewKeys(txn) : command.DeleteRange.RangeEnd.IsEmpty;
-        if (isCheap || options.MaxRequestKeys == 0)
-        {
-            return null;
-        }
-
-        using var view = store.OpenView();
-        command.CostLimit = new() { Keys = options.MaxRequestKeys, CheckedRevision = view.Revision };
-        return view.CheckCost(command, keysMax);
+        using var view = member.Node.Store.OpenView();
+        var result = view.Range(request, identity);
+        return result.IsRejected || responses.TryReserve(context, ResponseSize.Of(result.Response)) ? Complete(member, result) : null;
     }
 
-    private static RangeResponse Read(RunningMember member, RangeRequest request, AuthIdentity? identity, Action<int>? report = null)
+    private static RangeResponse Read(RunningMember member, RangeRequest request, AuthIdentity? identity, Action<int> report)
     {
         using var view = member.Node.Store.OpenView();
         return Complete(member, view.Range(request, identity, report));

@@ -5,7 +5,6 @@ using Google.Protobuf;
 using Grpc.Core;
 using Raft.KeyValue;
 using Raft.KeyValue.Auth;
-using Raft.KeyValue.Requests;
 using Raft.Node;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
@@ -19,7 +18,7 @@ namespace Raft.Server.Services;
 
 /// <summary>Implements etcdserverpb.Lease.</summary>
 internal sealed class LeaseService(
-    MemberHost host, ServerOptions options, CallerAuthenticator callers, ReadScheduler reads, TimeProvider time)
+    MemberHost host, ServerOptions options, CallerAuthenticator callers, ReadScheduler reads, WriteAdmission writes, TimeProvider time)
     : Lease.LeaseBase
 {
     /// <summary>The number of permission checks after which a read reports its progress (see <see cref="ReadScheduler"/>).</summary>
@@ -48,32 +47,18 @@ internal sealed class LeaseService(
     public override async Task<LeaseRevokeResponse> LeaseRevoke(LeaseRevokeRequest request, ServerCallContext context)
     {
         var member = host.Require();
-        var session = SessionMetadata.Stamp(context.GetHttpContext());
-        while (true)
+        var command = new Command { LeaseRevoke = request, Session = SessionMetadata.Stamp(context.GetHttpContext()) };
+        var header = (await ProposeAsync<LeaseRevokeResponse>(member, context, command)).Header;
+
+        // The original attempt may have started a batched revocation even if this retry did not, so a request in a session always waits
+        // for the remaining batches.
+        if (command.RevocationBatch is not null || command.Session is not null)
         {
-            context.CancellationToken.ThrowIfCancellationRequested();
-            var command = await CreateRevocationAsync(member, request.ID, context);
-            (command.Session, command.TimeUnixMs) = (session, time.GetUtcNow().ToUnixTimeMilliseconds());
-            var result = await member.Node.ProposeAsync(command);
-            if (CostRecheck.HasRejected(command, result.Error))
-            {
-                await member.Node.ReadBarrierAsync();
-                continue;
-            }
-
-            RpcErrors.ThrowIfError(result.Error);
-            var header = ((LeaseRevokeResponse)result.Response!).Header;
-
-            // The original attempt may have started a batched revocation even if this retry did not, so a request in a session always
-            // waits for the remaining batches.
-            if (command.RevocationBatch is not null || session is not null)
-            {
-                var revision = await WaitForRemainingBatchesAsync(member, request.ID, context.CancellationToken);
-                header = command.RevocationBatch is null ? header : new() { Revision = revision };
-            }
-
-            return new() { Header = member.CompleteHeader(header) };
+            var revision = await WaitForRemainingBatchesAsync(member, request.ID, context.CancellationToken);
+            header = command.RevocationBatch is null ? header : new() { Revision = revision };
         }
+
+        return new() { Header = member.CompleteHeader(header) };
     }
 
     public override async Task LeaseKeepAlive(
@@ -182,27 +167,6 @@ internal sealed class LeaseService(
         return response;
     }
 
-    /// <summary>Creates the command that starts a revocation, or throws if the caller lacks permission.</summary>
-    private async Task<Command> CreateRevocationAsync(RunningMember member, long lease, ServerCallContext context)
-    {
-        var (command, denied) = Create(await callers.AuthenticateAsync(member, context));
-        if (command is null)
-        {
-            // This member's permissions may be stale. Catch up with the leader before rejecting the request.
-            await member.Node.ReadBarrierAsync();
-            (command, denied) = Create(await callers.AuthenticateAsync(member, context));
-        }
-
-        RpcErrors.ThrowIfError(denied);
-        return command!;
-
-        (Command?, StoreError?) Create(AuthIdentity? identity)
-        {
-            using var view = member.Node.Store.OpenView();
-            return view.CheckLease(lease, identity) is { } error ? (null, error) : (LeaseRevocation.Start(view, lease, identity), null);
-        }
-    }
-
     /// <summary>
     /// Waits until the leader has completed a revocation (see <see cref="LeaseRevocation"/>). Returns a revision at which all keys have
     /// been deleted.
@@ -236,6 +200,7 @@ internal sealed class LeaseService(
         where TResponse : class, IMessage
     {
         command.Identity = await callers.AuthenticateAsync(member, context);
+        using var turn = await writes.AdmitAsync(member.Node, command, context.GetHttpContext());
         command.TimeUnixMs = time.GetUtcNow().ToUnixTimeMilliseconds();
         var result = await member.Node.ProposeAsync(command);
         RpcErrors.ThrowIfError(result.Error);

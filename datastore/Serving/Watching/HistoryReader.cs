@@ -104,9 +104,12 @@ internal sealed class HistoryReader(WatchLimits limits)
             if (change.Position.Main != revision && bytes > bytesMax)
                 return revision;
             revision = change.Position.Main;
-            var encoded = new EncodedEvent(change.ToEvent(view.Reader, view.CompactedRevision));
+            EncodedEvent? encoded = null;
             foreach (var watcher in CollectionsMarshal.AsSpan(_watchers)[_watcherRanges[i]])
-                bytes += Stage(watcher, encoded);
+            {
+                if (!watcher.HasOverflowed && !watcher.IsCanceled)
+                    bytes += Stage(watcher, encoded ??= new(change.ToEvent(view.Reader, view.CompactedRevision)));
+            }
         }
 
         return last;
@@ -115,8 +118,6 @@ internal sealed class HistoryReader(WatchLimits limits)
     /// <returns>The approximate memory used by the staged event, in bytes.</returns>
     private int Stage(Watcher watcher, EncodedEvent change)
     {
-        if (watcher.HasOverflowed || watcher.IsCanceled)
-            return 0;
         var staged = watcher.Channel.HistoricalEvents;
         var isFirst = staged.IsEmpty;
         if (staged.TryAdd(watcher, change))

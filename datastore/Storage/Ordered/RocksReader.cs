@@ -74,8 +74,6 @@ internal sealed unsafe class RocksCursor : IOrderedCursor
 
     public long SkippedEntries => PerformanceCounters.SkippedEntries - _skippedBefore;
 
-    public long Seeks => PerformanceCounters.Seeks;
-
     public ReadOnlySpan<byte> Key
     {
         get

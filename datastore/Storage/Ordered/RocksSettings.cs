@@ -76,7 +76,7 @@ internal sealed class RocksSettings : IDisposable
         // deleting large files is slow while the disk is busy.
         NativeRocks.SetAvoidBlockingIo(Options, On);
 
-        // Without compression, the quota and the cost limit count the bytes that the member has to process. With it, a client could store
+        // Without compression, the quota counts the bytes that the member has to process. With it, a client could store
         // values that are 250 times larger in memory than on disk.
         NativeRocks.SetCompression(Options, Uncompressed);
         SetTables(cache);

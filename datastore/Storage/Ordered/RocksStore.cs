@@ -31,7 +31,7 @@ public sealed class RocksStore : IStateStore, ISnapshotReceiver
     private readonly string _staging;
     private readonly StoreOptions _options;
     private readonly BlockCache _cache;
-    private readonly WriteBatch _batch = new();
+    private WriteBatch _batch = new();
     private readonly StoreSize _size = new();
     private Generation _current;
     private ulong _number;
@@ -129,15 +129,30 @@ public sealed class RocksStore : IStateStore, ISnapshotReceiver
     {
         ObjectDisposedException.ThrowIf(_disposed, this);
         _batch.Clear();
+        var bytes = 0L;
         foreach (var (kind, key, value) in batch.Span)
         {
             Add(kind, key.Span, value.Span);
+            bytes += key.Length + value.Length;
         }
 
         try
         {
+            // A write buffer accepts a batch of any size. Only one oversized buffer may be in memory at a time.
+            var isOversized = bytes > _options.WriteBufferBytes;
+            if (isOversized)
+            {
+                _current.Database.Flush();
+            }
+
             _current.Database.Write(_batch);
-            if (_unflushedDeletions > UnflushedDeletionsMax)
+            if (isOversized)
+            {
+                _batch.Dispose(); // Clear would keep the memory
+                _batch = new();
+            }
+
+            if (isOversized || _unflushedDeletions > UnflushedDeletionsMax)
             {
                 _unflushedDeletions = 0;
                 _current.Database.StartFlush();

@@ -219,6 +219,9 @@ internal static unsafe partial class NativeRocks
     [LibraryImport(Library, EntryPoint = "rocksdb_perfcontext_create")]
     internal static partial nint CreatePerformanceContext();
 
+    [LibraryImport(Library, EntryPoint = "rocksdb_perfcontext_destroy")]
+    internal static partial void DestroyPerformanceContext(nint context);
+
     [LibraryImport(Library, EntryPoint = "rocksdb_perfcontext_metric")]
     [SuppressGCTransition]
     internal static partial ulong GetPerformanceMetric(nint context, int metric);

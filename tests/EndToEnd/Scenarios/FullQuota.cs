@@ -27,7 +27,6 @@ public sealed class FullQuota(EndToEndEnvironment environment)
             var count = await FillAsync(leader);
             await AvailableAsync(cluster, "False", "ReadOnly");
 
-            // A single request cannot delete more than 16 MiB (docs/reference/limits.md).
             var revision = 0L;
             for (var number = 0; number < count; number++)
             {

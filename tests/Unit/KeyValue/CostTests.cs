@@ -130,19 +130,6 @@ public sealed class CostTests
     }
 
     [Fact]
-    public void A_long_leased_key_costs_more_to_delete_than_a_value_of_the_same_size()
-    {
-        var store = new TestStore();
-        store.Do<LeaseGrantResponse>(new LeaseGrantRequest { ID = 7, TTL = 60 });
-        store.Do<LeaseGrantResponse>(new LeaseGrantRequest { ID = 8, TTL = 60 });
-        store.Do<PutResponse>(new PutRequest { Key = Bytes("a".PadRight(8192)), Lease = 7 });
-        store.Do<PutResponse>(new PutRequest { Key = Bytes("b"), Value = Bytes("".PadRight(8192)), Lease = 8 });
-        using var view = store.Store.OpenView();
-
-        Assert.InRange(view.GetRevocationCost(7, max: 100), 3 * view.GetRevocationCost(8, max: 100), 100);
-    }
-
-    [Fact]
     public void Limits_the_total_number_of_operations_in_nested_transactions()
     {
         const int Max = 10;
@@ -175,145 +162,32 @@ public sealed class CostTests
         Assert.Equal(10 * RequestValidator.DefaultMaxOperations, store.Range("0", "\0").Count);
     }
 
-    [Fact]
-    public void Rejects_requests_that_read_or_delete_too_many_keys()
-    {
-        var store = new TestStore();
-        for (var i = 0; i < 100; i++)
-            store.Put($"{i:d3}", "");
-        store.Put("large", new string('v', 100 * 1024));
-        using var view = store.Store.OpenView();
-
-        Assert.Null(view.CheckCost(new() { DeleteRange = new() { Key = Bytes("000"), RangeEnd = Bytes("100") } }, 100));
-        Assert.Equal(
-            StoreError.TooManyKeys(99), view.CheckCost(new() { DeleteRange = new() { Key = Bytes("000"), RangeEnd = Bytes("100") } }, 99));
-        Assert.NotNull(view.CheckCost(new() { Txn = new() { Success = { Delete("000", "060"), Delete("000", "060") } } }, 100));
-        Assert.NotNull(view.CheckCost(new() { Txn = new() { Failure = { Range("l", "m") } } }, 100));
-        Assert.Null(view.CheckCost(new() { Txn = new() { Failure = { Range("large") } } }, 100));
-
-        var old = Range("000", "010");
-        Assert.Null(view.CheckCost(new() { Txn = new() { Success = { old } } }, 100));
-        old.RequestRange.Revision = 50;
-        Assert.NotNull(view.CheckCost(new() { Txn = new() { Success = { old } } }, 100));
-    }
-
-    /// <summary>Each request is small, but reads or copies enough large values to exceed the default limit.</summary>
-    [Theory]
-    [InlineData("ranges of one key at an older revision")]
-    [InlineData("puts that keep the value")]
-    [InlineData("ranges at an older revision, of keys that are small now")]
-    [InlineData("small puts that replace large values")]
-    [InlineData("deletes of large values")]
-    [InlineData("ranges of one key")]
-    [InlineData("ranges of a key that the transaction has put")]
-    public void Rejects_transactions_that_copy_too_much_data(string shape)
-    {
-        var store = new TestStore();
-        var large = new string('v', 1_400_000);
-        for (var i = 0; i < 12; i++)
-            store.Put($"large{i:d2}", large);
-        var revision = store.Revision;
-        for (var i = 0; i < 5; i++)
-            store.Put("large00", large);
-        for (var i = 0; i < 12; i++)
-            store.Put($"large{i:d2}", i == 0 ? large : "");
-        IEnumerable<RequestOp> operations = shape switch
-        {
-            "ranges of one key at an older revision" => Many(10, Range("large00", revision: revision)),
-            "puts that keep the value" => Enumerable.Range(0, 12).Select(
-                static i => new RequestOp { RequestPut = new() { Key = Bytes($"kept{i:d2}"), IgnoreValue = true } }),
-            "ranges at an older revision, of keys that are small now" => Many(10, Range("large01", "large99", revision)),
-            "small puts that replace large values" => Enumerable.Range(0, 20).Select(static i => Put($"kept{i:d2}")),
-            "deletes of large values" => Enumerable.Range(0, 20).Select(static i => Delete($"kept{i:d2}")),
-            "ranges of one key" => Many(100, Range("large00")),
-            _ => [new() { RequestPut = new() { Key = Bytes("new"), Value = Bytes(large) } }, .. Many(100, Range("new"))],
-        };
-        if (shape is "puts that keep the value" or "small puts that replace large values" or "deletes of large values")
-        {
-            for (var i = 0; i < 20; i++)
-                store.Put($"kept{i:d2}", large);
-        }
-
-        using var view = store.Store.OpenView();
-        Assert.Equal(StoreError.TooManyKeys(50_000), view.CheckCost(new() { Txn = new() { Success = { Put("a"), operations } } }, 50_000));
-    }
-
     /// <summary>
     /// Even an empty range can be expensive to read, because the store must skip the entries that compaction has deleted.
     /// </summary>
     [Fact]
-    public void The_cost_estimate_includes_deleted_entries_that_a_scan_must_skip()
+    public void Entries_that_a_scan_must_skip_make_a_write_expensive_but_not_too_large()
     {
-        var store = new KeyValueStore(new StoreWithDeletedEntries(120));
-        using var view = store.OpenView();
-        Assert.Null(view.CheckCost(new() { Txn = new() { Success = { Put("x"), Many(2, Delete("a", "b")) } } }, 100));
-        Assert.Equal(
-            StoreError.TooManyKeys(100), view.CheckCost(new() { Txn = new() { Success = { Put("x"), Many(4, Delete("a", "b")) } } }, 100));
-        Assert.Equal(
-            StoreError.TooManyKeys(20), view.CheckCost(new() { DeleteRange = new() { Key = Bytes("a"), RangeEnd = Bytes("b") } }, 20));
+        using var view = new KeyValueStore(new StoreWithDeletedEntries(1_000_000) { BlockBytes = 1 << 20 }).OpenView();
+        var command = Command(new TxnRequest { Success = { Put("x"), Delete("a", "b") } });
+
+        Assert.True(view.IsExpensive(command));
+        Assert.Null(view.CheckFootprint(command, new(Bytes: 0, Keys: 0)));
     }
 
     [Fact]
-    public void The_cost_estimate_includes_large_entries_next_to_an_empty_range()
-    {
-        var store = new TestStore();
-        store.Put("c", new string('v', 400_000));
-        using var view = store.Store.OpenView();
-
-        Assert.Null(view.CheckCost(new() { Txn = new() { Success = { Many(1, Delete("a", "b")) } } }, 100));
-        Assert.Equal(StoreError.TooManyKeys(100), view.CheckCost(new() { Txn = new() { Success = { Many(3, Delete("a", "b")) } } }, 100));
-    }
-
-    [Fact]
-    public void The_cost_estimate_includes_the_blocks_that_lookups_load()
-    {
-        using var view = new KeyValueStore(new StoreWithDeletedEntries(0) { BlockBytes = 40 * 1024 }).OpenView();
-
-        Assert.Null(view.CheckCost(new() { Txn = new() { Success = { Many(10, Delete("a")) } } }, 100));
-        Assert.Equal(StoreError.TooManyKeys(100), view.CheckCost(new() { Txn = new() { Success = { Many(20, Delete("a")) } } }, 100));
-    }
-
-    [Fact]
-    public void The_cost_estimate_includes_the_blocks_that_a_range_delete_loads()
-    {
-        var (store, disk) = CreateStoreWithLeasedKeys(20);
-        var delete = Command(new DeleteRangeRequest { Key = Bytes("0"), RangeEnd = Bytes("\0") });
-        using var view = store.OpenView();
-        Assert.Null(view.CheckCost(delete, 100));
-
-        disk.ScannedBytes = 80 * 1024;
-
-        Assert.Equal(StoreError.TooManyKeys(100), view.CheckCost(delete, 100));
-        Assert.True(store.Begin().IsExpensive(delete, 100));
-    }
-
-    [Fact]
-    public void The_cost_checks_and_the_puts_of_a_transaction_read_each_new_key_only_once()
+    public void The_measurement_and_the_puts_of_a_transaction_read_each_new_key_only_once()
     {
         const int Keys = 50;
         var disk = new StoreWithDeletedEntries(0) { BlockBytes = 1 };
         var transaction = new KeyValueStore(disk).Begin();
         var command = Command(Siblings(Keys, static i => new() { RequestPut = new() { Key = Bytes($"{i}") } }));
-        command.CostLimit = new() { Keys = 100, CheckedRevision = 0 };
         var readsBefore = disk.LoadedBytes;
 
         Assert.False(transaction.IsExpensive(command, 100));
         Assert.Null(transaction.Apply(command).Error);
 
         Assert.Equal(Keys, disk.LoadedBytes - readsBefore);
-    }
-
-    [Fact]
-    public void Deletes_the_keys_of_a_lease_in_batches_if_their_lookups_load_large_blocks()
-    {
-        var (store, disk) = CreateStoreWithLeasedKeys(200);
-        using var view = store.OpenView();
-        disk.BlockBytes = 10 * 1024;
-        Assert.Null(LeaseRevocation.Start(view, 7, identity: null).RevocationBatch);
-
-        disk.BlockBytes = 1 << 20;
-
-        Assert.InRange(LeaseRevocation.Start(view, 7, identity: null).RevocationBatch.Keys, 1u, 100u);
     }
 
     [Fact]
@@ -335,27 +209,6 @@ public sealed class CostTests
         Assert.Equal(7, steps);
     }
 
-    [Theory]
-    [InlineData(1_000_000, 1)]
-    [InlineData(1, 1_000_000)]
-    public void Deletes_large_keys_of_a_lease_one_at_a_time(int keyBytes, int valueBytes)
-    {
-        const int Keys = 30;
-        var store = new TestStore();
-        store.Do<LeaseGrantResponse>(new LeaseGrantRequest { ID = 7, TTL = 60 });
-        var value = ByteString.CopyFrom(new byte[valueBytes]);
-        for (var i = 0; i < Keys; i++)
-            store.Do<PutResponse>(new PutRequest { Key = Bytes($"{i:d2}".PadRight(keyBytes)), Value = value, Lease = 7 });
-
-        for (var deleted = 0; deleted < Keys; deleted += store.LastEvents.Count)
-        {
-            using var view = store.Store.OpenView();
-            var batch = deleted == 0 ? LeaseRevocation.Start(view, 7, identity: null) : LeaseRevocation.Continue(view, 7, identity: null);
-            Assert.Null(store.Apply(batch).Error);
-            Assert.Single(store.LastEvents);
-        }
-    }
-
     [Fact]
     public void Compacts_large_changes_in_several_steps()
     {
@@ -374,37 +227,6 @@ public sealed class CostTests
         }
 
         Assert.Equal(5, steps);
-    }
-
-    [Fact]
-    public void Accepts_transactions_with_few_operations_even_if_their_values_are_large()
-    {
-        var store = new TestStore();
-        var large = new string('v', 1_500_000);
-        for (var i = 0; i < 3; i++)
-            store.Put("large", large);
-        using var view = store.Store.OpenView();
-
-        var usual = new TxnRequest { Compare = { Version("large") }, Success = { Put("large") }, Failure = { Range("large") } };
-        Assert.True(RequestShape.TouchesFewKeys(usual));
-        Assert.Null(view.CheckCost(new() { Txn = usual }, 3));
-        var put = new RequestOp { RequestPut = new() { Key = Bytes("large"), Value = Bytes(large), PrevKv = true } };
-        Assert.Null(view.CheckCost(new() { Txn = new() { Success = { put, Many(8, Range("large")) } } }, 50_000));
-        Assert.Null(view.CheckCost(new() { Txn = new() { Success = { put, Range("large", revision: 1) } } }, 50_000));
-        Assert.Null(view.CheckCost(new() { Txn = new() { Success = { put, Many(100, Range("small", "smalm")) } } }, 50_000));
-    }
-
-    [Fact]
-    public void Estimating_the_cost_does_not_read_compacted_revisions()
-    {
-        var store = new TestStore();
-        for (var i = 0; i < 40; i++)
-            store.Put("a", "");
-        store.Compact(30);
-        store.DeleteCompacted();
-        using var view = store.Store.OpenView();
-        Assert.Null(
-            view.CheckCost(new() { Txn = new() { Success = { Range("a", revision: 5), Range("a", "b", 5), Range("a", "b", 30) } } }, 100));
     }
 
     /// <summary>Creates the user alice with many permitted ranges. Each lease has one key in each range.</summary>
@@ -493,9 +315,6 @@ public sealed class CostTests
         /// <summary>The number of bytes that each lookup loads.</summary>
         public int BlockBytes { get; set; }
 
-        /// <summary>The number of bytes that each step of a scan loads.</summary>
-        public int ScannedBytes { get; set; }
-
         public long LoadedBytes { get; private set; }
 
         public byte[]? Get(ReadOnlySpan<byte> key)
@@ -504,7 +323,7 @@ public sealed class CostTests
             return _store.Get(key);
         }
 
-        public IOrderedCursor OpenCursor() => new Cursor(this, _store.OpenCursor(), count);
+        public IOrderedCursor OpenCursor() => new Cursor(_store.OpenCursor(), count);
 
         public IOrderedReader OpenView() => this;
 
@@ -514,7 +333,7 @@ public sealed class CostTests
         {
         }
 
-        private sealed class Cursor(StoreWithDeletedEntries store, IOrderedCursor cursor, long count) : IOrderedCursor
+        private sealed class Cursor(IOrderedCursor cursor, long count) : IOrderedCursor
         {
             public long SkippedEntries { get; private set; }
 
@@ -530,11 +349,7 @@ public sealed class CostTests
 
             public bool SeekAtOrBefore(ReadOnlySpan<byte> key) => cursor.SeekAtOrBefore(key);
 
-            public bool MoveNext()
-            {
-                store.LoadedBytes += store.ScannedBytes;
-                return cursor.MoveNext();
-            }
+            public bool MoveNext() => cursor.MoveNext();
 
             public bool MovePrevious() => cursor.MovePrevious();
 

@@ -57,7 +57,8 @@ public sealed class LayoutTests
 
             ReadOnlySpan<byte> replaced = replaces ? version : default;
             var record = new byte[StoredChange.EncodedLength(key, replaced)];
-            StoredChange.Encode(record, isDelete, isIndexed, key, replaced);
+            StoredChange.Encode(record, key, replaced);
+            StoredChange.SetFlags(record, isDelete, isIndexed);
             var change = new StoredChange(record);
             Assert.Equal((isDelete, isIndexed), (change.IsDelete, change.IsIndexed));
             Assert.Equal(key, change.Key.ToArray());

@@ -12,7 +12,8 @@ namespace Raft.KeyValue.Tests;
 public sealed class LeaseRevocationTests
 {
     private const long Lease = 7;
-    private const int Keys = 3 * LeaseTable.BatchCost;
+    private const int BatchKeys = 2_000;
+    private const int Keys = 3 * BatchKeys;
 
     private readonly TestStore _store = new();
 
@@ -31,7 +32,7 @@ public sealed class LeaseRevocationTests
         {
             Assert.Null(_store.Apply(NextCommand()).Error);
 
-            Assert.Equal((revision + batch, Keys - (batch * LeaseTable.BatchCost)), (_store.Revision, CountKeys()));
+            Assert.Equal((revision + batch, Keys - (batch * BatchKeys)), (_store.Revision, CountKeys()));
             Assert.Equal(batch < 3 ? new GrantedLease(Lease, 60, IsRevoking: true) : null, FindLease());
         }
     }
@@ -65,7 +66,7 @@ public sealed class LeaseRevocationTests
         _store.Apply(NextCommand());
 
         using var view = _store.Store.OpenView();
-        Assert.Equal(KeyLayout.AttachedKey(Lease, Bytes($"{LeaseTable.BatchCost:d6}").Span), LeaseTable.GetScanStart(view.Reader, Lease));
+        Assert.Equal(KeyLayout.AttachedKey(Lease, Bytes($"{BatchKeys:d6}").Span), LeaseTable.GetScanStart(view.Reader, Lease));
     }
 
     /// <summary>
@@ -100,7 +101,7 @@ public sealed class LeaseRevocationTests
         Assert.Null(_store.Apply(first).Error);
         Assert.Null(_store.Apply(second).Error);
 
-        Assert.Equal(Keys - LeaseTable.BatchCost, CountKeys());
+        Assert.Equal(Keys - BatchKeys, CountKeys());
     }
 
     [Fact]
@@ -131,7 +132,7 @@ public sealed class LeaseRevocationTests
     {
         using var view = _store.Store.OpenView();
         return view.FindLease(Lease) is { IsRevoking: true }
-            ? LeaseRevocation.Continue(view, Lease, identity: null)
-            : LeaseRevocation.Start(view, Lease, identity: null);
+            ? LeaseRevocation.Continue(Lease, identity: null)
+            : LeaseRevocation.Start(view, Lease, identity: null, bytesMax: 1 << 20);
     }
 }

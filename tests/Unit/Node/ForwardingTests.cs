@@ -46,24 +46,6 @@ public sealed class ForwardingTests
         Assert.Equal(last, cluster.Leader.Status.Consensus.Last);
     }
 
-    /// <summary>The follower's cost check does not account for the leader's files, which can contain many more deleted entries.</summary>
-    [Fact]
-    public void The_leader_checks_the_cost_of_a_forwarded_range_before_appending_it()
-    {
-        var cluster = new TestCluster().Elect();
-        foreach (var key in "abcde")
-            cluster.Complete(cluster.Leader.Put($"{key}", new string('v', 1_000_000)));
-        var last = cluster.Leader.Status.Consensus.Last;
-        var command = new Command
-        {
-            DeleteRange = new() { Key = ByteString.CopyFromUtf8("a"), RangeEnd = ByteString.CopyFromUtf8("z") },
-            CostLimit = new() { Keys = 1, CheckedRevision = cluster.Leader.Node.Store.Revision },
-        };
-
-        Assert.Equal(KeyValue.StoreError.TooManyKeysOnLeader, cluster.Complete(cluster.Follower.Node.ProposeAsync(command)).Error);
-        Assert.Equal(last, cluster.Leader.Status.Consensus.Last);
-    }
-
     [Fact]
     public void Writes_wait_for_the_election_of_a_leader()
     {

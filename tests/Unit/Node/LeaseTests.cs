@@ -28,66 +28,62 @@ public sealed class LeaseTests
         cluster.AssertSameState();
     }
 
-    /// <summary>A single command that deletes all keys would block other writes while it runs.</summary>
-    [Fact]
-    public void A_lease_with_a_large_number_of_keys_expires_in_several_commands()
+    [Theory]
+    [InlineData(100 << 20, 1)]
+    [InlineData(1 << 20, LargeLeaseBatches)]
+    public void A_lease_expires_in_one_revision_unless_its_keys_exceed_the_memory_bound(int bytesMax, int revisions)
     {
-        var cluster = new TestCluster().Elect();
+        var cluster = new TestCluster(configure: options => options with { WriteBytesMax = bytesMax }).Elect();
         GrantLargeLease(cluster, 7, ttl: 2);
         var revision = cluster.Leader.Node.Store.Revision;
 
         cluster.TickUntil(() => cluster.Complete(TimeToLive(cluster.Leader, 7)).TTL == -1);
-        Assert.Equal(revision + LargeLeaseBatches, cluster.Leader.Node.Store.Revision);
+        Assert.Equal(revision + revisions, cluster.Leader.Node.Store.Revision);
         Assert.Null(cluster.Leader.Get("0"));
         cluster.Tick(2);
         cluster.AssertSameState();
     }
 
     [Fact]
-    public void Large_leases_that_expire_together_delete_at_most_one_batch_per_tick()
+    public void A_lease_ID_that_is_reused_while_the_leader_measures_the_expired_lease_is_not_revoked()
     {
         var cluster = new TestCluster().Elect();
-        foreach (var lease in Enumerable.Range(1, 3))
-            GrantLargeLease(cluster, lease, ttl: 2);
+        Grant(cluster, 7, ttl: 2);
+        var background = cluster.Leader.BackgroundQueue = [];
+        cluster.TickUntil(() => background.Count > 0);
+        cluster.Complete(cluster.Leader.Node.ProposeAsync(new Command { LeaseRevoke = new() { ID = 7 } }));
+        Grant(cluster, 7, ttl: 60);
 
-        for (var tick = 0; tick < 4 * TicksPerSecond; tick++)
-        {
-            var before = CountKeys(cluster.Leader);
-            cluster.Tick();
-            Assert.InRange(before - CountKeys(cluster.Leader), 0, KeysPerBatch);
-        }
+        background.Dequeue()();
+        cluster.Tick(2);
 
-        Assert.Equal(0, CountKeys(cluster.Leader));
+        Assert.Equal(60, cluster.Complete(Renew(cluster.Leader, 7)).TTL);
     }
 
     [Fact]
-    public void Only_small_leases_are_revoked_while_the_revocation_of_many_keys_is_in_flight()
+    public void A_slow_revocation_and_the_writes_behind_it_do_not_time_out()
     {
         var cluster = new TestCluster().Elect();
-        foreach (var lease in Enumerable.Range(1, 6))
-            GrantWithKeys(cluster, lease, ttl: 2, keys: 3_000);
-        GrantWithKeys(cluster, 7, ttl: 3, keys: 1);
-        cluster.Leader.BackgroundQueue = [];
-        var last = cluster.Leader.Status.Consensus.Last.Index;
+        GrantLargeLease(cluster, 7, ttl: 600);
+        var background = cluster.Leader.BackgroundQueue = [];
+        var revoke = cluster.Leader.Node.ProposeAsync(new Command { LeaseRevoke = new() { ID = 7 } });
+        var put = cluster.Leader.Put("a", "1");
 
-        cluster.Tick(4 * TicksPerSecond);
+        cluster.Tick(30 * TicksPerSecond);
+        background.Dequeue()();
 
-        // Two of the larger leases exhaust the keys of one tick. The third entry revokes the small lease.
-        Assert.Equal(last.Value + 3, cluster.Leader.Status.Consensus.Last.Index.Value);
-        var paused = cluster.Leader.BackgroundQueue;
-        cluster.Leader.BackgroundQueue = null;
-        paused.Dequeue()();
-        cluster.TickUntil(() => CountKeys(cluster.Leader) == 0);
+        Assert.Null(cluster.Complete(revoke).Error);
+        Assert.Null(cluster.Complete(put).Error);
     }
 
     [Fact]
     public void A_backlog_of_expired_leases_does_not_starve_a_batched_revocation()
     {
         const int Large = 100;
-        var cluster = new TestCluster(members: 1).Elect();
+        var cluster = new TestCluster(members: 1, configure: options => options with { LeasesRevokedPerTick = 2 }).Elect();
         GrantLargeLease(cluster, Large, ttl: 60);
         foreach (var lease in Enumerable.Range(1, 40))
-            GrantWithKeys(cluster, lease, ttl: 2, keys: 2_500);
+            GrantWithKeys(cluster, lease, ttl: 2, keys: 10);
         var keys = CountKeys(cluster.Leader);
         cluster.TickUntil(() => CountKeys(cluster.Leader) < keys);
         RevokeFirstBatch(cluster, Large);
@@ -108,20 +104,6 @@ public sealed class LeaseTests
         Assert.Equal(0, cluster.Complete(Renew(cluster.Leader, 7)).TTL);
         var lease = cluster.Complete(TimeToLive(cluster.Leader, 7));
         Assert.Equal((0, 60), (lease.TTL, lease.GrantedTTL));
-    }
-
-    [Fact]
-    public void The_leader_proposes_smaller_batches_if_reading_the_keys_is_slow()
-    {
-        var now = 0L;
-        var cluster = new TestCluster(configure: options => options with { UnixTimeMs = () => now++ }).Elect();
-        GrantLargeLease(cluster, 7, ttl: 3600);
-        RevokeFirstBatch(cluster, 7);
-        var before = CountKeys(cluster.Leader);
-
-        cluster.Tick();
-
-        Assert.InRange(before - CountKeys(cluster.Leader), 1, 10);
     }
 
     [Fact]
@@ -297,7 +279,7 @@ public sealed class LeaseTests
     private static void RevokeFirstBatch(TestCluster cluster, long lease)
     {
         using var view = cluster.Leader.Node.Store.OpenView();
-        cluster.Complete(cluster.Leader.Node.ProposeAsync(LeaseRevocation.Start(view, lease, identity: null)));
+        cluster.Complete(cluster.Leader.Node.ProposeAsync(LeaseRevocation.Start(view, lease, identity: null, bytesMax: 0)));
     }
 
     private static long CountKeys(TestMember member)

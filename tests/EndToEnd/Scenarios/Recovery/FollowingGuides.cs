@@ -51,7 +51,7 @@ public sealed class FollowingGuides(SampleCluster shared) : RecoveryScenario(sha
         var guide = new Guide(Environment, "restore-to-a-point-in-time");
         var restored = Track("restored");
 
-        // The guide deletes all keys in one request, so the number of keys must stay below --max-request-keys.
+        // The guide deletes all keys in one request, so the data of other scenarios could exceed the memory bound.
         await RecreateSampleAsync();
         await BackupGuide.RunAsync("Create a store");
         await guide.RunAsync("Enable log archiving");

@@ -87,7 +87,7 @@ public sealed class MirrorTests
     }
 
     [Fact]
-    public async Task Splits_a_revision_that_exceeds_the_cost_limit_of_the_target()
+    public async Task Splits_a_revision_that_exceeds_the_memory_bound_of_the_target()
     {
         await using var clusters = new MirroredClusters();
         await clusters.StartAsync();

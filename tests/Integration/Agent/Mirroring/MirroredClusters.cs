@@ -13,7 +13,7 @@ internal sealed class MirroredClusters(int targetSize = 1) : IAsyncDisposable
 {
     public LocalCluster Source { get; } = new(ServerProgram.Etcd.With("--unsafe-no-fsync", "--log-level=error", "--bcrypt-cost=4"), 1);
 
-    public LocalCluster Target { get; } = new(ServerProgram.Raft.With("--bcrypt-cost=4"), targetSize);
+    public LocalCluster Target { get; } = new(ServerProgram.Raft.With("--bcrypt-cost=4", "--memory-limit=192Mi"), targetSize);
 
     public CallInvoker SourceCalls => Source.GetChannel(Source.Members[0]).CreateCallInvoker();
 

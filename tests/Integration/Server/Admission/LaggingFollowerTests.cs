@@ -7,7 +7,7 @@ using Raft.Protocol.Etcd;
 namespace Raft.Server.Tests.Admission;
 
 /// <summary>
-/// Sends writes to a follower that has just been resumed, so that it usually checks their cost against outdated data. The results must be
+/// Sends writes to a follower that has just been resumed, so that its data is usually outdated when they arrive. The results must be
 /// the same as with current data.
 /// </summary>
 public sealed class LaggingFollowerTests
@@ -17,10 +17,9 @@ public sealed class LaggingFollowerTests
     private static CancellationToken Stop => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task Outdated_cost_checks_do_not_change_the_results()
+    public async Task Outdated_data_does_not_change_the_results()
     {
-        // The limit must allow for adjacent 1 MB values, which a scan loads once the store has flushed them.
-        await using var cluster = await LocalCluster.StartAsync(3, "--max-request-keys=2000");
+        await using var cluster = await LocalCluster.StartAsync(3, "--max-request-keys=10");
         var leader = await cluster.WaitForLeaderAsync();
         var follower = cluster.Members.First(member => member != leader);
         var kv = new KV.KVClient(cluster.GetChannel(leader));
@@ -33,7 +32,7 @@ public sealed class LaggingFollowerTests
             var (small, large, leased) = ($"small{round}/", $"large{round}/", $"leased{round}/");
             await follower.Process!.SuspendAsync();
             await PutAsync(leased, keys: 22, valueBytes: 1_000_000, lease);
-            await PutAsync(large, keys: 3, valueBytes: 400_000);
+            await PutAsync(large, keys: 11, valueBytes: 1);
             var revision = await PutAsync(small, keys: 3, valueBytes: 1);
             if (round % 2 == 0)
                 await kv.CompactAsync(new() { Revision = revision }, cancellationToken: Stop);

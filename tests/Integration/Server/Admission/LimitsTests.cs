@@ -15,29 +15,6 @@ public sealed class LimitsTests
     private static CancellationToken Stop => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task Rejects_repeated_scans_of_frequently_overwritten_keys_but_not_their_deletion()
-    {
-        await using var cluster = await LocalCluster.StartAsync(1, "--max-request-keys=2500");
-        var kv = new KV.KVClient(cluster.GetChannel(cluster.Members[0]));
-        var (first, end) = (ByteString.CopyFromUtf8("a"), ByteString.CopyFromUtf8("b"));
-        var puts = Enumerable.Range(0, 100)
-            .Select(static i => new RequestOp { RequestPut = new() { Key = ByteString.CopyFromUtf8($"a{i}") } });
-        var scans = new TxnRequest { Success = { new RequestOp { RequestPut = new() { Key = end } } } };
-        scans.Success.Add(Enumerable.Repeat(new RequestOp { RequestRange = new() { Key = first, RangeEnd = end, CountOnly = true } }, 10));
-        await kv.TxnAsync(new() { Success = { puts } }, cancellationToken: Stop);
-        await kv.TxnAsync(scans, cancellationToken: Stop);
-
-        for (var version = 0; version < 20; version++)
-        {
-            await kv.TxnAsync(new() { Success = { puts } }, cancellationToken: Stop);
-        }
-
-        var error = await Assert.ThrowsAsync<RpcException>(() => kv.TxnAsync(scans, cancellationToken: Stop).ResponseAsync);
-        Assert.Equal(StatusCode.ResourceExhausted, error.StatusCode);
-        Assert.Equal(100, (await kv.DeleteRangeAsync(new() { Key = first, RangeEnd = end }, cancellationToken: Stop)).Deleted);
-    }
-
-    [Fact]
     public async Task Rejects_calls_beyond_the_limit_but_still_serves_health_checks()
     {
         await using var cluster = await LocalCluster.StartAsync(1, "--max-open-calls=20");
@@ -73,7 +50,7 @@ public sealed class LimitsTests
     }
 
     [Fact]
-    public async Task Rejects_writes_that_exceed_the_cost_limit()
+    public async Task Rejects_writes_that_exceed_the_key_limit()
     {
         await using var cluster = await LocalCluster.StartAsync(1, "--max-request-keys=100", "--max-txn-ops=200");
         var kv = new KV.KVClient(cluster.GetChannel(cluster.Members[0]));
@@ -90,13 +67,8 @@ public sealed class LimitsTests
         Assert.Equal(200, (await kv.RangeAsync(new() { Key = all.Key, RangeEnd = all.RangeEnd }, cancellationToken: Stop)).Count);
         Assert.Equal(100, (await kv.DeleteRangeAsync(new() { Key = Bytes("0"), RangeEnd = Bytes("1") }, cancellationToken: Stop)).Deleted);
 
-        // Values read by single-key requests also count towards the limit.
-        await kv.PutAsync(new() { Key = Bytes("large"), Value = ByteString.CopyFrom(new byte[100 * 1024]) }, cancellationToken: Stop);
-        var read = new RequestOp { RequestRange = new() { Key = Bytes("large"), KeysOnly = true } };
-        var write = new RequestOp { RequestPut = new() { Key = Bytes("a") } };
-        Assert.Equal(2, (await kv.TxnAsync(new() { Success = { write, read } }, cancellationToken: Stop)).Responses.Count);
-        await ExpensiveAsync(
-            kv.TxnAsync(new() { Success = { write, Enumerable.Repeat(read, 20) } }, cancellationToken: Stop).ResponseAsync);
+        // The deleted keys no longer count.
+        Assert.Equal(100, (await kv.DeleteRangeAsync(all, cancellationToken: Stop)).Deleted);
 
         static async Task ExpensiveAsync(Task call)
         {
@@ -182,7 +154,7 @@ public sealed class LimitsTests
     [Fact]
     public async Task An_expensive_write_waits_for_the_previous_one_but_a_cheap_write_does_not()
     {
-        const int Keys = ExpensiveWriteLimiter.CheapKeysMax + 500;
+        const int Keys = 2_500;
         await using var server = await InProcessServer.StartAsync();
         using var channel = GrpcChannel.ForAddress(server.ClientUrl);
         var kv = new KV.KVClient(channel);
@@ -192,15 +164,13 @@ public sealed class LimitsTests
             await kv.TxnAsync(new() { Success = { puts } }, cancellationToken: Stop);
         }
 
-        var previous = new TaskCompletionSource<bool>();
-        var running = server.Application.Services.GetRequiredService<ExpensiveWriteLimiter>().RunAsync(() => previous.Task, Stop);
+        var previous = await server.Application.Services.GetRequiredService<WriteAdmission>().WaitForTurnAsync(Stop);
 
         var expensive = kv.DeleteRangeAsync(new() { Key = Bytes("a"), RangeEnd = Bytes("b") }, cancellationToken: Stop).ResponseAsync;
         await kv.DeleteRangeAsync(new() { Key = Bytes("b"), RangeEnd = Bytes("c") }, cancellationToken: Stop);
         await Assert.ThrowsAsync<TimeoutException>(() => expensive.WaitAsync(TimeSpan.FromMilliseconds(500), Stop));
 
-        previous.SetResult(true);
-        await running;
+        previous.Dispose();
         Assert.Equal(Keys, (await expensive).Deleted);
     }
 

@@ -422,7 +422,7 @@ public sealed class AuthTests
         Assert.Contains("cannot use the keys of --auth-token with RS256", output, StringComparison.Ordinal);
     }
 
-    /// <summary>A proposed request could bypass the cost limit if the user gained permission before the entry was applied.</summary>
+    /// <summary>A proposed request could bypass the key limit if the user gained permission before the entry was applied.</summary>
     [Fact]
     public async Task A_range_deletion_without_permission_is_not_proposed()
     {

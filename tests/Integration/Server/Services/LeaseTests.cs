@@ -9,6 +9,7 @@ namespace Raft.Server.Tests.Services;
 /// <summary>Verifies that leases expire, survive a leader failure and can be renewed concurrently.</summary>
 public sealed class LeaseTests
 {
+    private const string SmallMemory = "--memory-limit=128Mi";
     private const int Renewals = 1000;
 
     private static CancellationToken Stop => TestContext.Current.CancellationToken;
@@ -42,7 +43,7 @@ public sealed class LeaseTests
     [Fact]
     public async Task Revoking_a_large_lease_through_a_follower_returns_after_all_keys_have_been_deleted()
     {
-        await using var cluster = await LocalCluster.StartAsync(3);
+        await using var cluster = await LocalCluster.StartAsync(3, SmallMemory);
         var leader = await cluster.WaitForLeaderAsync();
         var channel = cluster.GetChannel(cluster.Members.First(member => member != leader));
         var lease = await GrantLargeLeaseAsync(channel);
@@ -56,7 +57,7 @@ public sealed class LeaseTests
     [Fact]
     public async Task A_revocation_that_has_deleted_keys_continues_after_the_client_cancels()
     {
-        await using var cluster = await LocalCluster.StartAsync(1);
+        await using var cluster = await LocalCluster.StartAsync(1, SmallMemory);
         var member = cluster.Members[0];
         var leases = new Lease.LeaseClient(cluster.GetChannel(member));
         var lease = await GrantLargeLeaseAsync(cluster.GetChannel(member));
@@ -146,11 +147,11 @@ public sealed class LeaseTests
         Assert.Equal("", await Etcdctl.RunAsync(cluster.Endpoints, "get", "a"));
     }
 
-    /// <summary>Grants a lease whose revocation needs about 20 batches. Long keys make the batches small.</summary>
+    /// <summary>Grants a lease that needs about 20 batches with <see cref="SmallMemory"/>. Long keys make the batches small.</summary>
     private static async Task<long> GrantLargeLeaseAsync(ChannelBase channel)
     {
         var lease = (await new Lease.LeaseClient(channel).LeaseGrantAsync(new() { TTL = 3600 }, cancellationToken: Stop)).ID;
-        foreach (var keys in Enumerable.Range(0, 300).Select(GetLongKey).Chunk(100))
+        foreach (var keys in Enumerable.Range(0, 2_000).Select(GetLongKey).Chunk(100))
         {
             var puts = keys.Select(key => new RequestOp { RequestPut = new() { Key = key, Lease = lease } });
             await new KV.KVClient(channel).TxnAsync(new() { Success = { puts } }, cancellationToken: Stop);

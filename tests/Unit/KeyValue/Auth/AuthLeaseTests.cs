@@ -43,9 +43,9 @@ public sealed class AuthLeaseTests
         Assert.Equal(AuthError.UserEmpty, _fixture.Send(null, new LeaseRevokeRequest { ID = Lease }).Error);
         using (var view = _fixture.Store.Store.OpenView())
         {
-            Assert.Equal(AuthError.PermissionDenied, view.CheckLease(Lease, _fixture.As("bob")));
-            Assert.Equal(AuthError.UserEmpty, view.CheckLease(Lease, null));
-            Assert.Null(view.CheckLease(Lease, _fixture.As("alice")));
+            Assert.Equal(AuthError.PermissionDenied, view.CheckAccess(new() { LeaseRevoke = new() { ID = Lease }, Identity = _fixture.As("bob") }));
+            Assert.Equal(AuthError.UserEmpty, view.CheckAccess(new() { LeaseRevoke = new() { ID = Lease }, Identity = null }));
+            Assert.Null(view.CheckAccess(new() { LeaseRevoke = new() { ID = Lease }, Identity = _fixture.As("alice") }));
         }
 
         Assert.Equal("1", _fixture.Store.Get("a", _fixture.As("root")));

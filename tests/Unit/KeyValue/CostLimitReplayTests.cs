@@ -1,15 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using Google.Protobuf;
-using Raft.KeyValue.Requests;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
 using static Raft.KeyValue.Tests.TestCommands;
 
 namespace Raft.KeyValue.Tests;
 
-/// <summary>Verifies that writes between the cost check of a command and its execution cannot make the command expensive.</summary>
-public sealed class CostRecheckTests
+/// <summary>Verifies how the cost limits in released logs are applied.</summary>
+public sealed class CostLimitReplayTests
 {
     private const int Limit = 100;
 
@@ -24,7 +23,7 @@ public sealed class CostRecheckTests
         for (var i = 0; i < keys; i++)
             _store.Put($"a{i}", "");
 
-        Assert.Equal(isRejected ? StoreError.TooManyKeys(Limit) : null, _store.Apply(command).Error);
+        Assert.Equal(isRejected ? TooManyKeys(Limit) : null, _store.Apply(command).Error);
         Assert.Equal(isRejected ? null : "", _store.Get("written"));
     }
 
@@ -34,7 +33,7 @@ public sealed class CostRecheckTests
         var command = WithLimit(Ranges(10, "a", ""));
         _store.Put("a", new string('v', 10_000));
 
-        Assert.Equal(StoreError.TooManyKeys(Limit), _store.Apply(command).Error);
+        Assert.Equal(TooManyKeys(Limit), _store.Apply(command).Error);
     }
 
     [Fact]
@@ -44,7 +43,7 @@ public sealed class CostRecheckTests
         _store.Put("a", new string('v', 100_000));
         _store.Put("a", "");
 
-        Assert.Equal(StoreError.TooManyKeys(Limit), _store.Apply(command).Error);
+        Assert.Equal(TooManyKeys(Limit), _store.Apply(command).Error);
     }
 
     /// <summary>A different cost would change how existing log entries are applied.</summary>
@@ -89,7 +88,7 @@ public sealed class CostRecheckTests
         _store.Delete("a");
         _store.Compact(_store.Revision);
 
-        Assert.Equal(StoreError.CostCheckOutdated, _store.Apply(range).Error);
+        Assert.Equal("raftserver: the history was compacted while the request was pending; retry", _store.Apply(range).Error?.Message);
         Assert.Null(_store.Apply(singleKeys).Error);
     }
 
@@ -100,7 +99,7 @@ public sealed class CostRecheckTests
         var command = WithLimit(Ranges(10, "a", "b"));
         command.Session = new() { Session = session!.Session, Sequence = 1 };
         _store.Put("a", new string('v', 10_000));
-        Assert.Equal(StoreError.TooManyKeys(Limit), _store.Apply(command).Error);
+        Assert.Equal(TooManyKeys(Limit), _store.Apply(command).Error);
 
         command.CostLimit.Keys = 1_000;
         var executed = _store.Apply(command);
@@ -115,13 +114,12 @@ public sealed class CostRecheckTests
     public void Rejects_a_revocation_if_many_keys_were_attached_after_the_check()
     {
         _store.Do<LeaseGrantResponse>(new LeaseGrantRequest { ID = 7, TTL = 60 });
-        using var view = _store.Store.OpenView();
-        var command = LeaseRevocation.Start(view, 7, identity: null);
-        var puts = Enumerable.Range(0, 3 * LeaseRevocation.KeysMax)
+        var command = WithLimit(new LeaseRevokeRequest { ID = 7 });
+        var puts = Enumerable.Range(0, Limit + 1)
             .Select(static i => new RequestOp { RequestPut = new() { Key = Bytes($"{i}"), Lease = 7 } });
         _store.Txn(new TxnRequest { Success = { puts } });
 
-        Assert.True(CostRecheck.HasRejected(command, _store.Apply(command).Error));
+        Assert.Equal(TooManyKeys(Limit), _store.Apply(command).Error);
         Assert.Equal("", _store.Get("0"));
     }
 
@@ -138,7 +136,7 @@ public sealed class CostRecheckTests
             var result = _store.Apply(command);
             Assert.Equal(result, other.Apply(command));
             other.DeleteCompacted();
-            rejections += result.Error == StoreError.TooManyKeys(command.CostLimit?.Keys ?? 0) ? 1 : 0;
+            rejections += result.Error == TooManyKeys(command.CostLimit?.Keys ?? 0) ? 1 : 0;
         }
 
         Assert.NotEqual(0, rejections);
@@ -159,12 +157,14 @@ public sealed class CostRecheckTests
         string Key() => new((char)('a' + random.Next(8)), 2_000);
     }
 
+    private static StoreError TooManyKeys(int max) => new(
+        StoreErrorKind.ResourceExhausted,
+        $"raftserver: the request would read or delete more than {max} keys or KiB; use smaller ranges, or raise --max-request-keys");
+
     private Command WithLimit(IMessage request)
     {
         var command = Command(request);
         command.CostLimit = new() { Keys = Limit, CheckedRevision = _store.Revision };
-        using var view = _store.Store.OpenView();
-        Assert.Null(view.CheckCost(command, Limit));
         return command;
     }
 

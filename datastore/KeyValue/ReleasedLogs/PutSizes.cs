@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
-using Google.Protobuf.Collections;
 using Raft.KeyValue.Reading;
+using Raft.KeyValue.Requests;
 using Raft.Protocol.Etcd;
-using static Raft.Protocol.Etcd.RequestOp;
 
-namespace Raft.KeyValue.Requests;
+namespace Raft.KeyValue.ReleasedLogs;
 
 /// <summary>
 /// The sizes of the key-value pairs that a transaction puts, in both branches and at all nesting levels. Lookups take logarithmic time.
@@ -13,7 +12,7 @@ namespace Raft.KeyValue.Requests;
 /// </summary>
 internal sealed class PutSizes
 {
-    private readonly List<PutRequest> _puts = [];
+    private readonly List<PutRequest> _puts;
 
     /// <summary>Prefix sums: element i is the total cost of the first i puts.</summary>
     private readonly long[] _costs;
@@ -21,7 +20,7 @@ internal sealed class PutSizes
     /// <param name="bytesPerKey">The number of bytes that count as one key. Each put also has a fixed cost of one key.</param>
     public PutSizes(TxnRequest request, int bytesPerKey)
     {
-        Add(request);
+        _puts = [.. RequestShape.Operations(request).Select(static operation => operation.RequestPut).OfType<PutRequest>()];
         _puts.Sort(static (left, right) => left.Key.Span.SequenceCompareTo(right.Key.Span));
         _costs = new long[_puts.Count + 1];
         for (var i = 0; i < _puts.Count; i++)
@@ -37,23 +36,6 @@ internal sealed class PutSizes
             : range.IsSingleKey ? CountBefore(range.First, orEqual: true)
             : CountBefore(range.End, orEqual: false);
         return _costs[end] - _costs[CountBefore(range.First, orEqual: false)];
-    }
-
-    private void Add(TxnRequest request)
-    {
-        Add(request.Success);
-        Add(request.Failure);
-    }
-
-    private void Add(RepeatedField<RequestOp> operations)
-    {
-        foreach (var operation in operations)
-        {
-            if (operation.RequestCase == RequestOneofCase.RequestPut)
-                _puts.Add(operation.RequestPut);
-            else if (operation.RequestCase == RequestOneofCase.RequestTxn)
-                Add(operation.RequestTxn);
-        }
     }
 
     private int CountBefore(ReadOnlySpan<byte> key, bool orEqual)

@@ -1,0 +1,168 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using Google.Protobuf;
+using Raft.KeyValue.Layout;
+using Raft.KeyValue.Leases;
+using Raft.KeyValue.Reading;
+using Raft.Protocol.Etcd;
+using Raft.Protocol.V1;
+
+namespace Raft.KeyValue.Requests;
+
+/// <summary>
+/// Measures the footprint of a write: the memory for the live key-value pairs that it replaces, deletes or returns. Deleted keys and the
+/// state of caches and files do not count. The measurement stops at the limit.
+/// </summary>
+public sealed class WriteFootprint
+{
+    /// <summary>
+    /// A replaced pair is in the transaction, the batch and the write buffer. A returned pair is in the response, its encoded form and
+    /// the leader's message to the proposer.
+    /// </summary>
+    private const int Copies = 3;
+
+    /// <summary>The key of a replaced pair also occurs twice in its new version, and once in the index of its lease.</summary>
+    private const int KeyRepetitions = 3;
+
+    /// <summary>The memory for the table entries and the event of one pair, in bytes.</summary>
+    private const int OverheadBytes = 600;
+
+    private readonly IStateReader _reader;
+    private readonly StoreState _state;
+    private readonly WriteLimits _limits;
+    private (long Bytes, long Keys) _total;
+
+    private WriteFootprint(IStateReader reader, StoreState state, WriteLimits limits) =>
+        (_reader, _state, _limits) = (reader, state, limits);
+
+    private bool IsExceeded => _total.Bytes > _limits.Bytes || _total.Keys > _limits.Keys;
+
+    /// <summary>Whether the write holds so few pairs that it is within the limits, whatever the store contains.</summary>
+    public static bool AlwaysFits(Command command, WriteLimits limits, int pairBytesMax) =>
+        limits.Keys is null && command.Txn is { } txn && limits.Bytes / Copies / pairBytesMax >= RequestShape.Operations(txn).Sum(
+            operation => operation switch
+            {
+                { RequestPut: { } put } => (put.IgnoreValue ? 2 : 1) + (put.PrevKv ? limits.ResponseFactor : 0),
+                { RequestDeleteRange: { RangeEnd.IsEmpty: true } delete } => 1 + (delete.PrevKv ? limits.ResponseFactor : 0),
+                { RequestRange: { } range } when range.RangeEnd.IsEmpty || RangeQuery.KeepsOnlyFirst(range) => limits.ResponseFactor,
+                { RequestRange: { } range } => (double)RangeQuery.GetPairsMax(range) * limits.ResponseFactor,
+                _ => double.PositiveInfinity,
+            });
+
+    internal static StoreError? Check(Command command, IStateReader reader, StoreState state, WriteLimits limits)
+    {
+        var footprint = new WriteFootprint(reader, state, limits);
+        footprint.Add(command);
+        return footprint._total.Keys > limits.Keys ? StoreError.TooManyKeys(limits.Keys.Value)
+            : footprint.IsExceeded ? StoreError.WriteTooLarge(limits.Bytes)
+            : null;
+    }
+
+    /// <summary>
+    /// Whether the write exceeds the limits or needs a long scan, for example of deleted keys. The result differs between members, so it
+    /// may decide where and when the write runs, but never whether it succeeds.
+    /// </summary>
+    internal static bool IsExpensive(Command command, IStateReader reader, StoreState state, WriteLimits limits)
+    {
+        try
+        {
+            return !RequestShape.TouchesFewKeys(command)
+                && Check(command, new MeteredReader(reader, static _ => throw new OperationCanceledException()), state, limits) is not null;
+        }
+        catch (OperationCanceledException)
+        {
+            return true;
+        }
+    }
+
+    private void Add(Command command)
+    {
+        if (command.DeleteRange is { } delete)
+        {
+            AddReplaced(delete.Key, delete.RangeEnd, delete.PrevKv);
+        }
+        else if (command.Txn is { } txn)
+        {
+            // The transaction can read its own puts, which are not in the store yet.
+            _total.Bytes = (long)Copies * _limits.ResponseFactor * txn.CalculateSize() * Math.Max(0, RangeOverlap.OfReads(txn) - 1);
+            Add(txn);
+        }
+        else if (command.LeaseRevoke is { } revoke)
+        {
+            foreach (var key in LeaseTable.Keys(_reader, revoke.ID).TakeWhile(_ => !IsExceeded))
+                AddReplaced(UnsafeByteOperations.UnsafeWrap(key), ByteString.Empty, isReturned: false);
+        }
+    }
+
+    /// <summary>Adds the larger branch, because pending writes can still change the result of the comparisons.</summary>
+    private void Add(TxnRequest request)
+    {
+        foreach (var compare in request.Compare)
+            AddPairs(compare.Key, compare.RangeEnd, _state.Revision, pairsMax: 0, static _ => 0);
+        var before = _total;
+        Add(request.Success);
+        (var success, _total) = (_total, IsExceeded ? _total : before);
+        Add(request.Failure);
+        _total = (Math.Max(success.Bytes, _total.Bytes), Math.Max(success.Keys, _total.Keys));
+    }
+
+    private void Add(IEnumerable<RequestOp> operations)
+    {
+        foreach (var operation in operations)
+        {
+            if (operation.RequestPut is { } put)
+                AddReplaced(put.Key, ByteString.Empty, put.PrevKv, writes: put.IgnoreValue ? 2 : 1);
+            else if (operation.RequestDeleteRange is { } delete)
+                AddReplaced(delete.Key, delete.RangeEnd, delete.PrevKv);
+            else if (operation.RequestRange is { } range)
+                AddReturned(range);
+            else if (operation.RequestTxn is { } nested)
+                Add(nested);
+        }
+    }
+
+    private void AddReplaced(ByteString key, ByteString end, bool isReturned, int writes = 1) =>
+        AddPairs(key, end, _state.Revision, long.MaxValue, pair =>
+            (writes * SizeOf(pair, withValue: true)) + ((long)Copies * KeyRepetitions * pair.Key.Length)
+            + (isReturned ? _limits.ResponseFactor * SizeOf(pair, withValue: true) : 0));
+
+    private void AddReturned(RangeRequest request)
+    {
+        // Pending writes can reach a future revision, but a compacted one is always rejected.
+        var revision = request.Revision > 0 ? Math.Min(request.Revision, _state.Revision) : _state.Revision;
+        if (revision < _state.CompactedRevision)
+            return;
+        var largest = 0L;
+        AddPairs(request.Key, request.RangeEnd, revision, RangeQuery.GetPairsMax(request), pair =>
+        {
+            var bytes = RangeQuery.PassesFilters(request, pair) ? _limits.ResponseFactor * SizeOf(pair, RangeQuery.NeedsValues(request)) : 0;
+            var growth = Math.Max(0, bytes - largest);
+            largest += growth;
+            return RangeQuery.KeepsOnlyFirst(request) ? growth : bytes;
+        });
+    }
+
+    /// <param name="pairsMax">The number of pairs that stay in memory. Further pairs only count as keys.</param>
+    private void AddPairs(ByteString key, ByteString end, long revision, long pairsMax, Func<StoredPair, long> getBytes)
+    {
+        var range = new KeyRange(key, end);
+        if (range.IsEmpty || !NeedsNextPair())
+            return;
+        if (range.IsSingleKey)
+        {
+            if (PairLookup.TryGetAt(_reader, range.First, revision, out var pair))
+                AddPair(pair.Span);
+            return;
+        }
+        using var scan = RangeQuery.Scan(_reader, range, revision, _state.Revision);
+        while (NeedsNextPair() && scan.MoveNext())
+            AddPair(scan.Pair);
+
+        bool NeedsNextPair() => !IsExceeded && (pairsMax > 0 || _limits.Keys is not null);
+
+        void AddPair(ReadOnlySpan<byte> pair) => _total = (_total.Bytes + (pairsMax-- > 0 ? getBytes(new(pair)) : 0), _total.Keys + 1);
+    }
+
+    private static long SizeOf(StoredPair pair, bool withValue) =>
+        OverheadBytes + ((long)Copies * (pair.Key.Length + (withValue ? pair.Value.Length : 0)));
+}

@@ -1,0 +1,13 @@
+// SPDX-License-Identifier: Apache-2.0
+
+namespace Raft.KeyValue.Requests;
+
+/// <summary>The limits for the footprint of one write (see <see cref="WriteFootprint"/>).</summary>
+/// <param name="Bytes">The memory that the write may use.</param>
+/// <param name="Keys">The number of live keys that the write may read, replace or delete, or null for any number.</param>
+/// <param name="ResponseFactor">The memory that the response needs, relative to a gRPC response.</param>
+public readonly record struct WriteLimits(long Bytes, int? Keys = null, int ResponseFactor = 1)
+{
+    /// <summary>A write within these limits takes a few milliseconds. Larger ones are expensive.</summary>
+    public static WriteLimits Cheap => new(Bytes: 8 << 20, Keys: 1_000);
+}

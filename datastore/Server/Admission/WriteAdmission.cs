@@ -1,0 +1,90 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using System.Threading.RateLimiting;
+using Raft.KeyValue;
+using Raft.KeyValue.Requests;
+using Raft.Protocol.V1;
+using Raft.Server.Options;
+using Raft.Server.Rpc;
+
+namespace Raft.Server.Admission;
+
+/// <summary>
+/// Decides whether a write may enter the log, and when. This is the only such check: all members apply whatever the log contains.
+/// Expensive writes take turns, so that a cheap write waits for at most one of them from each member.
+/// </summary>
+internal sealed class WriteAdmission(ServerOptions options) : IDisposable
+{
+    /// <summary>The queue needs no limit of its own, because <see cref="CallLimiter"/> bounds it.</summary>
+    private readonly ConcurrencyLimiter _turns = new(new() { PermitLimit = 1, QueueLimit = int.MaxValue });
+
+    /// <summary>Admits a write. A revocation that exceeds the memory bound is changed into its first batch.</summary>
+    /// <returns>The turn of an expensive write, or null. The caller disposes it when the write has completed.</returns>
+    /// <exception cref="Grpc.Core.RpcException">The write was rejected.</exception>
+    public ValueTask<IDisposable?> AdmitAsync(Node.Node node, Command command, HttpContext context)
+    {
+        // This check takes more than linear time, so unknown users must not reach it. They are rejected later.
+        if (command.Txn is { } txn && node.Store.Auth.CheckUser(command.Identity) is null)
+        {
+            RpcErrors.ThrowIfError(RequestValidator.ValidateWrites(txn));
+        }
+
+        return RequestShape.TouchesFewKeys(command) ? default : new(AdmitLargeAsync(node, command, context));
+    }
+
+    public async Task<IDisposable> WaitForTurnAsync(CancellationToken cancellation) => await _turns.AcquireAsync(1, cancellation);
+
+    public void Dispose() => _turns.Dispose();
+
+    private async Task<IDisposable?> AdmitLargeAsync(Node.Node node, Command command, HttpContext context)
+    {
+        var limits = new WriteLimits(
+            options.Memory.WriteBytes, options.MaxRequestKeys > 0 ? options.MaxRequestKeys : null, ResponseBudget.GetCopies(context));
+        var dependsOnData = !WriteFootprint.AlwaysFits(command, limits, options.MaxRequestBytes);
+
+        // A member that lags must not decide with outdated data or permissions.
+        if (dependsOnData || Read(view => view.CheckAccess(command)) is not null)
+        {
+            await node.ReadBarrierAsync();
+            RpcErrors.ThrowIfError(Read(view => view.CheckAccess(command)));
+        }
+
+        RpcErrors.ThrowIfError(command.Txn is { } txn ? RequestValidator.ValidateScans(txn, options.MaxTxnOps) : null);
+        if (!Read(view => view.IsExpensive(command)))
+        {
+            RpcErrors.ThrowIfError(dependsOnData ? Read(Check) : null);
+            return null;
+        }
+
+        var turn = await WaitForTurnAsync(context.RequestAborted);
+        try
+        {
+            RpcErrors.ThrowIfError(dependsOnData
+                ? await Task.Factory.StartNew(() => Read(Check), default, TaskCreationOptions.LongRunning, TaskScheduler.Default)
+                : null);
+            return turn;
+        }
+        catch
+        {
+            turn.Dispose();
+            throw;
+        }
+
+        StoreError? Check(StoreView view)
+        {
+            if (command.LeaseRevoke is not { } revoke)
+            {
+                return view.IsRetry(command) ? null : view.CheckFootprint(command, limits);
+            }
+
+            command.RevocationBatch = LeaseRevocation.Start(view, revoke.ID, command.Identity, limits.Bytes).RevocationBatch;
+            return null;
+        }
+
+        T Read<T>(Func<StoreView, T> read)
+        {
+            using var view = node.Store.OpenView();
+            return read(view);
+        }
+    }
+}

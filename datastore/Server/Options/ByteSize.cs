@@ -1,0 +1,28 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using System.Globalization;
+using System.Text.RegularExpressions;
+
+namespace Raft.Server.Options;
+
+/// <summary>Parses sizes as Kubernetes and Go write them: 2Gi and 2GiB are powers of 1,024, and 2G and 2GB are powers of 1,000.</summary>
+internal static partial class ByteSize
+{
+    public static long Parse(string text)
+    {
+        if (Pattern().Match(text.ToUpperInvariant()) is { Success: true, Groups: var parts })
+        {
+            var power = parts["unit"].Success ? 1 + "KMGT".IndexOf(parts["unit"].Value, StringComparison.Ordinal) : 0;
+            var bytes = double.Parse(parts["number"].Value, CultureInfo.InvariantCulture) * Math.Pow(parts["i"].Success ? 1024 : 1000, power);
+            if (bytes <= 1L << 50)
+            {
+                return (long)bytes;
+            }
+        }
+
+        throw new SettingException($"invalid size '{text}': expected a number of bytes, or a size such as 512Mi or 2G");
+    }
+
+    [GeneratedRegex(@"^\s*(?<number>[0-9]+(\.[0-9]+)?)\s*((?<unit>[KMGT])(?<i>I)?)?B?\s*$")]
+    private static partial Regex Pattern();
+}

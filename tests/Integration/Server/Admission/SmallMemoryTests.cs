@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using System.Net.Http.Json;
+using Grpc.Core;
+using Raft.Protocol.Etcd;
+using static Raft.Server.Tests.Admission.BulkClient;
+
+namespace Raft.Server.Tests.Admission;
+
+/// <summary>Tells the runtime that it runs in a small container. It then enforces the limit for the managed heap, without root.</summary>
+public sealed class SmallMemoryTests
+{
+    private static CancellationToken Stop => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task Serves_more_data_than_fits_into_memory()
+    {
+        const int Keys = 200;
+        await using var cluster = await StartAsync(mebibytes: 192);
+        var member = cluster.Members[0];
+        var client = new BulkClient(cluster.GetChannel(member));
+        var lease = await client.GrantAsync();
+        await client.FillAsync("a/", Keys, 1_000_000, lease);
+
+        using var http = new HttpClient { BaseAddress = new(member.ClientUrl) };
+        await Parallel.ForAsync(0, 24, new ParallelOptions { MaxDegreeOfParallelism = 4 }, async (_, _) =>
+        {
+            using var response = await http.PostAsJsonAsync("/v3/kv/put", new { key = "Yg==", value = new byte[1_000_000] }, Stop);
+            response.EnsureSuccessStatusCode();
+        });
+
+        using (var watch = new Watch.WatchClient(cluster.GetChannel(member)).Watch(cancellationToken: Stop))
+        {
+            var create = new WatchCreateRequest { Key = Bytes("a"), RangeEnd = Bytes("b"), StartRevision = 1 };
+            await watch.RequestStream.WriteAsync(new() { CreateRequest = create }, Stop);
+            for (var events = 0; events < Keys; events += watch.ResponseStream.Current.Events.Count)
+            {
+                Assert.True(await watch.ResponseStream.MoveNext(Stop));
+            }
+        }
+
+        var error = await Assert.ThrowsAsync<RpcException>(() => client.DeleteAsync("a/"));
+        Assert.EndsWith("48 MiB of memory; use smaller ranges, or give all members more memory", error.Status.Detail, StringComparison.Ordinal);
+        Assert.Equal(10, (await client.DeleteAsync("a/0000000")).Deleted);
+        await client.RevokeAsync(lease);
+        Assert.Equal(0, await client.CountAsync("a/"));
+    }
+
+    [Fact]
+    public async Task Names_the_minimum_if_it_has_less_memory()
+    {
+        await using var cluster = await StartAsync(mebibytes: 96);
+
+        Assert.Matches("has 96 MiB of memory .* at least 128 MiB", cluster.Members[0].Process!.RecentOutput);
+    }
+
+    private static Task<LocalCluster> StartAsync(long mebibytes) => LocalCluster.StartAsync(ServerProgram.Raft with
+    {
+        Variables = new Dictionary<string, string> { ["DOTNET_GCHeapHardLimit"] = $"{(mebibytes << 20) * 3 / 4:x}" },
+    });
+}
