@@ -54,6 +54,12 @@ install_packages() (
   apt-get install -yq --no-install-recommends "$@"
 )
 
+# Debian unstable has no suites such as sid-updates or sid-security, and apt-get fails if a source names one.
+keep_only_sid() {
+  sed -i '/ sid-/d' "$1/sources.list"
+  find "$1/sources.d" -type f -exec sed -Ei '/^Suites:/s/ +sid-[a-z-]+//g; s/^Suites: *$/Suites: sid\nEnabled: no/; /^Enabled: *yes/d' {} +
+}
+
 # Uses the machine's package sources with separate package lists, so that the system is not modified. Does not require root.
 unpack_from_debian() {
   local type=$1 suite=$2 folder=$3 work own apt file fetch=(download) code=0
@@ -67,6 +73,7 @@ unpack_from_debian() {
   [ ! -f /etc/apt/sources.list ] || sed "s/\b$own\b/$suite/g" /etc/apt/sources.list > "$work/sources.list"
   [ ! -f /etc/apt/sources.list.d/debian.sources ] || sed "s/\b$own\b/$suite/g" /etc/apt/sources.list.d/debian.sources > "$work/sources.d/debian.sources"
   find "$work" -type f -exec sed -Ei "s/^deb /$type /; s/^Types:.*/Types: $type/" {} +
+  [ "$suite" != sid ] || keep_only_sid "$work"
   apt=(
     -o "Dir::Etc::SourceList=$work/sources.list" -o "Dir::Etc::SourceParts=$work/sources.d"
     -o "Dir::State::Lists=$work/lists" -o "Dir::Cache=$work" -o "Dir::Cache::Archives=$work/archives" -o APT::Sandbox::User=
