@@ -13,12 +13,14 @@ using Raft.Server.Lifecycle;
 using Raft.Server.Options;
 using Raft.Server.Rpc;
 using Raft.Server.Snapshots;
+using Raft.Storage.Ordered;
 
 namespace Raft.Server.Services;
 
-/// <summary>Implements etcdserverpb.Maintenance. All methods except Status require the root role, as in etcd.</summary>
+/// <summary>Implements etcdserverpb.Maintenance. Everything except the status and the list of alarms requires the root role.</summary>
 internal sealed class MaintenanceService(
-    MemberHost host, ServerOptions options, CallerAuthenticator callers, ReadScheduler reads, SnapshotExports exports)
+    MemberHost host, ServerOptions options, CallerAuthenticator callers, ReadScheduler reads, SnapshotExports exports,
+    ILogger<MaintenanceService> logger)
     : Maintenance.MaintenanceBase
 {
     /// <summary>How long <see cref="Defragment"/> waits for a leader to be elected. By default, etcdctl waits 5 s in total.</summary>
@@ -68,14 +70,17 @@ internal sealed class MaintenanceService(
 
     public override async Task<AlarmResponse> Alarm(AlarmRequest request, ServerCallContext context)
     {
-        var member = await RequireRootAsync(context);
+        var member = host.Require();
         if (request.Action == AlarmRequest.Types.AlarmAction.Get)
         {
+            // Any user may list the alarms, because `etcdctl endpoint health` does so.
+            await callers.RequireUserAsync(member, context);
             await member.Node.ReadBarrierAsync();
             using var view = member.Node.Store.OpenView();
             return new AlarmResponse { Header = member.CompleteHeader(null), Alarms = { view.Alarms(request.Alarm) } };
         }
 
+        await callers.RequireRootAsync(member, context);
         var response = await ChangeAsync<AlarmResponse>(member, new Command { Alarm = request }, context);
         response.Header = member.CompleteHeader(response.Header);
         return response;
@@ -94,8 +99,16 @@ internal sealed class MaintenanceService(
         await ((Task)member.Node.ReadBarrierAsync())
             .WaitAsync(member.HasLeader ? Timeout.InfiniteTimeSpan : LeaderTimeout, context.CancellationToken)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await member.DefragmentAsync(context.CancellationToken);
-        return new DefragmentResponse();
+        try
+        {
+            await member.DefragmentAsync(context.CancellationToken);
+            return new DefragmentResponse();
+        }
+        catch (StoreException error)
+        {
+            logger.CallFailed(context.Method, error);
+            throw new RpcException(new Status(StatusCode.Internal, $"raftserver: the defragmentation failed: {error.Message}"));
+        }
     }
 
     public override async Task<HashResponse> Hash(HashRequest request, ServerCallContext context)

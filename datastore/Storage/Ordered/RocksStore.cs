@@ -153,6 +153,7 @@ public sealed class RocksStore : IStateStore, ISnapshotReceiver
 
     /// <summary>Rewrites the store to reclaim the disk space of deleted data. Reads and writes continue in the meantime.</summary>
     /// <returns>False if a view outlasted <see cref="StoreOptions.OldViewTimeout"/> and may have retained deleted data.</returns>
+    /// <exception cref="StoreException">The disk is full or has failed.</exception>
     public async Task<bool> DefragmentAsync()
     {
         var isComplete = false;
@@ -160,8 +161,14 @@ public sealed class RocksStore : IStateStore, ISnapshotReceiver
         {
             isComplete = generation.Database.WaitForOldSnapshots(_options.OldViewTimeout);
             Flush(generation);
-            generation.Database.CompactAll();
+            var isCompacted = generation.Database.TryCompactAll();
             _size.Invalidate();
+            if (!isCompacted)
+            {
+                throw new StoreException(
+                    $"Cannot rewrite the store in '{_path}'. The volume may be too small for a second copy of the data, or a file may be "
+                    + $"damaged. See '{Path.Combine(generation.Path, "LOG")}' for the cause.");
+            }
         }).ConfigureAwait(false);
         return isComplete;
     }

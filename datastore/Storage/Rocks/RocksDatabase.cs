@@ -57,7 +57,15 @@ internal sealed unsafe class RocksDatabase : IDisposable
     }
 
     /// <summary>Rewrites all files, dropping overwritten and deleted data.</summary>
-    public void CompactAll() => NativeRocks.CompactRange(_handle, CompactOptions, null, 0, null, 0);
+    /// <returns>False if a file could not be read or written.</returns>
+    public bool TryCompactAll()
+    {
+        // The C API discards the status of a compaction, so only this counter reveals a failure.
+        const string Errors = "rocksdb.background-errors";
+        var before = GetProperty(Errors);
+        NativeRocks.CompactRange(_handle, CompactOptions, null, 0, null, 0);
+        return GetProperty(Errors) == before;
+    }
 
     /// <summary>Waits until all snapshots that precede the latest write have been released. Returns false if the timeout expires.</summary>
     public bool WaitForOldSnapshots(TimeSpan timeout)

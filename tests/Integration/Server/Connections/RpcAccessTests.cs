@@ -79,7 +79,7 @@ public sealed class RpcAccessTests : IAsyncLifetime
         ("etcdserverpb.Cluster/MemberRemove", Callers.Root, new MemberRemoveRequest { ID = 5 }),
         ("etcdserverpb.Cluster/MemberUpdate", Callers.Root, new MemberUpdateRequest { ID = 5, PeerURLs = { "http://127.0.0.1:1" } }),
         ("etcdserverpb.Cluster/MemberPromote", Callers.Root, new MemberPromoteRequest { ID = 5 }),
-        ("etcdserverpb.Maintenance/Alarm", Callers.Root, new AlarmRequest()),
+        ("etcdserverpb.Maintenance/Alarm", Callers.Root, new AlarmRequest { Action = AlarmRequest.Types.AlarmAction.Deactivate }),
         ("etcdserverpb.Maintenance/Status", Callers.Clients, new StatusRequest()),
         ("etcdserverpb.Maintenance/Defragment", Callers.Root, new DefragmentRequest()),
         ("etcdserverpb.Maintenance/Hash", Callers.Root, new HashRequest()),

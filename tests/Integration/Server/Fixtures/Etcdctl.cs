@@ -10,17 +10,26 @@ internal static class Etcdctl
     /// Runs etcdctl and returns its output. The test fails if the command fails. The timeouts allow for the first connection to a new
     /// server on a busy machine. The dial timeout also applies to the login.
     /// </summary>
-    public static async Task<string> RunAsync(string endpoints, params string[] arguments)
+    public static Task<string> RunAsync(string endpoints, params string[] arguments) => RunProgramAsync("etcdctl", endpoints, arguments);
+
+    /// <summary>Like <see cref="RunAsync"/>, but with etcdctl 3.5 instead of the system's version.</summary>
+    public static Task<string> RunVersion35Async(string endpoints, params string[] arguments) =>
+        RunProgramAsync(ToolCache.GetPath("etcd-3.5/etcdctl", "tests/etcd.sh"), endpoints, arguments);
+
+    /// <summary>Runs etcdctl and returns its exit code and output.</summary>
+    public static Task<(int ExitCode, string Output)> TryAsync(string endpoints, params string[] arguments) =>
+        TryProgramAsync("etcdctl", endpoints, arguments);
+
+    private static async Task<string> RunProgramAsync(string program, string endpoints, string[] arguments)
     {
-        var (exitCode, output) = await TryAsync(endpoints, ["--dial-timeout=30s", "--command-timeout=60s", .. arguments]);
+        var (exitCode, output) = await TryProgramAsync(program, endpoints, ["--dial-timeout=30s", "--command-timeout=60s", .. arguments]);
         Assert.True(exitCode == 0, $"etcdctl {string.Join(' ', arguments)}: {output}");
         return output;
     }
 
-    /// <summary>Runs etcdctl and returns its exit code and output.</summary>
-    public static async Task<(int ExitCode, string Output)> TryAsync(string endpoints, params string[] arguments)
+    private static async Task<(int ExitCode, string Output)> TryProgramAsync(string program, string endpoints, string[] arguments)
     {
-        var start = new ProcessStartInfo("etcdctl") { RedirectStandardOutput = true, RedirectStandardError = true };
+        var start = new ProcessStartInfo(program) { RedirectStandardOutput = true, RedirectStandardError = true };
         start.Environment["ETCDCTL_API"] = "3";
         start.ArgumentList.Add($"--endpoints={endpoints}");
         foreach (var argument in arguments)

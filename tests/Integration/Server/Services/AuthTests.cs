@@ -55,6 +55,23 @@ public sealed class AuthTests
         }
     }
 
+    /// <summary>Since version 3.5, etcdctl lists the alarms as part of the health check.</summary>
+    [Fact]
+    public async Task A_user_without_the_root_role_can_check_the_health_of_an_endpoint()
+    {
+        await using var cluster = await LocalCluster.StartAsync(1, "--bcrypt-cost=4");
+        var member = cluster.Members[0];
+        await GetAuth(cluster, member).UserAddAsync(new() { Name = "alice", Password = "pw" });
+        await EnableAsync(cluster, member);
+
+        var output = await Etcdctl.RunVersion35Async(cluster.Endpoints, "--user=alice:pw", "endpoint", "health");
+
+        Assert.Contains("is healthy", output, StringComparison.Ordinal);
+        await AssertRejectedAsync(
+            StatusCode.InvalidArgument, "etcdserver: user name is empty",
+            new Maintenance.MaintenanceClient(cluster.GetChannel(member)).AlarmAsync(new()).ResponseAsync);
+    }
+
     [Fact]
     public async Task Each_member_accepts_a_simple_token_and_enforces_the_permissions_of_its_user()
     {
@@ -184,7 +201,7 @@ public sealed class AuthTests
             caller => auth.UserGetAsync(new() { Name = "root" }, caller).ResponseAsync,
             caller => auth.RoleListAsync(new(), caller).ResponseAsync,
             caller => maintenance.HashKVAsync(new(), caller).ResponseAsync,
-            caller => maintenance.AlarmAsync(new(), caller).ResponseAsync,
+            caller => maintenance.AlarmAsync(new() { Action = AlarmRequest.Types.AlarmAction.Deactivate }, caller).ResponseAsync,
             caller => maintenance.DefragmentAsync(new(), caller).ResponseAsync,
             caller => maintenance.DowngradeAsync(new() { Version = "3.4.0" }, caller).ResponseAsync,
             caller => maintenance.Snapshot(new(), caller).ResponseStream.MoveNext(),

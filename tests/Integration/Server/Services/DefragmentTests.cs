@@ -1,0 +1,34 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using Google.Protobuf;
+using Grpc.Core;
+using Raft.Protocol.Etcd;
+
+namespace Raft.Server.Tests.Services;
+
+public sealed class DefragmentTests
+{
+    [Fact]
+    public async Task A_defragmentation_that_cannot_rewrite_a_file_returns_an_error()
+    {
+        await using var cluster = await LocalCluster.StartAsync(1);
+        var channel = cluster.GetChannel(cluster.Members[0]);
+        var (kv, maintenance) = (new KV.KVClient(channel), new Maintenance.MaintenanceClient(channel));
+        for (var i = 0; i < 9; i++)
+        {
+            await kv.PutAsync(new() { Key = ByteString.CopyFromUtf8($"{i}"), Value = ByteString.CopyFrom(new byte[100_000]) });
+        }
+
+        await maintenance.DefragmentAsync(new());
+        var table = new DirectoryInfo(cluster.Folder).GetFiles("*.sst", SearchOption.AllDirectories).MaxBy(file => file.Name)!;
+        using (var file = File.OpenHandle(table.FullName, FileMode.Open, FileAccess.Write, FileShare.ReadWrite))
+        {
+            RandomAccess.Write(file, "damage"u8, table.Length / 2);
+        }
+
+        var error = await Assert.ThrowsAsync<RpcException>(() => maintenance.DefragmentAsync(new()).ResponseAsync);
+
+        Assert.Equal(StatusCode.Internal, error.StatusCode);
+        Assert.Contains("the defragmentation failed: Cannot rewrite the store", error.Status.Detail, StringComparison.Ordinal);
+    }
+}
