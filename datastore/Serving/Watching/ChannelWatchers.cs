@@ -98,7 +98,7 @@ internal sealed class ChannelWatchers(
     {
         foreach (var watcher in _watchers.Values)
         {
-            if (!watcher.NotifiesProgress || !watcher.IsSynced)
+            if (!watcher.NotifiesProgress || !watcher.IsSynced || !watcher.AcceptsProgress(synced.Revision))
                 continue;
             if (!watcher.HasRecentEvents)
                 queue.Enqueue(new() { WatchId = watcher.Id, Revision = synced.Revision }, watcher);
@@ -235,6 +235,10 @@ internal sealed class ChannelWatchers(
         if (!_isProgressRequested || _unsyncedCount > 0)
             return;
         _isProgressRequested = false;
+
+        // The notification applies to all watchers. As in etcd, the request is dropped if one of them starts in the future.
+        if (!_watchers.Values.All(watcher => watcher.AcceptsProgress(synced.Revision)))
+            return;
         queue.EnqueueForAll(new() { WatchId = WatchMessage.NoWatch, Revision = synced.Revision }, _watchers.Values);
         wake();
     }

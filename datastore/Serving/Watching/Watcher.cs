@@ -12,6 +12,7 @@ internal sealed class Watcher(long id, WatchedRange range, WatchCreateRequest re
     private readonly bool _excludesPuts = request.Filters.Contains(WatchCreateRequest.Types.FilterType.Noput);
     private readonly bool _excludesDeletes = request.Filters.Contains(WatchCreateRequest.Types.FilterType.Nodelete);
     private readonly bool _mayFragment = request.Fragment;
+    private readonly long _start = request.StartRevision;
 
     public long Id => id;
 
@@ -56,6 +57,12 @@ internal sealed class Watcher(long id, WatchedRange range, WatchCreateRequest re
 
     /// <summary>Whether the watcher needs the given change, which must be within its range.</summary>
     public bool Accepts(long revision, bool isDelete) => Next <= revision && !(isDelete ? _excludesDeletes : _excludesPuts);
+
+    /// <summary>
+    /// Whether a progress notification may report the given revision. A client resumes after the reported revision, which must not take it
+    /// back before its start revision.
+    /// </summary>
+    public bool AcceptsProgress(long revision) => revision + 1 >= _start;
 
     /// <summary>Stages an event. Returns its size in bytes.</summary>
     public int Stage(EncodedEvent change)
