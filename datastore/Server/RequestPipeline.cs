@@ -50,7 +50,11 @@ internal sealed class RequestPipeline
         if (method is not null && listeners != Listeners.Peer)
         {
             var calls = Get<CallLimiter>();
-            pipeline.Use(next => context => calls.AdmitAsync(context, next, metrics));
+            pipeline.Use(next => context =>
+            {
+                metrics?.Clients.Count(context);
+                return calls.AdmitAsync(context, next, metrics);
+            });
         }
 
         pipeline.Use(Get<MetadataAdmission>().AdmitAsync);

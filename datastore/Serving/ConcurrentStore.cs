@@ -24,6 +24,7 @@ public sealed class ConcurrentStore : IDisposable
     private readonly VersionCache _cache;
     private readonly KeyValueStore _store;
     private volatile RangeCountCache _counts = new();
+    private volatile KeyCounter _keys;
     private AuthState _auth;
 
     /// <summary>
@@ -46,6 +47,7 @@ public sealed class ConcurrentStore : IDisposable
         _cache = new VersionCache(cacheBytes);
         _store = new KeyValueStore(ordered, SessionLimits.Default, _cache);
         _auth = _store.Auth;
+        _keys = new KeyCounter(Revision, OpenView);
     }
 
     /// <summary>The current revision. Intended for the writer; readers use the revision of their view.</summary>
@@ -69,6 +71,9 @@ public sealed class ConcurrentStore : IDisposable
     /// <summary>The counts of executed operations, for metrics.</summary>
     public OperationCounters Operations { get; } = new();
 
+    /// <summary>The number of keys, for metrics. <see cref="Reload"/> replaces the counter.</summary>
+    public KeyCounter Keys => _keys;
+
     /// <summary>The disk space that puts and deletes have used, for enforcing the quota.</summary>
     public GrowthCounters Growth { get; } = new();
 
@@ -81,6 +86,7 @@ public sealed class ConcurrentStore : IDisposable
         Growth.Add(transaction);
         if (_store.Commit(transaction))
             PublishState();
+        _keys.Add(transaction.Events, Revision);
         for (var i = 0; i < transaction.TokenChanges.Count; i++)
             Tokens.Apply(transaction.TokenChanges[i]);
         Operations.Add(transaction.Operations);
@@ -112,6 +118,7 @@ public sealed class ConcurrentStore : IDisposable
         _store.Reload();
         _counts = new();
         PublishState();
+        _keys = new KeyCounter(Revision, OpenView);
         Tokens.Clear();
     }
 

@@ -191,6 +191,7 @@ internal sealed class RunningMember : IAsyncDisposable
         _tasks.StartPeriodic("Removing expired tokens", tokens.RemoveExpired);
         _tasks.StartPeriodic("Publishing the name and client URLs", () => HasLeader ? attributes.PublishAsync() : Task.CompletedTask);
         _tasks.StartPeriodic("Checking the quota", () => HasLeader ? quota.CheckAsync() : Task.CompletedTask);
+        _tasks.Start("Counting the keys", stop => KeyCounting.RunAsync(Node.Store, time, stop));
         _tasks.Start(
             "Automatic compaction",
             stop => AutoCompaction.RunAsync(options.AutoCompaction, new NodeCompactionTarget(Node), time, _logger, stop));

@@ -10,7 +10,7 @@ namespace Raft.Server.Metrics;
 
 /// <summary>
 /// Metrics for client gRPC calls, with the same names, labels and buckets as in etcd (<c>go-grpc-prometheus</c>). All series are created up
-/// front, because <c>rate()</c> misses the first increment of a new series. Cardinality is fixed: calls to unknown methods and calls
+/// front, because <c>rate()</c> misses the first increment of a new series. Cardinality is bounded: calls to unknown methods and calls
 /// between members are not counted.
 /// </summary>
 internal sealed class GrpcMetrics
@@ -34,6 +34,12 @@ internal sealed class GrpcMetrics
         MessagesSent = _all.Counters("grpc_server_msg_sent_total", "Messages sent to clients.", MethodLabels);
         ReceivedBytes = _all.Counter("etcd_network_client_grpc_received_bytes_total", "Message bytes received from gRPC clients.");
         SentBytes = _all.Counter("etcd_network_client_grpc_sent_bytes_total", "Message bytes sent to gRPC clients.");
+        RequestSeconds = _all.Histograms(
+            "etcd_server_request_duration_seconds", "Duration of reads and writes, by type and success.", Histogram.Doubling(0.001, 14),
+            "success", "type");
+        var requests = _all.Counters(
+            "etcd_server_client_requests_total", "Calls by type and by the client's API version.", "client_api_version", "type");
+        (UnaryClients, StreamClients) = (new(requests, "unary"), new(requests, "stream"));
         _methods = new(() => endpoints.Endpoints
             .Select(static endpoint => endpoint.Metadata.GetMetadata<GrpcMethodMetadata>()?.Method)
             .OfType<IMethod>()
@@ -55,6 +61,12 @@ internal sealed class GrpcMetrics
 
     public Counter SentBytes { get; }
 
+    public MetricFamily<Histogram> RequestSeconds { get; }
+
+    public ClientVersions UnaryClients { get; }
+
+    public ClientVersions StreamClients { get; }
+
     /// <summary>All gRPC metrics, with a series for each method.</summary>
     public MetricSet All
     {
@@ -71,7 +83,12 @@ internal sealed class GrpcMetrics
     /// <summary>Records a call that the JSON gateway rejected without invoking the gRPC method.</summary>
     public void Rejected(Endpoint? method, StatusCode code) => Find(method)?.Rejected(code);
 
-    public CallMetrics Start(HttpContext context) => CallMetrics.Start(Find(context));
+    public CallMetrics Start(HttpContext context)
+    {
+        var method = Find(context);
+        method?.Clients.Count(context);
+        return CallMetrics.Start(method);
+    }
 
     public MethodMetrics? Find(Endpoint? endpoint) =>
         endpoint?.Metadata.GetMetadata<GrpcMethodMetadata>() is { } metadata ? _methods.Value.GetValueOrDefault(metadata.Method) : null;

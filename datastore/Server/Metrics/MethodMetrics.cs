@@ -18,6 +18,8 @@ internal sealed class MethodMetrics
     private readonly Counter _messagesSent;
     private readonly Counter[] _handled;
     private readonly Histogram _seconds;
+    private readonly Histogram? _successSeconds;
+    private readonly Histogram? _failureSeconds;
 
     public MethodMetrics(GrpcMetrics all, IMethod method)
     {
@@ -30,7 +32,14 @@ internal sealed class MethodMetrics
         _messagesSent = all.MessagesSent.With(labels);
         _handled = [.. Enum.GetValues<StatusCode>().Order().Select(code => all.Handled.With([NameOf(code), .. labels]))];
         _seconds = all.HandlingSeconds.With(labels);
+        Clients = _isUnary ? all.UnaryClients : all.StreamClients;
+        if (RequestTypeOf(method) is { } type)
+        {
+            (_successSeconds, _failureSeconds) = (all.RequestSeconds.With("true", type), all.RequestSeconds.With("false", type));
+        }
     }
+
+    public ClientVersions Clients { get; }
 
     /// <summary>Whether the method takes a stream of requests.</summary>
     public bool IsClientStreaming { get; }
@@ -87,7 +96,17 @@ internal sealed class MethodMetrics
     {
         _handled[(int)code].Add(1);
         _seconds.Record(duration.TotalSeconds);
+        (code == StatusCode.OK ? _successSeconds : _failureSeconds)?.Record(duration.TotalSeconds);
     }
+
+    /// <summary>Returns etcd's name for the request, or null if it is neither a range nor a request that etcd replicates.</summary>
+    private static string? RequestTypeOf(IMethod method) => (method.ServiceName, method.Name) switch
+    {
+        ("etcdserverpb.KV", "Compact") => "Compaction",
+        ("etcdserverpb.KV", _) or (_, "LeaseGrant" or "LeaseRevoke" or "Alarm") => method.Name,
+        ("etcdserverpb.Auth", var name) => name.StartsWith("Auth", StringComparison.Ordinal) ? name : "Auth" + name,
+        _ => null,
+    };
 
     private static string TypeOf(IMethod method) => method.Type switch
     {

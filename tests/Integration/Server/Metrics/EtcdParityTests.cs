@@ -29,7 +29,7 @@ public sealed partial class EtcdParityTests
         "etcd_debugging_mvcc_current_revision", "etcd_debugging_mvcc_compact_revision", "etcd_debugging_mvcc_events_total",
         "etcd_debugging_mvcc_watcher_total", "etcd_debugging_mvcc_slow_watcher_total", "etcd_debugging_mvcc_watch_stream_total",
         "process_cpu_seconds_total", "process_start_time_seconds", "process_resident_memory_bytes", "process_virtual_memory_bytes",
-        "process_open_fds", "process_max_fds",
+        "process_open_fds", "process_max_fds", "etcd_debugging_mvcc_keys_total", "etcd_server_client_requests_total",
     ];
 
     /// <summary>Metrics whose label values differ between servers, because they contain member IDs or the server version.</summary>
@@ -56,7 +56,7 @@ public sealed partial class EtcdParityTests
         Assert.All(
             WithEqualLabels.Concat(WithOwnLabels),
             metric => Assert.Equal((metric, expected.Types[metric]), (metric, actual.Types.GetValueOrDefault(metric))));
-        Assert.All(WithEqualLabels, metric => Assert.Empty(expected.SeriesOf(metric).Except(actual.SeriesOf(metric))));
+        Assert.All(WithEqualLabels, metric => Assert.Empty(expected.SeriesOf(metric).Where(IsEtcdSeries).Except(actual.SeriesOf(metric))));
         Assert.All(WithOwnLabels, metric => Assert.Equal(Names(expected, metric), Names(actual, metric)));
         Assert.Equal(Counts(expected), Counts(actual));
         const string Sent = "etcd_network_client_grpc_sent_bytes_total"; // depends on the IDs in the headers
@@ -120,6 +120,10 @@ public sealed partial class EtcdParityTests
     private static async Task FailAsync<T>(StatusCode code, AsyncUnaryCall<T> call) =>
         Assert.Equal(code, (await Assert.ThrowsAsync<RpcException>(() => call.ResponseAsync)).StatusCode);
 
+    /// <summary>Whether <c>grpc.health.v1.Health/List</c> exists depends on the gRPC library that etcd was built with.</summary>
+    private static bool IsEtcdSeries(string series) =>
+        !series.Contains("grpc_method=\"List\",grpc_service=\"grpc.health.v1.Health\"", StringComparison.Ordinal);
+
     private static double Sum(Scrape metrics, string metric) => metrics.SeriesOf(metric).Sum(series => metrics[series]);
 
     private static IEnumerable<string> Names(Scrape metrics, string metric) =>
@@ -138,6 +142,6 @@ public sealed partial class EtcdParityTests
     private static partial Regex LabelValue();
 
     [GeneratedRegex(
-        "^(grpc_server_(started_total|handled_total|msg_.*_total|handling_seconds_count)|etcd_network_client_grpc_received_bytes_total|etcd_mvcc_(put|delete|txn)_total)")]
+        "^(grpc_server_(started_total|handled_total|msg_.*_total|handling_seconds_count)|etcd_network_client_grpc_received_bytes_total|etcd_mvcc_(put|delete|txn)_total|etcd_server_client_requests_total|etcd_debugging_mvcc_keys_total)")]
     private static partial Regex Counted();
 }
