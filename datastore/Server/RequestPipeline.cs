@@ -45,6 +45,7 @@ internal sealed class RequestPipeline
         var pipeline = _app.New();
         pipeline.RequireListener(listeners, otherwise: _notFound);
         pipeline.UseBrowserProtection(endpoint);
+        pipeline.UseGatewayWebSockets(endpoint);
 
         // Calls from peers are exempt from the limit. The JSON gateway applies the limit itself.
         if (method is not null && listeners != Listeners.Peer)

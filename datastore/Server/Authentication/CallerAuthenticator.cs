@@ -25,6 +25,8 @@ internal sealed class CallerAuthenticator(ServerOptions options, TokenSigning to
     /// <summary>The metadata key in which JSON gateway clients send their token.</summary>
     private const string GatewayTokenKey = "authorization";
 
+    private const string BearerScheme = "Bearer ";
+
     /// <summary>
     /// Caches the common names of client certificates. Parsing a certificate for each request would be the slowest step of authentication.
     /// </summary>
@@ -67,8 +69,11 @@ internal sealed class CallerAuthenticator(ServerOptions options, TokenSigning to
 
     private async ValueTask<AuthIdentity?> ResolveAsync(RunningMember member, HttpContext context)
     {
-        if ((context.FindMetadata(TokenKey) ?? context.FindMetadata(GatewayTokenKey)) is { } token)
+        if ((context.FindMetadata(TokenKey) ?? context.FindMetadata(GatewayTokenKey)) is { } credentials)
         {
+            var token = credentials.StartsWith(BearerScheme, StringComparison.OrdinalIgnoreCase)
+                ? credentials[BearerScheme.Length..].TrimStart(' ')
+                : credentials;
             return await (tokens.Signed?.ReadAsync(token) ?? FindAsync(member, token)) ?? throw RpcErrors.Create(AuthError.InvalidToken);
         }
 

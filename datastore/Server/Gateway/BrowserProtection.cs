@@ -11,8 +11,8 @@ namespace Raft.Server.Gateway;
 /// <summary>
 /// Protects the JSON gateway against cross-site request forgery (CSRF) and DNS rebinding. Rejecting CORS preflight requests is not enough,
 /// because browsers send simple requests, such as forms and <c>text/plain</c>, without a preflight. However, browsers add an Origin header
-/// to every POST request. This server hosts no pages, so it rejects every origin that --cors does not allow. That includes same-origin
-/// requests, because DNS rebinding can point an attacker's host name at this server.
+/// to every POST request and WebSocket handshake. This server hosts no pages, so it rejects every origin that --cors does not allow. That
+/// includes same-origin requests, because DNS rebinding can point an attacker's host name at this server.
 /// </summary>
 internal static class BrowserProtection
 {

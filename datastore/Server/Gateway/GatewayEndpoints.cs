@@ -14,7 +14,7 @@ namespace Raft.Server.Gateway;
 
 /// <summary>
 /// etcd's JSON gateway: serves each API method as a POST request with JSON, for clients without gRPC. Each request becomes an in-process
-/// gRPC call (see <see cref="LocalCall"/>). Streaming responses are sent as newline-delimited JSON.
+/// gRPC call (see <see cref="LocalCall"/>). Streaming responses are sent as newline-delimited JSON, or over a WebSocket.
 /// </summary>
 internal static class GatewayEndpoints
 {
@@ -35,26 +35,28 @@ internal static class GatewayEndpoints
         foreach (var (path, method) in GatewayRoutes.All
             .SelectMany(static route => new[] { route, ("/v3beta" + route.Path["/v3".Length..], route.Method) }))
         {
-            var grpcPath = $"/{method.Service.FullName}/{method.Name}";
-            var target = new Lazy<Endpoint?>(
-                () => FindEndpoint(endpoints.ServiceProvider.GetRequiredService<EndpointDataSource>(), grpcPath));
+            var target = new GatewayTarget(method, endpoints.ServiceProvider);
             endpoints.Map(
                 path, (HttpContext context, ServerOptions options, CallLimiter calls, RequestBudget requests, ResponseBudget responses) =>
-                AdmitAsync(
-                    context, calls, method, target.Value,
-                    () => ServeAsync(context, options, requests, responses, method, target.Value, grpcPath)));
+                AdmitAsync(context, calls, target, () => ServeAsync(context, options, requests, responses, target)))
+                .WithMetadata(target);
         }
     }
 
-    private static RouteEndpoint? FindEndpoint(EndpointDataSource endpoints, string grpcPath) => endpoints.Endpoints
-        .OfType<RouteEndpoint>()
-        .FirstOrDefault(endpoint => endpoint.RoutePattern.RawText == grpcPath);
-
-    private static async Task AdmitAsync(
-        HttpContext context, CallLimiter calls, MethodDescriptor method, Endpoint? endpoint, Func<Task> serve)
+    /// <summary>Adds the WebSocket middleware if the endpoint belongs to the gateway.</summary>
+    public static void UseGatewayWebSockets(this IApplicationBuilder pipeline, Endpoint endpoint)
     {
+        if (endpoint.Metadata.GetMetadata<GatewayTarget>() is not null)
+        {
+            pipeline.UseWebSockets();
+        }
+    }
+
+    private static async Task AdmitAsync(HttpContext context, CallLimiter calls, GatewayTarget target, Func<Task> serve)
+    {
+        var (method, isWebSocket) = (target.Method, context.WebSockets.IsWebSocketRequest);
         context.Response.ContentType = "application/json";
-        if (!HttpMethods.IsPost(context.Request.Method))
+        if (!HttpMethods.IsPost(context.Request.Method) && !isWebSocket)
         {
             await FailAsync(context, method, new Status(StatusCode.Unimplemented, "Method Not Allowed"));
             return;
@@ -63,14 +65,14 @@ internal static class GatewayEndpoints
         if (!calls.TryStart())
         {
             var rejection = AdmissionErrors.TooManyCalls;
-            context.RequestServices.GetRequiredService<GrpcMetrics>().Rejected(endpoint, rejection.StatusCode);
+            context.RequestServices.GetRequiredService<GrpcMetrics>().Rejected(target.Endpoint, rejection.StatusCode);
             await FailAsync(context, method, rejection);
             return;
         }
 
         try
         {
-            await serve();
+            await (isWebSocket ? GatewayWebSocket.ServeAsync(context, serve) : serve());
         }
         finally
         {
@@ -79,27 +81,23 @@ internal static class GatewayEndpoints
     }
 
     private static async Task ServeAsync(
-        HttpContext context, ServerOptions options, RequestBudget requests, ResponseBudget responses, MethodDescriptor method,
-        Endpoint? endpoint,
-        string grpcPath)
+        HttpContext context, ServerOptions options, RequestBudget requests, ResponseBudget responses, GatewayTarget target)
     {
+        var method = target.Method;
         using var reservation = requests.CreateReservation(context);
         using var body = requests.CreateBodyReader(context, reservation, method.IsClientStreaming);
         responses.UseJson(context);
         try
         {
-            if (endpoint is null)
-            {
-                throw new RpcException(new Status(StatusCode.Unimplemented, $"{grpcPath} is not available"));
-            }
-
-            await using var call = new LocalCall(context, endpoint, grpcPath);
-            await ServeAsync(context, options, responses, method, body, call);
+            var values = GatewayJson.ReadValuesAsync(body, method.InputType, options.MaxRequestBytes * JsonOverhead);
+            await (method.IsClientStreaming
+                ? ServeRequestStreamAsync(context, target, body, values)
+                : ServeRequestAsync(context, responses, target, values));
         }
         catch (RpcException error)
         {
             if (body.Rejection.StatusCode is StatusCode.DeadlineExceeded or StatusCode.Unavailable
-                && HttpProtocol.IsHttp11(context.Request.Protocol))
+                && HttpProtocol.IsHttp11(context.Request.Protocol) && !context.Response.HasStarted)
             {
                 await FailAndCloseAsync(context, method, error.Status);
             }
@@ -115,25 +113,32 @@ internal static class GatewayEndpoints
         }
     }
 
+    private static async Task ServeRequestAsync(
+        HttpContext context, ResponseBudget responses, GatewayTarget target, IAsyncEnumerable<string> values)
+    {
+        // As in etcd, the rest of the body is ignored, and an empty body is an empty request.
+        var json = await values.FirstOrDefaultAsync("{}");
+        target = target.For(json);
+        await using var call = new LocalCall(context, target.Endpoint, target.Path);
+        await call.SendAsync(GatewayJson.Parse(json, target.Method.InputType));
+        call.EndSending();
+        await (target.Method.IsServerStreaming
+            ? RespondWithStreamAsync(context, target.Method, call, Task.CompletedTask)
+            : RespondAsync(context, responses, target.Method, call));
+    }
+
     /// <summary>
     /// Forwards requests and responses concurrently. Waits for the sending task before returning, because that task uses the call and the
     /// request body.
     /// </summary>
-    private static async Task ServeAsync(
-        HttpContext context, ServerOptions options, ResponseBudget responses, MethodDescriptor method, RequestBodyReader body,
-        LocalCall call)
+    private static async Task ServeRequestStreamAsync(
+        HttpContext context, GatewayTarget target, RequestBodyReader body, IAsyncEnumerable<string> values)
     {
-        var sending = SendAsync(options, method, body, call);
+        await using var call = new LocalCall(context, target.Endpoint, target.Path);
+        var sending = SendAsync(target.Method, values, call);
         try
         {
-            if (!method.IsClientStreaming)
-            {
-                await sending;
-            }
-
-            await (method.IsServerStreaming
-                ? RespondWithStreamAsync(context, method, call, sending)
-                : RespondAsync(context, responses, method, call));
+            await RespondWithStreamAsync(context, target.Method, call, sending);
         }
         finally
         {
@@ -144,11 +149,16 @@ internal static class GatewayEndpoints
     }
 
     /// <summary>Sends the requests to the gRPC method. On failure, aborts the call and rethrows the exception.</summary>
-    private static async Task SendAsync(ServerOptions options, MethodDescriptor method, RequestBodyReader body, LocalCall call)
+    private static async Task SendAsync(MethodDescriptor method, IAsyncEnumerable<string> values, LocalCall call)
     {
         try
         {
-            await SendAllAsync(options, method, body, call);
+            await foreach (var json in values)
+            {
+                await call.SendAsync(GatewayJson.Parse(json, method.InputType));
+            }
+
+            call.EndSending();
         }
         catch
         {
@@ -157,33 +167,12 @@ internal static class GatewayEndpoints
         }
     }
 
-    private static async Task SendAllAsync(ServerOptions options, MethodDescriptor method, RequestBodyReader body, LocalCall call)
-    {
-        var sent = 0;
-        await foreach (var json in GatewayJson.ReadValuesAsync(body, method.InputType, options.MaxRequestBytes * JsonOverhead))
-        {
-            await call.SendAsync(GatewayJson.Parse(json, method.InputType));
-            sent++;
-            if (!method.IsClientStreaming)
-            {
-                break; // ignores the rest of the body, as etcd does
-            }
-        }
-
-        if (sent == 0 && !method.IsClientStreaming)
-        {
-            await call.SendAsync(method.InputType.Parser.ParseFrom(ByteString.Empty));
-        }
-
-        call.EndSending();
-    }
-
     private static async Task RespondAsync(HttpContext context, ResponseBudget responses, MethodDescriptor method, LocalCall call)
     {
         var response = await call.NextAsync(method.OutputType.Parser)
             ?? throw new RpcException(new Status(StatusCode.Internal, $"raftserver: {method.Name} returned no response"));
         await responses.EnsureReservedAsync(context, response.CalculateSize(), GatewayRoutes.MayWrite(method));
-        await context.Response.WriteAsync(await FormatAsync(context, response));
+        await WriteAsync(context, method, await FormatAsync(context, response));
     }
 
     private static async Task RespondWithStreamAsync(HttpContext context, MethodDescriptor method, LocalCall call, Task sending)
@@ -201,8 +190,7 @@ internal static class GatewayEndpoints
                     return;
                 }
 
-                await context.Response.WriteAsync($"{{\"result\":{await FormatAsync(context, response)}}}\n");
-                await context.Response.Body.FlushAsync();
+                await WriteAsync(context, method, $"{{\"result\":{await FormatAsync(context, response)}}}");
             }
         }
         catch when (call.RequestAborted.IsCancellationRequested && !context.RequestAborted.IsCancellationRequested)
@@ -211,6 +199,11 @@ internal static class GatewayEndpoints
             throw;
         }
     }
+
+    /// <summary>Sends and flushes one JSON value.</summary>
+    private static Task WriteAsync(HttpContext context, MethodDescriptor method, string json) =>
+        context.Features.Get<GatewayWebSocket>()?.SendAsync(json)
+        ?? context.Response.WriteAsync(method.IsServerStreaming ? json + "\n" : json);
 
     /// <summary>Converts a response to JSON. A large response can take seconds, so it is converted outside the thread pool.</summary>
     private static async ValueTask<string> FormatAsync(HttpContext context, IMessage response) => response.CalculateSize() < ExpensiveBytes
@@ -234,21 +227,20 @@ internal static class GatewayEndpoints
     private static Task FailAsync(HttpContext context, MethodDescriptor method, Status status)
     {
         var httpStatus = GetHttpStatus(status.StatusCode);
-        if (!method.IsServerStreaming)
-        {
-            context.Response.StatusCode = (int)httpStatus;
-            return context.Response.WriteAsync(JsonSerializer.Serialize(
-                new GatewayError(status.Detail, status.Detail, (int)status.StatusCode), GatewayErrorJson.Default.GatewayError));
-        }
-
         if (!context.Response.HasStarted)
         {
             context.Response.StatusCode = (int)httpStatus;
         }
 
+        if (!method.IsServerStreaming)
+        {
+            return WriteAsync(context, method, JsonSerializer.Serialize(
+                new GatewayError(status.Detail, status.Detail, (int)status.StatusCode), GatewayErrorJson.Default.GatewayError));
+        }
+
         var details = new StreamErrorDetails(
             (int)status.StatusCode, (int)httpStatus, status.Detail, string.Create(CultureInfo.InvariantCulture, $"{httpStatus}"));
-        return context.Response.WriteAsync(JsonSerializer.Serialize(new StreamError(details), GatewayErrorJson.Default.StreamError) + "\n");
+        return WriteAsync(context, method, JsonSerializer.Serialize(new StreamError(details), GatewayErrorJson.Default.StreamError));
     }
 
     private static HttpStatusCode GetHttpStatus(StatusCode code) => code switch

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using System.Text.Json;
 using Google.Protobuf.Reflection;
 using Raft.Protocol.Etcd;
 
@@ -38,7 +39,7 @@ internal static class GatewayRoutes
         ("/v3/maintenance/alarm", "Maintenance/Alarm"),
         ("/v3/maintenance/status", "Maintenance/Status"),
         ("/v3/maintenance/defragment", "Maintenance/Defragment"),
-        ("/v3/maintenance/hash", "Maintenance/HashKV"),
+        ("/v3/maintenance/hash", "Maintenance/Hash"),
         ("/v3/maintenance/hashkv", "Maintenance/HashKV"),
         ("/v3/maintenance/snapshot", "Maintenance/Snapshot"),
         ("/v3/maintenance/transfer-leadership", "Maintenance/MoveLeader"),
@@ -72,12 +73,21 @@ internal static class GatewayRoutes
     /// <summary>Unary methods that never change the store.</summary>
     private static readonly HashSet<string> Reads =
     [
-        "Range", "LeaseTimeToLive", "LeaseLeases", "MemberList", "Status", "HashKV", "AuthStatus", "UserGet", "UserList", "RoleGet",
-        "RoleList", "Leader",
+        "Range", "LeaseTimeToLive", "LeaseLeases", "MemberList", "Status", "Hash", "HashKV", "AuthStatus", "UserGet", "UserList",
+        "RoleGet", "RoleList", "Leader",
     ];
 
     /// <summary>Whether the method can change the store.</summary>
     public static bool MayWrite(MethodDescriptor method) => !Reads.Contains(method.Name);
+
+    /// <summary>
+    /// Returns the method that serves a request to the route of the given method. Existing clients send HashKV requests to
+    /// <c>/v3/maintenance/hash</c>, and Hash would silently ignore their revision.
+    /// </summary>
+    public static MethodDescriptor Select(MethodDescriptor method, string json) =>
+        method.InputType == HashRequest.Descriptor && JsonElement.Parse(json).TryGetProperty("revision", out _)
+            ? method.Service.FindMethodByName("HashKV")
+            : method;
 
     /// <summary>All gateway paths and the gRPC methods that they map to.</summary>
     public static IEnumerable<(string Path, MethodDescriptor Method)> All => Paths.Select(static route =>

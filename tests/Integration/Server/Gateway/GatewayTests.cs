@@ -184,6 +184,23 @@ public sealed class GatewayTests
     }
 
     [Fact]
+    public async Task The_hash_route_calls_Hash_unless_the_request_names_a_revision()
+    {
+        await using var server = await InProcessServer.StartAsync();
+        await PostAsync(server.ClientUrl, "kv/put", """{"key":"YQ=="}""");
+        await PostAsync(server.ClientUrl, "kv/put", """{"key":"Yg=="}""");
+
+        var current = (await PostAsync(server.ClientUrl, "maintenance/hashkv", "{}")).Response["hash"];
+        AssertResponse($$"""{"header":{"revision":"3"},"hash":{{current}}}""", await PostAsync(server.ClientUrl, "maintenance/hash", "{}"));
+        foreach (var request in new[] { """{"revision":"2"}""", """{"revision":0}""" })
+        {
+            Assert.Equal(
+                (await PostAsync(server.ClientUrl, "maintenance/hashkv", request)).Response.ToJsonString(),
+                (await PostAsync(server.ClientUrl, "maintenance/hash", request)).Response.ToJsonString());
+        }
+    }
+
+    [Fact]
     public async Task A_watch_responds_with_one_line_for_each_message()
     {
         await using var cluster = await LocalCluster.StartAsync(1);

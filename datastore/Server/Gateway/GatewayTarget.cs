@@ -1,0 +1,22 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using Google.Protobuf.Reflection;
+
+namespace Raft.Server.Gateway;
+
+/// <summary>A gRPC method that the gateway calls, and its endpoint.</summary>
+internal sealed class GatewayTarget(MethodDescriptor method, IServiceProvider services)
+{
+    public MethodDescriptor Method => method;
+
+    public string Path { get; } = $"/{method.Service.FullName}/{method.Name}";
+
+    /// <summary>The endpoint. It is looked up on first use, when all endpoints have been registered.</summary>
+    public Endpoint Endpoint => field ??= services.GetRequiredService<EndpointDataSource>().Endpoints
+        .OfType<RouteEndpoint>()
+        .First(endpoint => endpoint.RoutePattern.RawText == Path);
+
+    /// <summary>Returns the target that serves a request (see <see cref="GatewayRoutes.Select"/>).</summary>
+    public GatewayTarget For(string json) =>
+        GatewayRoutes.Select(method, json) is var selected && selected == method ? this : new(selected, services);
+}
