@@ -45,12 +45,17 @@ internal sealed class RequestPipeline
         var pipeline = _app.New();
         pipeline.RequireListener(listeners, otherwise: _notFound);
         pipeline.UseBrowserProtection(endpoint);
+        pipeline.UseGatewayWebSockets(endpoint);
 
         // Calls from peers are exempt from the limit. The JSON gateway applies the limit itself.
         if (method is not null && listeners != Listeners.Peer)
         {
             var calls = Get<CallLimiter>();
-            pipeline.Use(next => context => calls.AdmitAsync(context, next, metrics));
+            pipeline.Use(next => context =>
+            {
+                metrics?.Clients.Count(context);
+                return calls.AdmitAsync(context, next, metrics);
+            });
         }
 
         pipeline.Use(Get<MetadataAdmission>().AdmitAsync);
