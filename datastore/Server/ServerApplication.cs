@@ -69,8 +69,9 @@ internal static class ServerApplication
         services.AddSingleton<CallLimiter>();
         services.AddSingleton<RequestBudget>();
         services.AddSingleton<MetadataAdmission>();
-        services.AddSingleton(new ResponseBudget(TimeProvider.System, options.Memory.ResponseBytes, options.Memory.SingleResponseBytes));
-        services.AddSingleton<ReadScheduler>();
+        var responses = new ResponseBudget(TimeProvider.System, options.Memory.ResponseBytes, options.Memory.SingleResponseBytes);
+        services.AddSingleton(responses);
+        services.AddSingleton(_ => new ReadScheduler(responses, TimeProvider.System, options.Memory.Scans));
         services.AddSingleton<WriteAdmission>();
         services.AddSingleton<WatchScheduler>();
         services.AddSingleton<SnapshotExports>();

@@ -6,7 +6,8 @@ namespace Raft.Server.Admission;
 /// Runs expensive reads on dedicated threads and limits their concurrency. If these reads ran on the thread pool, a few clients could delay
 /// all other requests, including health checks and peer traffic.
 /// </summary>
-internal sealed class ExpensiveReadLimiter : IDisposable
+/// <param name="scansMax">The number of concurrent scans that fit into memory.</param>
+internal sealed class ExpensiveReadLimiter(int scansMax) : IDisposable
 {
     /// <summary>
     /// The maximum number of concurrent expensive reads. Several are allowed per core, so that a single long-running read cannot block the
@@ -14,7 +15,7 @@ internal sealed class ExpensiveReadLimiter : IDisposable
     /// </summary>
     public static readonly int ReadsMax = 4 * Environment.ProcessorCount;
 
-    private readonly SemaphoreSlim _slots = new(ReadsMax);
+    private readonly SemaphoreSlim _slots = new(Math.Min(ReadsMax, scansMax));
 
     /// <summary>Runs the read as soon as a slot is free.</summary>
     /// <exception cref="OperationCanceledException">The client canceled the call while the read was queued.</exception>

@@ -21,8 +21,8 @@ internal sealed class ResponseBudget(TimeProvider time, long bytesMax, long sing
     public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
 
     /// <summary>
-    /// The memory needed for a JSON gateway response, as a multiple of the protobuf message size. The factor accounts for the message, the
-    /// JSON with and without whitespace, and the encoded output.
+    /// The memory needed for a JSON gateway response, as a multiple of the protobuf message size. The factor accounts for the message on both
+    /// sides of the in-process call, the JSON, and the output buffers.
     /// </summary>
     private const int JsonCopies = 7;
 
@@ -36,6 +36,9 @@ internal sealed class ResponseBudget(TimeProvider time, long bytesMax, long sing
     /// responses use the main budget instead.
     /// </summary>
     private readonly MemoryBudget _writeBudget = new(bytesMax / 2);
+
+    private readonly long _waitingBytesMax = bytesMax;
+    private long _waitingBytes;
 
     /// <summary>The maximum size of one response to a read, in bytes.</summary>
     public long SingleBytesMax => singleBytesMax;
@@ -98,9 +101,18 @@ internal sealed class ResponseBudget(TimeProvider time, long bytesMax, long sing
 
         // A write transaction can include a large range. Its response must not occupy the whole budget for writes.
         var memory = isWrite && totalBytes <= _writeBudget.ClientBytesMax ? reservation.WriteMemory : reservation.Memory;
-        if (!await memory.ReserveAsync(totalBytes, Timeout, time, context.RequestAborted))
+        try
         {
-            throw new RpcException(isWrite ? AdmissionErrors.NoMemoryForWriteResponse(bytes) : AdmissionErrors.NoMemoryForResponse);
+            // The response already exists, so the waiting ones must be limited too. The first may always wait.
+            var mayWait = Interlocked.Add(ref _waitingBytes, bytes) - bytes < _waitingBytesMax;
+            if (!(mayWait ? await memory.ReserveAsync(totalBytes, Timeout, time, context.RequestAborted) : memory.TryReserve(totalBytes)))
+            {
+                throw new RpcException(isWrite ? AdmissionErrors.NoMemoryForWriteResponse(bytes) : AdmissionErrors.NoMemoryForResponse);
+            }
+        }
+        finally
+        {
+            Interlocked.Add(ref _waitingBytes, -bytes);
         }
     }
 

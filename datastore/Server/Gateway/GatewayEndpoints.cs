@@ -114,13 +114,13 @@ internal static class GatewayEndpoints
     }
 
     private static async Task ServeRequestAsync(
-        HttpContext context, ResponseBudget responses, GatewayTarget target, IAsyncEnumerable<string> values)
+        HttpContext context, ResponseBudget responses, GatewayTarget target, IAsyncEnumerable<JsonRequest> values)
     {
         // As in etcd, the rest of the body is ignored, and an empty body is an empty request.
-        var json = await values.FirstOrDefaultAsync("{}");
-        target = target.For(json);
+        var json = await values.FirstOrDefaultAsync() ?? new(new("{}"u8.ToArray()), target.Method.InputType);
+        target = target.For(json.Text);
         await using var call = new LocalCall(context, target.Endpoint, target.Path);
-        await call.SendAsync(GatewayJson.Parse(json, target.Method.InputType));
+        await call.SendAsync(json.ToMessage(target.Method.InputType));
         call.EndSending();
         await (target.Method.IsServerStreaming
             ? RespondWithStreamAsync(context, target.Method, call, Task.CompletedTask)
@@ -132,7 +132,7 @@ internal static class GatewayEndpoints
     /// request body.
     /// </summary>
     private static async Task ServeRequestStreamAsync(
-        HttpContext context, GatewayTarget target, RequestBodyReader body, IAsyncEnumerable<string> values)
+        HttpContext context, GatewayTarget target, RequestBodyReader body, IAsyncEnumerable<JsonRequest> values)
     {
         await using var call = new LocalCall(context, target.Endpoint, target.Path);
         var sending = SendAsync(target.Method, values, call);
@@ -149,13 +149,13 @@ internal static class GatewayEndpoints
     }
 
     /// <summary>Sends the requests to the gRPC method. On failure, aborts the call and rethrows the exception.</summary>
-    private static async Task SendAsync(MethodDescriptor method, IAsyncEnumerable<string> values, LocalCall call)
+    private static async Task SendAsync(MethodDescriptor method, IAsyncEnumerable<JsonRequest> values, LocalCall call)
     {
         try
         {
             await foreach (var json in values)
             {
-                await call.SendAsync(GatewayJson.Parse(json, method.InputType));
+                await call.SendAsync(json.ToMessage(method.InputType));
             }
 
             call.EndSending();
@@ -172,7 +172,7 @@ internal static class GatewayEndpoints
         var response = await call.NextAsync(method.OutputType.Parser)
             ?? throw new RpcException(new Status(StatusCode.Internal, $"raftserver: {method.Name} returned no response"));
         await responses.EnsureReservedAsync(context, response.CalculateSize(), GatewayRoutes.MayWrite(method));
-        await WriteAsync(context, method, await FormatAsync(context, response));
+        await WriteAsync(context, method, await FormatAsync(context, response, isStreamed: false));
     }
 
     private static async Task RespondWithStreamAsync(HttpContext context, MethodDescriptor method, LocalCall call, Task sending)
@@ -190,7 +190,7 @@ internal static class GatewayEndpoints
                     return;
                 }
 
-                await WriteAsync(context, method, $"{{\"result\":{await FormatAsync(context, response)}}}");
+                await WriteAsync(context, method, await FormatAsync(context, response, isStreamed: true));
             }
         }
         catch when (call.RequestAborted.IsCancellationRequested && !context.RequestAborted.IsCancellationRequested)
@@ -201,15 +201,24 @@ internal static class GatewayEndpoints
     }
 
     /// <summary>Sends and flushes one JSON value.</summary>
-    private static Task WriteAsync(HttpContext context, MethodDescriptor method, string json) =>
-        context.Features.Get<GatewayWebSocket>()?.SendAsync(json)
-        ?? context.Response.WriteAsync(method.IsServerStreaming ? json + "\n" : json);
+    private static async Task WriteAsync(HttpContext context, MethodDescriptor method, ReadOnlyMemory<byte> json)
+    {
+        if (context.Features.Get<GatewayWebSocket>() is { } socket)
+        {
+            await socket.SendAsync(json);
+            return;
+        }
+
+        // Some clients parse each chunk of a stream on its own, so the value and its line break must be one write.
+        await context.Response.Body.WriteAsync(method.IsServerStreaming ? (byte[])[.. json.Span, (byte)'\n'] : json);
+    }
 
     /// <summary>Converts a response to JSON. A large response can take seconds, so it is converted outside the thread pool.</summary>
-    private static async ValueTask<string> FormatAsync(HttpContext context, IMessage response) => response.CalculateSize() < ExpensiveBytes
-        ? GatewayJson.Format(response)
-        : await context.RequestServices.GetRequiredService<ReadScheduler>()
-            .RunExpensiveAsync(() => GatewayJson.Format(response), context.RequestAborted);
+    private static async ValueTask<ReadOnlyMemory<byte>> FormatAsync(HttpContext context, IMessage response, bool isStreamed) =>
+        response.CalculateSize() < ExpensiveBytes
+            ? JsonResponse.Format(response, isStreamed)
+            : await context.RequestServices.GetRequiredService<ReadScheduler>()
+                .RunExpensiveAsync(() => JsonResponse.Format(response, isStreamed), context.RequestAborted);
 
     /// <summary>
     /// Responds with an error and closes the connection. Kestrel would otherwise wait for the rest of the body, which may never arrive.
@@ -234,13 +243,14 @@ internal static class GatewayEndpoints
 
         if (!method.IsServerStreaming)
         {
-            return WriteAsync(context, method, JsonSerializer.Serialize(
+            return WriteAsync(context, method, JsonSerializer.SerializeToUtf8Bytes(
                 new GatewayError(status.Detail, status.Detail, (int)status.StatusCode), GatewayErrorJson.Default.GatewayError));
         }
 
         var details = new StreamErrorDetails(
             (int)status.StatusCode, (int)httpStatus, status.Detail, string.Create(CultureInfo.InvariantCulture, $"{httpStatus}"));
-        return WriteAsync(context, method, JsonSerializer.Serialize(new StreamError(details), GatewayErrorJson.Default.StreamError));
+        return WriteAsync(context, method, JsonSerializer.SerializeToUtf8Bytes(
+            new StreamError(details), GatewayErrorJson.Default.StreamError));
     }
 
     private static HttpStatusCode GetHttpStatus(StatusCode code) => code switch

@@ -2,7 +2,6 @@
 
 using System.IO.Pipelines;
 using System.Net.WebSockets;
-using System.Text;
 using Microsoft.AspNetCore.Http.Features;
 using Raft.Server.Admission;
 
@@ -65,8 +64,8 @@ internal sealed class GatewayWebSocket : IRequestBodyPipeFeature
         }
     }
 
-    public async Task SendAsync(string json) =>
-        await _socket.SendAsync(Encoding.UTF8.GetBytes(json), WebSocketMessageType.Text, endOfMessage: true, _disconnected);
+    public async Task SendAsync(ReadOnlyMemory<byte> json) =>
+        await _socket.SendAsync(json, WebSocketMessageType.Text, endOfMessage: true, _disconnected);
 
     private static bool IsDisconnect(Exception error) => error is WebSocketException or IOException or OperationCanceledException;
 

@@ -35,8 +35,12 @@ internal static class MemberConfiguration
         };
     }
 
-    public static StoreOptions CreateStoreOptions(ServerOptions options) =>
-        new() { BlockCacheBytes = options.Memory.BlockCacheBytes, WriteBufferBytes = options.Memory.WriteBufferBytes };
+    public static StoreOptions CreateStoreOptions(ServerOptions options) => new()
+    {
+        BlockCacheBytes = options.Memory.BlockCacheBytes,
+        WriteBufferBytes = options.Memory.WriteBufferBytes,
+        Level0FilesMin = options.Memory.UnmergedFiles,
+    };
 
     /// <summary>Recovery reads whole segments into memory, so their size follows that of the log.</summary>
     public static LogOptions CreateLogOptions(ServerOptions options) => new() { SegmentBytes = options.Memory.LogBytes >> 20 << 20 };
@@ -56,7 +60,7 @@ internal static class MemberConfiguration
         TickMs = (long)options.HeartbeatInterval.TotalMilliseconds,
         UnixTimeMs = () => DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(),
         VersionCacheBytes = options.Memory.VersionCacheBytes,
-        PendingBytesMax = options.Memory.RequestBytes,
+        PendingBytesMax = options.Memory.RequestBytes * 3 / 2,
         WriteBytesMax = options.Memory.WriteBytes,
         SnapshotBytes = options.Memory.LogBytes,
         SnapshotEntries = options.SnapshotCount,

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using System.Runtime.CompilerServices;
+
 namespace Raft.Server.Options;
 
 /// <summary>
@@ -10,8 +12,11 @@ namespace Raft.Server.Options;
 /// <param name="IsDedicated">Whether the memory is meant for this member alone. Otherwise, it is that of the whole machine.</param>
 internal sealed record MemoryLimits(long TotalBytes, bool IsDedicated = true)
 {
-    /// <summary>The least memory with which a member serves requests of the default maximum size.</summary>
-    public const long MinimumBytes = 128L << 20;
+    /// <summary>The least memory with which a member safely stores many values of the maximum size.</summary>
+    public const long MinimumBytes = 256L << 20;
+
+    /// <summary>Below this size, the limits stop shrinking, because they would reject single requests.</summary>
+    private const long FloorBytes = 128L << 20;
 
     /// <summary>The memory for code, stacks and buffers of fixed size.</summary>
     private const long ProgramBytes = 64L << 20;
@@ -29,6 +34,12 @@ internal sealed record MemoryLimits(long TotalBytes, bool IsDedicated = true)
     /// <summary>The size of one of the store's write buffers. Larger ones would only lengthen the flushes.</summary>
     public long WriteBufferBytes => Math.Min(128L << 20, Cacheable / 24);
 
+    /// <summary>The number of new files at which the store merges them. A scan holds one block, and so one value, of each.</summary>
+    public int UnmergedFiles => (int)Math.Clamp(Available / (32 << 20), 4, 16);
+
+    /// <summary>The number of concurrent long scans (see <see cref="UnmergedFiles"/>).</summary>
+    public int Scans => (int)Math.Max(2, Available / (64 << 20));
+
     /// <summary>The size of the applied entries that triggers a log compaction. The log can be five times as large.</summary>
     public long LogBytes => Math.Min(16L << 20, Available / 48);
 
@@ -40,9 +51,9 @@ internal sealed record MemoryLimits(long TotalBytes, bool IsDedicated = true)
 
     /// <summary>
     /// The limit for the managed heap. The rest is for the program, the block cache, the write buffers, and the two thirds of
-    /// <see cref="WriteBytes"/> that RocksDB holds.
+    /// <see cref="WriteBytes"/> that RocksDB holds. The native program leaves more, because it contains no compiler.
     /// </summary>
-    public long HeapBytes => Math.Max(TotalBytes, MinimumBytes) * 3 / 5;
+    public long HeapBytes => Math.Max(FloorBytes / 2, (Available * 3 / 5) + (RuntimeFeature.IsDynamicCodeCompiled ? 0 : 24L << 20));
 
     public int OpenCalls => Count(Available / 4, CallBytes);
 
@@ -61,7 +72,7 @@ internal sealed record MemoryLimits(long TotalBytes, bool IsDedicated = true)
     /// Maximum total size of all large requests in flight, in bytes. A request exists in several forms at the same time: received, parsed,
     /// logged and applied.
     /// </summary>
-    public long RequestBytes => Math.Min(128L << 20, Available / 8);
+    public long RequestBytes => Math.Clamp(Available / 12, 8L << 20, 128L << 20);
 
     /// <summary>
     /// Maximum total size of all large read responses in flight, in bytes. Write responses have a separate budget of half this size. A
@@ -78,7 +89,7 @@ internal sealed record MemoryLimits(long TotalBytes, bool IsDedicated = true)
     /// <summary>The number of bytes that a connection receives ahead of their processing.</summary>
     public long SocketBufferBytes => Math.Min(1L << 20, Available / 2048);
 
-    private long Available => Math.Max(TotalBytes, MinimumBytes) - ProgramBytes;
+    private long Available => Math.Max(TotalBytes, FloorBytes) - ProgramBytes;
 
     /// <summary>The basis of the caches. They fill up and stay full, so they must not grow with a machine that others share.</summary>
     private long Cacheable => IsDedicated ? Available : Math.Min(Available, (1L << 30) - ProgramBytes);

@@ -27,10 +27,6 @@ internal sealed class RocksSettings : IDisposable
     // each lookup of a new key would search the buffer.
     private const double MemtableFilterRatio = 0.01;
 
-    // Number of level-0 files that triggers a compaction into the next level. RocksDB's default is 4. With 16 files, a put uses 25% less
-    // CPU time than with 8. Range reads are no slower, even though they merge all level-0 files.
-    private const int Level0FilesMin = 16;
-
     // Level-0 file counts at which RocksDB throttles and stops writes, respectively, until compaction catches up.
     private const int Level0SlowdownFiles = 40;
     private const int Level0StopFiles = 60;
@@ -65,7 +61,7 @@ internal sealed class RocksSettings : IDisposable
         NativeRocks.SetMemtableFilterRatio(Options, MemtableFilterRatio);
         NativeRocks.SetMemtableWholeKeyFiltering(Options, On);
         NativeRocks.SetTargetFileSize(Options, TargetFileBytes);
-        NativeRocks.SetLevel0FilesMin(Options, Level0FilesMin);
+        NativeRocks.SetLevel0FilesMin(Options, options.Level0FilesMin);
         NativeRocks.SetLevel0SlowdownFiles(Options, Level0SlowdownFiles);
         NativeRocks.SetLevel0StopFiles(Options, Level0StopFiles);
         NativeRocks.SetLevelBaseBytes(Options, LevelBaseBytes);

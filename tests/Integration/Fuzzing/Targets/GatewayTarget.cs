@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using System.IO.Pipelines;
+using System.Text.Json.Nodes;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
 using Grpc.Core;
@@ -79,7 +80,7 @@ internal sealed class GatewayTarget : IFuzzTarget
         var count = 0;
         for (; await next; next = values.MoveNextAsync())
         {
-            await ServeAsync(GatewayJson.Parse(values.Current, type), type);
+            await ServeAsync(values.Current.ToMessage(type), type);
             count++;
         }
 
@@ -88,7 +89,11 @@ internal sealed class GatewayTarget : IFuzzTarget
 
     private static async Task ServeAsync(IMessage message, MessageDescriptor type)
     {
-        if (!GatewayJson.Parse(GatewayJson.Format(message), type).Equals(message))
+        var json = JsonResponse.Format(message, isStreamed: false);
+        var expected = new JsonFormatter(JsonFormatter.Settings.Default.WithPreserveProtoFieldNames(true)).Format(message);
+        if (!JsonNode.DeepEquals(JsonNode.Parse(expected), JsonNode.Parse(json.Span)))
+            throw new FuzzFindingException("the JSON differs from that of the protobuf formatter");
+        if (!new JsonRequest(new(json), type).ToMessage(type).Equals(message))
             throw new FuzzFindingException("a message is different after formatting and parsing it");
         await using var call = new LocalCall(new DefaultHttpContext { RequestServices = Services }, Echo, "/echo");
         await call.SendAsync(message);

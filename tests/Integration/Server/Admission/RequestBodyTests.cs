@@ -85,7 +85,7 @@ public sealed class RequestBodyTests
         var values = 0;
         await foreach (var value in GatewayJson.ReadValuesAsync(body, Protocol.Etcd.TxnRequest.Descriptor, 1 << 20))
         {
-            Assert.Equal(text, value);
+            Assert.Equal(Protocol.Etcd.TxnRequest.Parser.ParseJson(text), value.ToMessage(Protocol.Etcd.TxnRequest.Descriptor));
             values++;
         }
 

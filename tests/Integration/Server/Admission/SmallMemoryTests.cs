@@ -16,7 +16,7 @@ public sealed class SmallMemoryTests
     public async Task Serves_more_data_than_fits_into_memory()
     {
         const int Keys = 200;
-        await using var cluster = await StartAsync(mebibytes: 192);
+        await using var cluster = await StartAsync(mebibytes: 256);
         var member = cluster.Members[0];
         var client = new BulkClient(cluster.GetChannel(member));
         var lease = await client.GrantAsync();
@@ -40,7 +40,7 @@ public sealed class SmallMemoryTests
         }
 
         var error = await Assert.ThrowsAsync<RpcException>(() => client.DeleteAsync("a/"));
-        Assert.EndsWith("48 MiB of memory; use smaller ranges, or give all members more memory", error.Status.Detail, StringComparison.Ordinal);
+        Assert.EndsWith("72 MiB of memory; use smaller ranges, or give all members more memory", error.Status.Detail, StringComparison.Ordinal);
         Assert.Equal(10, (await client.DeleteAsync("a/0000000")).Deleted);
         await client.RevokeAsync(lease);
         Assert.Equal(0, await client.CountAsync("a/"));
@@ -51,7 +51,7 @@ public sealed class SmallMemoryTests
     {
         await using var cluster = await StartAsync(mebibytes: 96);
 
-        Assert.Matches("has 96 MiB of memory .* at least 128 MiB", cluster.Members[0].Process!.RecentOutput);
+        Assert.Matches("has 96 MiB of memory .* at least 256 MiB", cluster.Members[0].Process!.RecentOutput);
     }
 
     private static Task<LocalCluster> StartAsync(long mebibytes) => LocalCluster.StartAsync(ServerProgram.Raft with
