@@ -161,7 +161,8 @@ public sealed record StoreError(StoreErrorKind Kind, string Message)
         StoreErrorKind.ResourceExhausted,
         string.Create(
             CultureInfo.InvariantCulture,
-            $"{OwnPrefix}the write would need more than {bytesMax >> 20} MiB of memory; use smaller ranges, or give all members more memory"));
+            $"{OwnPrefix}the write would need more than {bytesMax >> 20} MiB of memory; "
+            + $"use smaller ranges, or give all members more memory"));
 
     private static StoreError Invalid(string text) => new(StoreErrorKind.InvalidArgument, Prefix + text);
 

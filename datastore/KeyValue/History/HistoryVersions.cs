@@ -24,7 +24,7 @@ internal sealed class HistoryVersions
     /// </summary>
     private const int ChangesPerLookup = 64;
 
-    /// <summary>The size of the versions at which the search stops. A small record can stand for a large value.</summary>
+    /// <summary>The size of the versions at which the search stops. A small record can belong to a large value.</summary>
     private const int FoundBytesMax = 8 * 1024 * 1024;
 
     private long _foundBytes;
@@ -89,7 +89,9 @@ internal sealed class HistoryVersions
     private void FindForwards(Span<HistoryChange> changes, ChangeScan scan, IStateReader reader)
     {
         var missing = _missing.GetAlternateLookup<ReadOnlySpan<byte>>();
-        for (var read = 0; scan.HasCurrent && read < ChangesPerLookup * _missing.Count && _foundBytes < FoundBytesMax; scan.MoveNext(), read++)
+        for (var read = 0;
+            scan.HasCurrent && read < ChangesPerLookup * _missing.Count && _foundBytes < FoundBytesMax;
+            scan.MoveNext(), read++)
         {
             var next = new StoredChange(scan.Record);
             if (!missing.Remove(next.Key, out _, out var index))

@@ -105,7 +105,7 @@ public static class RequestValidator
     public static StoreError? ValidateWrites(TxnRequest request) => WriteOverlap.Check(request);
 
     /// <summary>
-    /// Rejects a transaction that would scan the same keys again and again. A request of a few kilobytes could otherwise block all writes
+    /// Rejects a transaction that would scan the same keys too often. A request of a few kilobytes could otherwise block all writes
     /// for a thousand passes over the data.
     /// </summary>
     public static StoreError? ValidateScans(TxnRequest request, int maxOperations = DefaultMaxOperations) =>

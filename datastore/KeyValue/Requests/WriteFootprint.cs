@@ -37,7 +37,7 @@ public sealed class WriteFootprint
 
     private bool IsExceeded => _total.Bytes > _limits.Bytes || _total.Keys > _limits.Keys;
 
-    /// <summary>Whether the write holds so few pairs that it is within the limits, whatever the store contains.</summary>
+    /// <summary>Whether the write is within the limits even if all pairs that it can hold have the maximum size.</summary>
     public static bool AlwaysFits(Command command, WriteLimits limits, int pairBytesMax) =>
         limits.Keys is null && command.Txn is { } txn && limits.Bytes / Copies / pairBytesMax >= RequestShape.Operations(txn).Sum(
             operation => operation switch
@@ -135,7 +135,9 @@ public sealed class WriteFootprint
         var largest = 0L;
         AddPairs(request.Key, request.RangeEnd, revision, RangeQuery.GetPairsMax(request), pair =>
         {
-            var bytes = RangeQuery.PassesFilters(request, pair) ? _limits.ResponseFactor * SizeOf(pair, RangeQuery.NeedsValues(request)) : 0;
+            var bytes = RangeQuery.PassesFilters(request, pair)
+                ? _limits.ResponseFactor * SizeOf(pair, RangeQuery.NeedsValues(request))
+                : 0;
             var growth = Math.Max(0, bytes - largest);
             largest += growth;
             return RangeQuery.KeepsOnlyFirst(request) ? growth : bytes;

@@ -21,8 +21,8 @@ internal sealed class ResponseBudget(TimeProvider time, long bytesMax, long sing
     public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
 
     /// <summary>
-    /// The memory needed for a JSON gateway response, as a multiple of the protobuf message size. The factor accounts for the message on both
-    /// sides of the in-process call, the JSON, and the output buffers.
+    /// The memory needed for a JSON gateway response, as a multiple of the protobuf message size. The factor accounts for the message
+    /// on both sides of the in-process call, the JSON, and the output buffers.
     /// </summary>
     private const int JsonCopies = 7;
 

@@ -10,7 +10,7 @@ using Raft.Server.Rpc;
 namespace Raft.Server.Admission;
 
 /// <summary>
-/// Decides whether a write may enter the log, and when. This is the only such check: all members apply whatever the log contains.
+/// Decides whether a write may enter the log, and when. This is the only such check: all members apply every committed write.
 /// Expensive writes take turns, so that a cheap write waits for at most one of them from each member.
 /// </summary>
 internal sealed class WriteAdmission(ServerOptions options) : IDisposable

@@ -49,7 +49,8 @@ internal static class JsonResponse
     }
 
     private static bool IsDefault(object value) =>
-        value is 0 or 0u or 0L or 0UL or false or "" or ByteString { IsEmpty: true } or IList { Count: 0 } || (value is Enum && (int)value == 0);
+        value is 0 or 0u or 0L or 0UL or false or "" or ByteString { IsEmpty: true } or IList { Count: 0 }
+        || (value is Enum && (int)value == 0);
 
     private static void Write(object value, FieldDescriptor field, Utf8JsonWriter writer)
     {

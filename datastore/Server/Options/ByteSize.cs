@@ -13,7 +13,8 @@ internal static partial class ByteSize
         if (Pattern().Match(text.ToUpperInvariant()) is { Success: true, Groups: var parts })
         {
             var power = parts["unit"].Success ? 1 + "KMGT".IndexOf(parts["unit"].Value, StringComparison.Ordinal) : 0;
-            var bytes = double.Parse(parts["number"].Value, CultureInfo.InvariantCulture) * Math.Pow(parts["i"].Success ? 1024 : 1000, power);
+            var unit = Math.Pow(parts["i"].Success ? 1024 : 1000, power);
+            var bytes = double.Parse(parts["number"].Value, CultureInfo.InvariantCulture) * unit;
             if (bytes <= 1L << 50)
             {
                 return (long)bytes;

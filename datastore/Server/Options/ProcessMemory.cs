@@ -43,7 +43,7 @@ internal static class ProcessMemory
         }
     }
 
-    /// <summary>The runtime reports three quarters of a container's limit, but all of a machine. Its threshold lies in between.</summary>
+    /// <summary>The runtime reports three quarters of a container's limit, but all of a machine. Its threshold is in between.</summary>
     private static MemoryLimits Detect(GCMemoryInfo memory) => memory.TotalAvailableMemoryBytes < memory.HighMemoryLoadThresholdBytes
         ? new(memory.TotalAvailableMemoryBytes * 4 / 3)
         : new(memory.TotalAvailableMemoryBytes, IsDedicated: false);

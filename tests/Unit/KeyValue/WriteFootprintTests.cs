@@ -35,7 +35,7 @@ public sealed class WriteFootprintTests
         ["read values that were deleted since"] = (false, [Range(new() { Revision = BeforeDeletion }, "d", "e")]),
         ["read a future revision"] = (false, [Range(new() { Revision = 1_000 })]),
         ["read its own put repeatedly"] = (false, [LargePut(), .. Times(20, static _ => Range(new(), "new", ""))]),
-        ["read other keys beside its own put"] = (true, [LargePut(), .. Times(20, static i => Range(new(), $"other{i}", ""))]),
+        ["read other keys after its own put"] = (true, [LargePut(), .. Times(20, static i => Range(new(), $"other{i}", ""))]),
     };
 
     private readonly TestStore _store = new();

@@ -48,6 +48,15 @@ public sealed class ResponseBudgetTests : IDisposable
     }
 
     [Fact]
+    public async Task Limits_the_write_responses_that_wait_for_memory()
+    {
+        var writes = Enumerable.Range(0, 20).Select(_ => _budget.ReserveAsync(new Call().Context, 300_000, isWrite: true).AsTask()).ToList();
+
+        Assert.Equal(4, writes.Count(static write => !write.IsCompleted));
+        Assert.Equal(StatusCode.Unavailable, (await Assert.ThrowsAsync<RpcException>(() => writes[^1])).StatusCode);
+    }
+
+    [Fact]
     public async Task Retries_the_read_when_another_call_releases_memory()
     {
         var (first, second) = (new Call(), new Call());

@@ -11,7 +11,7 @@ public sealed class WatchSchedulerTests
     public async Task Other_callers_do_not_block_a_thread_while_one_caller_waits_for_the_hub()
     {
         var stop = TestContext.Current.CancellationToken;
-        var scheduler = new WatchScheduler(new ResponseBudget(TimeProvider.System), TimeProvider.System);
+        var scheduler = new WatchScheduler(new ResponseBudget(TimeProvider.System, 1 << 30), TimeProvider.System);
         using var release = new ManualResetEventSlim();
         var entered = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var first = Task.Run(async () => await scheduler.CallHubAsync(() =>
@@ -46,7 +46,7 @@ public sealed class WatchSchedulerTests
     [Fact]
     public async Task A_read_starts_after_the_previous_read_has_released_its_thread()
     {
-        var scheduler = new WatchScheduler(new ResponseBudget(TimeProvider.System), TimeProvider.System);
+        var scheduler = new WatchScheduler(new ResponseBudget(TimeProvider.System, 1 << 30), TimeProvider.System);
         var stop = TestContext.Current.CancellationToken;
         var background = new TaskCompletionSource<int>();
         using var scanning = new ManualResetEventSlim();

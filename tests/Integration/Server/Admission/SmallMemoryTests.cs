@@ -7,7 +7,7 @@ using static Raft.Server.Tests.Admission.BulkClient;
 
 namespace Raft.Server.Tests.Admission;
 
-/// <summary>Tells the runtime that it runs in a small container. It then enforces the limit for the managed heap, without root.</summary>
+/// <summary>Configures the runtime as in a small container. It then enforces the limit for the managed heap, without root.</summary>
 public sealed class SmallMemoryTests
 {
     private static CancellationToken Stop => TestContext.Current.CancellationToken;
