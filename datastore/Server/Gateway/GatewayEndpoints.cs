@@ -35,7 +35,7 @@ internal static class GatewayEndpoints
         foreach (var (path, method) in GatewayRoutes.All
             .SelectMany(static route => new[] { route, ("/v3beta" + route.Path["/v3".Length..], route.Method) }))
         {
-            var target = new GatewayTarget(method, endpoints.ServiceProvider);
+            var target = new GatewayMethod(method, endpoints.ServiceProvider);
             endpoints.Map(
                 path, (HttpContext context, ServerOptions options, CallLimiter calls, RequestBudget requests, ResponseBudget responses) =>
                 AdmitAsync(context, calls, target, () => ServeAsync(context, options, requests, responses, target)))
@@ -46,13 +46,13 @@ internal static class GatewayEndpoints
     /// <summary>Adds the WebSocket middleware if the endpoint belongs to the gateway.</summary>
     public static void UseGatewayWebSockets(this IApplicationBuilder pipeline, Endpoint endpoint)
     {
-        if (endpoint.Metadata.GetMetadata<GatewayTarget>() is not null)
+        if (endpoint.Metadata.GetMetadata<GatewayMethod>() is not null)
         {
             pipeline.UseWebSockets();
         }
     }
 
-    private static async Task AdmitAsync(HttpContext context, CallLimiter calls, GatewayTarget target, Func<Task> serve)
+    private static async Task AdmitAsync(HttpContext context, CallLimiter calls, GatewayMethod target, Func<Task> serve)
     {
         var (method, isWebSocket) = (target.Method, context.WebSockets.IsWebSocketRequest);
         context.Response.ContentType = "application/json";
@@ -81,7 +81,7 @@ internal static class GatewayEndpoints
     }
 
     private static async Task ServeAsync(
-        HttpContext context, ServerOptions options, RequestBudget requests, ResponseBudget responses, GatewayTarget target)
+        HttpContext context, ServerOptions options, RequestBudget requests, ResponseBudget responses, GatewayMethod target)
     {
         var method = target.Method;
         using var reservation = requests.CreateReservation(context);
@@ -114,7 +114,7 @@ internal static class GatewayEndpoints
     }
 
     private static async Task ServeRequestAsync(
-        HttpContext context, ResponseBudget responses, GatewayTarget target, IAsyncEnumerable<string> values)
+        HttpContext context, ResponseBudget responses, GatewayMethod target, IAsyncEnumerable<string> values)
     {
         // As in etcd, the rest of the body is ignored, and an empty body is an empty request.
         var json = await values.FirstOrDefaultAsync("{}");
@@ -132,7 +132,7 @@ internal static class GatewayEndpoints
     /// request body.
     /// </summary>
     private static async Task ServeRequestStreamAsync(
-        HttpContext context, GatewayTarget target, RequestBodyReader body, IAsyncEnumerable<string> values)
+        HttpContext context, GatewayMethod target, RequestBodyReader body, IAsyncEnumerable<string> values)
     {
         await using var call = new LocalCall(context, target.Endpoint, target.Path);
         var sending = SendAsync(target.Method, values, call);

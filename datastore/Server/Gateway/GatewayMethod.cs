@@ -5,7 +5,7 @@ using Google.Protobuf.Reflection;
 namespace Raft.Server.Gateway;
 
 /// <summary>A gRPC method that the gateway calls, and its endpoint.</summary>
-internal sealed class GatewayTarget(MethodDescriptor method, IServiceProvider services)
+internal sealed class GatewayMethod(MethodDescriptor method, IServiceProvider services)
 {
     public MethodDescriptor Method => method;
 
@@ -17,6 +17,6 @@ internal sealed class GatewayTarget(MethodDescriptor method, IServiceProvider se
         .First(endpoint => endpoint.RoutePattern.RawText == Path);
 
     /// <summary>Returns the target that serves a request (see <see cref="GatewayRoutes.Select"/>).</summary>
-    public GatewayTarget For(string json) =>
+    public GatewayMethod For(string json) =>
         GatewayRoutes.Select(method, json) is var selected && selected == method ? this : new(selected, services);
 }
