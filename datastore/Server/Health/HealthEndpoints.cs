@@ -29,6 +29,9 @@ internal static class HealthEndpoints
 
         // Serve this check only at /readyz/follows_leader. It is left out of the aggregate /readyz, because etcd has no such check.
         endpoints.MapCheck("/readyz", checks.FollowsLeader);
+
+        // etcd includes this check in /readyz. Here, that would block scripts that wait for a learner to be ready before they promote it.
+        endpoints.MapCheck("/readyz", checks.NonLearner);
         endpoints.MapGet("/version", (MemberHost host) => Results.Json(
             new VersionResponse(ProductVersion.EtcdApi, ProductVersion.EtcdCluster, ProductVersion.Own, GetDowngrade(host.Running)),
             HealthJson.Default.VersionResponse));

@@ -35,6 +35,10 @@ internal sealed class Readiness(MemberHost host)
     /// </summary>
     public HealthCheck FollowsLeader => new("follows_leader", _ => new(GetReadinessError()));
 
+    /// <summary>Passes if the member is a voter.</summary>
+    public HealthCheck NonLearner => new(
+        "non_learner", _ => new(host.Running is not { } member ? NotRunning : member.Node.Status.IsLearner ? "member is a learner" : null));
+
     /// <summary>Describes why the member is not running.</summary>
     private string NotRunning => host switch
     {

@@ -159,6 +159,8 @@ public sealed class GatewayTests
         await cluster.WaitUntilReadyAsync(learner);
         using var response = await Http.GetAsync(learner.MetricsUrl + "/readyz/linearizable_read");
         Assert.Equal(HttpStatusCode.OK, response.StatusCode);
+        using var voting = await Http.GetAsync(learner.MetricsUrl + "/readyz/non_learner");
+        Assert.Equal(HttpStatusCode.ServiceUnavailable, voting.StatusCode);
     }
 
     [Fact]
