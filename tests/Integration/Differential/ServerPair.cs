@@ -15,6 +15,12 @@ namespace Raft.Differential.Tests;
 /// <param name="RaftResult">The result from this server.</param>
 internal sealed record Difference(IReadOnlyList<string> Steps, string EtcdResult, string RaftResult)
 {
+    private const int SummaryLineMax = 600;
+
+    /// <summary>Only the failing step and its results, with long lines truncated.</summary>
+    public string Summary => string.Join('\n', new[] { Steps[^1], $"etcd: {EtcdResult}", $"raft: {RaftResult}" }
+        .Select(line => line.Length > SummaryLineMax ? $"  {line[..SummaryLineMax]} ..." : $"  {line}"));
+
     public override string ToString() => $"  {string.Join("\n  ", Steps)}\n  etcd: {EtcdResult}\n  raft: {RaftResult}";
 }
 

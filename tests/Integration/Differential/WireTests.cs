@@ -79,8 +79,9 @@ public sealed class WireTests
         await pair.CompareAsync(async server => (await server.HttpAsync("GET", "/health?serializable=true")).StatusAndBody);
         foreach (var page in new[]
         {
-            "/livez", "/livez?verbose", "/livez/serializable_read", "/readyz", "/readyz?verbose=false", "/readyz?exclude=none",
-            "/readyz?exclude=serializable_read&exclude=data_corruption&verbose", "/readyz/data_corruption",
+            "/livez", "/livez?verbose", "/livez/serializable_read", "/readyz", "/readyz?exclude=none", "/readyz/non_learner?verbose",
+            "/readyz?verbose=false&exclude=non_learner", // only etcd includes this check in /readyz
+            "/readyz?exclude=serializable_read&exclude=data_corruption&exclude=non_learner&verbose", "/readyz/data_corruption",
             "/readyz/serializable_read?verbose",
             "/readyz/linearizable_read?verbose&exclude=linearizable_read",
         })

@@ -14,6 +14,8 @@ namespace Raft.Differential.Tests.Comparison;
 internal sealed record KnownDifference(string Name, Func<IMessage, RpcResult, RpcResult, bool> Covers)
 {
     public const string MalformedMetadata = "Malformed metadata";
+    public const string NegativeStartRevisions = "Negative start revisions";
+    public const string RenewalPermissions = "Permission to renew a lease";
 
     private const int SecondsMax = 3;
     private const string NoUser = "etcdserver: user name is empty";
@@ -34,20 +36,13 @@ internal sealed record KnownDifference(string Name, Func<IMessage, RpcResult, Rp
             && raft.Detail == "Received message exceeds the maximum configured message size."),
         new("Hashes of compacted revisions", (request, etcd, raft) => request is HashKVRequest && etcd.Message is HashKVResponse
             && raft.Detail == "etcdserver: mvcc: required revision has been compacted"),
-        new("Missing tokens", (request, etcd, raft) => request switch
-        {
-            LeaseLeasesRequest when raft.Code == StatusCode.PermissionDenied => etcd.Message is not null,
-            MoveLeaderRequest or DowngradeRequest when raft.Code == StatusCode.PermissionDenied => true,
-            _ when raft.Detail is not NoUser and not NoSuchToken => false,
-            LeaseTimeToLiveRequest or LeaseLeasesRequest or MemberListRequest or MoveLeaderRequest or DowngradeRequest => true,
-            AlarmRequest alarm => alarm.Action == AlarmRequest.Types.AlarmAction.Get,
-            _ => false,
-        }),
+        new(RenewalPermissions, (request, etcd, raft) => request is LeaseKeepAliveRequest && IsDenied(etcd) && raft.Message is not null),
+        new("Permission for the status", (request, etcd, raft) => request is StatusRequest && IsDenied(etcd) && raft.Message is not null),
         new("Errors of the Maintenance service", (_, etcd, raft) => etcd.Code == StatusCode.Unknown
             && etcd.Detail.StartsWith(BareAuthPrefix, StringComparison.Ordinal)
             && raft.Detail == $"etcdserver: {etcd.Detail[BareAuthPrefix.Length..]}"),
         new("Order of checks", (request, etcd, raft) => request is TxnRequest
-            && etcd.Detail == DuplicateKey && raft.Detail is (NoUser or NoSuchToken or PermissionDenied)),
+            && etcd.Detail == DuplicateKey && IsDenied(raft)),
         new(
             "Downgrades", (request, etcd, raft) =>
                 request is DowngradeRequest { Action: not DowngradeRequest.Types.DowngradeAction.Validate }
@@ -55,9 +50,11 @@ internal sealed record KnownDifference(string Name, Func<IMessage, RpcResult, Rp
     ];
 
     /// <summary>The names of known differences that only occur in scenarios.</summary>
-    public static IReadOnlyList<string> InScenarios { get; } = [MalformedMetadata];
+    public static IReadOnlyList<string> InScenarios { get; } = [MalformedMetadata, NegativeStartRevisions];
 
     /// <summary>The name of the known difference that explains two results, or null.</summary>
     public static string? Find(IMessage request, RpcResult etcd, RpcResult raft) =>
         All.FirstOrDefault(difference => difference.Covers(request, etcd, raft))?.Name;
+
+    private static bool IsDenied(RpcResult result) => result.Detail is NoUser or NoSuchToken or PermissionDenied;
 }

@@ -12,7 +12,7 @@ namespace Raft.Differential.Tests.Requests;
 /// <param name="random">The source of all choices.</param>
 /// <param name="nestedMax">The maximum depth of nested transactions.</param>
 /// <param name="checksPermissions">
-/// Whether authentication is enabled. etcd does not check all permissions (see docs/reference/compatibility.md).
+/// Whether authentication is enabled. Empty ranges then need other permissions than in etcd (see docs/reference/compatibility.md).
 /// </param>
 /// <param name="leases">Returns a lease ID, which may not exist.</param>
 internal sealed class KvRequests(RandomChoices random, int nestedMax, bool checksPermissions, Func<long> leases)
@@ -132,7 +132,7 @@ internal sealed class KvRequests(RandomChoices random, int nestedMax, bool check
     }
 
     private RequestOp Operation(int nested) => random.Weighted<RequestOp>(
-        (8, () => new() { RequestPut = checksPermissions ? new(Put()) { PrevKv = false } : Put() }),
+        (8, () => new() { RequestPut = Put() }),
         (4, () => new() { RequestDeleteRange = DeleteRange() }),
         (6, () => new() { RequestRange = Range() }),
         (nested > 0 ? 4 : 0, () => new() { RequestTxn = Txn(nested - 1) }),

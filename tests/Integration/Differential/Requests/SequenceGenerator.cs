@@ -1,8 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-using Google.Protobuf;
-using Raft.Protocol.Etcd;
-
 namespace Raft.Differential.Tests.Requests;
 
 /// <summary>
@@ -27,7 +24,7 @@ internal static class SequenceGenerator
         var leases = new RandomLeaseRequests(random);
         // etcd checks alarms only at the top level of a transaction (see docs/reference/compatibility.md).
         var kv = new KvRequests(
-            random, nestedMax: hasAlarms || hasAuth ? 0 : 2, checksPermissions: hasAuth, hasLeases ? leases.Id : () => 7);
+            random, nestedMax: hasAlarms ? 0 : 2, checksPermissions: hasAuth, hasLeases ? leases.Id : () => 7);
         var maintenance = new MaintenanceRequests(random);
         var watches = new WatchRequests(random, kv, checksPermissions: hasAuth);
         var auth = new AuthRequests(random, kv);
@@ -40,11 +37,11 @@ internal static class SequenceGenerator
         {
             var user = hasAuth ? auth.Caller() : null;
             steps.AddRange(random.Weighted<IEnumerable<SequenceStep>>(
-                (30, () => By(user, kv.Any())),
+                (30, () => [new CallStep(kv.Any(), user)]),
                 (15, () => [new CallStep(kv.Write(), user)]),
-                (hasMaintenance ? 8 : 0, () => By(user, maintenance.Any())),
-                (hasAlarms ? 6 : 0, () => By(user, maintenance.Alarm())),
-                (hasLeases ? 15 : 0, () => leases.Any().SelectMany(call => By(user, call.Request))),
+                (hasMaintenance ? 8 : 0, () => [new CallStep(maintenance.Any(), user)]),
+                (hasAlarms ? 6 : 0, () => [new CallStep(maintenance.Alarm(), user)]),
+                (hasLeases ? 15 : 0, () => leases.Any().Select(call => call with { User = user })),
                 (hasCoordination ? 12 : 0, coordination.Any),
                 (hasWatches ? 15 : 0, () => [watches.Any(user)]),
                 (hasAuth ? 12 : 0, () => [new CallStep(auth.Any(), user)]),
@@ -52,11 +49,5 @@ internal static class SequenceGenerator
         }
 
         return steps;
-
-        // Send these requests as root, because etcd does not check permissions for them (see docs/reference/compatibility.md).
-        IEnumerable<SequenceStep> By(string? user, IMessage request) =>
-            hasAuth && request is (AlarmRequest or CompactionRequest or LeaseGrantRequest or LeaseRevokeRequest)
-            ? [new CallStep(AuthRequests.CreateLogin(AuthRequests.Root)), new CallStep(request, AuthRequests.Root)]
-            : [new CallStep(request, user)];
     }
 }

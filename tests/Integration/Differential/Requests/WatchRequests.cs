@@ -33,7 +33,7 @@ internal sealed class WatchRequests(RandomChoices random, KvRequests keys, bool 
     private WatchCreateRequest Create()
     {
         var start = random.Weighted<long>(
-            (4, () => 0), (1, () => random.Pick(1L, -1L)), (5, () => Placeholders.Revision(-random.Below(12))));
+            (4, () => 0), (1, () => 1), (5, () => Placeholders.Revision(-random.Below(12))));
         var request = new WatchCreateRequest
         {
             Key = keys.Key(),

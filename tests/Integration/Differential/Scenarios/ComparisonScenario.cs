@@ -11,6 +11,7 @@ internal sealed record ComparisonScenario(string Name, Func<ScenarioReport, Task
     [
         new("learners", LearnerScenario.RunAsync),
         new("keep-alives and authentication", KeepAliveScenario.RunAsync),
+        new("start revisions of watches", WatchStartScenario.RunAsync),
         new("metadata", MetadataScenario.RunAsync),
         new("ends of connections", ConnectionScenario.RunAsync),
     ];

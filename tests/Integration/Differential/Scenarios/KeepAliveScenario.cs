@@ -14,13 +14,18 @@ internal static class KeepAliveScenario
     private const long LeaseId = 1001;
     private const string Root = "root";
     private const string User = "alice";
+    private const string Valid = "renewal with a valid token";
 
     public static async Task RunAsync(ScenarioReport report)
     {
         await using var etcd = await TestServers.StartEtcdAsync();
         await using var raft = await TestServers.StartRaftAsync();
         var (expected, actual) = (await RenewAsync(etcd), await RenewAsync(raft));
-        foreach (var (request, result) in expected) report.Compare(request, result, actual[request]);
+        foreach (var (request, result) in expected)
+        {
+            report.Compare(request, result, actual[request], request == Valid ? null : KnownDifference.RenewalPermissions);
+            report.Compare($"{request}, against etcd's {Valid}", expected[Valid], actual[request]);
+        }
     }
 
     private static async Task<Dictionary<string, string>> RenewAsync(LocalCluster cluster)
@@ -36,7 +41,7 @@ internal static class KeepAliveScenario
 
         var results = new Dictionary<string, string>();
         using var stream = leases.LeaseKeepAlive(token);
-        results["renewal with a valid token"] = await RenewAsync(stream);
+        results[Valid] = await RenewAsync(stream);
         await auth.UserDeleteAsync(new() { Name = User }, root);
         results["renewal on the same stream after the user was deleted"] = await RenewAsync(stream);
         (string, Metadata)[] callers =
