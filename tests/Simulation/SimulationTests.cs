@@ -49,8 +49,8 @@ public class SimulationTests
     /// If you intentionally change the behaviour of the members or the simulator, update the hashes. A refactoring must not change them.
     /// </summary>
     [Theory]
-    [InlineData(1, 0xfd3dcd3efbcc1a15UL)]
-    [InlineData(2, 0x9548d3d4f571f3daUL)]
+    [InlineData(1, 0xa3176e0d63a38e41UL)]
+    [InlineData(2, 0xee41765d0da5f039UL)]
     public void A_seed_gives_the_same_run_on_every_machine(ulong seed, ulong hash)
     {
         var simulator = new Simulator(seed);

@@ -84,7 +84,7 @@ internal sealed record MemoryLimits(long TotalBytes, bool IsDedicated = true)
     /// Maximum size of one response to a read, in bytes. It can exceed <see cref="ResponseBytes"/> while no other large response is in
     /// flight. Protobuf cannot encode a message of 2 GiB or more.
     /// </summary>
-    public long SingleResponseBytes => Math.Min(int.MaxValue, Available / 4);
+    public long SingleResponseBytes => Math.Min(int.MaxValue, Available * 4 / 15);
 
     /// <summary>The number of bytes that a connection receives ahead of their processing.</summary>
     public long SocketBufferBytes => Math.Min(1L << 20, Available / 2048);
