@@ -162,7 +162,7 @@ public sealed record StoreError(StoreErrorKind Kind, string Message)
         string.Create(
             CultureInfo.InvariantCulture,
             $"{OwnPrefix}the write would need more than {bytesMax >> 20} MiB of memory; "
-            + $"use smaller ranges, or give all members more memory"));
+            + $"use smaller ranges or transactions, omit prev_kv, or give all members more memory"));
 
     private static StoreError Invalid(string text) => new(StoreErrorKind.InvalidArgument, Prefix + text);
 

@@ -33,8 +33,7 @@ public static class RequestValidator
     /// </summary>
     private const int MaxNestedTransactions = 32;
 
-    /// <summary>The ratio of --max-txn-ops to the number of a write's ranges that may contain the same key.</summary>
-    private const int OperationsPerScan = 4;
+    private const int RescannedKeysMax = 100_000;
 
     /// <summary>The default for --max-request-bytes: 1.5 MiB, as in etcd.</summary>
     public const int DefaultMaxRequestBytes = 3 * 512 * 1024;
@@ -106,10 +105,15 @@ public static class RequestValidator
 
     /// <summary>
     /// Rejects a transaction that would scan the same keys too often. A request of a few kilobytes could otherwise block all writes
-    /// for a thousand passes over the data.
+    /// for a thousand passes over the data. Ranges that contain few live keys may overlap more often.
     /// </summary>
-    public static StoreError? ValidateScans(TxnRequest request, int maxOperations = DefaultMaxOperations) =>
-        RangeOverlap.OfScans(request) > Math.Max(maxOperations, DefaultMaxOperations) / OperationsPerScan ? StoreError.TooManyScans : null;
+    /// <param name="keysMax">The number of live keys that all passes together may visit, or null for any number.</param>
+    public static StoreError? ValidateScans(TxnRequest request, int maxOperations, out int? keysMax)
+    {
+        var (passes, passesMax) = (RangeOverlap.OfScans(request), Math.Max(maxOperations, DefaultMaxOperations));
+        keysMax = passes > passesMax / 4 ? RescannedKeysMax : null;
+        return passes > passesMax ? StoreError.TooManyScans : null;
+    }
 
     /// <param name="totalLeft">The remaining budget of comparisons and operations, shared by all nesting levels.</param>
     private struct TransactionCheck(long totalLeft)

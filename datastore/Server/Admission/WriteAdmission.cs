@@ -40,7 +40,10 @@ internal sealed class WriteAdmission(ServerOptions options) : IDisposable
     {
         var limits = new WriteLimits(
             options.Memory.WriteBytes, options.MaxRequestKeys > 0 ? options.MaxRequestKeys : null, ResponseBudget.GetCopies(context));
-        var dependsOnData = !WriteFootprint.AlwaysFits(command, limits, options.MaxRequestBytes);
+        int? rescannedKeysMax = null;
+        RpcErrors.ThrowIfError(
+            command.Txn is { } txn ? RequestValidator.ValidateScans(txn, options.MaxTxnOps, out rescannedKeysMax) : null);
+        var dependsOnData = rescannedKeysMax is not null || !WriteFootprint.AlwaysFits(command, limits, options.MaxRequestBytes);
 
         // A member that lags must not decide with outdated data or permissions.
         if (dependsOnData || Read(view => view.CheckAccess(command)) is not null)
@@ -49,7 +52,6 @@ internal sealed class WriteAdmission(ServerOptions options) : IDisposable
             RpcErrors.ThrowIfError(Read(view => view.CheckAccess(command)));
         }
 
-        RpcErrors.ThrowIfError(command.Txn is { } txn ? RequestValidator.ValidateScans(txn, options.MaxTxnOps) : null);
         if (!Read(view => view.IsExpensive(command)))
         {
             RpcErrors.ThrowIfError(dependsOnData ? Read(Check) : null);
@@ -74,7 +76,10 @@ internal sealed class WriteAdmission(ServerOptions options) : IDisposable
         {
             if (command.LeaseRevoke is not { } revoke)
             {
-                return view.IsRetry(command) ? null : view.CheckFootprint(command, limits);
+                return view.IsRetry(command) ? null
+                    : rescannedKeysMax is { } keys && view.CheckFootprint(command, new(long.MaxValue, keys)) is not null
+                        ? StoreError.TooManyScans
+                        : view.CheckFootprint(command, limits);
             }
 
             command.RevocationBatch = LeaseRevocation.Start(view, revoke.ID, command.Identity, limits.Bytes).RevocationBatch;

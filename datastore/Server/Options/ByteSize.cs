@@ -15,13 +15,14 @@ internal static partial class ByteSize
             var power = parts["unit"].Success ? 1 + "KMGT".IndexOf(parts["unit"].Value, StringComparison.Ordinal) : 0;
             var unit = Math.Pow(parts["i"].Success ? 1024 : 1000, power);
             var bytes = double.Parse(parts["number"].Value, CultureInfo.InvariantCulture) * unit;
-            if (bytes <= 1L << 50)
+            // A small number lacks its unit.
+            if (bytes is 0 or (>= 1_000_000 and <= 1L << 50))
             {
                 return (long)bytes;
             }
         }
 
-        throw new SettingException($"invalid size '{text}': expected a number of bytes, or a size such as 512Mi or 2G");
+        throw new SettingException($"invalid size '{text}': expected at least 1M, in bytes or with a unit, such as 512Mi or 2G");
     }
 
     [GeneratedRegex(@"^\s*(?<number>[0-9]+(\.[0-9]+)?)\s*((?<unit>[KMGT])(?<i>I)?)?B?\s*$")]

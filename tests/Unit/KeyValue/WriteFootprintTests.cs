@@ -90,16 +90,19 @@ public sealed class WriteFootprintTests
     [Fact]
     public void Limits_only_ranges_that_overlap_within_one_branch()
     {
-        var same = Times(32, static _ => Range(new()));
+        var same = Times(128, static _ => Range(new()));
         var compare = new Compare { Key = Bytes("a5"), RangeEnd = Bytes("\0") };
         var nested = new RequestOp { RequestTxn = new() { Failure = { Delete("a1", "a2") } } };
 
-        Assert.Null(RequestValidator.ValidateScans(new() { Success = { same }, Failure = { same } }));
-        Assert.Null(RequestValidator.ValidateScans(new() { Success = { same, Times(32, static _ => Delete("b", "c")) } }));
-        Assert.Null(RequestValidator.ValidateScans(new() { Success = { Times(128, static _ => Range(new(), "a", "")) } }));
-        Assert.Null(RequestValidator.ValidateScans(new() { Success = { same, same } }, maxOperations: 256));
-        Assert.Equal(StoreError.TooManyScans, RequestValidator.ValidateScans(new() { Compare = { compare }, Failure = { same } }));
-        Assert.Equal(StoreError.TooManyScans, RequestValidator.ValidateScans(new() { Success = { same, nested } }));
+        Assert.Null(Validate(new() { Success = { same }, Failure = { same } }));
+        Assert.Null(Validate(new() { Success = { same, Times(128, static _ => Delete("b", "c")) } }));
+        Assert.Null(Validate(new() { Success = { Times(500, static _ => Range(new(), "a", "")) } }));
+        Assert.Null(Validate(new() { Success = { same, same } }, maxOperations: 256));
+        Assert.Equal(StoreError.TooManyScans, Validate(new() { Compare = { compare }, Failure = { same } }));
+        Assert.Equal(StoreError.TooManyScans, Validate(new() { Success = { same, nested } }));
+
+        static StoreError? Validate(TxnRequest request, int maxOperations = 128) =>
+            RequestValidator.ValidateScans(request, maxOperations, out _);
     }
 
     private StoreError? Check(TxnRequest request, WriteLimits limits)

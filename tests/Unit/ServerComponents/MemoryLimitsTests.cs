@@ -15,6 +15,7 @@ public sealed class MemoryLimitsTests
 
     [Theory]
     [InlineData("-1")]
+    [InlineData("512")]
     [InlineData("much")]
     [InlineData("99999999999999999999G")]
     public void Rejects_invalid_sizes(string text) => Assert.Throws<SettingException>(() => ByteSize.Parse(text));

@@ -72,11 +72,15 @@ public sealed class LargeWriteTests
     }
 
     [Fact]
-    public async Task Rejects_a_write_that_scans_the_same_range_many_times()
+    public async Task Rejects_a_write_that_scans_the_same_range_many_times_unless_the_range_is_small()
     {
         await using var cluster = await LocalCluster.StartAsync(1);
         var deletes = Enumerable.Repeat(new RequestOp { RequestDeleteRange = new() { Key = Bytes("a"), RangeEnd = Bytes("b") } }, 100);
-        var kv = new KV.KVClient(cluster.GetChannel(cluster.Members[0]));
+        var client = new BulkClient(cluster.GetChannel(cluster.Members[0]));
+        var kv = client.Kv;
+        await client.FillAsync("a", 100, 1);
+        Assert.True((await kv.TxnAsync(new() { Success = { deletes } }, cancellationToken: Stop)).Succeeded);
+        await client.FillAsync("a", 2_000, 1);
 
         var error = await Assert.ThrowsAsync<RpcException>(
             () => kv.TxnAsync(new() { Success = { deletes } }, cancellationToken: Stop).ResponseAsync);

@@ -40,7 +40,7 @@ public sealed class SmallMemoryTests
         }
 
         var error = await Assert.ThrowsAsync<RpcException>(() => client.DeleteAsync("a/"));
-        Assert.EndsWith("72 MiB of memory; use smaller ranges, or give all members more memory", error.Status.Detail, StringComparison.Ordinal);
+        Assert.Matches("72 MiB of memory; use smaller ranges.* or give all members more memory", error.Status.Detail);
         Assert.Equal(10, (await client.DeleteAsync("a/0000000")).Deleted);
         await client.RevokeAsync(lease);
         Assert.Equal(0, await client.CountAsync("a/"));
