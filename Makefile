@@ -8,7 +8,7 @@ export DOTNET_CLI_TELEMETRY_OPTOUT := 1
 export DOTNET_NOLOGO := 1
 
 .DEFAULT_GOAL := help
-.PHONY: help build up down run test quick scenarios-update docs-update e2e test-arm64 recovery-scenarios scale scale-faults sim lab robustness differential bench bench-backup images charts crds lint
+.PHONY: help build up down run test test-all test-extended quick scenarios-update docs-update e2e test-arm64 recovery-scenarios scale scale-faults sim lab robustness differential bench bench-backup images charts crds lint
 
 help: ## show this list
 	@awk 'BEGIN { FS = ":.*## " } /^[a-z0-9-]+:.*## / { printf "  make %-18s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -17,16 +17,27 @@ build: ## compile all projects; warnings are errors
 	dotnet build Raft.sln -c $(CONFIGURATION) --nologo -v minimal
 
 up: ## start Kubernetes with the operator and a sample cluster (STORE=raft: Kubernetes stores its objects in this datastore)
-	@STORE=$(STORE) tests/EndToEnd/up.sh
+	@STORE=$(STORE) operator/deploy/up.sh
 
 down: ## stop the cluster started by `make up` (WIPE=1 also deletes its data)
-	@tests/EndToEnd/down.sh
+	@operator/deploy/down.sh
 
 run: ## run three members as local processes until Ctrl-C (TLS=1: with certificates)
 	@datastore/run-local.sh
 
-test: ## run the unit, integration and simulation tests (PROJECT=Consensus: only one project; NATIVE=1: with the image's server binary)
+test: ## run the tests that need only the .NET SDK (PROJECT=Consensus: all tests of one part; NATIVE=1: with the image's server binary)
 	@tests/run.sh $(PROJECT)
+
+test-all: ## also run the tests that need other programs, and install these (NEEDS=programs or extras: only that group)
+	@NEEDS='$(or $(NEEDS),sdk programs extras)' tests/run.sh $(PROJECT)
+
+test-extended: ## run what .ci/run omits: browsers, further object stores, Docker, arm64 and all scenarios (about three hours)
+	@NEEDS=extras tests/run.sh
+	dotnet format Raft.sln --verify-no-changes --severity warn
+	@tests/EndToEnd/docker/test.sh
+	@$(MAKE) test-arm64
+	@$(MAKE) e2e
+	@$(MAKE) recovery-scenarios
 
 quick: ## run the tests that need no server or other process, in about a minute
 	@tests/run.sh --quick
@@ -35,13 +46,13 @@ scenarios-update: ## rewrite the expected output in tests/Scenarios after changi
 	@UPDATE_SCENARIOS=1 tests/run.sh Consensus -- -class Raft.Consensus.Tests.ScenarioTests
 
 docs-update: ## update the tables in docs/reference after changing flags, fields, metrics or errors
-	@UPDATE_DOCS=1 tests/run.sh Documentation -- -class Raft.Documentation.Tests.ReferencePageTests
+	@UPDATE_DOCS=1 NEEDS=sdk tests/run.sh Documentation -- -class Raft.Documentation.Tests.ReferencePageTests
 
 e2e: ## run the end-to-end tests on Kubernetes (QUICK=1 runs the core scenarios; FILTER=Scaling selects tests; STORE=raft as for `make up`)
 	@STORE=$(STORE) tests/EndToEnd/run.sh $(FILTER)
 
 test-arm64: ## compile the programs for arm64 and run them in an emulator (QUICK=1: only the server)
-	@tests/EndToEnd/images/test-arm64.sh
+	@tests/EndToEnd/arm64.sh
 
 recovery-scenarios: ## run all backup and recovery scenarios at full size, with processes and on Kubernetes (more than an hour)
 	@LONG=1 tests/run.sh --scenarios
@@ -59,7 +70,7 @@ sim: ## run the simulator (SEED=42 replays a run, SEEDS=1000 FROM=5000 runs many
 		$(if $(MUTATIONS),--mutations) $(if $(MUTATION),--mutation '$(MUTATION)')
 
 lab: ## build the lab, a web page that runs the consensus core, and open it (SEEDS="3 42" or none selects simulator timelines)
-	@SEEDS="$(SEEDS)" tests/Lab/build.sh --open
+	@SEEDS="$(SEEDS)" docs/lab/Web/build.sh --open
 
 robustness: ## inject faults into a cluster of real processes (MINUTES=60, SEED=7 repeats the faults)
 	@tests/Integration/Robustness/run.sh --minutes $(or $(MINUTES),5) $(if $(SEED),--seed $(SEED))
@@ -75,7 +86,7 @@ bench-backup: ## measure a restore of 1 GiB, and the write throughput during bac
 	@tests/Benchmarks/run.sh backup
 
 images: ## build the three images with the tag TAG, and push them if RAFT_REGISTRY is set
-	@tests/EndToEnd/images/build.sh $(TAG)
+	@operator/deploy/images/build.sh $(TAG)
 
 charts: ## package both charts with the version VERSION, and push them if CHART_REGISTRY is set
 	@charts/package.sh $(or $(VERSION),0.0.0-$(TAG))

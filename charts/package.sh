@@ -6,8 +6,8 @@
 set -euo pipefail
 
 CDPATH='' cd "$(dirname "$0")/.."
-# shellcheck source=tests/prerequisites.sh
-source tests/prerequisites.sh
+# shellcheck source=operator/deploy/prerequisites.sh
+source operator/deploy/prerequisites.sh
 
 [ $# -eq 1 ] || { sed -n '4,/^set /{/^set /d;s/^# \{0,1\}//;p;}' "$0" >&2; exit 2; }
 packages=artifacts/charts

@@ -73,10 +73,8 @@ await_ready() {
   done
 }
 
-if [ ! -x "$server" ]; then
-  echo "Building the server ..."
-  dotnet build "$repository/datastore/Server/Raft.Server.csproj" -c Release --nologo -v quiet
-fi
+echo "Building the server ..."
+dotnet build "$repository/datastore/Server/Raft.Server.csproj" -c Release --nologo -v quiet
 if [ -n "${FRESH:-}" ]; then rm -rf "$data"; fi
 mkdir -p "$data"
 if [ -n "${TLS:-}" ]; then create_certificates; fi

@@ -6,8 +6,8 @@
 set -uo pipefail
 
 CDPATH='' cd "$(dirname "$0")/.." || exit 1
-# shellcheck source=tests/prerequisites.sh
-source tests/prerequisites.sh
+# shellcheck source=operator/deploy/prerequisites.sh
+source operator/deploy/prerequisites.sh
 failures=()
 
 check() {
@@ -29,7 +29,9 @@ lint_charts() {
 
 need_packages shellcheck || exit 1
 need_tools helm actionlint || exit 1
-check 'C# formatting and analyzers' dotnet format Raft.sln --verify-no-changes --severity warn
+# The build runs the analyzers and the style rules. Unlike a complete `dotnet format`, its result is reused by the tests.
+check 'C# analyzers and types' dotnet build Raft.sln -c "${CONFIGURATION:-Release}" --nologo -v quiet
+check 'C# formatting' dotnet format whitespace --folder --verify-no-changes --exclude artifacts '**/obj' '**/bin'
 check 'prose, links and dependencies' tests/run.sh Architecture
 check 'shell scripts' lint_shell
 check 'Helm charts' lint_charts

@@ -1,19 +1,25 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 
-# Builds the solution and runs the tests of all projects except EndToEnd and Benchmarks. Prints a line for each project, and at the end
-# `N passed, N failed`. The complete output is in artifacts/tests/.
-#   tests/run.sh [PROJECT ...] [-- OPTION ...]   runs only these projects, such as Consensus, with runner options such as -method '*Vote*'
-#   tests/run.sh --quick                         runs the tests that start no process, with a tenth of the random cases
-#   tests/run.sh --scenarios                     runs the tests with the Scenario trait; LONG=1 selects their full size
+# Builds and runs the tests, except for EndToEnd. Prints a line for each project, and at the end `N passed, N failed`. The complete output
+# is in artifacts/tests/.
+#   tests/run.sh                               runs the tests that need only the .NET SDK
+#   tests/run.sh NAME ... [-- OPTION ...]      runs all tests of these projects or their folders, such as Server or Consensus, with runner
+#                                              options such as -method '*Vote*'
+#   tests/run.sh --quick                       runs the tests that start no process, with a tenth of the random cases
+#   tests/run.sh --scenarios                   runs the tests with the Scenario trait; LONG=1 selects their full size
+# NEEDS selects tests by their trait Needs, and installs what they need. It lists one or more of:
+#   sdk        no trait
+#   programs   etcd and its clients, kube-apiserver, Helm, Prometheus, one S3 store, network namespaces
+#   extras     a browser, Go, Node.js, further object stores
 # NATIVE=1 compiles the server ahead of time, as for the image, and tests that binary. This adds two minutes to the build, but the members
 # start faster.
 set -euo pipefail
 
 repository=$(CDPATH='' cd "$(dirname "$0")/.." && pwd)
 cd "$repository"
-# shellcheck source=tests/prerequisites.sh
-source tests/prerequisites.sh
+# shellcheck source=operator/deploy/prerequisites.sh
+source operator/deploy/prerequisites.sh
 configuration=${CONFIGURATION:-Release}
 logs=$repository/artifacts/tests
 
@@ -24,19 +30,36 @@ all_projects=(tests/Unit/* tests/Simulation tests/Integration/*)
 # and have the trait Starts=nothing.
 mixed_projects=(tests/Integration/Agent tests/Integration/Robustness)
 
-# Prints the directory of a project, given its name.
+is_project() { compgen -G "$1/*.csproj" > /dev/null; }
+
+project_of() { if is_project "$1"; then echo "$1"; else dirname "$1"; fi; }
+
+log_of() { local name=${1#tests/}; echo "$logs/${name//\//-}.log"; }
+
+# Prints the directory of a project or of a folder in a project, given its name.
 folder_of() {
   local folder
-  for folder in tests/Unit/"$1" tests/Integration/"$1" tests/"$1"; do
-    if compgen -G "$folder/*.csproj" > /dev/null; then echo "$folder"; return; fi
+  for folder in tests/{Integration/,Unit/,}"$1" tests/{Unit,Integration}/*/"$1"; do
+    if [ -d "$folder" ] && is_project "$(project_of "$folder")"; then echo "$folder"; return; fi
   done
-  echo "tests/run.sh: unknown project '$1'; expected one of: $(printf '%s\n' "${all_projects[@]##*/}" | paste -sd ' ' -)" >&2
+  echo "tests/run.sh: unknown project '$1'; expected one of these, or a folder in one: ${all_projects[*]#tests/}" >&2
   return 1
 }
 
+sources_match() { grep -rqE --include='*.cs' --exclude-dir={bin,obj} "$2" "$1"; }
+
+# has_tests FOLDER NEEDS
+has_tests() {
+  if sources_match "$(project_of "$1")" '^\[assembly: Trait\("Needs"'; then sources_match "$(project_of "$1")" "\"Needs\", \"$2\""
+  else [ "$2" = sdk ] || sources_match "$1" "\"Needs\", \"$2\""
+  fi
+}
+
+is_selected() { [[ " $needs " == *" $1 "* ]]; }
+
 build() {
   if [ ${#folders[@]} -eq 1 ]; then
-    dotnet build "${folders[0]}" -c "$configuration" --nologo -v quiet
+    dotnet build "$(project_of "${folders[0]}")" -c "$configuration" --nologo -v quiet
   else
     dotnet build Raft.sln -c "$configuration" --nologo -v quiet
   fi
@@ -50,21 +73,29 @@ use_native_server() {
   export RAFT_SERVER=$published/Raft.Server
 }
 
-# Runs a project that is already built, and prints its result. A project that exits without a summary, for example after a crash, counts as
+# Runs tests that are already built, and prints their result. A run that exits without a summary, for example after a crash, counts as
 # failed.
-run_project() {
-  local folder=$1 name=${1##*/} assembly log code=0 summary
+run_folder() {
+  local folder=$1 name=${1#tests/} project namespace log code=0 summary
   shift
-  assembly=$(basename "$folder"/*.csproj .csproj)
-  log=$logs/$name.log
-  "$folder/bin/$configuration/net10.0/$assembly" -noColor -noLogo "$@" > "$log" 2>&1 || code=$?
+  project=$(project_of "$folder") log=$(log_of "$folder")
+  if [ "$project" != "$folder" ]; then
+    for namespace in $(grep -rh --include='*.cs' '^namespace ' "$folder" | sed 's/^namespace //; s/;.*//' | sort -u); do
+      set -- "$@" -namespace "$namespace"
+    done
+  fi
+  # Theory rows can have traits of their own, which the filters see only if the rows are enumerated first.
+  "$project/bin/$configuration/net10.0/$(basename "$project"/*.csproj .csproj)" -noColor -noLogo -preEnumerateTheories \
+    -xml "${log%.log}.xml" "$@" > "$log" 2>&1 || code=$?
   summary=$(summary_of "$log")
   if [ -z "$summary" ]; then
-    printf '%-21s exited with code %s and without a summary:\n%s\n' "$name" "$code" "$(tail -n 20 "$log")"
+    printf '%-26s exited with code %s and without a summary:\n%s\n' "$name" "$code" "$(tail -n 20 "$log")"
     return
   fi
   # shellcheck disable=SC2086
-  printf '%-21s%5d passed %3d failed %3d skipped  %s\n%s' "$name" $summary "$(failures_in "$log")"
+  printf '%-26s%5d passed %3d failed %3d skipped  %s\n' "$name" $summary
+  grep -A 1 -F '[SKIP]' "$log" || true
+  failures_in "$log"
 }
 
 # Prints the numbers of passed, failed and skipped tests, and the duration.
@@ -78,45 +109,9 @@ failures_in() {
   grep -m 1 -F '#recording=' "$1" || true # The lab link of the first failed consensus test, which follows its stack trace.
 }
 
-# The operator tests need a full kube-apiserver, and a CRD-only API server from a current Kubernetes release. The scripts install both on
-# Debian. On other systems, they must already exist.
-need_api_servers() {
-  command -v apt-get > /dev/null || return 0
-  if [ "$(id -u)" = 0 ]; then
-    need_packages etcd-server
-    tests/EndToEnd/cluster/plain/install-kubernetes.sh
-  fi
-  tests/Integration/Operator/crd-server/build.sh
-}
-
-# Debian 12 ships kubectl 1.20, which cannot discover custom resources on a current API server.
-need_current_kubectl() { [[ $(kubectl version --client) != *v1.20.* ]] || use_cached_tool kubectl; }
-
-install_prerequisites() {
-  local folder
-  for folder in "${folders[@]}"; do
-    case ${folder##*/} in
-      Agent) tests/Shared/ObjectStores/install.sh; tests/etcd.sh > /dev/null ;;
-      Differential) tests/etcd.sh > /dev/null ;;
-      Documentation) need_packages golang-go golang-etcd-server-dev python3-etcd3; need_npm ;;
-      KeyValue) tests/etcd.sh > /dev/null ;;
-      Lab) need_packages chromium fonts-dejavu-core; tests/Lab/build.sh > /dev/null ;;
-      Operator) need_packages jq openssl prometheus; need_kubernetes_tools; need_current_kubectl; need_api_servers ;;
-      Robustness) [ "$(id -u)" != 0 ] || need_packages iproute2 iptables gcc libc6-dev ;;
-      Scripts) need_packages jq; [ "$(id -u)" != 0 ] || need_packages iproute2 iptables procps ;;
-      Server)
-        need_packages etcd-client curl jq openssl python3-grpcio prometheus
-        tests/etcd.sh > /dev/null
-        tests/Integration/Server/Clients/python-etcd3.sh
-        ;;
-      Timeline) need_packages chromium fonts-dejavu-core ;;
-    esac
-  done
-}
-
 if [ "${1:-}" = --run ]; then
   shift
-  run_project "$@"
+  run_folder "$@"
   exit
 fi
 
@@ -136,29 +131,49 @@ while [ $# -gt 0 ] && [ "$1" != -- ]; do
 done
 [ $# -eq 0 ] || shift
 
+if [ ${#folders[@]} -gt 0 ]; then needs=${NEEDS:-sdk programs extras}; else needs=${NEEDS:-sdk} folders=("${all_projects[@]}"); fi
+for need in $needs; do
+  [[ $need =~ ^(sdk|programs|extras)$ ]] || { echo "tests/run.sh: NEEDS may list sdk, programs and extras; got '$need'" >&2; exit 2; }
+done
+for need in programs extras; do
+  if ! is_selected $need; then set -- "$@" -trait- "Needs=$need"; elif ! is_selected sdk; then set -- "$@" -trait "Needs=$need"; fi
+done
+
 mkdir -p "$logs"
-rm -f "$logs"/*.log
+# Most processes run for only a few seconds, so dynamic PGO would use a third of the CPU time.
+export DOTNET_TieredPGO=0
+omitted=
 if [ -n "$quick" ]; then
   folders=("${quick_projects[@]}" "${mixed_projects[@]}")
   build
   export QUICK=1
-  # Each project runs for only a few seconds, so dynamic PGO and frequent garbage collections would use a third of the CPU time.
-  export DOTNET_TieredPGO=0 DOTNET_gcConcurrent=0 DOTNET_GCgen0size=0x4000000
   {
     printf '%s -trait Starts=nothing\n' "${mixed_projects[@]}"
     printf '%s -trait- Starts=processes\n' "${quick_projects[@]}"
   } | xargs -P 2 -I '{}' bash -c 'tests/run.sh --run {} "$@"' bash "$@"
 else
-  [ ${#folders[@]} -gt 0 ] || folders=("${all_projects[@]}")
-  install_prerequisites
+  candidates=("${folders[@]}") folders=() groups=()
+  for folder in "${candidates[@]}"; do
+    count=${#groups[@]}
+    for need in sdk programs extras; do
+      has_tests "$folder" $need || continue
+      group=$(basename "$(project_of "$folder")"):$need
+      if is_selected $need; then groups+=("$group"); elif [ $need != sdk ]; then omitted+=" $group"; fi
+    done
+    [ ${#groups[@]} -eq "$count" ] || folders+=("$folder")
+  done
+  [ ${#folders[@]} -gt 0 ] || { echo "tests/run.sh: no tests match NEEDS=$needs" >&2; exit 2; }
+  [ "$needs" = sdk ] || tests/install-programs.sh "${groups[@]}"
+  [[ ${groups[*]} != *Operator:programs* ]] || { use_cached_tool kubectl; use_cached_tool helm; }
   build
   [ -z "${NATIVE:-}" ] || use_native_server
-  for folder in "${folders[@]}"; do run_project "$folder" "$@"; done
+  for folder in "${folders[@]}"; do run_folder "$folder" "$@"; done
 fi
+[ -z "$omitted" ] || echo "Not run, because they need other programs, which \`make test-all\` installs:$omitted"
 
 passed=0 failed=0 skipped=0
 for folder in "${folders[@]}"; do
-  read -r project_passed project_failed project_skipped _ <<< "$(summary_of "$logs/${folder##*/}.log")" || true
+  read -r project_passed project_failed project_skipped _ <<< "$(summary_of "$(log_of "$folder")")" || true
   passed=$((passed + ${project_passed:-0})) failed=$((failed + ${project_failed:-1})) skipped=$((skipped + ${project_skipped:-0}))
 done
 echo "$passed passed, $failed failed$([ $skipped -eq 0 ] || echo ", $skipped skipped")"

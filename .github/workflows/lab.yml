@@ -2,7 +2,7 @@ name: Lab
 on:
   push:
     branches: [main]
-    paths: [datastore/Consensus/**, tests/Lab/**, tests/Simulation/**, tests/World/**, .github/workflows/lab.yml]
+    paths: [datastore/Consensus/**, docs/lab/Web/**, tests/Simulation/**, docs/lab/World/**, .github/workflows/lab.yml]
   workflow_dispatch:
 permissions: {contents: read}
 concurrency: {group: pages}

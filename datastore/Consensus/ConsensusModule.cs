@@ -14,7 +14,7 @@ namespace Raft.Consensus;
 /// decisions, and <c>Rules/</c> the algorithm, with one file for each section of the paper.
 /// </remarks>
 /// <example>
-/// A typical caller loop, shown for a single-member cluster. <c>tests/Unit/Consensus/ExampleTests.cs</c> compiles and runs it.
+/// A typical caller loop, shown for a single-member cluster. <c>tests/Unit/Datastore/Consensus/ExampleTests.cs</c> compiles and runs it.
 /// <code>
 /// var id = new MemberId(1);
 /// var consensus = new ConsensusModule(

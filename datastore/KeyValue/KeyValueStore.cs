@@ -15,7 +15,7 @@ namespace Raft.KeyValue;
 /// watches.
 /// </summary>
 /// <example>
-/// <c>tests/Unit/KeyValue/ExampleTests.cs</c> compiles and runs this example.
+/// <c>tests/Unit/Datastore/KeyValue/ExampleTests.cs</c> compiles and runs this example.
 /// <code>
 /// var store = new KeyValueStore(new InMemoryOrderedStore());
 ///

@@ -162,8 +162,6 @@ public sealed class StoreTransaction
     /// <summary>Stores a caller-defined value outside the client keyspace. The buffer must not be modified until the commit.</summary>
     public void PutNodeValue(ReadOnlySpan<byte> name, ReadOnlyMemory<byte> value) => _overlay.Put(KeyLayout.NodeKey(name), value);
 
-    public void DeleteNodeValue(ReadOnlySpan<byte> name) => _overlay.Delete(KeyLayout.NodeKey(name));
-
     /// <summary>Completes the transaction. Its events and other results remain available.</summary>
     /// <param name="initial">The state record before the transaction.</param>
     /// <param name="state">The state record after the transaction.</param>

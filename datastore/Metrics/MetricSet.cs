@@ -6,7 +6,7 @@ namespace Raft.Metrics;
 
 /// <summary>The metrics of one component.</summary>
 /// <example>
-/// <c>tests/Unit/ServerComponents/ExampleTests.cs</c> compiles and runs this example.
+/// <c>tests/Unit/Datastore/ServerComponents/ExampleTests.cs</c> compiles and runs this example.
 /// <code>
 /// var metrics = new MetricSet();
 /// var requests = metrics.Counters("http_requests_total", "Requests by method.", "method");

@@ -18,7 +18,7 @@ namespace Raft.Node;
 /// calls <see cref="Tick"/> at regular intervals. All other methods and properties are thread-safe.
 /// </summary>
 /// <example>
-/// <c>tests/Unit/Node/ExampleTests.cs</c> compiles and runs this example.
+/// <c>tests/Unit/Datastore/Node/ExampleTests.cs</c> compiles and runs this example.
 /// <code>
 /// var node = new Node(options, ports, recoveredLog);
 ///

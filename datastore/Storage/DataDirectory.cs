@@ -26,7 +26,7 @@ namespace Raft.Storage;
 /// and the next initialization replaces the contents of the directory.
 /// </remarks>
 /// <example>
-/// <c>tests/Unit/Storage/ExampleTests.cs</c> compiles and runs this example.
+/// <c>tests/Unit/Datastore/Storage/ExampleTests.cs</c> compiles and runs this example.
 /// <code>
 /// using var directory = DataDirectory.Open(path);
 /// if (directory.Identity is null)

@@ -19,7 +19,7 @@ namespace Raft.Transport;
 /// demand for requests. Each snapshot uses a dedicated connection. Thread-safe.
 /// </summary>
 /// <example>
-/// <c>tests/Unit/Transport/ExampleTests.cs</c> compiles and runs this example.
+/// <c>tests/Unit/Datastore/Transport/ExampleTests.cs</c> compiles and runs this example.
 /// <code>
 /// await using var transport = new PeerTransport(options, inbox, logger);
 /// transport.Update(peerUrls); // connects in the background

@@ -12,7 +12,7 @@ namespace Raft.Operator.Planning;
 
 /// <summary>Decides the next safe step for a cluster. It is a pure function of the desired state, the observation and the time.</summary>
 /// <example>
-/// <c>tests/Unit/Planning/ExampleTests.cs</c> compiles and runs this example.
+/// <c>tests/Unit/Operator/Planning/ExampleTests.cs</c> compiles and runs this example.
 /// <code>
 /// var cluster = new RaftCluster
 /// {

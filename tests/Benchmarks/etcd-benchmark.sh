@@ -6,8 +6,8 @@
 set -euo pipefail
 
 here=$(CDPATH='' cd "$(dirname "$0")" && pwd)
-# shellcheck source=tests/prerequisites.sh
-source "$here/../prerequisites.sh"
+# shellcheck source=operator/deploy/prerequisites.sh
+source "$here/../../operator/deploy/prerequisites.sh"
 
 program=$raft_cache/etcd-benchmark/benchmark
 echo "$program"

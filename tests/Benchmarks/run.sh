@@ -18,8 +18,8 @@
 set -euo pipefail
 
 repository=$(CDPATH='' cd "$(dirname "$0")/../.." && pwd)
-# shellcheck source=tests/prerequisites.sh
-source "$repository/tests/prerequisites.sh"
+# shellcheck source=operator/deploy/prerequisites.sh
+source "$repository/operator/deploy/prerequisites.sh"
 project=$repository/tests/Benchmarks
 published=$repository/artifacts/publish/raft-datastore
 data=${DATA:-$repository/.run/bench}
@@ -29,7 +29,7 @@ build() {
   dotnet build "$project/Raft.Benchmarks.csproj" -c Release --nologo -v quiet >&2
 }
 
-# Publishes the server with the same settings as the image (tests/EndToEnd/images/build.sh).
+# Publishes the server with the same settings as the image (operator/deploy/images/build.sh).
 publish_server() {
   need_linker
   echo "publishing the server ..." >&2
@@ -64,5 +64,5 @@ options=()
 if [[ $* =~ ^(--part[\ =][a-z]+)?$ ]]; then options+=(--report "$repository/docs/benchmarks.md"); fi
 if [[ $* =~ --part[\ =]tool ]]; then options+=(--tool "$("$project/etcd-benchmark.sh")"); fi
 if [ -n "${NEWER_ETCD:-}" ]; then options+=(--newer-etcd "$NEWER_ETCD"); fi
-etcd=$("$repository/tests/etcd.sh")
+etcd=$("$repository/operator/deploy/etcd.sh")
 exec "$program" --data "$data" --raft "$server" --etcd "$etcd" --commit "$(commit | paste -sd ' ')" "${options[@]}" "$@"

@@ -41,8 +41,15 @@ public sealed class EndToEndEnvironment : IAsyncLifetime
         Kubernetes = new KubernetesAccess(_repository, await new Machine(_repository).GetImplementationAsync());
         Operator = new OperatorRelease(Kubernetes, Registry, Variable("RAFT_E2E_OPERATOR_TAG"), Variable("RAFT_E2E_AGENT_TAG"));
         Table = new ScenarioTable(Artifacts);
-        if (!(await Kubernetes.KubectlAsync("get", "namespaces", "-o", "name")).Split('\n').Contains($"namespace/{Namespace}"))
-            await Kubernetes.KubectlAsync("create", "namespace", Namespace);
+        foreach (var name in new[] { Namespace, OperatorRelease.Namespace })
+        {
+            await Kubernetes.ApplyAsync(
+                $$$"""
+                apiVersion: v1
+                kind: Namespace
+                metadata: {name: {{{name}}}, labels: {pod-security.kubernetes.io/enforce: restricted}}
+                """);
+        }
         await Operator.InstallAsync();
     }
 

@@ -12,14 +12,14 @@ set -euo pipefail
 
 here=$(CDPATH='' cd "$(dirname "$0")" && pwd)
 repository=$(cd "$here/../.." && pwd)
-# shellcheck source=tests/prerequisites.sh
-source "$repository/tests/prerequisites.sh"
+# shellcheck source=operator/deploy/prerequisites.sh
+source "$repository/operator/deploy/prerequisites.sh"
 export DOTNET_NOLOGO=1 MSBUILDDISABLENODEREUSE=1 UseSharedCompilation=false
 
 # The settings from `make up` would conflict with the etcdctl flags of the tests.
 unset "${!ETCDCTL_@}"
 
-cluster=$here/cluster/cluster
+cluster=$repository/operator/deploy/cluster/cluster
 results=$repository/artifacts/e2e
 
 stop_cluster() { "$cluster" down; }
@@ -41,7 +41,7 @@ if ! "$cluster" running && [ -z "${KEEP:-}" ]; then stop=1; fi
 trap at_end EXIT
 
 # Both tags refer to the same image, because changing the tag is enough to trigger a rolling update.
-images=$("$here/images/build.sh" dev-% dev-%-next)
+images=$("$repository/operator/deploy/images/build.sh" dev-% dev-%-next)
 datastore=$(grep -m 1 /raft-datastore: <<< "$images")
 operator=$(grep -m 1 /raft-operator: <<< "$images")
 agent=$(grep -m 1 /raft-agent: <<< "$images")

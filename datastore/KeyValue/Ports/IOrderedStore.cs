@@ -52,12 +52,6 @@ public interface IOrderedCursor : IDisposable
     /// <summary>Moves to the first key that is greater than or equal to the given key. Returns false if there is none.</summary>
     bool SeekAtOrAfter(ReadOnlySpan<byte> key);
 
-    /// <summary>Moves to the last key that is less than or equal to the given key. Returns false if there is none.</summary>
-    bool SeekAtOrBefore(ReadOnlySpan<byte> key);
-
     /// <summary>Moves to the next key. Returns false if there is none.</summary>
     bool MoveNext();
-
-    /// <summary>Moves to the previous key. Returns false if there is none.</summary>
-    bool MovePrevious();
 }

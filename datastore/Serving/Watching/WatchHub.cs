@@ -24,7 +24,7 @@ namespace Raft.Serving.Watching;
 /// </para>
 /// </remarks>
 /// <example>
-/// <c>tests/Unit/Serving/Watching/ExampleTests.cs</c> compiles and runs this example.
+/// <c>tests/Unit/Datastore/Serving/Watching/ExampleTests.cs</c> compiles and runs this example.
 /// <code>
 /// var hub = new WatchHub(store, new WatchLimits());
 /// using var channel = hub.OpenChannel(wake: static () => { });

@@ -16,7 +16,7 @@ namespace Raft.Storage.Log;
 /// see <see cref="TryWriteInline"/>.
 /// </remarks>
 /// <example>
-/// <c>tests/Unit/Storage/ExampleTests.cs</c> compiles and runs this example.
+/// <c>tests/Unit/Datastore/Storage/ExampleTests.cs</c> compiles and runs this example.
 /// <code>
 /// SegmentedLog.Create(disk, options, identity); // only on the first start
 /// var (log, recovered) = WriteAheadLog.Open(disk, options, identity);

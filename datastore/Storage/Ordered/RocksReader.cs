@@ -108,25 +108,9 @@ internal sealed unsafe class RocksCursor : IOrderedCursor
         return UpdateValidity();
     }
 
-    public bool SeekAtOrBefore(ReadOnlySpan<byte> key)
-    {
-        fixed (byte* pointer = key)
-        {
-            NativeRocks.SeekAtOrBefore(Handle(), pointer, (nuint)key.Length);
-        }
-
-        return UpdateValidity();
-    }
-
     public bool MoveNext()
     {
         NativeRocks.Next(ValidHandle());
-        return UpdateValidity();
-    }
-
-    public bool MovePrevious()
-    {
-        NativeRocks.Previous(ValidHandle());
         return UpdateValidity();
     }
 

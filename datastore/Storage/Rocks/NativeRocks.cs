@@ -269,14 +269,8 @@ internal static unsafe partial class NativeRocks
     [LibraryImport(Library, EntryPoint = "rocksdb_iter_seek")]
     internal static partial void SeekAtOrAfter(nint iterator, byte* key, nuint keyBytes);
 
-    [LibraryImport(Library, EntryPoint = "rocksdb_iter_seek_for_prev")]
-    internal static partial void SeekAtOrBefore(nint iterator, byte* key, nuint keyBytes);
-
     [LibraryImport(Library, EntryPoint = "rocksdb_iter_next")]
     internal static partial void Next(nint iterator);
-
-    [LibraryImport(Library, EntryPoint = "rocksdb_iter_prev")]
-    internal static partial void Previous(nint iterator);
 
     [LibraryImport(Library, EntryPoint = "rocksdb_iter_key")]
     [SuppressGCTransition]

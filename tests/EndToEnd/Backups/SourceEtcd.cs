@@ -34,7 +34,7 @@ internal sealed class SourceEtcd : IAsyncDisposable
     public static async Task<SourceEtcd> StartAsync(KubernetesAccess kubernetes)
     {
         var address = await kubernetes.Machine.GetHostAddressAsync();
-        var program = await Command.RunAsync(Path.Combine(kubernetes.Repository, "tests/etcd.sh"), []);
+        var program = await Command.RunAsync(Path.Combine(kubernetes.Repository, "operator/deploy/etcd.sh"), []);
         return new SourceEtcd(program.Trim(), address.ToString(), new PodDialer(kubernetes.Client, forward: false));
     }
 

@@ -11,7 +11,7 @@ namespace Raft.EndToEnd.Tests.Environment;
 internal sealed class Machine(string repository)
 {
     private const int Unsupported = 3;
-    private readonly string _script = Path.Combine(repository, "tests/EndToEnd/cluster/cluster");
+    private readonly string _script = Path.Combine(repository, "operator/deploy/cluster/cluster");
 
     /// <summary>Returns the cluster implementation: plain, kind or given.</summary>
     public async Task<string> GetImplementationAsync() => (await Command.RunAsync(_script, ["which"])).Trim();

@@ -26,6 +26,7 @@ cd "$home"
 mkdir -p .docker/cli-plugins
 ln -sf "$tools/docker/usr/libexec/docker/cli-plugins/docker-buildx" .docker/cli-plugins/
 chown -R 1000:1000 .
+# The test must also work where the KubeOps packages are not served.
 exec setpriv --reuid 1000 --regid 1000 --clear-groups env --ignore-environment HOME="$home" TERM=dumb \
   PATH="$tools:$tools/docker/usr/bin:/usr/bin:/bin" DOCKER_HOST="unix://$tools/run/docker.sock" \
-  KIND_IMAGE="$KIND_IMAGE" DOCKER_NETWORK="$DOCKER_NETWORK" "$@"
+  KIND_IMAGE="$KIND_IMAGE" DOCKER_NETWORK="$DOCKER_NETWORK" UseKubeOpsPackage=false "$@"

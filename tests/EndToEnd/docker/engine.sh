@@ -10,10 +10,11 @@
 set -euo pipefail
 
 here=$(CDPATH='' cd "$(dirname "$0")" && pwd)
-# shellcheck source=tests/prerequisites.sh
-source "$here/../../prerequisites.sh"
-# shellcheck source=tests/EndToEnd/cluster/plain/settings.sh
-source "$here/../cluster/plain/settings.sh"
+deploy=$here/../../../operator/deploy
+# shellcheck source=operator/deploy/prerequisites.sh
+source "$deploy/prerequisites.sh"
+# shellcheck source=operator/deploy/cluster/plain/settings.sh
+source "$deploy/cluster/plain/settings.sh"
 
 programs=$raft_cache/docker-26
 state=$raft_cache/docker-run
@@ -68,7 +69,9 @@ start_engine() {
   # Docker preserves the rules in this chain and evaluates them first.
   iptables --new-chain DOCKER-USER 2> /dev/null || iptables --flush DOCKER-USER
   blocking_rules --append || return 1
-  setsid dockerd --data-root "$state/data" --exec-root "$state/exec" --pidfile "$state/pid" --host "$DOCKER_HOST" > "$state/log" 2>&1 < /dev/null &
+  "$deploy/private-networks.sh" 172.30.0.0/15 "$pod_network.0.0/16" "$service_network" || return 1
+  setsid dockerd --bip 172.30.0.1/24 --default-address-pool base=172.31.0.0/16,size=24 \
+    --data-root "$state/data" --exec-root "$state/exec" --pidfile "$state/pid" --host "$DOCKER_HOST" > "$state/log" 2>&1 < /dev/null &
   until docker_answers; do
     kill -0 $! 2> /dev/null && [ $SECONDS -lt $deadline ] || { tail -n 30 "$state/log" >&2; return 1; }
     sleep 0.3
@@ -99,15 +102,15 @@ import_sdk() {
 }
 
 import_base() {
-  docker import --change 'ENV SSL_CERT_FILE=/etc/ssl/certs/ca-certificates.crt' "$("$here/../images/base.sh")" "$base_image"
+  docker import --change 'ENV SSL_CERT_FILE=/etc/ssl/certs/ca-certificates.crt' "$("$deploy/images/base.sh")" "$base_image"
 }
 
 build_node_image() {
   local archive context code=0
-  archive=$(root_file_system node systemd,systemd-sysv,iptables,iproute2,kmod,conntrack,ethtool,mount,procps,curl,openssl,jq,dnsmasq-base,containerd,runc,containernetworking-plugins,etcd-server) || return 1
+  archive=$(root_file_system node systemd,systemd-sysv,iptables,iproute2,kmod,conntrack,ethtool,mount,procps,curl,openssl,jq,dnsmasq-base,containerd,runc,containernetworking-plugins) || return 1
   docker import "$archive" "$node_image-root"
   context=$(mktemp -d)
-  cp "$here"/node/* "$here/../cluster/plain/"{name-records,reconcile-loop,volumes}.sh "$kubernetes_home/pause.tar" "$binaries"/kube* "$(command -v kubectl)" "$context" &&
+  cp "$here"/node/* "$deploy/cluster/plain/"{name-records,reconcile-loop,volumes}.sh "$kubernetes_home/pause.tar" "$binaries"/kube* "$("$deploy/etcd.sh")" "$(command -v kubectl)" "$context" &&
     docker build --build-arg ROOT="$node_image-root" --build-arg VERSION="v$kubernetes_version" --tag "$node_image" "$context" || code=1
   rm -rf "$context"
   return $code
@@ -122,7 +125,7 @@ up() {
     with_progress 'starting Docker' start_engine
   fi
   need_kubernetes_tools
-  "$here/../cluster/plain/install-kubernetes.sh"
+  "$deploy/cluster/plain/install-kubernetes.sh"
   has_image "$sdk_image" || with_progress 'making the image of the .NET SDK' import_sdk
   has_image "$base_image" || with_progress 'making the base image' import_base
   with_progress 'making the node image' build_node_image

@@ -7,8 +7,8 @@ set -euo pipefail
 
 here=$(CDPATH='' cd "$(dirname "$0")" && pwd)
 repository=$(cd "$here/../../.." && pwd)
-# shellcheck source=tests/prerequisites.sh
-source "$repository/tests/prerequisites.sh"
+# shellcheck source=operator/deploy/prerequisites.sh
+source "$repository/operator/deploy/prerequisites.sh"
 home=$(mktemp -d)
 
 as_user() { unshare --mount "$here/as-user.sh" "$home" "$@"; }

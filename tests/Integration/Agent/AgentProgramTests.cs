@@ -23,6 +23,7 @@ public sealed class AgentProgramTests
     }
 
     [Fact]
+    [Trait("Needs", "programs")]
     public async Task Reports_an_interruption_by_SIGTERM()
     {
         await using var bucket = await TestBucket.CreateAsync(StoreKind.Swift);

@@ -2,6 +2,8 @@
 
 using Raft.Differential.Tests;
 
+[assembly: Trait("Needs", "programs")]
+
 // Runs the comparison if any of its options is given. Otherwise, runs the tests as xunit's generated entry point would.
 if (DifferentialCommand.TryParse(args, out var command))
     return await command.RunAsync();

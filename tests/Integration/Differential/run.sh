@@ -7,7 +7,7 @@
 #   run.sh --seed 17 --trace            also prints every request and result
 set -euo pipefail
 CDPATH='' cd "$(dirname "$0")"
-../../etcd.sh > /dev/null
+../../../operator/deploy/etcd.sh > /dev/null
 [ $# -gt 0 ] || set -- --sequences 500
 dotnet build Raft.Differential.Tests.csproj -c Release --nologo -v quiet
 exec bin/Release/net10.0/Raft.Differential.Tests "$@"

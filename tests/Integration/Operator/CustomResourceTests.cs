@@ -12,24 +12,21 @@ using Raft.Operator.Host.Tests.Kubernetes;
 namespace Raft.Operator.Host.Tests;
 
 /// <summary>Tests the CRD and RaftCluster resources against the validation logic of a current Kubernetes version.</summary>
-public sealed class CustomResourceTests
+public sealed class CustomResourceTests(ApiServer server) : IAsyncLifetime
 {
     private const string MinimalSpec = """{"version":"1"}""";
-    private readonly CustomResourceServer _server;
-    private readonly string _namespace = $"test-{Guid.NewGuid():N}";
-
-    public CustomResourceTests(CustomResourceServer server)
-    {
-        server.SkipIfUnavailable();
-        _server = server;
-    }
+    private string _namespace = "";
 
     private static CancellationToken Stop => TestContext.Current.CancellationToken;
+
+    public async ValueTask InitializeAsync() => _namespace = await server.NewNamespaceAsync();
+
+    public ValueTask DisposeAsync() => ValueTask.CompletedTask;
 
     [Fact]
     public async Task Accepts_the_CRD_without_warnings()
     {
-        var definition = await _server.Client.ApiextensionsV1.ReadCustomResourceDefinitionAsync("raftclusters.raft.io", cancellationToken: Stop);
+        var definition = await server.Admin.ApiextensionsV1.ReadCustomResourceDefinitionAsync("raftclusters.raft.io", cancellationToken: Stop);
         Assert.Equal(
             ["Established", "NamesAccepted"],
             definition.Status.Conditions.Where(condition => condition.Status == "True").Select(condition => condition.Type).Order(StringComparer.Ordinal));
@@ -42,7 +39,7 @@ public sealed class CustomResourceTests
         var definition = CustomResourceDefinition.Of(typeof(RaftCluster));
         definition["spec"]!["versions"]![0]!["schema"]!["openAPIV3Schema"]!["properties"]!["spec"]!["properties"]!["tls"]!["default"] = new JsonObject();
         var error = await Assert.ThrowsAsync<InvalidOperationException>(() =>
-            _server.KubectlAsync(["apply", "--server-side", "--force-conflicts", "--dry-run=server", "-f", "-"], definition.ToJsonString()));
+            server.KubectlAsync(["apply", "--server-side", "--force-conflicts", "--dry-run=server", "-f", "-"], definition.ToJsonString()));
         Assert.Contains("no such key: enabled", error.Message, StringComparison.Ordinal);
     }
 
@@ -52,7 +49,7 @@ public sealed class CustomResourceTests
     [InlineData("raftcluster.status", "Observed state of the cluster")]
     public async Task Kubectl_explain_describes_the_resource(string field, string description)
     {
-        var words = (await _server.KubectlAsync(["explain", field])).Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries);
+        var words = (await server.KubectlAsync(["explain", field])).Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries);
         Assert.Contains(description, string.Join(' ', words), StringComparison.Ordinal);
     }
 
@@ -147,10 +144,10 @@ public sealed class CustomResourceTests
     public async Task The_scale_subresource_updates_and_validates_the_replica_count()
     {
         await CreateAsync("scaled", MinimalSpec);
-        await _server.KubectlAsync(["scale", "raftcluster/scaled", "--replicas=5", "--namespace", _namespace]);
-        Assert.Equal("5", await _server.KubectlAsync(["get", "raftcluster/scaled", "--output=jsonpath={.spec.replicas}", "--namespace", _namespace]));
+        await server.KubectlAsync(["scale", "raftcluster/scaled", "--replicas=5", "--namespace", _namespace]);
+        Assert.Equal("5", await server.KubectlAsync(["get", "raftcluster/scaled", "--output=jsonpath={.spec.replicas}", "--namespace", _namespace]));
         var error = await Assert.ThrowsAsync<InvalidOperationException>(() =>
-            _server.KubectlAsync(["scale", "raftcluster/scaled", "--replicas=10", "--namespace", _namespace]));
+            server.KubectlAsync(["scale", "raftcluster/scaled", "--replicas=10", "--namespace", _namespace]));
         Assert.Contains("less than or equal to 9", error.Message, StringComparison.Ordinal);
     }
 
@@ -159,9 +156,9 @@ public sealed class CustomResourceTests
     {
         await CreateAsync("reported", MinimalSpec);
         var patch = new V1Patch("""{"spec":{"replicas":5},"status":{"phase":"Running","replicas":3}}""", V1Patch.PatchType.MergePatch);
-        await _server.Client.CustomObjects.PatchNamespacedCustomObjectStatusAsync<JsonObject>(
+        await server.Admin.CustomObjects.PatchNamespacedCustomObjectStatusAsync<JsonObject>(
             patch, RaftCluster.Group, RaftCluster.Version, _namespace, RaftCluster.Plural, "reported", cancellationToken: Stop);
-        Assert.Equal("3 Running", await _server.KubectlAsync(
+        Assert.Equal("3 Running", await server.KubectlAsync(
             ["get", "raftcluster/reported", "--output=jsonpath={.spec.replicas} {.status.phase}", "--namespace", _namespace]));
     }
 
@@ -177,13 +174,13 @@ public sealed class CustomResourceTests
     {
         var rendered = await Helm.RunAsync("template", "charted", Repository.Find("charts/raft-cluster"), "--namespace", _namespace, "--set", settings);
         // Test both ways of creating the object: Helm 3 uses a plain create, and Helm 4 uses server-side apply.
-        await _server.KubectlAsync(["create", "--validate=strict", "-f", "-"], rendered);
-        await _server.KubectlAsync(["apply", "--server-side", "--validate=strict", "-f", "-"], rendered);
+        await server.KubectlAsync(["create", "--validate=strict", "-f", "-"], rendered);
+        await server.KubectlAsync(["apply", "--server-side", "--validate=strict", "-f", "-"], rendered);
     }
 
     [Fact]
     public Task Accepts_the_example_in_the_documentation() =>
-        _server.KubectlAsync(["create", "--validate=strict", "--namespace", _namespace, "-f", Repository.Find("docs/examples/raftcluster.yaml")]);
+        server.KubectlAsync(["create", "--validate=strict", "--namespace", _namespace, "-f", Repository.Find("docs/examples/raftcluster.yaml")]);
 
     private static async Task RejectedAsync(string message, Func<Task> request)
     {
@@ -201,11 +198,11 @@ public sealed class CustomResourceTests
             ["metadata"] = new JsonObject { ["name"] = name },
             ["spec"] = JsonNode.Parse(spec),
         };
-        return await _server.Client.CustomObjects.CreateNamespacedCustomObjectAsync<JsonObject>(
+        return await server.Admin.CustomObjects.CreateNamespacedCustomObjectAsync<JsonObject>(
             resource, RaftCluster.Group, RaftCluster.Version, _namespace, RaftCluster.Plural, fieldValidation: "Strict", cancellationToken: Stop);
     }
 
-    private Task<JsonObject> UpdateAsync(string name, string change) => _server.Client.CustomObjects.PatchNamespacedCustomObjectAsync<JsonObject>(
+    private Task<JsonObject> UpdateAsync(string name, string change) => server.Admin.CustomObjects.PatchNamespacedCustomObjectAsync<JsonObject>(
         new V1Patch($$"""{"spec":{{change}}}""", V1Patch.PatchType.MergePatch), RaftCluster.Group, RaftCluster.Version, _namespace, RaftCluster.Plural,
         name, fieldValidation: "Strict", cancellationToken: Stop);
 }

@@ -5,6 +5,7 @@ using Raft.Robustness.Tests.Testbed;
 namespace Raft.Robustness.Tests;
 
 /// <summary>Injects every fault once, which takes about two minutes. <c>run.sh</c> runs longer tests.</summary>
+[Trait("Needs", "programs")]
 public sealed class RobustnessTests(ITestOutputHelper output)
 {
     [Fact]

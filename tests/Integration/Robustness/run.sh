@@ -6,8 +6,8 @@
 #   run.sh --minutes 60 --seed 7  replays the faults for this seed
 set -euo pipefail
 CDPATH='' cd "$(dirname "$0")"
-# shellcheck source=tests/prerequisites.sh
-source ../../prerequisites.sh
+# shellcheck source=operator/deploy/prerequisites.sh
+source ../../../operator/deploy/prerequisites.sh
 need_packages iproute2 iptables gcc libc6-dev
 [ $# -gt 0 ] || set -- --minutes 5
 dotnet build Raft.Robustness.Tests.csproj -c Release --nologo -v quiet

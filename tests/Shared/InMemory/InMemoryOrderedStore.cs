@@ -103,15 +103,7 @@ public sealed class InMemoryOrderedStore : IOrderedStore
             return MoveTo(found >= 0 ? found : ~found);
         }
 
-        public bool SeekAtOrBefore(ReadOnlySpan<byte> key)
-        {
-            var found = entries.IndexOf(new Entry(key.ToArray(), []));
-            return MoveTo(found >= 0 ? found : ~found - 1);
-        }
-
         public bool MoveNext() => MoveTo(_index + 1);
-
-        public bool MovePrevious() => MoveTo(_index - 1);
 
         public void Dispose()
         {

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using System.Diagnostics;
-using System.Globalization;
 using System.Text;
 
 namespace Raft.Processes;
@@ -120,7 +119,8 @@ public sealed class ChildProcess : IAsyncDisposable
     {
         if (HasExited)
             return;
-        using var kill = Process.Start("kill", [$"-{signal}", Id.ToString(CultureInfo.InvariantCulture)]);
+        // Use the built-in command, because minimal systems have no kill program.
+        using var kill = Process.Start("/bin/sh", ["-c", $"kill -s {signal} {Id}"]);
         await kill.WaitForExitAsync();
     }
 

@@ -2,7 +2,7 @@
 
 namespace Raft.Processes;
 
-/// <summary>The directory into which the scripts install programs (<c>raft_cache</c> in <c>tests/prerequisites.sh</c>).</summary>
+/// <summary>The directory into which the scripts install programs (<c>raft_cache</c> in <c>operator/deploy/prerequisites.sh</c>).</summary>
 public static class ToolCache
 {
     /// <param name="script">The script that installs the entry, for the error message.</param>

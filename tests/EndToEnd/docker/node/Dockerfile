@@ -3,7 +3,7 @@
 ARG ROOT
 FROM ${ROOT}
 ARG VERSION
-COPY kube* /usr/bin/
+COPY kube* etcd /usr/bin/
 COPY entrypoint run make-certificates name-records.sh reconcile-loop.sh volumes.sh pause.tar /kind/
 COPY node@.service /etc/systemd/system/
 COPY containerd.toml /etc/containerd/config.toml
@@ -13,7 +13,7 @@ RUN echo "$VERSION" > /kind/version \
     && printf 'apiVersion: v1\nkind: ConfigMap\nmetadata: {name: storage, namespace: kube-system}\n' > /kind/manifests/default-storage.yaml \
     && /kind/make-certificates raft-control-plane \
     && systemctl enable containerd \
-    && systemctl mask etcd.service getty.target systemd-logind.service
+    && systemctl mask getty.target systemd-logind.service
 ENV container=docker
 # systemd shuts down cleanly only on this signal.
 STOPSIGNAL SIGRTMIN+3

@@ -95,6 +95,7 @@ public sealed class LogArchiverTests
 
     [Fact]
     [Trait("Scenario", "B9")]
+    [Trait("Needs", "programs")]
     public async Task Resumes_the_chain_after_a_restart_or_a_store_outage()
     {
         await using var scenario = await BackupScenario.StartAsync(store: StoreKind.Swift);

@@ -15,6 +15,7 @@ public sealed class FullBackupTests
 {
     [Fact]
     [Trait("Scenario", "B1")]
+    [Trait("Needs", "programs")]
     public async Task A_backup_in_Swift_restores_all_acknowledged_writes_users_leases_and_sessions()
     {
         await using var scenario = await BackupScenario.StartAsync(members: 3, StoreKind.Swift);

@@ -11,6 +11,7 @@ using static Raft.Agent.Tests.Mirroring.MirroredClusters;
 
 namespace Raft.Agent.Tests.Mirroring;
 
+[Trait("Needs", "programs")]
 public sealed class MirrorTests
 {
     private const int TransactionKeys = 2;

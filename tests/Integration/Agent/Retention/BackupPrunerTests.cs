@@ -83,6 +83,7 @@ public sealed class BackupPrunerTests
     }
 
     [Fact]
+    [Trait("Needs", "extras")]
     public async Task A_locked_backup_is_reported_as_pending_deletion()
     {
         await using var bucket = await TestBucket.CreateAsync(StoreKind.Moto, objectLock: true);

@@ -12,7 +12,7 @@ namespace Raft.Agent.Tests.StoreScenarios;
 public sealed class CloudStoreTests
 {
     [Theory]
-    [InlineData(StoreKind.Azurite)]
+    [InlineData(StoreKind.Azurite, Traits = ["Needs", "extras"])]
     [InlineData(StoreKind.FakeGcs)]
     public async Task An_encrypted_multipart_backup_can_be_restored(StoreKind kind)
     {
@@ -27,6 +27,7 @@ public sealed class CloudStoreTests
     }
 
     [Fact]
+    [Trait("Needs", "extras")]
     public async Task Retention_keeps_a_backup_usable_under_the_default_object_lock_of_its_bucket()
     {
         await using var scenario = await BackupScenario.StartAsync(store: StoreKind.Moto);
@@ -51,6 +52,7 @@ public sealed class CloudStoreTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
+    [Trait("Needs", "extras")]
     public async Task Without_a_Secret_the_agent_exchanges_its_web_identity_token(bool isTrusted)
     {
         await using var bucket = await TestBucket.CreateAsync(StoreKind.Moto);

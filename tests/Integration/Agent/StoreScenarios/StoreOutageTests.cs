@@ -30,9 +30,9 @@ public sealed class StoreOutageTests(ITestOutputHelper output)
     ];
 
     [Theory]
-    [InlineData(StoreKind.Swift)]
-    [InlineData(StoreKind.Moto)]
-    [InlineData(StoreKind.S3rver)]
+    [InlineData(StoreKind.Swift, Traits = ["Needs", "programs"])]
+    [InlineData(StoreKind.Moto, Traits = ["Needs", "extras"])]
+    [InlineData(StoreKind.S3rver, Traits = ["Needs", "extras"])]
     public async Task Each_failure_is_reported_and_backups_resume_afterwards(StoreKind kind)
     {
         await using var scenario = await BackupScenario.StartAsync(ScenarioSize.Select(1, 3), kind);

@@ -15,8 +15,8 @@ public sealed class StoreAccessTests
     private static readonly byte[] Content = [1, 2, 3];
 
     [Theory]
-    [InlineData(StoreKind.Swift, StoreSecretKeys.S3SecretAccessKey)]
-    [InlineData(StoreKind.Azurite, StoreSecretKeys.AzureAccountKey)]
+    [InlineData(StoreKind.Swift, StoreSecretKeys.S3SecretAccessKey, Traits = ["Needs", "programs"])]
+    [InlineData(StoreKind.Azurite, StoreSecretKeys.AzureAccountKey, Traits = ["Needs", "extras"])]
     [InlineData(StoreKind.FakeGcs, StoreSecretKeys.GcsServiceAccountKey)]
     public async Task Missing_and_wrong_credentials_are_reported_and_can_be_corrected_without_a_restart(StoreKind kind, string key)
     {
@@ -40,7 +40,7 @@ public sealed class StoreAccessTests
     }
 
     [Theory]
-    [InlineData(StoreKind.Azurite, StoreSecretKeys.AzureAccountKey)]
+    [InlineData(StoreKind.Azurite, StoreSecretKeys.AzureAccountKey, Traits = ["Needs", "extras"])]
     [InlineData(StoreKind.FakeGcs, StoreSecretKeys.GcsServiceAccountKey)]
     public async Task Malformed_credentials_are_rejected_and_not_included_in_the_error(StoreKind kind, string key)
     {
@@ -54,6 +54,7 @@ public sealed class StoreAccessTests
     }
 
     [Fact]
+    [Trait("Needs", "extras")]
     public async Task Azure_accepts_a_shared_access_signature()
     {
         await using var bucket = await TestBucket.CreateAsync(StoreKind.Azurite);
@@ -68,8 +69,8 @@ public sealed class StoreAccessTests
     }
 
     [Theory]
-    [InlineData(StoreKind.Swift)]
-    [InlineData(StoreKind.Azurite)]
+    [InlineData(StoreKind.Swift, Traits = ["Needs", "programs"])]
+    [InlineData(StoreKind.Azurite, Traits = ["Needs", "extras"])]
     [InlineData(StoreKind.FakeGcs)]
     public async Task A_private_certificate_is_trusted_only_if_its_CA_is_configured(StoreKind kind)
     {

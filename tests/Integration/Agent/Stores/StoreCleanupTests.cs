@@ -13,8 +13,8 @@ public sealed class StoreCleanupTests
     private static readonly byte[] Content = [1, 2, 3];
 
     [Theory]
-    [InlineData(StoreKind.Moto)]
-    [InlineData(StoreKind.Azurite)]
+    [InlineData(StoreKind.Moto, Traits = ["Needs", "extras"])]
+    [InlineData(StoreKind.Azurite, Traits = ["Needs", "extras"])]
     [InlineData(StoreKind.FakeGcs)]
     public async Task An_object_cannot_be_deleted_until_its_hold_is_released(StoreKind kind)
     {
@@ -34,6 +34,7 @@ public sealed class StoreCleanupTests
     [Theory]
     [InlineData(1)]
     [InlineData(-1)]
+    [Trait("Needs", "extras")]
     public async Task An_object_is_locked_until_its_retention_period_ends(int remainingHours)
     {
         await using var bucket = await TestBucket.CreateAsync(StoreKind.Moto, objectLock: true);
@@ -53,6 +54,7 @@ public sealed class StoreCleanupTests
     }
 
     [Fact]
+    [Trait("Needs", "programs")]
     public async Task Only_old_uploads_within_the_prefix_are_aborted()
     {
         await using var bucket = await TestBucket.CreateAsync(StoreKind.Swift);

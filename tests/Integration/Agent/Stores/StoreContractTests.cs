@@ -11,7 +11,7 @@ public sealed class StoreContractTests
     private static readonly byte[] First = [1, 2, 3];
     private static readonly byte[] Second = [4, 5];
 
-    public static TheoryData<StoreKind> Kinds => [.. Enum.GetValues<StoreKind>()];
+    public static IEnumerable<ITheoryDataRow> Kinds => StoreRows.Of(Enum.GetValues<StoreKind>());
 
     [Theory]
     [MemberData(nameof(Kinds))]

@@ -16,13 +16,13 @@ public sealed class StoreRetryTests
     private static readonly byte[] TwoParts = RandomNumberGenerator.GetBytes(TestBucket.PartBytes + 1000);
     private static readonly StoreLimits ShortTimeout = TestBucket.Limits with { SilenceTimeout = TimeSpan.FromSeconds(1) };
 
-    public static TheoryData<StoreKind> Kinds => [.. OnePerApi];
+    public static IEnumerable<ITheoryDataRow> Kinds => StoreRows.Of(OnePerApi);
 
-    public static MatrixTheoryData<StoreKind, StoreFault> UploadFaults =>
-        new(OnePerApi, [StoreFault.Unavailable, StoreFault.LostResponse, StoreFault.TruncatedUpload]);
+    public static IEnumerable<ITheoryDataRow> UploadFaults =>
+        StoreRows.Of(OnePerApi, [StoreFault.Unavailable, StoreFault.LostResponse, StoreFault.TruncatedUpload]);
 
-    public static MatrixTheoryData<StoreKind, StoreFault> DownloadFaults =>
-        new(OnePerApi, [StoreFault.Unavailable, StoreFault.TruncatedDownload, StoreFault.StalledDownload]);
+    public static IEnumerable<ITheoryDataRow> DownloadFaults =>
+        StoreRows.Of(OnePerApi, [StoreFault.Unavailable, StoreFault.TruncatedDownload, StoreFault.StalledDownload]);
 
     [Theory]
     [MemberData(nameof(UploadFaults))]

@@ -7,19 +7,16 @@ using Raft.Operator.Host.Tests.Kubernetes;
 namespace Raft.Operator.Host.Tests.Backups;
 
 /// <summary>Tests the backup resources against the validation logic of a current Kubernetes version.</summary>
-public sealed class BackupResourceTests
+public sealed class BackupResourceTests(ApiServer server) : IAsyncLifetime
 {
     private const string References = "clusterRef: {name: db}, storeRef: {name: offsite}";
 
-    private readonly string _namespace = $"test-{Guid.NewGuid():N}";
-    private readonly CustomResourceServer _server;
-    private readonly BackupNamespace _space;
+    private string _namespace = "";
+    private BackupNamespace _space = null!;
 
-    public BackupResourceTests(CustomResourceServer server)
-    {
-        server.SkipIfUnavailable();
-        (_server, _space) = (server, new BackupNamespace(server.Client, _namespace));
-    }
+    public async ValueTask InitializeAsync() => _space = new BackupNamespace(server.Admin, _namespace = await server.NewNamespaceAsync());
+
+    public ValueTask DisposeAsync() => ValueTask.CompletedTask;
 
     [Theory]
     [InlineData("RaftBackupStore", "", "exactly one")]
@@ -55,7 +52,7 @@ public sealed class BackupResourceTests
     {
         var text = await File.ReadAllTextAsync(Repository.Find($"docs/reference/{page}.md"));
         await CreateAsync(text.Split("```yaml\n")[1].Split("```")[0]);
-        Assert.Contains(column, await _server.KubectlAsync(["get", shortName, "--namespace", _namespace]), StringComparison.Ordinal);
+        Assert.Contains(column, await server.KubectlAsync(["get", shortName, "--namespace", _namespace]), StringComparison.Ordinal);
     }
 
     [Theory]
@@ -82,5 +79,5 @@ public sealed class BackupResourceTests
         CreateAsync($"apiVersion: raft.io/v1alpha1\nkind: {kind}\nmetadata: {{name: sample}}\nspec: {{{spec}}}");
 
     private Task<string> CreateAsync(string manifest) =>
-        _server.KubectlAsync(["create", "--validate=strict", "--namespace", _namespace, "-f", "-"], manifest);
+        server.KubectlAsync(["create", "--validate=strict", "--namespace", _namespace, "-f", "-"], manifest);
 }

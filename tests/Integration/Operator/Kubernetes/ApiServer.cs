@@ -6,13 +6,13 @@ using k8s;
 using k8s.Models;
 
 [assembly: AssemblyFixture(typeof(Raft.Operator.Host.Tests.Kubernetes.ApiServer))]
+[assembly: Trait("Needs", "programs")]
 
 namespace Raft.Operator.Host.Tests.Kubernetes;
 
 /// <summary>
 /// A real kube-apiserver without nodes or controllers. The operator chart is installed, so the operator has only the permissions that the
-/// chart grants. The server is version 1.20, the oldest that the charts support; <see cref="CustomResourceServer"/> covers newer
-/// validation.
+/// chart grants.
 /// </summary>
 public sealed class ApiServer : IAsyncLifetime
 {
@@ -25,6 +25,9 @@ public sealed class ApiServer : IAsyncLifetime
 
     private readonly ServerProcesses _processes = new();
 
+    /// <summary>The directory with kube-apiserver, or null for the current version.</summary>
+    public string? Binaries { get; init; }
+
     /// <summary>A client with all permissions.</summary>
     public IKubernetes Admin { get; private set; } = null!;
 
@@ -36,10 +39,10 @@ public sealed class ApiServer : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        var binaries = Environment.GetEnvironmentVariable("RAFT_KUBERNETES_BIN") ?? await BuiltProgramsAsync();
+        var binaries = Binaries ?? Environment.GetEnvironmentVariable("RAFT_KUBERNETES_BIN") ?? await BuiltProgramsAsync();
         var apiServer = ServerProcesses.Find(
             "kube-apiserver", Path.Combine(binaries, "kube-apiserver"),
-            "run tests/EndToEnd/cluster/plain/install-kubernetes.sh, or set RAFT_KUBERNETES_BIN to the directory that contains it");
+            "run operator/deploy/cluster/plain/install-kubernetes.sh, or set RAFT_KUBERNETES_BIN to the directory that contains it");
         var etcd = _processes.StartEtcd();
         using (var key = RSA.Create(2048)) await File.WriteAllTextAsync(_processes.Inside("accounts.key"), key.ExportRSAPrivateKeyPem());
         await File.WriteAllTextAsync(
@@ -103,6 +106,10 @@ public sealed class ApiServer : IAsyncLifetime
             @namespace);
     }
 
+    /// <summary>Runs kubectl and returns its output. On failure, throws an exception that includes stderr.</summary>
+    public Task<string> KubectlAsync(IEnumerable<string> arguments, string? input = null) =>
+        Tool.RunAsync("kubectl", ["--kubeconfig", Kubeconfig, .. arguments], input);
+
     /// <summary>Creates a namespace for one test.</summary>
     public async Task<string> NewNamespaceAsync()
     {
@@ -143,7 +150,7 @@ public sealed class ApiServer : IAsyncLifetime
             await Admin.RbacAuthorizationV1.ReadClusterRoleAsync("cluster-admin");
             return true;
         }
-        catch (Exception notYet) when (notYet is HttpRequestException or k8s.Autorest.HttpOperationException)
+        catch (Exception notYet) when (notYet is HttpRequestException or TaskCanceledException or k8s.Autorest.HttpOperationException)
         {
             return false;
         }
@@ -153,7 +160,7 @@ public sealed class ApiServer : IAsyncLifetime
     private static async Task<string> BuiltProgramsAsync()
     {
         var start = new ProcessStartInfo("bash") { RedirectStandardOutput = true };
-        foreach (var argument in (string[])["-c", "source \"$0\" && echo \"$binaries\"", Repository.Find("tests/EndToEnd/cluster/plain/settings.sh")])
+        foreach (var argument in (string[])["-c", "source \"$0\" && echo \"$binaries\"", Repository.Find("operator/deploy/cluster/plain/settings.sh")])
             start.ArgumentList.Add(argument);
         using var shell = Process.Start(start)!;
         var folder = await shell.StandardOutput.ReadToEndAsync();

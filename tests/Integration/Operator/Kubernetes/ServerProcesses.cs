@@ -24,7 +24,7 @@ internal sealed class ServerProcesses : IAsyncDisposable
     {
         var (client, peer) = ($"http://127.0.0.1:{FreePort()}", $"http://127.0.0.1:{FreePort()}");
         Start(
-            Find("etcd", "/usr/bin/etcd", "install the Debian package etcd-server"),
+            Processes.ServerProgram.Etcd.Path,
             $"--data-dir={Inside("etcd")}", "--unsafe-no-fsync", $"--listen-client-urls={client}", $"--advertise-client-urls={client}",
             $"--listen-peer-urls={peer}", $"--initial-advertise-peer-urls={peer}", $"--initial-cluster=default={peer}");
         return client;

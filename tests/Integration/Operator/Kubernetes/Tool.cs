@@ -7,7 +7,7 @@ namespace Raft.Operator.Host.Tests.Kubernetes;
 /// <summary>Runs helm and kubectl.</summary>
 internal static class Tool
 {
-    /// <summary>The cache directory for test downloads and builds. It must match raft_cache in tests/prerequisites.sh.</summary>
+    /// <summary>The cache directory for test downloads and builds. It must match raft_cache in operator/deploy/prerequisites.sh.</summary>
     public static readonly string Cache = Path.Combine(
         Environment.GetEnvironmentVariable("XDG_CACHE_HOME")
         ?? Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), ".cache"), "raft");
@@ -38,5 +38,5 @@ internal static class Tool
     private static string Find(string name) =>
         (Environment.GetEnvironmentVariable("PATH") ?? string.Empty).Split(':').Prepend(Path.Combine(Cache, "conda-forge", name))
             .Select(folder => Path.Combine(folder, name)).FirstOrDefault(File.Exists)
-        ?? throw new FileNotFoundException($"{name} is not installed: run `make test`, which downloads it");
+        ?? throw new FileNotFoundException($"{name} is not installed: run `make test-all`, which downloads it");
 }

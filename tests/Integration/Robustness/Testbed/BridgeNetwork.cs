@@ -35,7 +35,7 @@ internal sealed class BridgeNetwork
         }
         Directory.CreateDirectory($"/run/raft-robustness/{id}");
         await File.WriteAllTextAsync($"/run/raft-robustness/{id}.pid", $"{System.Environment.ProcessId}");
-        await Shell.RunAsync($"bash {Path.Combine(Repository.Root, "tests", "private-networks.sh")} 10.213.{id}.0/24");
+        await Shell.RunAsync($"bash {Repository.Find("operator/deploy/private-networks.sh")} 10.213.{id}.0/24");
         await Shell.RunAsync($"ip addr add 10.213.{id}.254/24 dev rbt{id}");
         await Shell.RunAsync($"ip link set rbt{id} up");
         await Shell.RunAsync($"iptables -w -I FORWARD -i rbt{id} ! -o rbt{id} -j DROP");

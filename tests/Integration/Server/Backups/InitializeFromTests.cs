@@ -136,6 +136,7 @@ public sealed class InitializeFromTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Needs", "programs")]
     public async Task An_etcd_snapshot_can_initialize_a_member()
     {
         await using var etcd = await LocalCluster.StartAsync(ServerProgram.Etcd);

@@ -8,6 +8,7 @@ using Raft.Protocol.Etcd;
 namespace Raft.Server.Tests.Clients;
 
 /// <summary>Verifies that etcdctl works with this server.</summary>
+[Trait("Needs", "programs")]
 public sealed class EtcdctlTests
 {
     [Fact]

@@ -8,6 +8,7 @@ namespace Raft.Server.Tests.Clients;
 /// Verifies that the server works with gRPC's C core, which underlies the C++, Python, Ruby and PHP clients. Requires the python3-grpcio
 /// Debian package.
 /// </summary>
+[Trait("Needs", "programs")]
 public sealed class PythonClientTests : IDisposable
 {
     private readonly TlsFolder _tls = new();

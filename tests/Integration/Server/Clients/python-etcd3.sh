@@ -4,8 +4,8 @@
 # Installs Debian's python3-etcd3, and unpacks the tests from its source package and pytest into the cache.
 set -euo pipefail
 
-# shellcheck source=tests/prerequisites.sh
-source "$(dirname "$0")/../../../prerequisites.sh"
+# shellcheck source=operator/deploy/prerequisites.sh
+source "$(dirname "$0")/../../../../operator/deploy/prerequisites.sh"
 
 need_packages python3-etcd3
 lock_cache python-etcd3

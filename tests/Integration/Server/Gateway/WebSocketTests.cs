@@ -17,6 +17,7 @@ public sealed class WebSocketTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Trait("Needs", "programs")]
     public async Task Each_request_and_response_is_one_message_as_in_etcd(bool isEtcd)
     {
         await using var cluster = await LocalCluster.StartAsync(isEtcd ? ServerProgram.Etcd : ServerProgram.Raft);

@@ -12,6 +12,7 @@ namespace Raft.Server.Tests.Lifecycle;
 public sealed class RecoveryTests
 {
     [Fact]
+    [Trait("Needs", "programs")]
     public async Task Acknowledged_writes_survive_when_the_leader_is_killed()
     {
         await using var cluster = await LocalCluster.StartAsync(3);
@@ -32,6 +33,7 @@ public sealed class RecoveryTests
     }
 
     [Fact]
+    [Trait("Needs", "programs")]
     public async Task A_cluster_keeps_all_writes_when_all_members_are_killed()
     {
         await using var cluster = await LocalCluster.StartAsync(3);

@@ -119,6 +119,7 @@ public sealed class StartTests : IDisposable
     }
 
     [Fact]
+    [Trait("Needs", "programs")]
     public async Task Fails_to_start_with_a_damaged_log_and_leaves_it_unchanged()
     {
         await using var cluster = await LocalCluster.StartAsync(1);
@@ -168,6 +169,7 @@ public sealed class StartTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Trait("Needs", "programs")]
     public async Task An_initial_member_cannot_restart_without_its_data(bool othersRestart)
     {
         await using var cluster = await LocalCluster.StartAsync(3);
@@ -208,6 +210,7 @@ public sealed class StartTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Trait("Needs", "programs")]
     public async Task A_member_that_lost_its_data_exits_once_its_peers_become_reachable(bool othersAreSuspended)
     {
         await using var cluster = await LocalCluster.StartAsync(3);
@@ -279,6 +282,7 @@ public sealed class StartTests : IDisposable
     }
 
     [Fact]
+    [Trait("Needs", "programs")]
     public async Task A_removed_initial_member_can_rejoin_only_as_a_new_member()
     {
         await using var cluster = await LocalCluster.StartAsync(3);
@@ -299,6 +303,7 @@ public sealed class StartTests : IDisposable
     }
 
     [Fact]
+    [Trait("Needs", "programs")]
     public async Task An_initial_member_can_start_after_its_peers_have_formed_the_cluster()
     {
         await using var cluster = new LocalCluster(ServerProgram.Raft, 3);

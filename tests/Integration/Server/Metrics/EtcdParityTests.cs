@@ -13,6 +13,7 @@ namespace Raft.Server.Tests.Metrics;
 /// Verifies that the metrics used by etcd's published dashboards and alerts have the same names, types and labels as in etcd 3.5, and
 /// that the same workload produces the same numbers of calls, messages and operations.
 /// </summary>
+[Trait("Needs", "programs")]
 public sealed partial class EtcdParityTests
 {
     /// <summary>Metrics whose labels have the same values on both servers.</summary>

@@ -10,6 +10,7 @@ namespace Raft.Server.Tests.Metrics;
 /// Verifies that etcd's dashboard and alerts work with this server. The queries come from the mixin that the etcd project publishes
 /// (etcd-io/etcd, contrib/mixin), with its default selector.
 /// </summary>
+[Trait("Needs", "programs")]
 public sealed class PrometheusTests
 {
     private const string Of = "job=~\".*etcd.*\", cluster=\"sample\"";

@@ -12,6 +12,7 @@ namespace Raft.Server.Tests.Services;
 public sealed class AuthTests
 {
     [Fact]
+    [Trait("Needs", "programs")]
     public async Task Etcdctl_manages_users_and_roles_that_the_server_enforces()
     {
         await using var cluster = await LocalCluster.StartAsync(3, "--bcrypt-cost=4");
@@ -57,6 +58,7 @@ public sealed class AuthTests
 
     /// <summary>Since version 3.5, etcdctl lists the alarms as part of the health check.</summary>
     [Fact]
+    [Trait("Needs", "programs")]
     public async Task A_user_without_the_root_role_can_check_the_health_of_an_endpoint()
     {
         await using var cluster = await LocalCluster.StartAsync(1, "--bcrypt-cost=4");

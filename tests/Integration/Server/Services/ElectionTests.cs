@@ -129,6 +129,7 @@ public sealed class ElectionTests
     }
 
     [Fact]
+    [Trait("Needs", "programs")]
     public async Task The_Election_service_interoperates_with_etcdctl_elect()
     {
         await using var cluster = await LocalCluster.StartAsync(3);

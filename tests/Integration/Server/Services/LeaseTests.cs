@@ -132,6 +132,7 @@ public sealed class LeaseTests
     }
 
     [Fact]
+    [Trait("Needs", "programs")]
     public async Task Etcdctl_grants_lists_renews_and_revokes_leases()
     {
         await using var cluster = await LocalCluster.StartAsync(1);

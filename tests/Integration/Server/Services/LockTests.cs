@@ -165,6 +165,7 @@ public sealed class LockTests
     }
 
     [Fact]
+    [Trait("Needs", "programs")]
     public async Task The_Lock_service_interoperates_with_etcdctl_lock()
     {
         await using var cluster = await LocalCluster.StartAsync(3);

@@ -5,6 +5,7 @@ using System.Text.RegularExpressions;
 namespace Raft.Server.Tests.Snapshots;
 
 /// <summary>Executes the commands in <c>docs/how-to/migrate-to-etcd.md</c>. Only the ports are replaced.</summary>
+[Trait("Needs", "programs")]
 public sealed partial class MigrationGuideTests
 {
     private static readonly string[] Setup =

@@ -26,6 +26,7 @@ public sealed class RestoreTests : IDisposable
     [Theory]
     [InlineData(1)]
     [InlineData(3)]
+    [Trait("Needs", "programs")]
     public async Task Restores_a_snapshot_with_all_its_data_as_a_new_cluster_of_any_size(int size)
     {
         const long Bump = 1_000_000;
@@ -86,6 +87,7 @@ public sealed class RestoreTests : IDisposable
     }
 
     [Fact]
+    [Trait("Needs", "programs")]
     public async Task Keeps_the_revisions_and_the_history_if_the_revision_is_not_bumped()
     {
         await SaveAsync();
@@ -97,6 +99,7 @@ public sealed class RestoreTests : IDisposable
     }
 
     [Fact]
+    [Trait("Needs", "programs")]
     public async Task A_restored_member_can_restart_and_accept_new_members()
     {
         await SaveAsync();
@@ -117,6 +120,7 @@ public sealed class RestoreTests : IDisposable
     }
 
     [Fact]
+    [Trait("Needs", "programs")]
     public async Task The_cluster_ID_depends_on_the_settings_and_the_snapshot()
     {
         await SaveAsync();
@@ -149,6 +153,7 @@ public sealed class RestoreTests : IDisposable
     [InlineData("flipped bit in the SHA-256", "is damaged: its content has the SHA-256")]
     [InlineData("empty", "is not a snapshot of this server")]
     [InlineData("text file", "is not a snapshot of this server")]
+    [Trait("Needs", "programs")]
     public async Task Rejects_invalid_snapshots_and_writes_nothing(string damage, string expected)
     {
         await SaveAsync();
@@ -175,6 +180,7 @@ public sealed class RestoreTests : IDisposable
     }
 
     [Fact]
+    [Trait("Needs", "programs")]
     public async Task Rejects_a_truncated_file_even_if_the_hash_check_is_skipped()
     {
         await SaveAsync();
@@ -191,6 +197,7 @@ public sealed class RestoreTests : IDisposable
     }
 
     [Fact]
+    [Trait("Needs", "programs")]
     public async Task Restores_only_into_an_empty_directory()
     {
         await SaveAsync();
@@ -207,6 +214,7 @@ public sealed class RestoreTests : IDisposable
     }
 
     [Fact]
+    [Trait("Needs", "programs")]
     public async Task Replaces_the_leftovers_of_an_interrupted_restore()
     {
         await SaveAsync();
@@ -230,6 +238,7 @@ public sealed class RestoreTests : IDisposable
     }
 
     [Fact]
+    [Trait("Needs", "programs")]
     public async Task Restores_a_snapshot_in_the_native_backup_format()
     {
         await using (var source = await LocalCluster.StartAsync(1))
@@ -250,6 +259,7 @@ public sealed class RestoreTests : IDisposable
         Assert.Contains("Raft.Server snapshot [", (await ServerCommand.RunAsync("snapshot", "--help")).Output, StringComparison.Ordinal);
 
     [Fact]
+    [Trait("Needs", "programs")]
     public async Task The_snapshot_status_matches_the_source_member()
     {
         uint hash;

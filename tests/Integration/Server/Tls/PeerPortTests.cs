@@ -49,6 +49,7 @@ public sealed class PeerPortTests : IDisposable
     }
 
     [Fact]
+    [Trait("Needs", "programs")]
     public async Task Separate_CAs_isolate_clients_from_peers()
     {
         await using var cluster = Prepare(3);
@@ -71,6 +72,7 @@ public sealed class PeerPortTests : IDisposable
     /// and finally stop trusting the old CA. Each member's files change at a different time, and any member can restart at any point.
     /// </summary>
     [Fact]
+    [Trait("Needs", "programs")]
     public async Task Members_can_change_their_CA_one_at_a_time()
     {
         await using var cluster = Prepare(3);

@@ -17,6 +17,7 @@ public sealed class TlsTests : IDisposable
     }
 
     [Fact]
+    [Trait("Needs", "programs")]
     public async Task Rejects_connections_without_a_certificate_from_the_trusted_CA()
     {
         await using var cluster = await StartAsync();
@@ -36,6 +37,7 @@ public sealed class TlsTests : IDisposable
     }
 
     [Fact]
+    [Trait("Needs", "programs")]
     public async Task Rejects_clients_with_a_server_certificate()
     {
         await using var cluster = await StartAsync();
@@ -49,6 +51,7 @@ public sealed class TlsTests : IDisposable
     }
 
     [Fact]
+    [Trait("Needs", "programs")]
     public async Task The_common_name_of_a_certificate_identifies_the_user()
     {
         await using var cluster = await StartAsync();
@@ -76,6 +79,7 @@ public sealed class TlsTests : IDisposable
     }
 
     [Fact]
+    [Trait("Needs", "programs")]
     public async Task Setting_a_trusted_CA_makes_client_certificates_mandatory()
     {
         await File.WriteAllTextAsync(GetPath("ca.crt"), _authority.Certificate.ExportCertificatePem());
@@ -125,6 +129,7 @@ public sealed class TlsTests : IDisposable
     }
 
     [Fact]
+    [Trait("Needs", "programs")]
     public async Task Rejects_clients_without_a_permitted_host_name()
     {
         await using var cluster = await StartAsync("--client-cert-allowed-hostname=spare.test,web.clients.test");

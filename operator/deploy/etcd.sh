@@ -1,0 +1,50 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: Apache-2.0
+
+# Unpacks etcd, etcdutl and etcdctl of Debian's newest etcd 3.5 into the cache and prints the path of etcd. Does not need root, and works
+# offline after the first run.
+set -euo pipefail
+
+here=$(CDPATH='' cd "$(dirname "$0")" && pwd)
+# shellcheck source=operator/deploy/prerequisites.sh
+source "$here/prerequisites.sh"
+
+# The tests expect the behaviour of this patch release or a later one. Raising it replaces older copies in the cache.
+patch_min=30
+suites=(sid forky trixie)
+programs=(etcdctl etcdutl etcd)
+home=$raft_cache/etcd-3.5
+
+# Runs etcd, which also detects a binary that needs a newer libc.
+is_usable() {
+  local program
+  for program in "${programs[@]}"; do [ -x "$1/$program" ] || return 1; done
+  [[ $("$1/etcd" --version 2>&1) =~ ^etcd\ Version:\ 3\.5\.([0-9]+) ]] && [ "${BASH_REMATCH[1]}" -ge $patch_min ]
+}
+
+fetch_from() {
+  local unpacked=$work/$1/usr/bin program
+  echo "fetching etcd from Debian $1 ..." >&2
+  unpack_packages "$1" "$work/$1" etcd-server etcd-client || return 1
+  is_usable "$unpacked" || { echo "skipping Debian $1: $("$unpacked/etcd" --version 2>&1 | sed -n 1p)" >&2; return 1; }
+  mkdir -p "$home"
+  for program in "${programs[@]}"; do
+    install -m 755 "$unpacked/$program" "$home/$program.new" && mv "$home/$program.new" "$home/$program" || return 1
+  done
+}
+
+echo "$home/etcd"
+is_usable "$home" || lock_cache etcd
+! is_usable "$home" || exit 0
+
+if command -v apt-get > /dev/null; then
+  work=$(mktemp -d)
+  trap 'rm -rf "$work"' EXIT
+  for suite in "${suites[@]}"; do
+    ! fetch_from "$suite" || exit 0
+  done
+fi
+
+echo "found no Debian package with etcd 3.5.$patch_min or a later 3.5 that runs on this machine" >&2
+echo "  put etcd, etcdutl and etcdctl of such a release into $home" >&2
+exit 1

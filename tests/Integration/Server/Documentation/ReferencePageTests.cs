@@ -1,0 +1,105 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using System.Reflection;
+using System.Text.RegularExpressions;
+using Raft.KeyValue;
+using Raft.Node;
+using Raft.Server.Options;
+using YamlDotNet.RepresentationModel;
+
+namespace Raft.Documentation.Tests;
+
+/// <summary>Verifies that the reference pages describe the current code. <c>make docs-update</c> rewrites them.</summary>
+public sealed partial class ReferencePageTests
+{
+    [Fact]
+    public void The_flags_reference_is_up_to_date() => new ReferencePage("flags.md").Verify(SettingList.All.Select(setting => (
+        "--" + setting.Name,
+        new[] { setting.Default.Length > 0 ? $"`{setting.Default}`" : "", setting.Description.Replace(
+            "|", "\\|", StringComparison.Ordinal) })));
+
+    [Theory]
+    [InlineData("raftcluster")]
+    [InlineData("raftbackupstore")]
+    [InlineData("raftbackup")]
+    [InlineData("raftbackupschedule")]
+    public void The_reference_page_for_each_resource_matches_its_CRD(string resource)
+    {
+        var yaml = new YamlStream();
+        using var file = File.OpenText(Path.Combine(Repository.Root, "crds", $"{resource}s.raft.io.yaml"));
+        yaml.Load(file);
+        var schema = yaml.Documents[0].RootNode["spec"]["versions"][0]["schema"]["openAPIV3Schema"]["properties"];
+        new ReferencePage($"{resource}.md").Verify([.. FieldsOf(schema["spec"], "spec"), .. FieldsOf(schema["status"], "status")]);
+    }
+
+    [Fact]
+    public async Task The_metrics_reference_is_up_to_date()
+    {
+        await using var cluster = await LocalCluster.StartAsync(ServerProgram.Raft, size: 2);
+        using var http = new HttpClient();
+        var text = await http.GetStringAsync(new Uri(cluster.Members[0].MetricsUrl + "/metrics"), TestContext.Current.CancellationToken);
+        var metrics = Metric().Matches(text).Select(static metric => (
+            metric.Groups["name"].Value, new[] { metric.Groups["type"].Value, metric.Groups["help"].Value }));
+        new ReferencePage("metrics.md").Verify(metrics);
+    }
+
+    [Fact]
+    public void The_errors_reference_is_up_to_date()
+    {
+        var store = ConstantsOf<StoreError>().Select(error => (error.Message, new[] { error.Kind.ToString() }));
+        var node = ConstantsOf<NodeError>().Select(error => (error.Message, new[] { error.Kind.ToString() }));
+        new ReferencePage("errors.md").Verify(store.Concat(node));
+    }
+
+    /// <summary>Returns the values of all static fields of the given type in that type's assembly.</summary>
+    private static IEnumerable<T> ConstantsOf<T>() => typeof(T).Assembly.GetTypes()
+        .Where(static type => !type.ContainsGenericParameters)
+        .SelectMany(static type => type.GetFields(BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.Static))
+        .Where(static field => field.FieldType == typeof(T))
+        .Select(static field => (T)field.GetValue(null)!);
+
+    /// <summary>All fields with a description. Fields of Kubernetes types, such as affinities, have none.</summary>
+    private static IEnumerable<(string Path, string[] Cells)> FieldsOf(YamlNode schema, string path)
+    {
+        var children = (YamlMappingNode)schema;
+        var isList = children.Children.TryGetValue("items", out var items);
+        if (isList && items is YamlMappingNode element)
+        {
+            children = element;
+        }
+
+        if (!children.Children.TryGetValue("properties", out var properties))
+        {
+            yield break;
+        }
+
+        foreach (var (key, value) in (YamlMappingNode)properties)
+        {
+            var field = (YamlMappingNode)value;
+            if (TextOf(field, "description") is not { Length: > 0 } description)
+            {
+                continue;
+            }
+
+            var name = $"{path}{(isList ? "[]" : "")}.{key}";
+            yield return (name, [TypeOf(field), TextOf(field, "default") is { Length: > 0 } given ? $"`{given}`" : "", description]);
+            foreach (var nested in FieldsOf(field, name))
+            {
+                yield return nested;
+            }
+        }
+    }
+
+    private static string TypeOf(YamlMappingNode field) => (TextOf(field, "minimum"), TextOf(field, "maximum")) switch
+    {
+        ({ Length: > 0 } min, { Length: > 0 } max) => $"{TextOf(field, "type")}, {min} to {max}",
+        ({ Length: > 0 } min, _) => $"{TextOf(field, "type")}, at least {min}",
+        _ => TextOf(field, "type"),
+    };
+
+    private static string TextOf(YamlMappingNode node, string key) =>
+        node.Children.TryGetValue(key, out var value) && value is YamlScalarNode { Value: { } text } ? text : "";
+
+    [GeneratedRegex(@"^# HELP (?<name>\S+) (?<help>.*)\n# TYPE \S+ (?<type>\S+)$", RegexOptions.Multiline)]
+    private static partial Regex Metric();
+}

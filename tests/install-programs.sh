@@ -1,0 +1,42 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: Apache-2.0
+
+# Installs what the tests with the trait Needs use, on Debian or Ubuntu. Works offline after the first run.
+#   install-programs.sh PROJECT:NEEDS ...   for example Server:programs Agent:extras
+set -euo pipefail
+
+CDPATH='' cd "$(dirname "$0")/.."
+# shellcheck source=operator/deploy/prerequisites.sh
+source operator/deploy/prerequisites.sh
+
+# The packages come first and together, so that a user without root gets one list.
+packages=()
+for group in "$@"; do
+  case $group in
+    Agent:programs) packages+=(python3-swift) ;;
+    Lab:extras) command -v google-chrome > /dev/null || packages+=(chromium fonts-dejavu-core) ;;
+    Operator:programs) packages+=(jq openssl prometheus) ;;
+    Robustness:programs) [ "$(id -u)" != 0 ] || packages+=(iproute2 iptables gcc libc6-dev) ;;
+    Server:programs) packages+=(etcd-client curl jq openssl procps python3-etcd3 python3-grpcio prometheus) ;;
+    Server:extras) packages+=(golang-go golang-etcd-server-dev) ;;
+  esac
+done
+need_packages ${packages[@]+"${packages[@]}"}
+
+for group in "$@"; do
+  case $group in
+    Agent:programs | Differential:programs) operator/deploy/etcd.sh ;;
+    Agent:extras) tests/Shared/ObjectStores/install.sh ;;
+    Lab:extras) docs/lab/Web/build.sh ;;
+    Operator:programs)
+      operator/deploy/etcd.sh
+      operator/deploy/cluster/plain/install-kubernetes.sh --binaries
+      for tool in kubectl helm kube-apiserver; do cache_tool "$tool"; done
+      ;;
+    Server:programs)
+      operator/deploy/etcd.sh
+      tests/Integration/Server/Clients/python-etcd3.sh
+      ;;
+    Server:extras) need_npm ;;
+  esac > /dev/null
+done
