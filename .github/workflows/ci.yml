@@ -24,14 +24,25 @@ jobs:
       - uses: actions/checkout@v4
       - uses: actions/setup-dotnet@v4
         with: {global-json-file: global.json}
-      - uses: mamba-org/setup-micromamba@v2
-      - run: make build
-      - run: sudo --preserve-env=PATH,CI,DOTNET_ROOT make test
+      - run: make test
       - uses: actions/upload-artifact@v4
         if: failure()
         with: {name: test-logs, path: artifacts/tests}
+  programs:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-dotnet@v4
+        with: {global-json-file: global.json}
+      - uses: mamba-org/setup-micromamba@v2
+      # The robustness test needs root for its network namespaces. sudo replaces PATH unless env restores it.
+      - run: sudo --preserve-env=CI,DOTNET_ROOT env "PATH=$PATH" make test-all NEEDS=programs NATIVE=1
+      - uses: actions/upload-artifact@v4
+        if: failure()
+        with: {name: programs-logs, path: artifacts/tests}
   kubeops:
-    # Tests the operator against the published KubeOps packages. The test job runs the same tests against operator/KubeOps.
+    # Tests the operator against the published KubeOps packages. The jobs above run the same tests against operator/KubeOps.
     runs-on: ubuntu-24.04
     timeout-minutes: 60
     env: {UseKubeOpsPackage: "true"} # MSBuild reads environment variables as properties
@@ -42,7 +53,7 @@ jobs:
       - uses: mamba-org/setup-micromamba@v2
       - run: make build
       - run: git diff --exit-code # the build must not modify the tracked lock files
-      - run: sudo --preserve-env=PATH,CI,DOTNET_ROOT,UseKubeOpsPackage make test PROJECT="Extensions Planning OperatorComponents Operator"
+      - run: make test PROJECT="Unit/Operator Integration/Operator"
       - uses: actions/upload-artifact@v4
         if: failure()
         with: {name: kubeops-logs, path: artifacts/tests}
@@ -54,9 +65,8 @@ jobs:
       - uses: actions/setup-dotnet@v4
         with: {global-json-file: global.json}
       - uses: helm/kind-action@v1
-        with: {install_only: true}
-      - run: sudo apt-get update && sudo apt-get install --yes etcd-client
-      - run: make e2e
+        with: {install_only: true, version: v0.30.0} # its default is Kubernetes 1.34
+      - run: make e2e QUICK=1
       - uses: actions/upload-artifact@v4
         if: failure()
         with: {name: e2e-logs, path: artifacts/e2e}

@@ -9,6 +9,7 @@ jobs:
     timeout-minutes: 60
     env:
       GH_TOKEN: ${{ github.token }}
+      UseKubeOpsPackage: "true"
     steps:
       - uses: actions/checkout@v4
       - name: Select the version and the registry
