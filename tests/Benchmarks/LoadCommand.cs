@@ -43,9 +43,8 @@ internal sealed class LoadCommand
     private async Task<int> MeasureAsync(ParseResult options, CancellationToken stop)
     {
         var (part, plan, commit) = (options.GetValue(_part), CreatePlan(options), options.GetValue(_commit) ?? "unknown");
-        var run = $"{DateTime.UtcNow:yyyy-MM-dd}, {commit}";
         plan.Data.Create();
-        var machine = await MachineDescription.DescribeAsync(plan, part, commit);
+        var setup = await MachineDescription.DescribeAsync(plan, commit);
         var report = await (part switch
         {
             Part.Large => new LargePart(plan, stop).RunAsync(),
@@ -53,12 +52,13 @@ internal sealed class LoadCommand
             Part.Tool => new ToolPart(plan, GetPath(options, _tool), stop).RunAsync(),
             _ => new WorkloadsPart(plan, stop).RunAsync(),
         });
-        report = report with { Text = $"{machine}\n\n{report.Text}" };
-        Console.WriteLine(ReportPage.Update("", part, report, run));
+        Console.WriteLine(ReportPage.Update("", part, report, setup));
+        if (report.Targets.Count > 0)
+            Console.WriteLine(report.FormatTargets());
         if (options.GetValue(_report)?.FullName is { } file)
         {
             var previous = File.Exists(file) ? await File.ReadAllTextAsync(file, stop) : "";
-            await File.WriteAllTextAsync(file, ReportPage.Update(previous, part, report, run), stop);
+            await File.WriteAllTextAsync(file, ReportPage.Update(previous, part, report, setup), stop);
             if (report.Plot is not null)
                 await File.WriteAllTextAsync(Path.ChangeExtension(file, ".svg"), report.Plot, stop);
         }

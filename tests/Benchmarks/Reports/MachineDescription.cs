@@ -13,11 +13,10 @@ internal static class MachineDescription
 {
     private const int Syncs = 300;
 
-    public static async Task<string> DescribeAsync(BenchmarkPlan plan, Part part, string commit)
+    public static async Task<IReadOnlyList<string>> DescribeAsync(BenchmarkPlan plan, string commit)
     {
         var lines = new List<string>
         {
-            $"Date: {DateTime.UtcNow:yyyy-MM-dd HH:mm} UTC",
             $"Machine: {Environment.ProcessorCount} cores ({Fact("/proc/cpuinfo", "model name")}), {MemoryGiB():0} GiB, "
                 + $"Linux {Fact("/proc/sys/kernel/osrelease")}",
             $"Disk: {new DriveInfo(plan.Data.FullName).DriveFormat}; "
@@ -34,13 +33,10 @@ internal static class MachineDescription
             });
         }
 
-        if (part == Part.Workloads && plan.Servers.All(static kind => kind.Name != ServerKind.NewerEtcd))
-            lines.Add("etcd 3.6 or later: not measured, because Debian does not package it; to include it, set `NEWER_ETCD` to its path");
-
         var called = plan.Target == Target.All ? "all members round-robin (single-client workloads call the leader)" : "the leader";
         lines.Add($"{plan.Keys:N0} keys with values of {KeySpace.ValueBytes} bytes");
         lines.Add($"Clients call {called}, with {Connections.PerMember} connections per member");
-        return string.Join('\n', lines.Select(static line => $"- {line}"));
+        return lines;
     }
 
     private static async Task<string> EtcdVersionAsync(string program)

@@ -30,25 +30,18 @@ internal sealed class WorkloadTables(BenchmarkPlan plan, Results results)
         ("duration (s)", static one => one.Resources.Time.TotalSeconds, "0.#"),
     ];
 
+    private IEnumerable<string> ComparedServers =>
+        plan.Servers.Select(static kind => kind.Name).Except([ServerKind.Raft, ServerKind.Ceiling]);
+
     public string Write() => $"""
-        The servers run in alternating rounds with their default settings, except for a quota of 8 GiB. Each round starts a new cluster,
-        writes the keys and warms up the caches with {LoadList.PreparationRequests:N0} mixed requests. Read workloads run before write
-        workloads, so that all servers read the same amount of data. The history is not compacted, so a faster server accumulates more of
-        it. Each workload also runs for up to 1 s before its measurement starts.
-
-        The benchmark uses separate clusters for each of three stages: the workloads that have a target, the remaining workloads, and the
-        failure tests.
-
-        In the tables of ratios, higher is better for throughput, and lower is better for latency (p99, p99.9) and server CPU. Server CPU is
-        the CPU time per request, summed over all members.
-
         ![Throughput relative to etcd](benchmarks.svg)
 
-        {string.Join("\n\n", plan.Servers.Where(static kind => kind.Name != ServerKind.Raft).Select(kind => Compare(kind.Name)))}
+        {string.Join("\n\n", ComparedServers.Select(Compare))}
 
         ### Absolute values
 
         Each cell lists the values for {string.Join(" / ", plan.Servers.Select(static kind => kind.Name))}.
+        The *ceiling* is a no-op gRPC server on the same network stack.
         Memory is the highest usage of any member after the workload. Anonymous memory excludes memory-mapped files, such as etcd's
         database. Disk writes include only the data that reached the disk.
 
@@ -57,6 +50,16 @@ internal sealed class WorkloadTables(BenchmarkPlan plan, Results results)
         ### Startup and failure recovery
 
         {ListMoments([.. plan.Servers.Where(static kind => kind.IsDurable).Select(static kind => kind.Name)])}
+
+        ### Procedure
+
+        Each round starts a new cluster, writes the keys and warms up the caches with {LoadList.PreparationRequests:N0} mixed requests.
+        Read workloads run before write workloads, so that all servers read the same amount of data. The history is not compacted, so a
+        faster server accumulates more of it. Each workload also runs for up to 1 s before its measurement starts. The long workloads, the
+        short workloads and the failure tests use separate clusters.
+
+        With a *repeated range*, the server can reuse a cached count. With a *new range*, the end of the range varies between requests,
+        which bypasses the cache.
         """;
 
     private string Compare(string other) => $"### Ratios: raft / {other}\n\n" + Markdown.Table(
