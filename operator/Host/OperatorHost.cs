@@ -45,6 +45,7 @@ internal static class OperatorHost
         builder.Services.AddSingleton<MetricSet>();
         builder.Services.AddSingleton<ApiRequestCounter>();
         builder.Services.AddSingleton(provider => (createClient ?? CreateClient)([provider.GetRequiredService<ApiRequestCounter>()]));
+        builder.Services.AddHostedService<KubeOpsVariantLog>();
         AddOperator(builder.Services, options);
 
         var application = builder.Build();
@@ -93,6 +94,9 @@ internal static class OperatorHost
                 settings.Namespace = options.Namespace;
                 settings.LeaderElectionType = options.LeaderElection ? LeaderElectionType.Single : LeaderElectionType.None;
                 settings.ParallelReconciliation.MaxParallelReconciliations = options.Parallel;
+                // By default, each event for a busy entity waits in one of the parallel slots, so one blocked cluster can occupy them all.
+                settings.ParallelReconciliation.ConflictStrategy = ParallelReconciliationConflictStrategy.RequeueAfterDelay;
+                settings.ParallelReconciliation.RequeueDelay = TimeSpan.FromMilliseconds(200);
                 // Also reconcile on metadata changes: users can approve actions with annotations, which do not increment the generation.
                 settings.ReconcileStrategy = ReconcileStrategy.ByResourceVersion;
                 // VolumeGuard attaches the finalizer only while it is needed, and the finalizer detaches itself.

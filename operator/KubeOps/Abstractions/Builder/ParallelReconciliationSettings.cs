@@ -5,6 +5,11 @@ namespace KubeOps.Abstractions.Builder;
 public sealed record ParallelReconciliationSettings
 {
     public int MaxParallelReconciliations { get; init; } = 16;
+
+    public ParallelReconciliationConflictStrategy ConflictStrategy { get; init; } =
+        ParallelReconciliationConflictStrategy.WaitForCompletion;
+
+    public TimeSpan? RequeueDelay { get; init; }
 }
 
 public sealed class ParallelReconciliationSettingsBuilder
@@ -19,5 +24,15 @@ public sealed class ParallelReconciliationSettingsBuilder
         }
     } = 16;
 
-    public ParallelReconciliationSettings Build() => new() { MaxParallelReconciliations = MaxParallelReconciliations };
+    public ParallelReconciliationConflictStrategy ConflictStrategy { get; set; } =
+        ParallelReconciliationConflictStrategy.WaitForCompletion;
+
+    public TimeSpan? RequeueDelay { get; set; }
+
+    public ParallelReconciliationSettings Build() => new()
+    {
+        MaxParallelReconciliations = MaxParallelReconciliations,
+        ConflictStrategy = ConflictStrategy,
+        RequeueDelay = RequeueDelay,
+    };
 }
