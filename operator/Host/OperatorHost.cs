@@ -13,6 +13,7 @@ using Raft.Operator.Effects.Members;
 using Raft.Operator.Effects.Observation;
 using Raft.Operator.Extensions;
 using Raft.Operator.Extensions.Caching;
+using Raft.Operator.Extensions.Events;
 using Raft.Operator.Extensions.LeaderElection;
 using Raft.Operator.Extensions.Reconciliation;
 using Raft.Operator.Host.Backups;
@@ -79,6 +80,7 @@ internal static class OperatorHost
     {
         services.AddLeadership(options.LeaderElection ? new LeaseIdentity(options.LeaseNamespace, Name, options.Identity) : null);
         services.AddClusterEffects();
+        services.AddSingleton<EventThrottle>();
         services.AddSingleton<ClusterEvents>();
         services.AddSingleton<VolumeGuard>();
         services.AddSingleton<RetryBackoff>();

@@ -10,6 +10,7 @@ using KubeOps.Abstractions.Reconciliation;
 using Raft.Operator.Api;
 using Raft.Operator.Effects;
 using Raft.Operator.Effects.Backups;
+using Raft.Operator.Extensions.Events;
 using Raft.Operator.Extensions.LeaderElection;
 using Raft.Operator.Host.Controllers;
 using Raft.Operator.Host.Metrics;
@@ -29,7 +30,7 @@ namespace Raft.Operator.Host.Backups;
     Groups = [RaftCluster.Group], Resources = ["raftbackupstores/status", "raftbackups/status", "raftbackupschedules/status"],
     Verbs = RbacVerb.Patch)]
 internal sealed class BackupReconciler(
-    BackupExecutor executor, EventPublisher publish, Leadership leadership, RetryBackoff backoff, ClusterMetrics metrics, TimeProvider time,
+    BackupExecutor executor, EventThrottle events, Leadership leadership, RetryBackoff backoff, ClusterMetrics metrics, TimeProvider time,
     ILogger<BackupReconciler> logger)
 {
     private const RbacVerb Read = RbacVerb.Get | RbacVerb.List | RbacVerb.Watch;
@@ -103,7 +104,7 @@ internal sealed class BackupReconciler(
         logger.Log(
             isWarning ? LogLevel.Warning : LogLevel.Information, "{Reason} for {Kind} {Namespace}/{Name}: {Message}",
             reason, resource.Kind, resource.Namespace(), resource.Name(), message);
-        return publish(resource, reason, message, isWarning ? EventType.Warning : EventType.Normal, cancellationToken);
+        return events.PublishAsync(resource, reason, message, isWarning ? EventType.Warning : EventType.Normal, cancellationToken);
     }
 
     /// <summary>Limits the delay to an hour, because timers reject delays of several weeks.</summary>

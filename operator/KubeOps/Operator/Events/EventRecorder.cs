@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-using System.Collections.Concurrent;
 using System.Globalization;
 using System.Net;
 using System.Security.Cryptography;
@@ -23,37 +22,12 @@ namespace KubeOps.Operator.Events;
 /// </summary>
 internal sealed class EventRecorder(IKubernetesClient client, OperatorSettings settings, TimeProvider time, ILogger<EventRecorder> logger)
 {
-    /// <summary>Minimum interval between two writes of the same event.</summary>
-    private static readonly TimeSpan RepeatInterval = TimeSpan.FromSeconds(30);
-    private const int RememberedEventsMax = 4096;
-    private const int MessageLengthMax = 1024;
-
-    private readonly ConcurrentDictionary<string, (DateTimeOffset Written, int Suppressed)> _recent = new(StringComparer.Ordinal);
-
     public async Task PublishAsync(
         IKubernetesObject<V1ObjectMeta> entity, string reason, string message, EventType type, CancellationToken cancellationToken)
     {
-        if (message.Length > MessageLengthMax)
-            message = message[..MessageLengthMax];
-        var name = NameOf(entity, reason, message, type);
-        var now = time.GetUtcNow();
-        if (_recent.Count > RememberedEventsMax)
-            _recent.Clear();
-        var count = 1;
-        if (_recent.TryGetValue(name, out var recent))
-        {
-            count += recent.Suppressed;
-            if (now - recent.Written < RepeatInterval)
-            {
-                _recent[name] = (recent.Written, count);
-                return;
-            }
-        }
-
-        _recent[name] = (now, 0);
         try
         {
-            await WriteAsync(entity, reason, message, type, name, count, now.UtcDateTime, cancellationToken).ConfigureAwait(false);
+            await WriteAsync(entity, reason, message, type, cancellationToken).ConfigureAwait(false);
         }
         catch (Exception error) when (error is HttpOperationException or HttpRequestException)
         {
@@ -62,9 +36,10 @@ internal sealed class EventRecorder(IKubernetesClient client, OperatorSettings s
     }
 
     private async Task WriteAsync(
-        IKubernetesObject<V1ObjectMeta> entity, string reason, string message, EventType type, string name, int count, DateTime now,
-        CancellationToken cancellationToken)
+        IKubernetesObject<V1ObjectMeta> entity, string reason, string message, EventType type, CancellationToken cancellationToken)
     {
+        var name = NameOf(entity, reason, message, type);
+        var now = time.GetUtcNow().UtcDateTime;
         var @namespace = entity.Metadata.NamespaceProperty is { Length: > 0 } own ? own : "default";
         try
         {
@@ -76,7 +51,7 @@ internal sealed class EventRecorder(IKubernetesClient client, OperatorSettings s
                     Reason = reason,
                     Message = message,
                     Type = type.ToString(),
-                    Count = count,
+                    Count = 1,
                     FirstTimestamp = now,
                     LastTimestamp = now,
                     Source = new V1EventSource { Component = settings.Name },
@@ -90,7 +65,7 @@ internal sealed class EventRecorder(IKubernetesClient client, OperatorSettings s
             var existing = await client.GetAsync<Corev1Event>(name, @namespace, cancellationToken).ConfigureAwait(false);
             var timestamp = now.ToString("yyyy-MM-ddTHH:mm:ssZ", CultureInfo.InvariantCulture);
             var patch = string.Create(
-                CultureInfo.InvariantCulture, $$"""{"count":{{(existing?.Count ?? 1) + count}},"lastTimestamp":"{{timestamp}}"}""");
+                CultureInfo.InvariantCulture, $$"""{"count":{{(existing?.Count ?? 1) + 1}},"lastTimestamp":"{{timestamp}}"}""");
             await client.PatchAsync<Corev1Event>(
                 new V1Patch(patch, V1Patch.PatchType.MergePatch), name, @namespace, cancellationToken: cancellationToken)
                 .ConfigureAwait(false);

@@ -5,10 +5,12 @@ using k8s.Models;
 using KubeOps.Abstractions.Reconciliation;
 using KubeOps.KubernetesClient;
 using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Time.Testing;
 using Raft.Operator.Api;
 using Raft.Operator.Effects.Execution;
 using Raft.Operator.Effects.Observation;
 using Raft.Operator.Effects.Status;
+using Raft.Operator.Extensions.Events;
 using Raft.Operator.Extensions.LeaderElection;
 using Raft.Operator.Host.Controllers;
 using Raft.Operator.Host.Metrics;
@@ -42,11 +44,13 @@ public sealed class RaftClusterControllerTests : IClusterObserver, IStepExecutor
             _reads++;
             return _stored;
         };
-        var events = new ClusterEvents((_, _, _, type, _) =>
-        {
-            _eventTypes.Add(type.ToString());
-            return Task.CompletedTask;
-        });
+        var events = new ClusterEvents(new EventThrottle(
+            (_, _, _, type, _) =>
+            {
+                _eventTypes.Add(type.ToString());
+                return Task.CompletedTask;
+            },
+            new FakeTimeProvider()));
         var leadership = new Leadership();
         leadership.Acquire();
         _controller = new RaftClusterController(
