@@ -13,14 +13,16 @@ WORKDIR /source
 COPY --from=projects /source/ ./
 # Backup schedules need the time zone database, which the base image lacks.
 RUN mkdir -p /image/usr/share && cp -R /usr/share/zoneinfo /image/usr/share
-RUN dotnet restore operator/Host -p:ForImage=true
+# With `--build-arg UseKubeOpsPackage=false`, the substitute in operator/KubeOps replaces the published packages.
+ARG UseKubeOpsPackage=true
+RUN dotnet restore operator/Host -p:ForImage=true -p:UseKubeOpsPackage=${UseKubeOpsPackage}
 COPY datastore/AgentApi/ datastore/AgentApi/
 COPY datastore/Consensus/ datastore/Consensus/
 COPY datastore/Metrics/ datastore/Metrics/
 COPY datastore/Protocol/ datastore/Protocol/
 COPY operator/ operator/
 # Reset the timestamps, so that the layer digest depends only on the file contents.
-RUN dotnet publish operator/Host -c Release -p:ForImage=true --no-restore --output /image/app \
+RUN dotnet publish operator/Host -c Release -p:ForImage=true -p:UseKubeOpsPackage=${UseKubeOpsPackage} --no-restore --output /image/app \
     && chmod -R a+rX /image && find /image -exec touch --no-dereference --date=@0 {} +
 
 FROM ${BASE}

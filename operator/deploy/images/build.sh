@@ -9,6 +9,7 @@
 #   RAFT_REGISTRY      the registry to push the images to; if unset, the images are named localhost/...
 #   SDK, BASE          override the build and runtime base images in the Dockerfiles; Docker pulls them once
 #   DOCKER_NETWORK     the network for the build containers, for example `host`
+#   UseKubeOpsPackage  true for the published KubeOps packages (default with Docker), false for their substitute (default with buildah)
 set -euo pipefail
 
 images=$(CDPATH='' cd "$(dirname "$0")" && pwd)
@@ -28,14 +29,16 @@ default_of() { sed -n "s/^ARG $1=//p" "$repository/datastore/Server/Dockerfile";
 
 # Attestations are disabled, because they contain the build time.
 build_with_docker() {
+  local kubeops=
+  [ "$2" != operator/Host ] || kubeops=${UseKubeOpsPackage:-}
   BUILDX_NO_DEFAULT_ATTESTATIONS=1 docker build --build-arg SDK="$SDK" --build-arg BASE="$BASE" ${DOCKER_NETWORK:+--network "$DOCKER_NETWORK"} \
-    --tag "$1" --file "$repository/$2/Dockerfile" "$repository"
+    ${kubeops:+--build-arg UseKubeOpsPackage="$kubeops"} --tag "$1" --file "$repository/$2/Dockerfile" "$repository"
 }
 
 # Identifies an image by its layer digests and configuration. The image ID also depends on the build time and the Docker version.
 content_with_docker() { docker image inspect --format '{{json .RootFS.Layers}}{{json .Config.Env}}{{json .Config.Entrypoint}}{{json .Config.User}}' "$1"; }
 
-# Publishes on this machine, then builds only the last stage of the Dockerfile.
+# Publishes on this machine, then builds only the last stage of the Dockerfile. MSBuild reads UseKubeOpsPackage from the environment.
 build_with_buildah() {
   local published=$repository/artifacts/images/$2 base=${BASE:-localhost/raft-base}
   if [ -z "${BASE:-}" ] && ! buildah inspect --type image "$base" > /dev/null 2>&1; then import_base "$base" || return 1; fi
@@ -74,6 +77,11 @@ build() {
 
 [ $# -gt 0 ] || { sed -n '4,/^set /{/^set /d;s/^# \{0,1\}//;p;}' "$0" >&2; exit 2; }
 tags=("$@")
+# MSBuild would silently select the substitute for a value such as 1.
+case ${UseKubeOpsPackage:-} in
+  '' | true | false) ;;
+  *) echo "UseKubeOpsPackage must be true or false; got '$UseKubeOpsPackage'" >&2; exit 2 ;;
+esac
 if docker_answers; then
   builder=docker
   # Use the default builder. Other builders do not add their images to Docker's image store.
