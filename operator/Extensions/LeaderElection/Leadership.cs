@@ -7,8 +7,8 @@ using KubeOps.Abstractions.Reconciliation;
 namespace Raft.Operator.Extensions.LeaderElection;
 
 /// <summary>
-/// Runs reconciliations only while this replica holds the lease. This guard is needed because KubeOps continues to process its queue after
-/// it has lost the lease.
+/// Runs reconciliations only while this replica holds the lease. KubeOps also cancels them when the lease is lost; this class tracks
+/// them so that the lease is released only after they have finished.
 /// </summary>
 internal sealed class Leadership
 {

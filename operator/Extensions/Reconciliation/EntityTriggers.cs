@@ -28,9 +28,7 @@ internal sealed class EntityTriggers<T>(
     /// <summary>The period over which reconciliations are spread after an API server outage.</summary>
     private static readonly TimeSpan RecoveryPeriod = TimeSpan.FromSeconds(20);
 
-    /// <summary>
-    /// Enqueues an entity for reconciliation if this replica holds the lease. KubeOps does not perform this check itself.
-    /// </summary>
+    /// <summary>Enqueues an entity for reconciliation if this replica holds the lease.</summary>
     public void Enqueue(ObjectKey key, TimeSpan delay = default)
     {
         if (leadership.IsHeld && entities.Cache.Find(key) is { } entity)
