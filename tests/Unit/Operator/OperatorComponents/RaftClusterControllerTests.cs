@@ -50,7 +50,8 @@ public sealed class RaftClusterControllerTests : IClusterObserver, IStepExecutor
                 _eventTypes.Add(type.ToString());
                 return Task.CompletedTask;
             },
-            new FakeTimeProvider()));
+            // Time advances quickly, so that no event is dropped as a repeat.
+            new FakeTimeProvider { AutoAdvanceAmount = TimeSpan.FromMinutes(1) }));
         var leadership = new Leadership();
         leadership.Acquire();
         _controller = new RaftClusterController(
