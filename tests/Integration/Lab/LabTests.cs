@@ -56,15 +56,36 @@ public sealed class LabTests(Browser browser)
     {
         await using var open = await browser.OpenLabAsync();
         var experiments = await open.EvaluateAsync<string[][]>(
-            "JSON.parse(document.getElementById('experiment-data').textContent).map(one => [one.id, one.violation ?? 'No violation'])");
+            "JSON.parse(document.getElementById('experiment-data').textContent)"
+            + ".map(one => [one.id, one.violation ?? 'No violation', one.code])");
 
         foreach (var experiment in experiments)
         {
             await open.ShowEndAsync(experiment[0]);
             await Assertions.Expect(open.Page.Locator("#violation")).ToContainTextAsync(experiment[1]);
+            await Assertions.Expect(open.Page.Locator($"#source [data-code='{experiment[2]}'] pre").First).ToContainTextAsync(";");
+            Assert.True(
+                await open.EvaluateAsync<bool>(
+                    "[...document.querySelectorAll('.code pre, .code p')].every(one => one.scrollHeight <= one.clientHeight + 1)"),
+                $"the code of '{experiment[0]}' is cut off");
         }
 
         Assert.Empty(open.Problems);
+    }
+
+    [Fact]
+    public async Task The_durable_vote_experiment_shows_where_the_vote_is_written_and_lost()
+    {
+        await using var open = await browser.OpenLabAsync();
+
+        await open.ShowEndAsync("durable-vote");
+
+        await Assertions.Expect(open.Page.Locator("#source pre").First)
+            .ToHaveTextAsync("var state = new HardState(raft.CurrentTerm, raft.VotedFor, raft.CommitIndex);");
+        await Assertions.Expect(open.Page.Locator("#source .broken")).ToHaveTextAsync("state with { Vote = MemberId.None }");
+        await Assertions.Expect(open.Page.Locator("#source")).ToContainTextAsync("(see Membership)");
+        await Assertions.Expect(open.Page.Locator("#violation")).ToContainTextAsync("term 2 with no vote");
+        await open.ScreenshotAsync("lab-durable-vote");
     }
 
     [Fact]

@@ -55,13 +55,13 @@ export class View {
   async drawRule() {
     const { lab } = this;
     const { experiment, mode, scenario, rule } = lab;
-    const code = rule?.code ?? experiment.code;
     const segment = (name, label) => html`<button type="button" data-mode="${name}" aria-pressed="${mode === name}">${label}</button>`;
     const option = ({ id, name }) => html`<option value="${id}" ${id === scenario.rule ? 'selected' : ''}>${name}</option>`;
     const group = topic => html`<optgroup label="${topic}">${lab.rules.filter(one => one.topic === topic).map(option)}</optgroup>`;
     const choice = lab.rules ? html`<label class="rule-choice">${rule ? '' : 'Break a rule '}<select id="rule-choice" aria-label="Rule">
       <option value="">${rule ? 'No broken rule' : 'All rules hold'}</option>${[...new Set(lab.rules.map(one => one.topic))].sort().map(group)}</select></label>` : '';
-    const source = code ? await ruleCode(code, mode !== 'intact') : '';
+    const codes = [...new Set([rule?.code, experiment.code])].filter(Boolean);
+    const source = await Promise.all(codes.map(code => ruleCode(code, code === rule?.code && mode !== 'intact' ? rule.id : null)));
     if (mode !== lab.mode || scenario !== lab.scenario || experiment !== lab.experiment)
       return;
     const isFree = experiment.id === 'free';

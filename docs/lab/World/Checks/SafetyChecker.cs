@@ -178,7 +178,7 @@ internal sealed class SafetyChecker(Func<LogEntry, string?> getWrittenValue)
             Verify(
                 onDisk.Term > message.Term || (onDisk.Term == message.Term && onDisk.Vote == message.To),
                 SafetyRule.DurableVote,
-                $"member {message.From} votes for member {message.To} in term {message.Term}, but its disk contains {onDisk}",
+                $"member {message.From} votes for member {message.To} in term {message.Term}, but its disk contains {Describe(onDisk)}",
                 message.From);
         }
 
@@ -211,7 +211,7 @@ internal sealed class SafetyChecker(Func<LogEntry, string?> getWrittenValue)
     public static void CheckHardState(MemberId member, HardState before, HardState after) => Verify(
         after.Term > before.Term || (after.Term == before.Term && (before.Vote == MemberId.None || before.Vote == after.Vote)),
         SafetyRule.PersistentState,
-        $"the persistent state of member {member} changes from {before} to {after}",
+        $"the persistent state of member {member} changes from {Describe(before)} to {Describe(after)}",
         member);
 
     /// <exception cref="SafetyViolationException">The condition does not hold.</exception>
@@ -231,4 +231,7 @@ internal sealed class SafetyChecker(Func<LogEntry, string?> getWrittenValue)
         if (!condition)
             throw new SafetyViolationException(rule, observation.ToStringAndClear(), member);
     }
+
+    private static string Describe(HardState state) =>
+        $"term {state.Term} with {(state.Vote == MemberId.None ? "no vote" : $"a vote for member {state.Vote}")}";
 }

@@ -8,7 +8,7 @@ namespace Raft.World.Rules;
 /// <param name="Topic">The part of Raft that the rule belongs to.</param>
 /// <param name="Id">The identifier used in lab links. It must not change.</param>
 /// <param name="Name">A description of the incorrect behaviour.</param>
-/// <param name="Code">The code that contains the rule: a file in <c>datastore/Consensus</c> and the name of a method.</param>
+/// <param name="Code">The code that contains the rule, as <c>FILE#METHOD[#FIRST[#LAST]]</c>; see the README.</param>
 internal sealed record BrokenRule(RuleTopic Topic, string Id, string Name, string Code)
 {
     /// <summary>The rule implementation that the members use.</summary>

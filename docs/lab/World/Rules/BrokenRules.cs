@@ -10,7 +10,7 @@ internal static class BrokenRules
 {
     public static IReadOnlyList<BrokenRule> All { get; } =
     [
-        new(Persistence, "term-not-persisted", "terms are not persisted", "Rules/Persistence.cs#StartWrite")
+        new(Persistence, "term-not-persisted", "terms are not persisted", "Rules/Persistence.cs#StartWrite#new HardState")
         {
             Persist = static state => state with { Term = new Term(1), Vote = MemberId.None },
             Example = "members=3&do=1500+crash+1,1600+start+1&at=2000",
@@ -37,7 +37,7 @@ internal static class BrokenRules
             "members=3&do=10+timeout+1,1500+remove+1&at=2500"),
         Of(Replication, "commit-earlier-terms", "entries of earlier terms are committed by counting replicas", "CanCommit",
             new CommitsEarlierTerms()),
-        new(Persistence, "vote-not-persisted", "votes are not persisted", "Rules/Persistence.cs#StartWrite")
+        new(Persistence, "vote-not-persisted", "votes are not persisted", "Rules/Persistence.cs#StartWrite#new HardState")
         {
             Persist = static state => state with { Vote = MemberId.None },
         },

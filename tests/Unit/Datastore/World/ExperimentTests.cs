@@ -68,10 +68,45 @@ public sealed class ExperimentTests
 
     [Theory]
     [MemberData(nameof(All))]
-    public void Each_experiment_refers_to_an_existing_method(
-        string id) => Assert.True(ConsensusSource.Declares(Experiment.Find(id).Code), Experiment.Find(id).Code);
+    public void Each_experiment_shows_a_few_complete_statements(string id) => AssertShortAndComplete(Experiment.Find(id).Code);
 
     [Fact]
-    public void Each_rule_refers_to_an_existing_method(
-        ) => Assert.All(BrokenRules.All, static rule => Assert.True(ConsensusSource.Declares(rule.Code), rule.Code));
+    public void Each_rule_shows_a_few_complete_statements() =>
+        Assert.All(BrokenRules.All, static rule => AssertShortAndComplete(rule.Code));
+
+    [Theory]
+    [InlineData("write", "raft.CommitTo(")]
+    [InlineData("partition", "raft.TruncateLog(")]
+    [InlineData("conflicts", "LastWithTermAtMost(")]
+    [InlineData("transfer", "SendTimeoutNow(")]
+    [InlineData("half", "(voters / 2) + 1")]
+    [InlineData("durable-vote", "Vote != raft.VotedFor")]
+    [InlineData("up-to-date", "Term > other.Term")]
+    public void An_experiment_shows_the_line_that_enforces_its_rule(string id, string expected) =>
+        Assert.Contains(ConsensusSource.Excerpt(Experiment.Find(id).Code), line => line.Contains(expected));
+
+    [Fact]
+    public void A_forgotten_vote_is_described_in_words() => Assert.Contains(
+        "member 3 votes for member 1 in term 2, but its disk contains term 2 with no vote",
+        Cluster.Run(Experiment.Find("durable-vote").Scenario).Violations.Select(static violation => violation.Observation));
+
+    [Fact]
+    public void No_experiment_or_example_shows_a_raw_object()
+    {
+        var examples = BrokenRules.All.Where(static rule => rule.Example.Length > 0)
+            .Select(static rule => Scenario.Parse(rule.Example) with { Rule = rule.Id });
+
+        var texts = Experiment.All.Select(static one => one.Scenario).Concat(examples).Select(static scenario => Cluster.Run(scenario))
+            .SelectMany(static cluster => cluster.Violations.Select(static violation => violation.Observation).Concat(cluster.Notes));
+
+        Assert.All(texts, static text => Assert.DoesNotMatch(@"[{}=]|\b(Raft|System)\.\w", text));
+    }
+
+    private static void AssertShortAndComplete(string code)
+    {
+        var lines = ConsensusSource.Excerpt(code);
+
+        Assert.InRange(lines.Length, 1, 6);
+        Assert.Matches("[;}]$", lines[^1]);
+    }
 }
