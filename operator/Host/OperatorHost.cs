@@ -13,6 +13,7 @@ using Raft.Operator.Effects.Members;
 using Raft.Operator.Effects.Observation;
 using Raft.Operator.Extensions;
 using Raft.Operator.Extensions.Caching;
+using Raft.Operator.Extensions.Events;
 using Raft.Operator.Extensions.LeaderElection;
 using Raft.Operator.Extensions.Reconciliation;
 using Raft.Operator.Host.Backups;
@@ -45,6 +46,7 @@ internal static class OperatorHost
         builder.Services.AddSingleton<MetricSet>();
         builder.Services.AddSingleton<ApiRequestCounter>();
         builder.Services.AddSingleton(provider => (createClient ?? CreateClient)([provider.GetRequiredService<ApiRequestCounter>()]));
+        builder.Services.AddHostedService<KubeOpsVariantLog>();
         AddOperator(builder.Services, options);
 
         var application = builder.Build();
@@ -78,6 +80,7 @@ internal static class OperatorHost
     {
         services.AddLeadership(options.LeaderElection ? new LeaseIdentity(options.LeaseNamespace, Name, options.Identity) : null);
         services.AddClusterEffects();
+        services.AddSingleton<EventThrottle>();
         services.AddSingleton<ClusterEvents>();
         services.AddSingleton<VolumeGuard>();
         services.AddSingleton<RetryBackoff>();
@@ -93,6 +96,9 @@ internal static class OperatorHost
                 settings.Namespace = options.Namespace;
                 settings.LeaderElectionType = options.LeaderElection ? LeaderElectionType.Single : LeaderElectionType.None;
                 settings.ParallelReconciliation.MaxParallelReconciliations = options.Parallel;
+                // By default, each event for a busy entity waits in one of the parallel slots, so one blocked cluster can occupy them all.
+                settings.ParallelReconciliation.ConflictStrategy = ParallelReconciliationConflictStrategy.RequeueAfterDelay;
+                settings.ParallelReconciliation.RequeueDelay = TimeSpan.FromMilliseconds(200);
                 // Also reconcile on metadata changes: users can approve actions with annotations, which do not increment the generation.
                 settings.ReconcileStrategy = ReconcileStrategy.ByResourceVersion;
                 // VolumeGuard attaches the finalizer only while it is needed, and the finalizer detaches itself.
