@@ -12,4 +12,4 @@ spec:
   resources:
     requests:
       cpu: 50m
-      memory: 128Mi
+      memory: 256Mi

@@ -182,6 +182,17 @@ public sealed class CustomResourceTests(ApiServer server) : IAsyncLifetime
     public Task Accepts_the_example_in_the_documentation() =>
         server.KubectlAsync(["create", "--validate=strict", "--namespace", _namespace, "-f", Repository.Find("docs/examples/raftcluster.yaml")]);
 
+    [Fact]
+    public async Task Accepts_the_manifest_of_the_production_guide()
+    {
+        var manifest = await File.ReadAllTextAsync(Repository.Find("docs/examples/production.yaml"));
+
+        await server.KubectlAsync(["create", "--validate=strict", "--namespace", _namespace, "-f", "-"], manifest);
+
+        Assert.Empty(Planning.SpecValidator.Validate(await new Clusters(server, _namespace).GetAsync("production")));
+        Assert.Contains(manifest, await File.ReadAllTextAsync(Repository.Find("docs/how-to/run-in-production.md")), StringComparison.Ordinal);
+    }
+
     private static async Task RejectedAsync(string message, Func<Task> request)
     {
         var error = await Assert.ThrowsAsync<HttpOperationException>(request);

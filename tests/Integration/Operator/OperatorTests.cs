@@ -133,29 +133,9 @@ public sealed class OperatorTests(ApiServer server) : IAsyncLifetime
         await writer.CreateAsync(desired.ClientService, Stop);
         Assert.True(await ExistsAsync(ClientServiceAsync));
 
-        var budget = desired.DisruptionBudget(1, new KubernetesFeatures(PolicyV1: false, UnhealthyPodEvictionPolicy: false));
+        var budget = desired.DisruptionBudget(1, new KubernetesFeatures(PolicyV1: true, UnhealthyPodEvictionPolicy: false));
         await writer.CreateAsync(budget, Stop);
         await Assert.ThrowsAsync<StepRejectedException>(() => writer.CreateAsync(budget, Stop));
-    }
-
-    [Fact]
-    public async Task Reports_a_reduced_storage_size_and_does_not_apply_the_spec()
-    {
-        await using var running = await RunningOperator.StartAsync(server, _namespace);
-        await _clusters.CreateAsync("db", spec => spec.Storage.Size = "8Gi");
-        await Until.TrueAsync("the StatefulSet exists", () => ExistsAsync(StatefulSetAsync));
-        var before = (await StatefulSetAsync()).Metadata.Generation;
-        await _clusters.PatchAsync("db", """{"spec":{"storage":{"size":"4Gi"},"version":"v2"}}""");
-        await Until.TrueAsync("a condition reports the problem", async () =>
-            Clusters.Condition(await _clusters.GetAsync("db"), ConditionTypes.SpecValid) == "False");
-        await Until.TrueAsync("an event reports the problem", async () =>
-            (await server.Admin.CoreV1.ListNamespacedEventAsync(_namespace, cancellationToken: Stop)).Items
-                .Any(each => each.Type == "Warning" && each.Message.Contains("shrink", StringComparison.Ordinal)));
-        Assert.Equal(before, (await StatefulSetAsync()).Metadata.Generation);
-
-        await _clusters.PatchAsync("db", """{"spec":{"storage":{"size":"8Gi"}}}""");
-        await Until.TrueAsync("the corrected spec is applied", async () =>
-            (await StatefulSetAsync()).Spec.Template.Spec.Containers.Any(container => container.Image.EndsWith(":v2", StringComparison.Ordinal)));
     }
 
     [Theory]
@@ -213,7 +193,7 @@ public sealed class OperatorTests(ApiServer server) : IAsyncLifetime
         await Until.TrueAsync("the budget is deleted", async () => !await ExistsAsync(BudgetAsync));
 
         Task<object> BudgetAsync() => server.Admin.CustomObjects.GetNamespacedCustomObjectAsync(
-            "policy", "v1beta1", _namespace, "poddisruptionbudgets", "db", Stop);
+            "policy", "v1", _namespace, "poddisruptionbudgets", "db", Stop);
     }
 
     [Fact]

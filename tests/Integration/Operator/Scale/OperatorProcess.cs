@@ -101,8 +101,17 @@ internal sealed class OperatorProcess : IAsyncDisposable
     {
         await server.PermitLeasesAsync(@namespace);
         var process = new OperatorProcess(server, await server.WriteOperatorKubeconfigAsync(), @namespace);
-        await Until.TrueAsync("the operator is ready", process.IsReadyAsync);
-        return process;
+        try
+        {
+            // The process has a low priority, so it starts slowly on a busy machine.
+            await Until.TrueAsync("the operator is ready", TimeSpan.FromMinutes(3), process.IsReadyAsync);
+            return process;
+        }
+        catch
+        {
+            await process.DisposeAsync();
+            throw;
+        }
     }
 
     /// <summary>Returns the number of API server requests since the operator started.</summary>
