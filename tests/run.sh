@@ -65,11 +65,14 @@ build() {
   fi
 }
 
-use_native_server() {
-  local published=$repository/artifacts/publish/raft-datastore
-  need_linker
+publish_server() {
+  local published=$repository/artifacts/publish/for-tests purpose=ForTests
+  if [ -n "${NATIVE:-}" ]; then
+    published=$repository/artifacts/publish/raft-datastore purpose=ForImage
+    need_linker
+  fi
   with_progress 'compiling the server' \
-    dotnet publish datastore/Server -c Release -p:ForImage=true --output "$published" --nologo -v quiet
+    dotnet publish datastore/Server -c "$configuration" -p:$purpose=true --output "$published" --nologo -v quiet
   export RAFT_SERVER=$published/Raft.Server
 }
 
@@ -166,7 +169,7 @@ else
   [ "$needs" = sdk ] || tests/install-programs.sh "${groups[@]}"
   [[ ${groups[*]} != *Operator:programs* ]] || { use_cached_tool kubectl; use_cached_tool helm; }
   build
-  [ -z "${NATIVE:-}" ] || use_native_server
+  [[ ${folders[*]} != *Integration/* || -n ${RAFT_SERVER:-} ]] || publish_server
   for folder in "${folders[@]}"; do run_folder "$folder" "$@"; done
 fi
 [ -z "$omitted" ] || echo "Not run, because they need other programs, which \`make test-all\` installs:$omitted"
