@@ -14,6 +14,7 @@ namespace Raft.Server.Tests.Snapshots;
 /// <summary>
 /// Exchanges snapshots between the state machine and a real etcd. <see cref="MigrationGuideTests"/> covers the command-line tools.
 /// </summary>
+[Trait("Needs", "programs")]
 public sealed class EtcdSnapshotTests : IAsyncDisposable
 {
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("raft-server-tests-");
