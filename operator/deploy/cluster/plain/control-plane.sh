@@ -5,8 +5,6 @@
 # shellcheck shell=bash
 # shellcheck disable=SC2154
 
-control_plane_processes=(volumes name-records name-server scheduler controller-manager api-server "${store_processes[@]}")
-
 # Forward packets between the nodes, but not from the nodes to other networks. The ACCEPT rule is needed because Docker drops forwarded
 # packets by default, even between two ports of a bridge.
 isolation=(FORWARD --in-interface "$bridge" ! --out-interface "$bridge" --jump DROP)
@@ -44,7 +42,11 @@ control_plane_up() {
   start volumes "$plain/volumes.sh" "$state/volumes"
 }
 
-control_plane_down() { stop "${control_plane_processes[@]}"; }
+# The nodes have stopped, so all remaining processes belong to the control plane.
+control_plane_down() {
+  local records=("$state"/pids/*)
+  stop "${records[@]##*/}"
+}
 
 start_api_server() {
   start api-server "$binaries/kube-apiserver" \

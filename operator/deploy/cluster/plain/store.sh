@@ -5,7 +5,6 @@
 # shellcheck disable=SC2034,SC2154
 
 store_members=(store-a store-b store-c)
-store_processes=(etcd "${store_members[@]}")
 store_program=$repository/artifacts/publish/raft-datastore/Raft.Server
 
 store() { cat "$state/store" 2> /dev/null || echo "${STORE:-etcd}"; }
