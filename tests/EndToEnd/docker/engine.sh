@@ -61,6 +61,16 @@ blocking_rules() {
   done
 }
 
+# kind also gives its nodes IPv6 addresses. Like the unreachable route, this rule stays until the next reboot.
+block_ipv6() {
+  local network=fc00:f853:ccd:e793::/64 interface rule
+  for interface in $(ip -6 route show default | sed -nE 's/.* dev ([^ ]+).*/\1/p'); do
+    rule=(FORWARD --source "$network" --out-interface "$interface" --jump DROP)
+    ip6tables --check "${rule[@]}" 2> /dev/null || ip6tables --insert "${rule[@]}" || return 1
+    "$deploy/private-networks.sh" "$network" || return 1
+  done
+}
+
 start_engine() {
   local deadline=$((SECONDS + ${ENGINE_TIMEOUT:-300}))
   mkdir -p "$DOCKER_CONFIG/cli-plugins"
@@ -68,7 +78,7 @@ start_engine() {
   [ -f "$saved_policy" ] || iptables --list-rules FORWARD | sed -n 's/^-P FORWARD //p' > "$saved_policy"
   # Docker preserves the rules in this chain and evaluates them first.
   iptables --new-chain DOCKER-USER 2> /dev/null || iptables --flush DOCKER-USER
-  blocking_rules --append || return 1
+  blocking_rules --append && block_ipv6 || return 1
   "$deploy/private-networks.sh" 172.30.0.0/15 "$pod_network.0.0/16" "$service_network" || return 1
   setsid dockerd --bip 172.30.0.1/24 --default-address-pool base=172.31.0.0/16,size=24 \
     --data-root "$state/data" --exec-root "$state/exec" --pidfile "$state/pid" --host "$DOCKER_HOST" > "$state/log" 2>&1 < /dev/null &
