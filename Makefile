@@ -59,6 +59,7 @@ recovery-scenarios: ## run all backup and recovery scenarios at full size, with 
 	@LONG=1 tests/EndToEnd/run.sh Scenarios.Recovery
 
 scale: ## run one operator with 1,000 simulated clusters on a real API server, and print its API and memory usage (CLUSTERS=200)
+	@rm -f artifacts/scale.txt
 	@SCALE_CLUSTERS=$(or $(CLUSTERS),1000) tests/run.sh Operator -- -class Raft.Operator.Host.Tests.Scale.ScaleTests; \
 		code=$$?; cat artifacts/scale.txt; exit $$code
 
