@@ -60,11 +60,11 @@ recovery-scenarios: ## run all backup and recovery scenarios at full size, with 
 
 scale: ## run one operator with 1,000 simulated clusters on a real API server, and print its API and memory usage (CLUSTERS=200)
 	@rm -f artifacts/scale.txt
-	@SCALE_CLUSTERS=$(or $(CLUSTERS),1000) tests/run.sh Operator -- -class Raft.Operator.Host.Tests.Scale.ScaleTests; \
+	@SCALE_CLUSTERS=$(or $(CLUSTERS),1000) tests/run.sh Integration/Operator -- -class Raft.Operator.Host.Tests.Scale.ScaleTests; \
 		code=$$?; cat artifacts/scale.txt; exit $$code
 
 scale-faults: ## run the same clusters with delayed and expired watches, API server restarts and a lost lease (CLUSTERS=200)
-	@FAULT_CLUSTERS=$(or $(CLUSTERS),1000) tests/run.sh Operator -- -class Raft.Operator.Host.Tests.Scale.FaultTests
+	@FAULT_CLUSTERS=$(or $(CLUSTERS),1000) tests/run.sh Integration/Operator -- -class Raft.Operator.Host.Tests.Scale.FaultTests
 
 sim: ## run the simulator (SEED=42 replays a run, SEEDS=1000 FROM=5000 runs many, MUTATIONS=1 breaks each rule, MUTATION=quorum breaks one)
 	@tests/Simulation/run.sh $(if $(SEED),--seed $(SEED)) $(if $(SEEDS),--seeds $(SEEDS)) $(if $(FROM),--from $(FROM)) \
@@ -79,7 +79,7 @@ robustness: ## inject faults into a cluster of real processes (MINUTES=60, SEED=
 differential: ## compare responses to random requests against etcd (SEQUENCES=5000 SEED=1, SEED=17 replays one sequence)
 	@tests/Integration/Differential/run.sh --sequences $(or $(SEQUENCES),$(if $(SEED),1,500)) --seed $(or $(SEED),1)
 
-bench: ## compare performance with etcd (QUICK=1 takes three minutes; PART=large, pause or tool; BASELINE=other-build; MICRO=1)
+bench: ## compare performance with etcd, and rewrite docs/benchmarks.md (QUICK=1 takes three minutes; PART=large, pause or tool; BASELINE=other-build; MICRO=1)
 	@tests/Benchmarks/run.sh $(if $(MICRO),micro) $(if $(QUICK),--quick) $(if $(KEYS),--keys $(KEYS)) \
 		$(if $(PART),--part $(PART)) $(if $(BASELINE),--baseline '$(BASELINE)')
 

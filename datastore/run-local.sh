@@ -101,8 +101,7 @@ Press Ctrl-C to stop them.
 READY
 running=${#names[@]}
 while [ "$running" -gt 0 ]; do
-  sleep 1
-  now=$(jobs -pr | wc -l)
+  { sleep 1; now=$(jobs -pr | wc -l); } 2> /dev/null # Bash would print the source of a killed job.
   [ "$now" -eq "$running" ] || echo "A member has stopped; $((now)) of ${#names[@]} are running. See $data/*.log" >&2
   running=$now
 done

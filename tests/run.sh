@@ -36,12 +36,16 @@ project_of() { if is_project "$1"; then echo "$1"; else dirname "$1"; fi; }
 
 log_of() { local name=${1#tests/}; echo "$logs/${name//\//-}.log"; }
 
-# Prints the directory of a project or of a folder in a project, given its name.
-folder_of() {
-  local folder
-  for folder in tests/{Integration/,Unit/,}"$1" tests/{Unit,Integration}/*/"$1"; do
-    if [ -d "$folder" ] && is_project "$(project_of "$folder")"; then echo "$folder"; return; fi
+# Prints the directories of all projects with this name, or else of all folders in a project.
+folders_of() {
+  local project found=
+  for project in "${all_projects[@]}"; do
+    if [[ /$project == */"$1" ]]; then found+=" $project"; fi
   done
+  [ -n "$found" ] || for project in "${all_projects[@]}"; do
+    if [ -d "$project/${1##*/}" ] && [[ /$project/${1##*/} == */"$1" ]]; then found+=" $project/${1##*/}"; fi
+  done
+  if [ -n "$found" ]; then echo "$found"; return; fi
   echo "tests/run.sh: unknown project '$1'; expected one of these, or a folder in one: ${all_projects[*]#tests/}" >&2
   return 1
 }
@@ -58,11 +62,9 @@ has_tests() {
 is_selected() { [[ " $needs " == *" $1 "* ]]; }
 
 build() {
-  if [ ${#folders[@]} -eq 1 ]; then
-    dotnet build "$(project_of "${folders[0]}")" -c "$configuration" --nologo -v quiet
-  else
-    dotnet build Raft.sln -c "$configuration" --nologo -v quiet
-  fi
+  local target=Raft.sln
+  [ ${#folders[@]} -ne 1 ] || target=$(project_of "${folders[0]}")
+  with_progress "compiling $target" dotnet build "$target" -c "$configuration" --nologo -v quiet
 }
 
 publish_server() {
@@ -121,7 +123,7 @@ fi
 if [ "${1:-}" = --scenarios ]; then
   names=()
   for folder in "${all_projects[@]}"; do
-    if grep -rqF --include='*.cs' 'Trait("Scenario"' "$folder"; then names+=("${folder##*/}"); fi
+    if grep -rqF --include='*.cs' 'Trait("Scenario"' "$folder"; then names+=("$folder"); fi
   done
   # The output of the tests contains their measurements.
   set -- ${names[@]+"${names[@]}"} -- -trait 'Scenario=*' -showLiveOutput
@@ -129,7 +131,7 @@ fi
 
 folders=() quick=
 while [ $# -gt 0 ] && [ "$1" != -- ]; do
-  if [ "$1" = --quick ]; then quick=1; else folder=$(folder_of "$1"); folders+=("$folder"); fi
+  if [ "$1" = --quick ]; then quick=1; else found=$(folders_of "$1"); for folder in $found; do folders+=("$folder"); done; fi
   shift
 done
 [ $# -eq 0 ] || shift

@@ -24,8 +24,9 @@ cluster_problems() {
   [ "$(id -u)" = 0 ] || problem root 'is required for network namespaces and mounts; without it, start Docker and install kind'
   missing apt-get 'only Debian 12 is supported; elsewhere, start Docker and install kind'
   missing dotnet https://dotnet.microsoft.com/download
-  missing_kubernetes_tools
-  has_kubernetes || missing micromamba "fetches Kubernetes: $(instructions_for micromamba)"
+  if has_kubernetes; then missing_kubernetes_tools
+  else missing micromamba "fetches Kubernetes, kubectl and helm: $(instructions_for micromamba)"
+  fi
   [ "${STORE:-$(store)}" = "$(store)" ] || echo "  STORE=$STORE is not possible, because the cluster was created with STORE=$(store); to delete it: make down WIPE=1"
   [ ! -d "$state/pki" ] || grep -qsxF "${kubernetes_version%.*}" "$state/version" ||
     echo "  the cluster was created with a Kubernetes version other than ${kubernetes_version%.*}; to delete it: make down WIPE=1"
