@@ -33,7 +33,8 @@ public static class RestoreErrors
 
     /// <summary>Classifies an error that occurred while the restored data was decoded or changed.</summary>
     internal static SnapshotException? FromStateMachine(Exception error) =>
-        error is InvalidDataException or InvalidProtocolBufferException or InvariantViolationException or FormatException
+        error is Protocol.NewerDataException ? VersionTooNew("The backup")
+        : error is InvalidDataException or InvalidProtocolBufferException or InvariantViolationException or FormatException
             or ArgumentOutOfRangeException or IndexOutOfRangeException or OverflowException
             ? new($"The backup contains invalid data: {error.Message}", error)
             : FromStorage(error);

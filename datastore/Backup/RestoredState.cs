@@ -26,12 +26,7 @@ public sealed class RestoredState : IDisposable
     private readonly OfflineStateMachine _machine;
     private TargetedReplay? _replay;
 
-    private RestoredState(RocksStore store)
-    {
-        if (KeyValueStore.HasNewerFormat(store))
-            throw RestoreErrors.VersionTooNew("The snapshot");
-        (_store, _machine) = (store, new OfflineStateMachine(store));
-    }
+    private RestoredState(RocksStore store) => (_store, _machine) = (store, new OfflineStateMachine(store));
 
     public StatePosition Position => Read(static view => view.GetPosition());
 

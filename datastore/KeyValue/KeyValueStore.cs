@@ -74,9 +74,6 @@ public sealed class KeyValueStore
 
     private CommittedReader Reader => new(_ordered, _cache, State.Revision);
 
-    /// <summary>Whether the data was written by a newer version of this software, in a format that this version cannot open.</summary>
-    public static bool HasNewerFormat(IOrderedReader ordered) => StoreState.HasNewerFormat(ordered);
-
     /// <summary>Starts a transaction. Only one transaction can be open at a time, so any uncommitted transaction is discarded.</summary>
     public StoreTransaction Begin() => new(_overlay, Reader, State, Auth, _sessionLimits);
 

@@ -57,6 +57,11 @@ public sealed class MetricSet
     public void ObserveCounter(string name, string help, Func<double?> read) =>
         _families.Add(new ObservedMetric(name, "counter", help, () => Unlabeled(read)));
 
+    /// <summary>Adds a counter family whose series are read on each scrape.</summary>
+    public void ObserveCounters(string name, string help, string[] labels, Func<IEnumerable<(string[] LabelValues, double Value)>> read) =>
+        _families.Add(new ObservedMetric(
+            name, "counter", help, () => read().Select(series => (LabelFormatter.Format(labels, series.LabelValues), series.Value))));
+
     /// <summary>Writes the metrics of several sets in the Prometheus text format, ordered by name.</summary>
     public static void Write(IBufferWriter<byte> output, params IEnumerable<MetricSet> sets)
     {

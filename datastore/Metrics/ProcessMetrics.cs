@@ -27,22 +27,7 @@ public static class ProcessMetrics
             static () => Directory.Exists(OpenFiles) ? Directory.EnumerateFileSystemEntries(OpenFiles).Count() : null);
         all.ObserveGauge("process_max_fds", "Maximum number of open file descriptors.", static () => OpenFilesMax());
 
-        all.ObserveCounter("dotnet_gc_collections_total", "Garbage collections.", static () => GC.CollectionCount(0));
-        all.ObserveCounter(
-            "dotnet_gc_pause_time_seconds_total", "Total time that the process was paused by garbage collections.",
-            static () => GC.GetTotalPauseDuration().TotalSeconds);
-        all.ObserveCounter(
-            "dotnet_gc_heap_total_allocated_bytes_total", "Bytes allocated on the managed heap.", static () => GC.GetTotalAllocatedBytes());
-        all.ObserveGauge(
-            "dotnet_gc_last_collection_heap_size_bytes", "Size of the managed heap after the last collection.",
-            static () => GC.GetGCMemoryInfo().HeapSizeBytes);
-        all.ObserveGauge(
-            "dotnet_gc_last_collection_memory_committed_size_bytes", "Memory committed for the managed heap at the last collection.",
-            static () => GC.GetGCMemoryInfo().TotalCommittedBytes);
-        all.ObserveGauge("dotnet_thread_pool_threads", "Threads in the thread pool.", static () => ThreadPool.ThreadCount);
-        all.ObserveGauge(
-            "dotnet_thread_pool_queue_length", "Work items queued in the thread pool.",
-            static () => ThreadPool.PendingWorkItemCount);
+        RuntimeMetrics.AddTo(all);
         return all;
     }
 

@@ -39,6 +39,7 @@ internal sealed class EventLoop
 
     private NodeStatus _status;
     private MemberId _lastLeader;
+    private uint _reportedVersion;
     private bool _hasTicked;
     private bool _hasFailed;
     private long _leaderChanges;
@@ -55,7 +56,7 @@ internal sealed class EventLoop
         Store = new ConcurrentStore(ports.State, options.VersionCacheBytes);
         Watches = new WatchHub(Store, options.Watching);
         Membership = new MembershipView(options, ports);
-        _applier = new Applier(Store, Membership.Directory, Watches, _proposalQueue, options.KeysPerIterationMax);
+        _applier = new Applier(Store, Membership.Directory, Watches, _proposalQueue, options.KeysPerIterationMax, options.VersionRules);
         _applyQueue = new ApplyQueue(options, ports, Inbox, _applier, HandleApplied);
         var recovery = Recovery.Combine(log, _applier.Record);
         Consensus = new ConsensusModule(options.Consensus, recovery.State);
@@ -63,8 +64,10 @@ internal sealed class EventLoop
         _intake = new RequestIntake(options, Inbox, Membership);
         Transfers = new LeadershipTransfers(options, Consensus, _clock, Inbox, _intake);
         Proposals = new Proposals(
-            options, Consensus, ports.Forwarder, Inbox, _intake, Membership.Directory, _proposalQueue, Transfers.TransferBeforeRemoval);
+            options, Consensus, ports.Forwarder, Inbox, _intake, Membership.Directory, _proposalQueue, Transfers.TransferBeforeRemoval,
+            () => ClusterVersion);
         Reads = new ReadBarrier(options, Consensus, ports.Forwarder, Inbox, _intake);
+        Versions = new VersionAgreement(options, ports.Forwarder, Membership, Reads, Proposals, () => ClusterVersion);
         _leaseExpiry = new LeaseExpiry(options, Consensus, Store, _clock, ports, Inbox);
         Leases = new LeaseRequests(options, ports.Forwarder, Inbox, Reads, _leaseExpiry, () => Status.Consensus.Leader);
         CommitBatching = new CommitBatching(Consensus, ports.Wake);
@@ -78,6 +81,7 @@ internal sealed class EventLoop
         if (recovery.MustResetLog)
             ports.Log.Append(new LogWrite(0, recovery.State.HardState, [], recovery.State.Base), PostWritten);
         Membership.HandleChange();
+        ReportVersion();
         _status = CreateStatus();
     }
 
@@ -95,6 +99,11 @@ internal sealed class EventLoop
     public Proposals Proposals { get; }
 
     public ReadBarrier Reads { get; }
+
+    public VersionAgreement Versions { get; }
+
+    /// <inheritdoc cref="Node.ClusterVersion"/>
+    public uint ClusterVersion => _applier.Record.ClusterVersion;
 
     public LeaseRequests Leases { get; }
 
@@ -191,6 +200,7 @@ internal sealed class EventLoop
             Proposals.RetryHeld();
         }
 
+        ReportVersion();
         Transfers.Advance();
         if (!_applyQueue.HasExpensiveCommand)
             HistoryCompaction.RunStep();
@@ -272,6 +282,14 @@ internal sealed class EventLoop
 
     /// <summary>Whether clients or watchers may be waiting for this member to apply entries.</summary>
     private bool HasObservers => Consensus.Role == Role.Leader || _intake.Limiter.PendingRequests > 0 || Watches.WatcherCount > 0;
+
+    private void ReportVersion()
+    {
+        if (_reportedVersion == ClusterVersion)
+            return;
+        _reportedVersion = ClusterVersion;
+        _ports.ClusterVersionApplied(ClusterVersion);
+    }
 
     private void CompleteAppliedRequests()
     {

@@ -63,6 +63,9 @@ public sealed class Node
     /// </summary>
     public IReadOnlyList<Member> Members => _loop.Membership.Members;
 
+    /// <summary>The cluster version as of the applied index.</summary>
+    public uint ClusterVersion => _loop.ClusterVersion;
+
     public bool IsRemoved(MemberId member) => _loop.Membership.IsRemoved(member);
 
     // ---- Event loop ----
@@ -117,13 +120,15 @@ public sealed class Node
     /// <summary>Reports that a member's host refused a connection, which indicates that the member is not running.</summary>
     public void ConnectionRefused(MemberId member) => _loop.Inbox.Post(() => _loop.Consensus.ConnectionRefused(member));
 
-    /// <summary>Processes a request that a follower has forwarded to this member as the leader.</summary>
+    /// <summary>Processes a request that a follower has forwarded to this member as the leader, or a question from the leader.</summary>
     /// <exception cref="RequestRejectedException">
     /// This member is not the leader or does not support the request, or the request was rejected or timed out.
     /// </exception>
     /// <exception cref="CommandRejectedException">The state machine rejected the command.</exception>
     public Task<ForwardResponse> HandleForwardedAsync(ForwardRequest request) =>
-        LeaseRequests.IsLeaseRequest(request) ? _loop.Leases.HandleAsync(request) : _loop.Proposals.HandleForwardedAsync(request);
+        request.AcceptedVersion is not null ? Task.FromResult(new ForwardResponse { AcceptedVersion = _loop.Versions.Accepted })
+        : LeaseRequests.IsLeaseRequest(request) ? _loop.Leases.HandleAsync(request)
+        : _loop.Proposals.HandleForwardedAsync(request);
 
     /// <summary>Returns the index that a follower has to apply before it serves a linearizable read.</summary>
     /// <exception cref="RequestRejectedException">This member is not the leader.</exception>
@@ -178,6 +183,10 @@ public sealed class Node
     /// Campaigns without waiting for the election timeout, for example in a new single-member cluster.
     /// </summary>
     public void Campaign() => _loop.Inbox.Post(_loop.Consensus.Campaign);
+
+    /// <summary>Raises the cluster version as far as all members accept, and returns the resulting version.</summary>
+    /// <exception cref="RequestRejectedException">This member is not the leader, or the change was rejected or timed out.</exception>
+    public Task<uint> RaiseClusterVersionAsync(CancellationToken cancellation) => _loop.Versions.RaiseAsync(cancellation);
 
     /// <summary>Transfers leadership from this member to another voter. Completes when the target is the leader.</summary>
     /// <exception cref="RequestRejectedException">

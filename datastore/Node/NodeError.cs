@@ -80,6 +80,9 @@ public sealed record NodeError(NodeErrorKind Kind, string Message)
     public static readonly NodeError UnknownRequest = new(
         NodeErrorKind.FailedPrecondition, "raftserver: the leader runs an older version that does not support this request");
 
+    public static readonly NodeError ClusterVersionTooLow = new(
+        NodeErrorKind.FailedPrecondition, "raftserver: the request needs a higher cluster version; complete the upgrade of all members");
+
     /// <summary>The leader cannot return the response to the follower. The request may have taken effect.</summary>
     public static NodeError ResponseLost(string reason) =>
         new(NodeErrorKind.Unavailable, $"raftserver: the leader could not return the response: {reason}");

@@ -101,6 +101,12 @@ public sealed record NodeOptions
     /// <summary>Maximum number of learners. The default matches etcd.</summary>
     public int LearnersMax { get; init; } = 1;
 
+    /// <summary>Whether this member keeps the cluster version from rising, so that a rollback stays possible.</summary>
+    public bool HoldsClusterVersion { get; init; }
+
+    /// <summary>The rules for cluster versions. Only tests replace them.</summary>
+    internal VersionRules VersionRules { get; init; } = VersionRules.Standard;
+
     /// <summary>The lease expiry rules. Only tests replace them.</summary>
     internal LeaseRules LeaseRules { get; init; } = LeaseRules.Standard;
 

@@ -28,4 +28,7 @@ public sealed record NodePorts(
     /// applied before startup, the <see cref="Node"/> constructor invokes this callback.
     /// </summary>
     public Action Removed { get; init; } = static () => { };
+
+    /// <summary>Called with the cluster version by the <see cref="Node"/> constructor, and by the event loop after each rise.</summary>
+    public Action<uint> ClusterVersionApplied { get; init; } = static _ => { };
 }

@@ -143,4 +143,13 @@ internal static partial class LogMessages
     [LoggerMessage(83, LogLevel.Warning,
         "The data directory {Directory} belongs to the fenced cluster {ClusterId:x}; waiting for the pod and its volume to be replaced")]
     public static partial void Fenced(this ILogger logger, string directory, ulong clusterId);
+
+    [LoggerMessage(90, LogLevel.Information, "Migrating the data directory {Directory} of release 8fdf3c5f")]
+    public static partial void Migrating(this ILogger logger, string directory);
+
+    [LoggerMessage(91, LogLevel.Information, "Migrated the data directory")]
+    public static partial void Migrated(this ILogger logger);
+
+    [LoggerMessage(92, LogLevel.Information, "The cluster version is {Version}; this member supports versions up to {Supported}")]
+    public static partial void ClusterVersionApplied(this ILogger logger, uint version, uint supported);
 }

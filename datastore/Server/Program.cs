@@ -11,10 +11,6 @@ using Raft.Storage;
 using Raft.Storage.Ordered;
 using Raft.Transport;
 
-const int CannotStart = 65;
-const int Failed = 70;
-const int DataDamaged = 74;
-
 if (args is [SnapshotCommands.Name, .. var rest])
 {
     return await SnapshotCommands.RunAsync(rest, Environment.GetEnvironmentVariable, Console.Out, Console.Error);
@@ -48,7 +44,7 @@ try
 catch (Exception error) when (error is CertificateException or CannotStartException)
 {
     startLogger.CannotStart(error.Message);
-    return CannotStart;
+    return ExitCodes.CannotStart;
 }
 
 await using var disposing = app;
@@ -77,17 +73,10 @@ catch (OperationCanceledException) when (stopping.IsCancellationRequested)
     // The member stopped before the process started listening.
 }
 catch (Exception error) when (error is CannotStartException or DataDirectoryException or StoreException
-    or Raft.Consensus.InvariantViolationException or IOException or SocketException)
+    or Raft.Consensus.InvariantViolationException or Raft.Protocol.NewerDataException or IOException or SocketException)
 {
     startLogger.CannotStart(error.Message);
-    return error is CannotStartException { IsDataDamaged: true } || DataDamage.IsReportedBy(error) ? DataDamaged : CannotStart;
+    return ExitCodes.Of(error, otherwise: ExitCodes.CannotStart);
 }
 
-return host.Failure switch
-{
-    null => 0,
-    CannotStartException { IsDataDamaged: true } => DataDamaged,
-    CannotStartException => CannotStart,
-    var failure when DataDamage.IsReportedBy(failure) => DataDamaged,
-    _ => Failed,
-};
+return host.Failure is { } failure ? ExitCodes.Of(failure, otherwise: ExitCodes.Failed) : 0;

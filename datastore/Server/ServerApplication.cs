@@ -78,6 +78,7 @@ internal static class ServerApplication
         services.AddSingleton<Readiness>();
         services.AddSingleton<ServerMetrics>();
         services.AddSingleton<GrpcMetrics>();
+        services.AddSingleton<ConnectionMetrics>();
         services.AddSingleton<ErrorConverter>();
         services.AddSingleton<ErrorInterceptor>();
         services.AddSingleton<KvService>();

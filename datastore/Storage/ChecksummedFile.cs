@@ -25,7 +25,8 @@ internal static class ChecksummedFile
         AtomicFile.Write(disk, name, [.. json, .. Encoding.ASCII.GetBytes($"\n{ChecksumPrefix}{checksum}\n")]);
     }
 
-    /// <exception cref="DataDirectoryException">The file is damaged or incomplete, or has a newer format.</exception>
+    /// <exception cref="DataDirectoryException">The file is damaged or incomplete.</exception>
+    /// <exception cref="NewerDataException">The file has a newer format.</exception>
     public static T Read<T>(IDisk disk, string name, int supportedVersion, JsonTypeInfo<T> type, Func<T, bool> isComplete)
     {
         var path = disk.Describe(name);
@@ -45,14 +46,7 @@ internal static class ChecksummedFile
         {
             using var json = JsonDocument.Parse(content.AsMemory(0, end));
             var version = json.RootElement.GetProperty("version").GetInt32();
-            if (version > supportedVersion)
-            {
-                throw new DataDirectoryException(
-                    DataDirectoryProblem.NewerVersion,
-                    $"'{path}' has format {version}, but this version supports only formats up to {supportedVersion}. Start the version "
-                    + "that wrote the data directory, or a later one. Nothing was changed.");
-            }
-
+            NewerDataException.ThrowIfAbove(supportedVersion, version, $"'{path}' has format");
             var document = json.RootElement.Deserialize(type)!;
             return isComplete(document) ? document : throw new FormatException("a value is missing.");
         }
@@ -64,7 +58,8 @@ internal static class ChecksummedFile
     }
 }
 
-[JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase)]
+[JsonSourceGenerationOptions(
+    PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull)]
 [JsonSerializable(typeof(IdentityFile.Document), TypeInfoPropertyName = "IdentityDocument")]
 [JsonSerializable(typeof(PeersFile.Document), TypeInfoPropertyName = "PeersDocument")]
 internal sealed partial class StateJson : JsonSerializerContext;

@@ -14,7 +14,7 @@ namespace Raft.Storage;
 /// <remarks>
 /// <code>
 /// lock          locked while the directory is open (flock)
-/// identity      the identity of the member
+/// identity      the identity of the member, and the cluster version
 /// peers         the peers' data directory IDs
 /// log/          the write-ahead log
 /// store/        the RocksDB database
@@ -69,6 +69,12 @@ public sealed class DataDirectory : IDisposable
 
     /// <summary>The identity of the member, or null if the directory is uninitialized.</summary>
     public MemberIdentity? Identity { get; private set; }
+
+    /// <summary>The cluster version that software must support to open this directory.</summary>
+    public uint ClusterVersion { get; private set; } = Protocol.ClusterVersion.Initial;
+
+    /// <summary>Whether release 8fdf3c5f wrote the directory, so that <see cref="Migrate"/> is required.</summary>
+    public bool NeedsMigration => Identity is { DirectoryId: 0 };
 
     /// <summary>
     /// The directory's permissions in octal if they grant access to other users; otherwise null. Pre-existing directories and mounted
@@ -182,8 +188,25 @@ public sealed class DataDirectory : IDisposable
         ReadIdentity();
     }
 
+    /// <summary>Assigns the missing directory ID, in one atomic step. The log and the store need no conversion.</summary>
+    public void Migrate()
+    {
+        IdentityFile.Write(_root, RequireIdentity() with { DirectoryId = CreateId() });
+        ReadIdentity();
+    }
+
+    /// <summary>Records a higher cluster version, so that older software stops before it touches the log or the store.</summary>
+    public void RaiseClusterVersion(uint version)
+    {
+        if (version > ClusterVersion)
+        {
+            IdentityFile.Write(_root, RequireIdentity(), version);
+            ClusterVersion = version;
+        }
+    }
+
     /// <summary>Returns the peers' data directory IDs, by member ID.</summary>
-    /// <exception cref="DataDirectoryException">The file is damaged or has a newer format. No files were modified.</exception>
+    /// <exception cref="DataDirectoryException">The file is damaged. No files were modified.</exception>
     public IReadOnlyDictionary<ulong, ulong> ReadPeerDirectories() =>
         _root.List().Contains(PeersFile.Name) ? PeersFile.Read(_root) : new Dictionary<ulong, ulong>();
 
@@ -192,7 +215,7 @@ public sealed class DataDirectory : IDisposable
 
     /// <summary>Opens the log of an initialized directory.</summary>
     /// <exception cref="CorruptLogException">The log is damaged. No files were modified.</exception>
-    /// <exception cref="ForeignLogException">The log belongs to another member or has a newer format. No files were modified.</exception>
+    /// <exception cref="ForeignLogException">The log belongs to another member. No files were modified.</exception>
     public (WriteAheadLog Log, RecoveredLog Recovered) OpenLog(LogOptions options) =>
         WriteAheadLog.Open(new RealDisk(PathOf(LogName)), options, LogIdentityOf(RequireIdentity()));
 
@@ -213,7 +236,8 @@ public sealed class DataDirectory : IDisposable
         var names = _root.List();
         if (names.Contains(IdentityFile.Name))
         {
-            Identity = IdentityFile.Read(_root);
+            var document = IdentityFile.Read(_root);
+            (Identity, ClusterVersion) = (document.Identity, document.ClusterVersion ?? Protocol.ClusterVersion.Initial);
             foreach (var name in new[] { LogName, StoreName })
             {
                 if (!Directory.Exists(PathOf(name)))

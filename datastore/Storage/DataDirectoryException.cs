@@ -16,9 +16,6 @@ public enum DataDirectoryProblem
 
     /// <summary>Files are damaged or missing.</summary>
     Corrupt,
-
-    /// <summary>The directory was written by a newer version of this software.</summary>
-    NewerVersion,
 }
 
 /// <summary>Thrown when the data directory cannot be used. No files were modified.</summary>

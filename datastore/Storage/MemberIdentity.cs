@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using Raft.Protocol;
 using Raft.Storage.Disk;
 
 namespace Raft.Storage;
@@ -38,24 +39,31 @@ public sealed record MemberIdentity
 /// <param name="IsLearner">Whether the member was a learner.</param>
 public sealed record InitialMember(ulong Id, string Name, IReadOnlyList<string> PeerUrls, bool IsLearner);
 
-/// <summary>Reads and writes the identity file, which is written only during initialization.</summary>
+/// <summary>Reads and writes the identity file.</summary>
 internal static class IdentityFile
 {
     public const string Name = "identity";
-    private const int Version = 1;
+    /// <summary>Format 2 adds the cluster version. Release d45b4d55 refuses it, so it is used only after a rise.</summary>
+    private const int Version = 2;
 
-    public static void Write(IDisk disk, MemberIdentity identity) =>
-        ChecksummedFile.Write(disk, Name, new(Version, identity), StateJson.Default.IdentityDocument);
+    public static void Write(IDisk disk, MemberIdentity identity, uint? clusterVersion = null) => ChecksummedFile.Write(
+        disk, Name, new(clusterVersion is null ? 1 : Version, identity, clusterVersion), StateJson.Default.IdentityDocument);
 
-    /// <exception cref="DataDirectoryException">The file is damaged or has a newer format.</exception>
-    public static MemberIdentity Read(IDisk disk) =>
-        ChecksummedFile.Read(disk, Name, Version, StateJson.Default.IdentityDocument, static document => IsComplete(document.Identity))
-            .Identity;
+    /// <exception cref="DataDirectoryException">The file is damaged.</exception>
+    /// <exception cref="NewerDataException">The directory needs a newer version of this software.</exception>
+    public static Document Read(IDisk disk)
+    {
+        var document = ChecksummedFile.Read(
+            disk, Name, Version, StateJson.Default.IdentityDocument, static document => IsComplete(document.Identity));
+        NewerDataException.ThrowIfAbove(
+            ClusterVersion.Latest, document.ClusterVersion ?? 0, $"'{disk.Describe(Name)}' has cluster version");
+        return document;
+    }
 
     /// <summary>Whether all required values are present. The deserializer does not enforce nullability annotations.</summary>
     private static bool IsComplete(MemberIdentity? identity) =>
-        identity is { DirectoryId: not 0, Name: not null, InitialMembers: { } members }
+        identity is { Name: not null, InitialMembers: { } members }
         && members.All(static member => member is { Name: not null, PeerUrls: { } urls } && urls.All(static url => url is not null));
 
-    internal sealed record Document(int Version, MemberIdentity Identity);
+    internal sealed record Document(int Version, MemberIdentity Identity, uint? ClusterVersion = null);
 }

@@ -13,7 +13,7 @@ internal static class PeersFile
     public static void Write(IDisk disk, IReadOnlyDictionary<ulong, ulong> directories) =>
         ChecksummedFile.Write(disk, Name, new(Version, directories), StateJson.Default.PeersDocument);
 
-    /// <exception cref="DataDirectoryException">The file is damaged or has a newer format.</exception>
+    /// <exception cref="DataDirectoryException">The file is damaged.</exception>
     public static IReadOnlyDictionary<ulong, ulong> Read(IDisk disk) =>
         ChecksummedFile.Read(disk, Name, Version, StateJson.Default.PeersDocument, static document => document.Directories is not null)
             .Directories;

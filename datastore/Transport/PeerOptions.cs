@@ -13,6 +13,12 @@ public sealed record PeerOptions
 
     public required MemberId Self { get; init; }
 
+    /// <summary>Version of this software, for messages about incompatible peers.</summary>
+    public string SoftwareVersion { get; init; } = "";
+
+    /// <summary>Returns the current cluster version. Peers that do not support it are rejected.</summary>
+    public Func<uint> GetClusterVersion { get; init; } = static () => Protocol.ClusterVersion.Initial;
+
     /// <summary>Random ID of this member's data directory.</summary>
     public ulong DirectoryId { get; init; }
 

@@ -32,6 +32,9 @@ internal readonly record struct StoreState(
     /// <summary>The format version of <see cref="KeyLayout"/> and all records. Increment it with each incompatible change.</summary>
     private const byte Format = 4;
 
+    /// <summary>Every record of format 3 is also valid in format 4, so the next write of this record completes the migration.</summary>
+    private const byte OldestFormat = 3;
+
     private const int SessionsOffset = 30;
     private const int AuthOffset = SessionsOffset + SessionState.EncodedLength;
     private const int EncodedLength = AuthOffset + AuthVersion.EncodedLength;
@@ -42,9 +45,12 @@ internal readonly record struct StoreState(
     /// <summary>Whether the store contains compacted versions that have not been deleted yet.</summary>
     public bool HasCompactionWork => NextCompaction.Main < CompactedRevision;
 
-    public static StoreState Read(IOrderedReader reader) => reader.Get(KeyLayout.State.Span) is { } record ? Decode(record) : Initial;
-
-    public static bool HasNewerFormat(IOrderedReader reader) => reader.Get(KeyLayout.State.Span) is [> Format, ..];
+    public static StoreState Read(IOrderedReader reader)
+    {
+        var record = reader.Get(KeyLayout.State.Span);
+        Protocol.NewerDataException.ThrowIfAbove(Format, record is [var format, ..] ? format : 0, "The store has format");
+        return record is null ? Initial : Decode(record);
+    }
 
     public byte[] Encode()
     {
@@ -60,7 +66,7 @@ internal readonly record struct StoreState(
         return record;
     }
 
-    private static StoreState Decode(ReadOnlySpan<byte> record) => record.Length == EncodedLength && record[0] == Format
+    private static StoreState Decode(ReadOnlySpan<byte> record) => record.Length == EncodedLength && record[0] >= OldestFormat
         ? new(
             BinaryPrimitives.ReadInt64BigEndian(record[1..]),
             BinaryPrimitives.ReadInt64BigEndian(record[9..]),

@@ -23,6 +23,9 @@ internal sealed record AppliedRecord(EntryId Last, Configuration Configuration)
     /// <summary>The record of an empty store.</summary>
     public static AppliedRecord None { get; } = new(EntryId.Zero, Configuration.Empty);
 
+    /// <summary>The cluster version as of this entry. A restore replaces the record, and thereby resets the version.</summary>
+    public uint ClusterVersion { get; init; } = Protocol.ClusterVersion.Initial;
+
     private static ReadOnlySpan<byte> Key => "applied"u8;
 
     public static AppliedRecord Read(ConcurrentStore store)
@@ -44,7 +47,7 @@ internal sealed record AppliedRecord(EntryId Last, Configuration Configuration)
 
     private byte[] Encode()
     {
-        var configuration = new WireConfiguration();
+        var configuration = new WireConfiguration { ClusterVersion = ClusterVersion > Protocol.ClusterVersion.Initial ? ClusterVersion : 0 };
         configuration.Voters.AddRange(Configuration.Voters.Select(voter => voter.Value));
         configuration.Learners.AddRange(Configuration.Learners.Select(learner => learner.Value));
         var bytes = new byte[HeaderBytes + configuration.CalculateSize()];
@@ -64,6 +67,9 @@ internal sealed record AppliedRecord(EntryId Last, Configuration Configuration)
                 new LogIndex(BinaryPrimitives.ReadUInt64BigEndian(bytes))),
             new Configuration(
                 [.. configuration.Voters.Select(voter => new MemberId(voter))],
-                [.. configuration.Learners.Select(learner => new MemberId(learner))]));
+                [.. configuration.Learners.Select(learner => new MemberId(learner))]))
+        {
+            ClusterVersion = Math.Max(configuration.ClusterVersion, Protocol.ClusterVersion.Initial),
+        };
     }
 }

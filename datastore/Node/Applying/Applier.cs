@@ -6,6 +6,7 @@ using Raft.KeyValue;
 using Raft.KeyValue.Leases;
 using Raft.Node.Membership;
 using Raft.Node.Requests;
+using Raft.Protocol;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
 using Raft.Serving;
@@ -27,14 +28,18 @@ internal sealed class Applier
     private readonly WatchHub? _watches;
     private readonly ProposalQueue _proposals;
     private readonly int _keysMax;
+    private readonly VersionRules _versions;
 
     // Used only during Apply; the list is reused to avoid an allocation for each batch.
     private readonly List<(PendingProposal Proposal, CommandResult Result)> _results = [];
 
-    public Applier(ConcurrentStore store, MemberDirectory directory, WatchHub? watches, ProposalQueue proposals, int keysPerIterationMax)
+    public Applier(
+        ConcurrentStore store, MemberDirectory directory, WatchHub? watches, ProposalQueue proposals, int keysPerIterationMax,
+        VersionRules versions)
     {
         (_store, _directory, _watches, _proposals, _keysMax) = (store, directory, watches, proposals, keysPerIterationMax);
-        Record = AppliedRecord.Read(store);
+        _versions = versions;
+        Record = ReadRecord();
         directory.Load(store);
     }
 
@@ -46,7 +51,7 @@ internal sealed class Applier
     {
         _store.Reload();
         _directory.Load(_store);
-        Record = AppliedRecord.Read(_store);
+        Record = ReadRecord();
         _watches?.HandleReload();
     }
 
@@ -77,11 +82,15 @@ internal sealed class Applier
             else if (!entry.Data.IsEmpty)
             {
                 var command = proposal?.Command ?? CommandReader.Read(entry.Data);
+                NewerDataException.ThrowIfAbove(_versions.Supported, _versions.RequiredBy(command), "The log needs cluster version");
                 if (transaction.IsExpensive(command, _keysMax))
                 {
                     expensive = new ExpensiveCommand(entry, command, proposal);
                     break;
                 }
+
+                if (command.RaiseClusterVersion is { } raise)
+                    record = record with { ClusterVersion = Math.Max(record.ClusterVersion, raise.Version) };
 
                 var isMemberCommand = !StoreTransaction.IsSupported(command);
                 membersChanged |= isMemberCommand;
@@ -123,6 +132,13 @@ internal sealed class Applier
         return new AppliedBatch([expensive.Entry], false, expensive.Proposal is { IsFromPeer: true }, leaseChanges);
     }
 
+    private AppliedRecord ReadRecord()
+    {
+        var record = AppliedRecord.Read(_store);
+        NewerDataException.ThrowIfAbove(_versions.Supported, record.ClusterVersion, "The store has cluster version");
+        return record;
+    }
+
     private void Commit(StoreTransaction transaction, AppliedRecord record)
     {
         record.Write(transaction);
@@ -151,7 +167,7 @@ internal sealed class Applier
     }
 
     /// <summary>
-    /// Applies a command that changes a member's name or URLs. The key-value state machine does not handle these commands.
+    /// Applies a command that concerns the members themselves. The key-value state machine does not handle these commands.
     /// </summary>
     private IMessage ApplyMemberCommand(Command command)
     {
@@ -174,9 +190,10 @@ internal sealed class Applier
                     member.PeerURLs.AddRange(update.PeerURLs);
                 });
                 return new MemberUpdateResponse { Members = { _directory.List } };
+            case Command.OperationOneofCase.RaiseClusterVersion:
+                return new MemberListResponse();
             default:
-                throw new InvariantViolationException(
-                    $"the log contains the command {command.OperationCase}, which this version does not support; upgrade this member");
+                throw new NewerDataException("The log contains a command that this version does not support.");
         }
     }
 

@@ -21,6 +21,9 @@ internal sealed class PendingProposal(
     /// <summary>The membership change, or null for a command.</summary>
     public ForwardRequest? MembershipRequest { get; init; }
 
+    /// <summary>If the command raises the cluster version, the members that have accepted the version.</summary>
+    public IReadOnlyList<MemberId>? AcceptedBy { get; init; }
+
     /// <summary>Whether a follower has forwarded the proposal to this member. Such a proposal is never forwarded again.</summary>
     public bool IsFromPeer { get; init; }
 

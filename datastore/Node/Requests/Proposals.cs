@@ -24,14 +24,15 @@ internal sealed class Proposals
     private readonly ProposalQueue _queue;
     private readonly ForwardedProposals _forwarded;
     private readonly Action _transferBeforeRemoval;
+    private readonly Func<uint> _getVersion;
     private readonly Action<PendingProposal> _process;
 
     public Proposals(
         NodeOptions options, ConsensusModule consensus, IForwarder forwarder, Inbox inbox, RequestIntake intake, MemberDirectory directory,
-        ProposalQueue queue, Action transferBeforeRemoval)
+        ProposalQueue queue, Action transferBeforeRemoval, Func<uint> getVersion)
     {
         (_options, _consensus, _inbox, _intake, _queue) = (options, consensus, inbox, intake, queue);
-        _transferBeforeRemoval = transferBeforeRemoval;
+        (_transferBeforeRemoval, _getVersion) = (transferBeforeRemoval, getVersion);
         _membershipRules = new MembershipRules(options, directory);
         _forwarded = new ForwardedProposals(forwarder, inbox, queue);
         _process = Process; // cached to avoid a delegate allocation per proposal
@@ -58,6 +59,19 @@ internal sealed class Proposals
         var proposal = new PendingProposal(_process, _options.CompletionOptions, _intake.Limiter, _intake.NextDeadline, bytes: 0)
         {
             MembershipRequest = request,
+        };
+        return _intake.Submit(proposal).Response;
+    }
+
+    /// <summary>Proposes a higher cluster version. Fails unless this member leads and no further member has joined.</summary>
+    public Task<CommandResult> ProposeVersionAsync(uint version, IReadOnlyList<MemberId> acceptedBy)
+    {
+        var command = new Command { RaiseClusterVersion = new() { Version = version } };
+        var proposal = new PendingProposal(
+            _process, _options.CompletionOptions, _intake.Limiter, _intake.NextDeadline, command.CalculateSize())
+        {
+            Command = command,
+            AcceptedBy = acceptedBy,
         };
         return _intake.Submit(proposal).Response;
     }
@@ -114,15 +128,22 @@ internal sealed class Proposals
         if (!isRetry && !_intake.TryAccept(proposal, proposal.Command))
             return;
 
-        if (_consensus.Role == Role.Leader)
+        // Followers check too, because an older leader cannot recognize a new field.
+        if (!IsUnderstoodByAll(proposal))
+            proposal.Reject(NodeError.ClusterVersionTooLow, isDefiniteError: true);
+        else if (_consensus.Role == Role.Leader)
             Append(proposal);
-        else if (proposal.IsFromPeer)
+        else if (proposal.IsFromPeer || proposal.AcceptedBy is not null)
             proposal.Reject(NodeError.NotLeader, isDefiniteError: true);
         else if (_consensus.Leader != MemberId.None)
             _forwarded.Send(proposal, _consensus.Leader);
         else
             _queue.Hold(proposal, NodeError.NoLeader);
     }
+
+    private bool IsUnderstoodByAll(PendingProposal proposal) => proposal.AcceptedBy is { } accepted
+        ? _consensus.Status.Configuration.Members.All(accepted.Contains)
+        : proposal.Command is null || _options.VersionRules.CanPropose(proposal.Command, _getVersion());
 
     private void Append(PendingProposal proposal)
     {

@@ -12,5 +12,6 @@ public partial class InitializeRequest { static InitializeRequest() => UnknownFi
 public partial class KeepAliveSessionRequest { static KeepAliveSessionRequest() => UnknownFields.Discard(ref _parser); }
 public partial class OpenSessionRequest { static OpenSessionRequest() => UnknownFields.Discard(ref _parser); }
 public partial class PositionRequest { static PositionRequest() => UnknownFields.Discard(ref _parser); }
+public partial class RaiseClusterVersionRequest { static RaiseClusterVersionRequest() => UnknownFields.Discard(ref _parser); }
 public partial class RaiseRevisionRequest { static RaiseRevisionRequest() => UnknownFields.Discard(ref _parser); }
 public partial class WatchStatusRequest { static WatchStatusRequest() => UnknownFields.Discard(ref _parser); }

@@ -24,14 +24,14 @@ internal sealed class BackgroundTaskRunner(TimeProvider time, ILogger logger) : 
     }));
 
     /// <summary>Runs a task twice a second. A failure is logged, and the task runs again at the next interval.</summary>
-    public void StartPeriodic(string name, Func<Task> run) => Start(name, async stop =>
+    public void StartPeriodic(string name, Func<CancellationToken, Task> run) => Start(name, async stop =>
     {
         using var timer = new PeriodicTimer(Interval, time);
         do
         {
             try
             {
-                await run();
+                await run(stop);
             }
             catch (Exception error) when (!stop.IsCancellationRequested)
             {
@@ -40,6 +40,8 @@ internal sealed class BackgroundTaskRunner(TimeProvider time, ILogger logger) : 
         }
         while (await timer.WaitForNextTickAsync(stop));
     });
+
+    public void StartPeriodic(string name, Func<Task> run) => StartPeriodic(name, _ => run());
 
     public void StartPeriodic(string name, Action run) => StartPeriodic(name, () =>
     {

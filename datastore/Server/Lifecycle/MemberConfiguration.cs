@@ -30,6 +30,7 @@ internal static class MemberConfiguration
             Self = new MemberId(identity.MemberId),
             DirectoryId = identity.DirectoryId,
             Directories = new PeerDirectories(directory.ReadPeerDirectories(), directory.WritePeerDirectories),
+            GetClusterVersion = () => directory.ClusterVersion,
             CallTimeout = GetRequestTimeout(options),
             InitialPeers = identity.InitialMembers.ToDictionary(member => new MemberId(member.Id), member => member.PeerUrls),
         };
@@ -55,6 +56,7 @@ internal static class MemberConfiguration
             UncommittedBytesMax = Math.Max(2 * options.Memory.RequestBytes, 2L * options.MaxRequestBytes),
         },
         JoinedMembers = identity.FormedCluster ? [] : InitialIdentity.GetMembers(identity),
+        HoldsClusterVersion = options.HoldClusterVersion,
         NewMemberId = () => BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong))),
         RequestTicks = (int)(GetRequestTimeout(options) / options.HeartbeatInterval),
         TickMs = (long)options.HeartbeatInterval.TotalMilliseconds,

@@ -92,6 +92,13 @@ internal sealed class MemberHost(
             _logger.DataDirectoryExposed(_directory.Path, mode);
         }
 
+        if (_directory.NeedsMigration)
+        {
+            _logger.Migrating(_directory.Path);
+            _directory.Migrate();
+            _logger.Migrated();
+        }
+
         if (_directory.Identity is null)
         {
             switch (options.InitialClusterState)
@@ -277,7 +284,7 @@ internal sealed class MemberHost(
     private void Fail(Exception error)
     {
         Failure = error;
-        if (error is CannotStartException)
+        if (error is CannotStartException or Protocol.NewerDataException)
         {
             _logger.CannotStart(error.Message);
         }
@@ -293,6 +300,7 @@ internal sealed class MemberHost(
     {
         ClusterId = 0,
         Self = MemberId.None,
+        SoftwareVersion = ProductVersion.Own,
         ClientTls = () => certificates.Files?.ForClient() ?? new(),
     };
 }

@@ -82,6 +82,11 @@ internal sealed class RunningMember : IAsyncDisposable
         var ports = new NodePorts(log, store, transport, transport, loop.Wake, loop.RunInBackground, failed)
         {
             Removed = () => removed("local Raft log"),
+            ClusterVersionApplied = version =>
+            {
+                directory.RaiseClusterVersion(version);
+                loggers.CreateLogger<RunningMember>().ClusterVersionApplied(directory.ClusterVersion, Protocol.ClusterVersion.Latest);
+            },
         };
         var node = new Node.Node(MemberConfiguration.CreateNodeOptions(options, identity), ports, recovered);
         var member = new RunningMember(identity, log, store, transport, loop, node, time, loggers);
@@ -195,6 +200,14 @@ internal sealed class RunningMember : IAsyncDisposable
         _tasks.Start(
             "Automatic compaction",
             stop => AutoCompaction.RunAsync(options.AutoCompaction, new NodeCompactionTarget(Node), time, _logger, stop));
+        // The operator raises the version itself, after it has verified the upgrade.
+        if (options.InitialClusterState != InitialClusterState.Await)
+        {
+            _tasks.StartPeriodic(
+                "Raising the cluster version",
+                stop => Node.Status.IsLeader ? Node.RaiseClusterVersionAsync(stop).WaitAsync(stop) : Task.CompletedTask);
+        }
+
         if (options.CorruptCheckTime > TimeSpan.Zero)
         {
             _tasks.Start("Checking for corruption", stop => Corruption.RunAsync(options.CorruptCheckTime, stop));

@@ -43,6 +43,7 @@ internal sealed class ServerMetrics
         Gauge(
             "etcd_server_proposals_pending", "Proposals that are not committed yet.", static member => member.Node.Status.PendingProposals);
         Gauge("raft_server_voters", "Voting members of the cluster.", static member => Status(member).Configuration.Voters.Count);
+        Gauge("raft_server_cluster_version", "Current cluster version.", static member => member.Node.ClusterVersion);
         Gauge("raft_server_term", "Current Raft term.", static member => Status(member).Term.Value);
         Counter("raft_server_linearizable_reads_total", "Reads that a quorum confirmed.", static member => Counters(member).Reads);
         Counter("raft_server_log_compactions_total", "Compactions of the Raft log.", static member => Counters(member).Compactions);

@@ -87,6 +87,9 @@ internal sealed record ServerOptions
 
     public TimeSpan WatchProgressNotifyInterval { get; init; }
 
+    /// <inheritdoc cref="Node.NodeOptions.HoldsClusterVersion"/>
+    public bool HoldClusterVersion { get; init; }
+
     /// <summary>Whether the member checks its data against its peers before serving clients.</summary>
     public bool InitialCorruptCheck { get; init; }
 

@@ -65,6 +65,10 @@ internal static class SettingList
             "Comma-separated hexadecimal IDs of clusters that a recovery has replaced. A member of such a cluster does not start.",
             (o, v) => o with { FencedClusterIds = ClusterIds(v) }),
         new(
+            "hold-cluster-version", "false",
+            "Keep the cluster version from rising after an upgrade, so that the members can return to their previous version.",
+            (o, v) => o with { HoldClusterVersion = Flag(v) }),
+        new(
             "heartbeat-interval", "100", "Interval between heartbeats, in milliseconds or as a duration such as 100ms.",
             (o, v) => o with { HeartbeatInterval = Milliseconds(v) }),
         new(

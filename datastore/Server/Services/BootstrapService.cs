@@ -47,6 +47,10 @@ internal sealed class BootstrapService(MemberHost host, Options.ServerOptions op
         return await restore.RunAsync(requests, context.CancellationToken);
     }
 
+    public override async Task<RaiseClusterVersionResponse> RaiseClusterVersion(
+        RaiseClusterVersionRequest request, ServerCallContext context) =>
+        new() { Version = await host.Require().Node.RaiseClusterVersionAsync(context.CancellationToken) };
+
     public override async Task<ForceNewClusterResponse> ForceNewCluster(ForceNewClusterRequest request, ServerCallContext context)
     {
         await forced.RunAsync(request, context.CancellationToken);

@@ -63,7 +63,7 @@ internal sealed class MemberStatusService(MemberHost host, ServerOptions options
 
     private static bool HasChanged(WatchStatusResponse sent, WatchStatusResponse current) =>
         !sent.Identity.Equals(current.Identity) || sent.Term != current.Term || sent.Leader != current.Leader
-        || sent.IsLearner != current.IsLearner || !sent.Alarms.Equals(current.Alarms);
+        || sent.IsLearner != current.IsLearner || sent.ClusterVersion != current.ClusterVersion || !sent.Alarms.Equals(current.Alarms);
 
     /// <summary>
     /// Returns the cached status, refreshing it if it is stale. All streams share the cache, because any client can open a large number of
@@ -101,6 +101,8 @@ internal sealed class MemberStatusService(MemberHost host, ServerOptions options
         response.LastLogTerm = status.Consensus.Last.Term.Value;
         response.LastLogIndex = status.Consensus.Last.Index.Value;
         response.IsLearner = status.IsLearner;
+        response.ClusterVersion = member.Node.ClusterVersion;
+        response.MaxClusterVersion = Protocol.ClusterVersion.Latest;
         response.StoreBytes = member.Store.SizeBytes.Total;
         response.QuotaBytes = options.QuotaBackendBytes;
         using var view = member.Node.Store.OpenView();

@@ -50,6 +50,11 @@ internal static class SnapshotCommands
                 $"{problem.Message.TrimEnd('.')}. Nothing was changed. 'Raft.Server {Name} --help' describes the commands.");
             return OptionsReader.BadSettings;
         }
+        catch (Protocol.NewerDataException problem)
+        {
+            await error.WriteLineAsync(problem.Message);
+            return ExitCodes.DataTooNew;
+        }
         catch (Exception problem) when (problem is SnapshotException or IOException or UnauthorizedAccessException)
         {
             await error.WriteLineAsync(problem.Message);

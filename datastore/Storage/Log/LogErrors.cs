@@ -21,7 +21,7 @@ public sealed class CorruptLogException(string file, long offset, string finding
     public long Offset { get; } = offset;
 }
 
-/// <summary>Thrown when the log belongs to another cluster or member, or has a newer format than this version supports.</summary>
+/// <summary>Thrown when the log belongs to another cluster or member.</summary>
 /// <param name="message">A description of the mismatch.</param>
 public sealed class ForeignLogException(string message) : IOException(message);
 

@@ -94,13 +94,7 @@ internal static class LogRecovery
 
     private static void CheckHeader(LogReplay replay, LogIdentity identity, SegmentReader reader)
     {
-        if (replay.Header.Version > LogFormat.Version)
-        {
-            throw new ForeignLogException(
-                $"'{reader.File}' has log format {replay.Header.Version}, but this version supports only formats up to "
-                + $"{LogFormat.Version}. Start the version that wrote the log, or a later one. Nothing was changed.");
-        }
-
+        Protocol.NewerDataException.ThrowIfAbove(LogFormat.Version, replay.Header.Version, $"'{reader.File}' has log format");
         if (replay.Header.Identity != identity)
         {
             throw new ForeignLogException(

@@ -66,7 +66,7 @@ public sealed class SegmentedLog : IDisposable
 
     /// <summary>Opens a log and removes the last frame if it was torn by a crash.</summary>
     /// <exception cref="CorruptLogException">The log is damaged. No files were modified.</exception>
-    /// <exception cref="ForeignLogException">The log belongs to another member or has a newer format. No files were modified.</exception>
+    /// <exception cref="ForeignLogException">The log belongs to another member. No files were modified.</exception>
     public static (SegmentedLog Log, RecoveredLog Recovered) Open(IDisk disk, LogOptions options, LogIdentity identity)
     {
         var (end, recovered) = LogRecovery.Run(disk, options, identity);

@@ -63,7 +63,7 @@ public sealed class WriteAheadLog : IWriteAheadLog, IDisposable
 
     /// <summary>Opens a log and starts the writer thread.</summary>
     /// <exception cref="CorruptLogException">The log is damaged. No files were modified.</exception>
-    /// <exception cref="ForeignLogException">The log belongs to another member or has a newer format. No files were modified.</exception>
+    /// <exception cref="ForeignLogException">The log belongs to another member. No files were modified.</exception>
     public static (WriteAheadLog Log, RecoveredLog Recovered) Open(IDisk disk, LogOptions options, LogIdentity identity)
     {
         var (log, recovered) = SegmentedLog.Open(disk, options, identity);

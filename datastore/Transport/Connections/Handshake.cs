@@ -32,6 +32,7 @@ internal static class Handshake
             throw new InvalidDataException($"the peer is member {new MemberId(reply.MemberId)}, not {expected}");
         }
 
+        PeerVersions.Check(reply, options); // first, because the rejections of an incompatible peer have other meanings
         ThrowIfRejected(reply, expected, options);
         if (reply is null or { ClusterId: 0 } or { MemberId: 0 })
         {
@@ -64,7 +65,7 @@ internal static class Handshake
 
     /// <summary>Checks the caller's first frame.</summary>
     /// <exception cref="PeerRejectedException">
-    /// The caller intended to connect to a different member or cluster, has been removed from the cluster, or has lost its data.
+    /// The caller intended to connect to a different member or cluster, is incompatible, has been removed, or has lost its data.
     /// </exception>
     /// <exception cref="IOException">The caller's data directory ID cannot be recorded.</exception>
     public static void CheckCaller(PeerFrame hello, PeerOptions options, IPeerInbox inbox)
@@ -82,6 +83,7 @@ internal static class Handshake
 
         var caller = new MemberId(hello.From);
         CheckNotRemoved(caller, inbox);
+        PeerVersions.Check(hello.Versions, hello.DirectoryId, options);
         if (!options.Directories.TryAccept(caller, hello.DirectoryId))
         {
             throw new PeerRejectedException(Reason.DataLost, DescribeDataLoss(caller));

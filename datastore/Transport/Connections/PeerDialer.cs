@@ -27,6 +27,7 @@ internal static class PeerDialer
             From = options.Self.Value,
             To = expected.Value,
             DirectoryId = options.DirectoryId,
+            Versions = PeerVersions.Own(options),
         };
         var (connection, reply) = await SendHelloAsync(url, hello, Handshake.FrameBytesMax, options, cancellation).ConfigureAwait(false);
         try
@@ -50,6 +51,7 @@ internal static class PeerDialer
         var (connection, reply) = await SendHelloAsync(url, request, DiscoveryBytesMax, options, cancellation).ConfigureAwait(false);
         using (connection)
         {
+            PeerVersions.Check(reply, options);
             Handshake.ThrowIfRejected(reply, MemberId.None, options);
             return reply?.Members ?? throw new InvalidDataException("the peer did not identify itself");
         }

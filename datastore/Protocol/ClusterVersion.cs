@@ -1,0 +1,27 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using Raft.Protocol.V1;
+
+namespace Raft.Protocol;
+
+/// <summary>
+/// The cluster version determines which commands, fields and snapshot formats the members may use. See <c>docs/reference/versions.md</c>.
+/// </summary>
+public static class ClusterVersion
+{
+    /// <summary>Release 8fdf3c5f. Its peer protocol is incompatible with all later versions.</summary>
+    public const uint Incompatible = 1;
+
+    /// <summary>Release d45b4d55, and any cluster that has not raised its version.</summary>
+    public const uint Initial = 2;
+
+    /// <summary>The highest version that this software supports.</summary>
+    public const uint Latest = 3;
+
+    /// <summary>Returns the lowest version whose members understand the operation and all fields of a command.</summary>
+    public static uint RequiredBy(Command command) => command.OperationCase switch
+    {
+        Command.OperationOneofCase.RaiseClusterVersion => Math.Max(3, command.RaiseClusterVersion.Version),
+        _ => Initial,
+    };
+}

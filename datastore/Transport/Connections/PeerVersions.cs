@@ -1,0 +1,43 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using Raft.Protocol;
+using Raft.Protocol.V1;
+
+namespace Raft.Transport.Connections;
+
+/// <summary>Refuses a peer that has no cluster version in common with this member.</summary>
+internal static class PeerVersions
+{
+    public static VersionRange Own(PeerOptions options) =>
+        new() { Min = options.GetClusterVersion(), Max = ClusterVersion.Latest, Software = options.SoftwareVersion };
+
+    /// <exception cref="PeerRejectedException">The reply comes from an incompatible member.</exception>
+    public static void Check(PeerReply? reply, PeerOptions options)
+    {
+        if (reply is { MemberId: not 0 })
+        {
+            Check(reply.Versions, reply.DirectoryId, options);
+        }
+    }
+
+    /// <exception cref="PeerRejectedException">The peer is incompatible.</exception>
+    public static void Check(VersionRange? peer, ulong directoryId, PeerOptions options)
+    {
+        // Two releases send the same preface and no range. Only the later one sends a directory ID.
+        peer ??= directoryId == 0 ? Only(ClusterVersion.Incompatible, "8fdf3c5f") : Only(ClusterVersion.Initial, "d45b4d55");
+        var own = Own(options);
+        var (older, newer) = peer.Max < own.Min ? (peer, own) : (own, peer);
+        if (older.Max < newer.Min)
+        {
+            // Both members log this message, so it names them by version.
+            throw new PeerRejectedException(
+                Rejection.Types.Reason.UnsupportedVersion,
+                $"incompatible versions: {Name(older)} supports at most cluster version {older.Max}, but {Name(newer)} needs at least "
+                + $"{newer.Min} in this cluster. Upgrade all members that run {Name(older)}");
+        }
+    }
+
+    private static VersionRange Only(uint version, string software) => new() { Min = version, Max = version, Software = software };
+
+    private static string Name(VersionRange range) => string.Concat(range.Software.Where(static c => !char.IsControl(c)).Take(64));
+}
