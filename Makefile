@@ -8,7 +8,7 @@ export DOTNET_CLI_TELEMETRY_OPTOUT := 1
 export DOTNET_NOLOGO := 1
 
 .DEFAULT_GOAL := help
-.PHONY: help build up down run test test-all test-extended quick scenarios-update docs-update e2e test-arm64 recovery-scenarios scale scale-faults sim lab robustness differential bench bench-backup images charts crds lint
+.PHONY: help build up down run test test-all test-extended quick scenarios-update docs-update e2e upgrade-test test-arm64 recovery-scenarios scale scale-faults sim lab robustness differential bench bench-backup images charts crds lint
 
 help: ## show this list
 	@awk 'BEGIN { FS = ":.*## " } /^[a-z0-9-]+:.*## / { printf "  make %-18s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -28,8 +28,8 @@ run: ## run three members as local processes until Ctrl-C (TLS=1: with certifica
 test: ## run the tests that need only the .NET SDK (PROJECT=Consensus: all tests of one part; NATIVE=1: with the image's server binary)
 	@tests/run.sh $(PROJECT)
 
-test-all: ## also run the tests that need other programs, and install these (NEEDS=programs or extras: only that group)
-	@NEEDS='$(or $(NEEDS),sdk programs extras)' tests/run.sh $(PROJECT)
+test-all: ## also run the tests that need other programs, and install these (NEEDS=programs, extras or releases: only that group)
+	@NEEDS='$(or $(NEEDS),sdk programs extras releases)' tests/run.sh $(PROJECT)
 
 test-extended: ## run what .ci/run omits: browsers, further object stores, Docker, arm64 and all scenarios (about three hours)
 	@NEEDS=extras tests/run.sh
@@ -37,6 +37,7 @@ test-extended: ## run what .ci/run omits: browsers, further object stores, Docke
 	@tests/EndToEnd/docker/test.sh
 	@$(MAKE) test-arm64
 	@$(MAKE) e2e
+	@$(MAKE) upgrade-test
 	@$(MAKE) recovery-scenarios
 
 quick: ## run the tests that need no server or other process, in about a minute
@@ -50,6 +51,10 @@ docs-update: ## update the tables in docs/reference after changing flags, fields
 
 e2e: ## run the end-to-end tests on Kubernetes (QUICK=1 runs the core scenarios; FILTER=Scaling selects tests; STORE=raft as for `make up`)
 	@STORE=$(STORE) tests/EndToEnd/run.sh $(FILTER)
+
+upgrade-test: ## build the releases from the git history, and upgrade from them, with processes and on Kubernetes
+	@NEEDS=releases tests/run.sh Agent
+	@RELEASES=1 tests/EndToEnd/run.sh $(FILTER)
 
 test-arm64: ## compile the programs for arm64 and run them in an emulator (QUICK=1: only the server)
 	@tests/EndToEnd/arm64.sh

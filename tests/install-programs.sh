@@ -27,6 +27,7 @@ for group in "$@"; do
   case $group in
     Agent:programs | Differential:programs) operator/deploy/etcd.sh ;;
     Agent:extras) tests/Shared/ObjectStores/install.sh ;;
+    Agent:releases) tests/build-releases.sh programs ;;
     Lab:extras) docs/lab/Web/build.sh ;;
     Operator:programs)
       operator/deploy/etcd.sh

@@ -12,6 +12,7 @@
 #   sdk        no trait
 #   programs   etcd and its clients, kube-apiserver, Helm, Prometheus, one S3 store, network namespaces
 #   extras     a browser, Go, Node.js, further object stores
+#   releases   the released versions, built from the git history
 # NATIVE=1 compiles the server ahead of time, as for the image, and tests that binary. This adds two minutes to the build, but the members
 # start faster.
 set -euo pipefail
@@ -136,11 +137,12 @@ while [ $# -gt 0 ] && [ "$1" != -- ]; do
 done
 [ $# -eq 0 ] || shift
 
-if [ ${#folders[@]} -gt 0 ]; then needs=${NEEDS:-sdk programs extras}; else needs=${NEEDS:-sdk} folders=("${all_projects[@]}"); fi
+if [ ${#folders[@]} -gt 0 ]; then needs=${NEEDS:-sdk programs extras releases}; else needs=${NEEDS:-sdk} folders=("${all_projects[@]}"); fi
 for need in $needs; do
-  [[ $need =~ ^(sdk|programs|extras)$ ]] || { echo "tests/run.sh: NEEDS may list sdk, programs and extras; got '$need'" >&2; exit 2; }
+  [[ $need =~ ^(sdk|programs|extras|releases)$ ]] ||
+    { echo "tests/run.sh: NEEDS may list sdk, programs, extras and releases; got '$need'" >&2; exit 2; }
 done
-for need in programs extras; do
+for need in programs extras releases; do
   if ! is_selected $need; then set -- "$@" -trait- "Needs=$need"; elif ! is_selected sdk; then set -- "$@" -trait "Needs=$need"; fi
 done
 
@@ -160,7 +162,7 @@ else
   candidates=("${folders[@]}") folders=() groups=()
   for folder in "${candidates[@]}"; do
     count=${#groups[@]}
-    for need in sdk programs extras; do
+    for need in sdk programs extras releases; do
       has_tests "$folder" $need || continue
       group=$(basename "$(project_of "$folder")"):$need
       if is_selected $need; then groups+=("$group"); elif [ $need != sdk ]; then omitted+=" $group"; fi

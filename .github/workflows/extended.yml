@@ -16,6 +16,7 @@ jobs:
     env: {CI: "true", XDG_CACHE_HOME: /cache}
     steps:
       - uses: actions/checkout@v4
+        with: {fetch-depth: 0} # The upgrade test builds the releases.
       - uses: actions/setup-dotnet@v4
         with: {global-json-file: global.json}
       - uses: mamba-org/setup-micromamba@v2

@@ -10,7 +10,7 @@ replicas: 3
 # Image repository, including the registry.
 image: raft-datastore
 
-# Image tag. Default: the chart's appVersion. Changing it starts a rolling update.
+# Image tag or digest. Default: the chart's appVersion. Changing it starts a rolling update.
 version: ""
 
 imagePullPolicy: IfNotPresent
@@ -58,6 +58,7 @@ disruptionBudget:
 updates:
   # Whether to postpone rolling updates.
   hold: false
+  # backupStoreRef, autoRollback, canaryTimeoutSeconds and holdClusterVersion make upgrades safer: see docs/how-to/upgrade.md.
 
 recovery:
   # Seconds to wait before replacing a member whose pod is stuck terminating on a lost node.

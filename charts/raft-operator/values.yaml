@@ -17,6 +17,9 @@ imagePullSecrets: []
 # storage classes and for patching persistent volumes to set their reclaim policy.
 watchNamespaces: []
 
+# One more namespace for watchNamespaces.
+watchNamespace: ""
+
 backups:
   # Whether the operator takes backups, restores them and mirrors etcd clusters. This requires permissions for Jobs and Deployments.
   enabled: true

@@ -24,6 +24,19 @@ public sealed class UpdateSpec
         + "replacement continue.")]
     [DefaultValue(false)]
     public bool Hold { get; set; }
+
+    [Description("RaftBackupStore for a backup before each change of the image. The upgrade waits until the backup is complete.")]
+    public LocalReference? BackupStoreRef { get; set; }
+
+    [Description("Whether to return to the previous image if the first upgraded member has different data or is not healthy in time.")]
+    public bool? AutoRollback { get; set; }
+
+    [Description("Seconds that the first upgraded member has to start and catch up. If unset, 600.")]
+    [RangeMinimum(10)]
+    public int? CanaryTimeoutSeconds { get; set; }
+
+    [Description("Whether to keep the cluster version after an upgrade, so that a rollback stays possible. A change restarts no pod.")]
+    public bool? HoldClusterVersion { get; set; }
 }
 
 /// <summary>Settings for replacing failed members.</summary>

@@ -23,9 +23,9 @@ public sealed class RaftClusterSpec
     [DefaultValue("raft-datastore")]
     public string Image { get; set; } = "raft-datastore";
 
-    [Description("Image tag. Changing it starts a rolling update, which restarts the leader last.")]
+    [Description("Image tag, sha256:DIGEST or TAG@sha256:DIGEST. Changing it starts a rolling update, which restarts the leader last.")]
     [Required]
-    [Pattern("^[A-Za-z0-9_][A-Za-z0-9_.-]{0,127}$")]
+    [Pattern("^([A-Za-z0-9_][A-Za-z0-9_.-]{0,127}(@sha256:[a-f0-9]{64})?|@?sha256:[a-f0-9]{64})$")]
     public string Version { get; set; } = string.Empty;
 
     [Description("Image pull policy: Always, IfNotPresent or Never.")]

@@ -66,6 +66,16 @@ public sealed class RaftClusterStatus
     [Description("Version of the members. During a rolling update, the previous version.")]
     public string? CurrentVersion { get; set; }
 
+    [Description("Image of the members. During an upgrade, the previous image.")]
+    public string? CurrentImage { get; set; }
+
+    [Description("Cluster version, which determines the features in use and the oldest software that can run.")]
+    public int? ClusterVersion { get; set; }
+
+    [Description("State of the latest upgrade.")]
+    [XMapType(XMapType.Atomic)]
+    public UpgradeStatus? Upgrade { get; set; }
+
     [Description("Backups of the cluster. With a RaftBackupSchedule, the cluster also has the conditions BackedUp and Archiving.")]
     [XMapType(XMapType.Atomic)]
     public ClusterBackupStatus? Backup { get; set; }
@@ -75,7 +85,7 @@ public sealed class RaftClusterStatus
 
     [Description(
         "Conditions of the cluster: Available, Progressing, Degraded, QuorumLost, NoSpace, SpecValid, ObjectsOwned, StorageResized "
-        + "and UpToDate, and where they apply, BackedUp, Archiving, Restoring, BootstrapFailed and RecoveryProposed.")]
+        + "and UpToDate, and where they apply, BackedUp, Archiving, Restoring, BootstrapFailed, RecoveryProposed and UpgradeBlocked.")]
     [XListType(XListType.Map)]
     [XListMapKeys("type")]
     public IList<ClusterCondition>? Conditions { get; set; }
@@ -108,6 +118,12 @@ public sealed class MemberStatus
 
     [Description("Version of the server.")]
     public string? Version { get; set; }
+
+    [Description("Image of the pod.")]
+    public string? Image { get; set; }
+
+    [Description("Index of the last log entry that the member had applied when the status last changed for another reason.")]
+    public long? AppliedIndex { get; set; }
 
     [Description("UID of the pod.")]
     public string? PodUid { get; set; }
@@ -197,4 +213,7 @@ public static class ConditionTypes
 
     /// <summary>Every pod was created from the current pod template.</summary>
     public const string UpToDate = "UpToDate";
+
+    /// <summary>The members do not move to the image in the spec. Absent until the image changes.</summary>
+    public const string UpgradeBlocked = "UpgradeBlocked";
 }

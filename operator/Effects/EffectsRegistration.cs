@@ -38,6 +38,7 @@ internal static class EffectsRegistration
         .AddSingleton<ObjectDeleter>()
         .AddSingleton<VolumeWriter>()
         .AddSingleton<BootstrapExecutor>()
+        .AddSingleton<UpgradeExecutor>()
         .AddSingleton<RecoveryExecutor>()
         .AddSingleton<CertificateIssuer>()
         .AddSingleton<MembershipExecutor>()

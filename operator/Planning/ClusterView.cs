@@ -24,6 +24,7 @@ internal sealed class ClusterView
         Members = observation.Members is MemberList.Known known ? known.Members : [];
         Slots = SlotMatcher.Match(desired, observation, Members, ClusterId);
         Leader = Slots.FirstOrDefault(slot => slot.IsLeader);
+        Upgrade = new UpgradeView(desired.Cluster, observation, Slots);
         _restartRequest = RestartRequest.FindLatest(desired.Cluster, observation, now);
     }
 
@@ -68,6 +69,8 @@ internal sealed class ClusterView
 
     public MemberSlot? Leader { get; }
 
+    public UpgradeView Upgrade { get; }
+
     /// <summary>Whether the cluster rejects writes that add data.</summary>
     public bool HasNoSpaceAlarm => Leader?.Identity?.Status?.HasNoSpaceAlarm == true;
 
@@ -86,15 +89,22 @@ internal sealed class ClusterView
     public int StatefulSetReplicas => Observation.StatefulSetReplicas;
 
     /// <summary>The desired pod template, including requested restarts.</summary>
-    public V1PodTemplateSpec Template => Desired.TemplateRestartedAt(_restartRequest);
+    public V1PodTemplateSpec Template => Desired.TemplateRestartedAt(_restartRequest, Upgrade.Image);
+
+    public string? DesiredHash => TemplateHash.Of(Template);
+
+    /// <summary>Whether the StatefulSet keeps its template. Other changes wait with an upgrade, as they may need its image.</summary>
+    public bool HoldsTemplate => Desired.Cluster.Spec.Updates.Hold || Upgrade.Record?.State == UpgradeStates.BackingUp;
+
+    /// <summary>Whether all members are healthy with the desired template.</summary>
+    public bool IsRolledOut =>
+        Desired.Problems.Count == 0 && IsComplete && Slots.All(slot => slot.Pod is null || slot.Pod.TemplateHash == DesiredHash);
 
     /// <summary>
     /// The hash of the current pod template. While updates are on hold, the existing StatefulSet's template is considered current.
     /// </summary>
     public string? CurrentHash =>
-        Desired.Cluster.Spec.Updates.Hold && Observation.StatefulSet is { } existing
-            ? TemplateHash.Of(existing.Spec?.Template)
-            : TemplateHash.Of(Template);
+        HoldsTemplate && Observation.StatefulSet is { } existing ? TemplateHash.Of(existing.Spec?.Template) : DesiredHash;
 
     /// <summary>Whether a rolling update may proceed: either it is already in progress, or the rollout limit allows it to start.</summary>
     public bool CanUpdatePods => Observation.CanStartRollout || Rollout.IsActive(Status);

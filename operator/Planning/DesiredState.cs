@@ -10,7 +10,7 @@ namespace Raft.Operator.Planning;
 /// <remarks>The objects are built lazily, because building them can fail if the spec is invalid (see <see cref="Problems"/>).</remarks>
 internal sealed class DesiredState(RaftCluster cluster)
 {
-    private readonly Dictionary<string, V1PodTemplateSpec> _templates = [];
+    private readonly Dictionary<(string? Request, string Image), V1PodTemplateSpec> _templates = [];
     private readonly Lazy<V1ServiceAccount> _account = new(() => ObjectBuilder.ServiceAccount(cluster));
     private readonly Lazy<V1Service> _peers = new(() => ObjectBuilder.PeerService(cluster));
     private readonly Lazy<V1Service> _client = new(() => ObjectBuilder.ClientService(cluster));
@@ -40,12 +40,13 @@ internal sealed class DesiredState(RaftCluster cluster)
     public V1Service ClientService => _client.Value;
 
     /// <param name="request">The latest request to restart all members; see <see cref="RestartRequest"/>.</param>
-    public V1PodTemplateSpec TemplateRestartedAt(string? request)
+    /// <param name="image">The image, or null for the one in the spec.</param>
+    public V1PodTemplateSpec TemplateRestartedAt(string? request, string? image = null)
     {
-        var key = request ?? string.Empty;
+        var key = (request, image ?? ImageName.Of(cluster.Spec));
         return _templates.TryGetValue(key, out var template)
             ? template
-            : _templates[key] = PodTemplateBuilder.Build(cluster, request);
+            : _templates[key] = PodTemplateBuilder.Build(cluster, request, image);
     }
 
     public V1StatefulSet StatefulSet(int replicas, V1PodTemplateSpec template, ResourceQuantity claimSize) =>

@@ -54,6 +54,12 @@ internal static class Labels
     /// <summary>RaftCluster annotation: set by a user to approve <c>status.recovery.proposal</c>. The operator removes it.</summary>
     public const string ApproveRecovery = "raft.io/approve-recovery";
 
+    /// <summary>RaftCluster annotation: set to <c>spec.version</c> by a user to approve an upgrade that stops all members.</summary>
+    public const string ApproveUpgrade = "raft.io/approve-upgrade";
+
+    /// <summary>PVC annotation: the UID of a canary pod and its <see cref="CanaryVerdict"/>, separated by a space.</summary>
+    public const string Verification = "raft.io/verification";
+
     /// <summary>RaftCluster annotation: set to <c>true</c> by a user to complete a migration from etcd.</summary>
     public const string Cutover = "raft.io/cutover";
 

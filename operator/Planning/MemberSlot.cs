@@ -44,6 +44,12 @@ internal sealed record MemberSlot
     /// <summary>The identity in the data directory, or null if there is none or the pod has not responded.</summary>
     public MemberProbe.Initialized? Identity => Probe as MemberProbe.Initialized;
 
+    /// <summary>The result of verifying the current pod as a canary, or null if it has not been verified.</summary>
+    public CanaryVerdict? Verdict =>
+        Volume?.Verification?.Split(' ') is [var pod, var text] && pod == Pod?.Uid && Enum.TryParse<CanaryVerdict>(text, out var verdict)
+            ? verdict
+            : null;
+
     /// <summary>
     /// Whether the volume is known to hold no member data. If the pod is unreachable, the value is true only if the PVC is missing or was
     /// created for this RaftCluster and never assigned to a member.

@@ -33,13 +33,13 @@ internal sealed class RaftClusterUnderTest(EndToEndEnvironment environment, stri
     public IReadOnlyDictionary<string, string> Acknowledged => _acknowledged;
 
     /// <summary>Creates the cluster and waits until it is available. Then verifies its members.</summary>
-    public async Task CreateAsync(int replicas)
+    public async Task CreateAsync(int replicas, string? version = null)
     {
         try
         {
-            await _kubernetes.ApplyAsync(Manifest(replicas));
+            await _kubernetes.ApplyAsync(Manifest(replicas, version));
             await KubectlAsync("wait", "--for=condition=Available", $"raftcluster/{name}", "--timeout=240s");
-            await WaitUntilStableAsync(replicas);
+            await WaitUntilStableAsync(replicas, version);
         }
         catch (Exception exception)
         {
@@ -49,7 +49,7 @@ internal sealed class RaftClusterUnderTest(EndToEndEnvironment environment, stri
         }
     }
 
-    public string Manifest(int replicas) =>
+    public string Manifest(int replicas, string? version = null) =>
         $$"""
         apiVersion: raft.io/v1alpha1
         kind: RaftCluster
@@ -59,7 +59,7 @@ internal sealed class RaftClusterUnderTest(EndToEndEnvironment environment, stri
         spec:
           replicas: {{replicas}}
           image: {{environment.Registry}}/raft-datastore
-          version: {{environment.FirstTag}}
+          version: {{version ?? environment.FirstTag}}
           storage:
             size: 1Gi
             retention: {whenScaled: Delete, whenDeleted: Delete}

@@ -7,6 +7,7 @@
 # STORE=raft stores Kubernetes objects in three members of this datastore, and kills their leader every 150 seconds.
 # QUICK=1 runs only the core scenarios, which have the trait Duration=quick.
 # LONG=1 adds the slow backup and recovery scenarios, and runs the others at full size.
+# RELEASES=1 runs only the upgrades from the released versions.
 # KEEP=1 leaves the cluster running. A cluster that was already running is always left running.
 set -euo pipefail
 
@@ -45,10 +46,13 @@ images=$("$repository/operator/deploy/images/build.sh" dev-% dev-%-next)
 datastore=$(grep -m 1 /raft-datastore: <<< "$images")
 operator=$(grep -m 1 /raft-operator: <<< "$images")
 agent=$(grep -m 1 /raft-agent: <<< "$images")
+releases=
+[ "${RELEASES:-}" != 1 ] || releases=$("$repository/tests/build-releases.sh" images)
 "$cluster" up
 KUBECONFIG=$("$cluster" kubeconfig)
 export KUBECONFIG
-"$cluster" load "$operator" "$agent" "$datastore" "$datastore-next"
+# shellcheck disable=SC2086
+"$cluster" load "$operator" "$agent" "$datastore" "$datastore-next" $releases
 
 rm -rf "$results"
 mkdir -p "$results"
@@ -56,6 +60,7 @@ dotnet build "$here/Raft.EndToEnd.Tests.csproj" -c Release --nologo -v quiet
 filter=()
 if [ $# -gt 0 ]; then filter=(-method "*$1*"); fi
 [ "${LONG:-}" = 1 ] || filter+=(-trait- Duration=long)
+if [ -n "$releases" ]; then filter+=(-trait Needs=releases); else filter+=(-trait- Needs=releases); fi
 [ "${QUICK:-}" != 1 ] || filter+=(-trait Duration=quick)
 if [ "${STORE:-etcd}" = raft ]; then
   kill_store_leaders > "$results/store.log" 2>&1 &

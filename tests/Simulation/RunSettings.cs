@@ -118,6 +118,9 @@ internal sealed record RunSettings
     /// <summary>Limits for pending events. With small limits, watchers often become unsynced.</summary>
     public required WatchLimits Watching { get; init; }
 
+    /// <summary>Whether the initial members start with different software versions.</summary>
+    public required bool MixesVersions { get; init; }
+
     public static RunSettings Draw(SeededRandom random)
     {
         int OftenZero(int most) => random.Below(3) == 0 ? 0 : random.Between(1, most);
@@ -171,6 +174,7 @@ internal sealed record RunSettings
                 PublishedBytesMax = random.Pick([200, 5_000, 5_000_000]),
                 CatchUpChangesMax = random.Pick([1, 10, 1_000]),
             },
+            MixesVersions = random.Below(3) == 0,
         };
     }
 }

@@ -8,6 +8,11 @@
 {{ .Values.serviceAccount.name | default (include "raft-operator.name" .) }}
 {{- end }}
 
+{{- /* The watched namespaces as a JSON array, which is empty for all namespaces. */}}
+{{- define "raft-operator.namespaces" -}}
+{{ append (.Values.watchNamespaces | default list) .Values.watchNamespace | compact | uniq | toJson }}
+{{- end }}
+
 {{- define "raft-operator.selector" -}}
 app.kubernetes.io/name: raft-operator
 app.kubernetes.io/instance: {{ .Release.Name }}

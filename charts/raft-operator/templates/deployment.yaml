@@ -1,5 +1,5 @@
 {{- /* An operator watches either one namespace or all namespaces, so each watched namespace gets its own Deployment and lease. */ -}}
-{{- range $namespace := .Values.watchNamespaces | default (list "") }}
+{{- range $namespace := (include "raft-operator.namespaces" . | fromJsonArray) | default (list "") }}
 {{- with $ }}
 ---
 apiVersion: apps/v1

@@ -16,12 +16,12 @@ spec:
   - name: {{ .Release.Namespace }}/{{ include "raft-operator.name" . }}
     rules:
     - alert: RaftOperatorDown
-      expr: (sum(raft_operator_leading{ {{- $of -}} }) or vector(0)) < {{ len (.Values.watchNamespaces | default (list "")) }}
+      expr: (sum(raft_operator_leading{ {{- $of -}} }) or vector(0)) < {{ len ((include "raft-operator.namespaces" . | fromJsonArray) | default (list "")) }}
       for: 10m
       labels: {severity: critical, namespace: {{ .Release.Namespace }}}
       annotations:
         summary: The raft-operator in namespace {{ .Release.Namespace }} is down.
-        description: No replica has held {{ if .Values.watchNamespaces }}one of the leases{{ else }}the lease{{ end }} for ten minutes. All clusters continue to run, but failed members are not replaced.
+        description: No replica has held {{ if (include "raft-operator.namespaces" . | fromJsonArray) }}one of the leases{{ else }}the lease{{ end }} for ten minutes. All clusters continue to run, but failed members are not replaced.
         runbook_url: {{ $runbooks }}/RaftOperatorDown.md
     - alert: RaftReconcileFailing
       expr: |-

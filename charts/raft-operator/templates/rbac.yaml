@@ -2,7 +2,7 @@
 The minimum permissions that the operator needs. A test compares them with the controller's RBAC attributes.
 If watchNamespaces is set, they are limited to those namespaces.
 */ -}}
-{{- range .Values.watchNamespaces }}
+{{- range (include "raft-operator.namespaces" . | fromJsonArray) }}
 {{- /* Fail on a missing namespace before Helm creates any objects. Skip the check offline, where even "default" is not found. */ -}}
 {{- if and (ne . $.Release.Namespace) (lookup "v1" "Namespace" "" "default") (not (lookup "v1" "Namespace" "" .)) }}
 {{- fail (printf "watchNamespaces: namespace %q does not exist" .) }}
@@ -80,7 +80,7 @@ metadata:
   labels: {{- include "raft-operator.labels" . | nindent 4 }}
 rules:
 {{- include "raft-operator.cluster-rules" . }}
-{{- if not .Values.watchNamespaces }}
+{{- if not (include "raft-operator.namespaces" . | fromJsonArray) }}
 {{- include "raft-operator.rules" . }}
 {{- end }}
 ---
@@ -91,7 +91,7 @@ metadata:
   labels: {{- include "raft-operator.labels" . | nindent 4 }}
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: {{ $name }}}
 subjects: {{- toYaml $subjects | nindent 2 }}
-{{- range .Values.watchNamespaces }}
+{{- range (include "raft-operator.namespaces" . | fromJsonArray) }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
@@ -111,7 +111,7 @@ metadata:
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ $name }}}
 subjects: {{- toYaml $subjects | nindent 2 }}
 {{- end }}
-{{- range .Values.watchNamespaces | default (list .Release.Namespace) }}
+{{- range (include "raft-operator.namespaces" . | fromJsonArray) | default (list .Release.Namespace) }}
 ---
 # The lease for leader election.
 apiVersion: rbac.authorization.k8s.io/v1

@@ -28,6 +28,7 @@ internal sealed class StepExecutor(
     CertificateIssuer certificates,
     MembershipExecutor membership,
     RecoveryExecutor recovery,
+    UpgradeExecutor upgrades,
     BootstrapExecutor bootstrap) : IStepExecutor
 {
     public async Task<string?> ExecuteAsync(RaftCluster cluster, Step step, CancellationToken cancellationToken)
@@ -80,6 +81,7 @@ internal sealed class StepExecutor(
             Step.AdoptVolumeClaim adopt => writer.UpdateAsync(AdoptedClaim(cluster, adopt), adopt.Uid, cancellationToken),
             Step.IssueCertificates issue => certificates.ExecuteAsync(cluster, issue.Task, cancellationToken),
             RecoveryStep recover => recovery.ExecuteAsync(cluster, recover, cancellationToken),
+            UpgradeStep upgrade => upgrades.ExecuteAsync(cluster, upgrade, cancellationToken),
             BootstrapStep load => bootstrap.ExecuteAsync(cluster, load, cancellationToken),
             Step.Wait or Step.Nothing => Task.CompletedTask,
             _ => throw new ArgumentException($"unknown step {step.GetType().Name}", nameof(step)),

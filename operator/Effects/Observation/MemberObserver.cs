@@ -9,7 +9,6 @@ using Raft.Operator.Extensions.Caching;
 using Raft.Operator.Planning;
 using Raft.Operator.Planning.Observation;
 using Raft.Protocol.Etcd;
-using Raft.Protocol.V1;
 
 namespace Raft.Operator.Effects.Observation;
 
@@ -143,12 +142,8 @@ internal sealed class MemberObserver(MemberClients clients, LeaderWatches leader
         try
         {
             var client = clients.GetOrCreate(cluster, pod.Name, pod.Ip, credentials);
-            using var stream = client.Status.Watch(
-                new WatchStatusRequest { Once = true }, deadline: DateTime.UtcNow + RequestTimeout, cancellationToken: cancellationToken);
-            MemberProbe probe = new MemberProbe.Unreachable("the member closed the stream");
-            while (await stream.ResponseStream.MoveNext(cancellationToken).ConfigureAwait(false))
-                probe = Convert(stream.ResponseStream.Current);
-            return probe;
+            return await MemberProber.ProbeAsync(client, new(null, DateTime.UtcNow + RequestTimeout, cancellationToken))
+                .ConfigureAwait(false);
         }
         catch (Exception error) when (IsUnreachable(error))
         {
@@ -158,26 +153,6 @@ internal sealed class MemberObserver(MemberClients clients, LeaderWatches leader
 
     private static bool IsLeader(MemberProbe probe) =>
         probe is MemberProbe.Initialized { Status.Leader: { } leader } initialized && leader == initialized.MemberId;
-
-    private static MemberProbe Convert(WatchStatusResponse status) => Convert(
-        status.Identity,
-        // Term 0 means that the member has an identity, but is not running yet or has been removed.
-        status.Term == 0 ? null : new MemberReport(
-            status.Leader == 0 ? null : new MemberId(status.Leader), status.Term, status.CommitIndex, status.AppliedIndex, status.IsLearner,
-            [.. status.Alarms.Select(Format)], status.StoreBytes, status.QuotaBytes,
-            status.LastLogTerm, status.LastLogIndex));
-
-    private static MemberProbe Convert(IdentityResponse identity, MemberReport? status) => identity.State switch
-    {
-        IdentityResponse.Types.State.Awaiting => new MemberProbe.Uninitialized(identity.Version),
-        IdentityResponse.Types.State.Initialized => new MemberProbe.Initialized(
-            new ClusterId(identity.ClusterId), new MemberId(identity.MemberId), identity.Version, status),
-        _ => new MemberProbe.Unreachable($"the member reports the unknown state {identity.State}"),
-    };
-
-    /// <summary>Formats an alarm as it appears in the errors field of etcd's status response.</summary>
-    private static string Format(AlarmMember alarm) =>
-        (alarm.MemberID == 0 ? "" : $"memberID:{alarm.MemberID} ") + $"alarm:{alarm.Alarm.ToString().ToUpperInvariant()} ";
 
     // Invalid credentials or an untrusted server mark only this member as unreachable; they do not fail the whole observation.
     private static bool IsUnreachable(Exception error) =>

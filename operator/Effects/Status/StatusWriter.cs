@@ -53,9 +53,11 @@ internal sealed class StatusWriter(IKubernetesClient kubernetes) : IStatusWriter
     private static JsonObject Comparable(RaftClusterStatus status, bool isTransient)
     {
         var json = Derived(status);
+        foreach (var member in json["members"]?.AsArray() ?? [])
+            member!.AsObject().Remove("appliedIndex"); // it changes with every write to the cluster
         if (!isTransient)
             return json;
-        foreach (var informational in (string[])["replicas", "readyReplicas", "updatedReplicas", "currentVersion"])
+        foreach (var informational in (string[])["replicas", "readyReplicas", "updatedReplicas", "currentVersion", "clusterVersion"])
             json.Remove(informational);
         json["members"] = string.Join(',', (status.Members ?? []).Select(member => member.Id).OfType<string>());
         json["conditions"] = string.Join(',', (status.Conditions ?? [])

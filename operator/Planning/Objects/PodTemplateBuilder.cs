@@ -19,7 +19,7 @@ internal static class PodTemplateBuilder
 
     /// <summary>Builds the template and adds its hash as an annotation.</summary>
     /// <param name="restartRequest">The latest request to restart all members; see <see cref="RestartRequest"/>.</param>
-    public static V1PodTemplateSpec Build(RaftCluster cluster, string? restartRequest = null)
+    public static V1PodTemplateSpec Build(RaftCluster cluster, string? restartRequest = null, string? image = null)
     {
         var labels = new Dictionary<string, string>(cluster.Spec.PodLabels ?? new Dictionary<string, string>());
         foreach (var (key, value) in Labels.All(cluster))
@@ -31,7 +31,7 @@ internal static class PodTemplateBuilder
                 Labels = labels,
                 Annotations = new Dictionary<string, string>(cluster.Spec.PodAnnotations ?? new Dictionary<string, string>()),
             },
-            Spec = PodSpec(cluster),
+            Spec = PodSpec(cluster, image ?? ImageName.Of(cluster.Spec)),
         };
         if (restartRequest is not null)
             template.Metadata.Annotations[Labels.RestartedAt] = restartRequest;
@@ -60,7 +60,7 @@ internal static class PodTemplateBuilder
         return Convert.ToHexStringLower(bytes)[..16];
     }
 
-    private static V1PodSpec PodSpec(RaftCluster cluster)
+    private static V1PodSpec PodSpec(RaftCluster cluster, string image)
     {
         var spec = cluster.Spec;
         return new V1PodSpec
@@ -76,7 +76,7 @@ internal static class PodTemplateBuilder
             NodeSelector = spec.Placement?.NodeSelector is { Count: > 0 } selector ? selector : null,
             TopologySpreadConstraints = NullIfEmpty(spec.Placement?.TopologySpreadConstraints ?? DefaultSpread(ClusterNames.Of(cluster))),
             SecurityContext = SecurityContext(spec.SecurityContext ?? SecurityContextSpec.Default),
-            Containers = [Container(cluster)],
+            Containers = [Container(cluster, image)],
             Volumes = Volumes(cluster),
         };
     }
@@ -99,10 +99,10 @@ internal static class PodTemplateBuilder
         Capabilities = new V1Capabilities { Drop = ["ALL"] },
     };
 
-    private static V1Container Container(RaftCluster cluster) => new()
+    private static V1Container Container(RaftCluster cluster, string image) => new()
     {
         Name = ClusterNames.Container,
-        Image = $"{cluster.Spec.Image}:{cluster.Spec.Version}",
+        Image = image,
         ImagePullPolicy = cluster.Spec.ImagePullPolicy,
         Args = [.. ServerFlags.Of(cluster)],
         Env =

@@ -35,7 +35,18 @@ internal sealed record MemberReport(
     MemberId? Leader, ulong Term, ulong CommitIndex, ulong AppliedIndex, bool IsLearner = false, ImmutableArray<string> Errors = default,
     long StoreBytes = 0, long QuotaBytes = 0, ulong LastLogTerm = 0, ulong LastLogIndex = 0)
 {
+    /// <summary>The cluster version of release 8fdf3c5f.</summary>
+    public const int IncompatibleVersion = 1;
+
+    /// <summary>The cluster version of release d45b4d55, whose members do not report it.</summary>
+    public const int InitialVersion = 2;
+
     private const string AlarmedMember = "memberID:";
+
+    public int ClusterVersion { get; init; } = InitialVersion;
+
+    /// <summary>The highest cluster version that the member supports.</summary>
+    public int MaxClusterVersion { get; init; } = InitialVersion;
 
     /// <summary>Whether any member has an active NOSPACE alarm. All members then reject writes that add data.</summary>
     public bool HasNoSpaceAlarm => FindAlarms("NOSPACE").Any();

@@ -32,6 +32,9 @@ internal sealed record VolumeView
     /// <inheritdoc cref="Labels.Joining"/>
     public bool Joining { get; init; }
 
+    /// <inheritdoc cref="Labels.Verification"/>
+    public string? Verification { get; init; }
+
     public ResourceQuantity? Requested { get; init; }
 
     /// <summary>Actual size of the volume, or null if the PVC is not bound.</summary>
@@ -68,6 +71,7 @@ internal sealed record VolumeView
             ClusterId = Planning.ClusterId.Parse(claim.GetAnnotation(Labels.ClusterId)),
             Retained = claim.GetAnnotation(Labels.Retained) is not null,
             Joining = claim.GetAnnotation(Labels.Joining) is not null,
+            Verification = claim.GetAnnotation(Labels.Verification),
             Requested = claim.Spec?.Resources?.Requests?.TryGetValue("storage", out var requested) == true ? requested : null,
             Capacity = claim.Status?.Capacity?.TryGetValue("storage", out var capacity) == true ? capacity : null,
             StorageClass = claim.Spec?.StorageClassName,

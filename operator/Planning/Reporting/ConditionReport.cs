@@ -56,6 +56,7 @@ internal static class ConditionReport
             Condition(view, ConditionTypes.ObjectsOwned, ObjectsOwned(view)),
             Condition(view, ConditionTypes.StorageResized, StorageResized(view)),
             Condition(view, ConditionTypes.UpToDate, RolloutReport.Create(view, rule, step)),
+            .. UpgradeReport.Create(view) is { } upgrade ? new[] { Condition(view, ConditionTypes.UpgradeBlocked, upgrade) } : [],
         ];
     }
 

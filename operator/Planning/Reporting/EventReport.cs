@@ -18,7 +18,10 @@ internal static class EventReport
 {
     // For these conditions, True indicates a problem.
     private static readonly HashSet<string> Problems =
-        [ConditionTypes.Degraded, ConditionTypes.BootstrapFailed, ConditionTypes.QuorumLost, ConditionTypes.NoSpace];
+    [
+        ConditionTypes.Degraded, ConditionTypes.BootstrapFailed, ConditionTypes.QuorumLost, ConditionTypes.NoSpace,
+        ConditionTypes.UpgradeBlocked,
+    ];
 
     // Every step already publishes its own event, so events for these conditions would be redundant.
     private static readonly HashSet<string> CoveredBySteps =

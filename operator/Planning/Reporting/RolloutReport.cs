@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using Raft.Operator.Api;
-using Raft.Operator.Planning.Objects;
 using Raft.Operator.Planning.Rules;
 
 namespace Raft.Operator.Planning.Reporting;
@@ -14,9 +13,8 @@ internal static class RolloutReport
         if (PreconditionRule.FindProblems(view).Count > 0)
             return new Finding(null, "Invalid", "the spec is invalid");
         // Unlike ClusterView.IsOutdated, compare the pods with the desired template even while updates are on hold.
-        var hash = TemplateHash.Of(view.Template);
         var outdated = view.Slots
-            .Where(slot => slot.Pod is { } pod && pod.TemplateHash != hash)
+            .Where(slot => slot.Pod is { } pod && pod.TemplateHash != view.DesiredHash)
             .Select(slot => slot.Name)
             .ToList();
         var isHeld = view.Desired.Cluster.Spec is { Updates.Hold: true } or { Paused: true };
@@ -26,6 +24,8 @@ internal static class RolloutReport
             // The update counts towards the rollout limit until all updated members are healthy.
             return isActive && !view.IsComplete
                 ? new Finding(false, Rollout.Rolling, "waiting for the updated members to become healthy")
+                : view.Upgrade.Image != ImageName.Of(view.Desired.Cluster.Spec)
+                ? new Finding(false, "Pending", $"the pods keep {view.Upgrade.Image}; see the {ConditionTypes.UpgradeBlocked} condition")
                 : new Finding(true, "UpToDate", "every pod has the current template");
         }
 

@@ -14,6 +14,7 @@ internal static class StatusReport
         var conditions = ConditionReport.Create(view, rule, step);
         var backups = BackupSummary.Create(view.Observation.Backups, view.Status.ClusterId);
         conditions.AddRange(backups?.CreateConditions(view.Desired.Cluster, view.Now.UtcDateTime) ?? []);
+        var upgrade = UpgradeRule.Advance(view);
         return new RaftClusterStatus
         {
             Phase = PhaseReport.Create(view, rule, conditions),
@@ -36,6 +37,11 @@ internal static class StatusReport
             Selector = Labels.SelectorText(view.Desired.Names),
             QuorumMissingSince = ConditionReport.QuorumMissingSince(view)?.UtcDateTime,
             CurrentVersion = CurrentVersion(view),
+            CurrentImage = view.IsRolledOut && upgrade is null or { State: UpgradeStates.Completed }
+                ? view.Upgrade.Image
+                : view.Upgrade.CurrentImage,
+            ClusterVersion = view.Upgrade.ClusterVersion,
+            Upgrade = upgrade,
             Backup = backups?.Status,
             Conditions = conditions,
         };
@@ -64,6 +70,8 @@ internal static class StatusReport
                         MemberProbe.Initialized { SoftwareVersion: { Length: > 0 } version } => version,
                         _ => null,
                     },
+                    Image = slot.Pod?.Image,
+                    AppliedIndex = (long?)slot.Identity?.Status?.AppliedIndex,
                     PodUid = slot.Pod?.Uid,
                     VolumeUid = slot.Volume?.Uid,
                     // A recovery proposal names the node on which a lost member last ran.
@@ -103,7 +111,7 @@ internal static class StatusReport
     /// <summary>Returns the image tag of the pods. During a rolling update, returns the previous tag.</summary>
     private static string? CurrentVersion(ClusterView view)
     {
-        var tags = view.Slots.Select(slot => Tag(slot.Pod?.Image)).OfType<string>().Distinct(StringComparer.Ordinal).ToList();
+        var tags = view.Slots.Select(slot => ImageName.VersionOf(slot.Pod?.Image)).OfType<string>().Distinct().ToList();
         return tags.Count switch
         {
             0 => null,
@@ -111,11 +119,5 @@ internal static class StatusReport
             _ => tags.FirstOrDefault(tag => tag == view.Status.CurrentVersion)
                 ?? tags.FirstOrDefault(tag => tag != view.Desired.Cluster.Spec.Version),
         };
-    }
-
-    private static string? Tag(string? image)
-    {
-        var colon = image?.LastIndexOf(':') ?? -1;
-        return colon > image?.LastIndexOf('/') ? image[(colon + 1)..] : null;
     }
 }

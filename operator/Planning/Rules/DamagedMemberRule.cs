@@ -69,8 +69,12 @@ internal static class DamagedMemberRule
             return null;
         if (view.CorruptMembers.Contains(member.Id))
             return "the corruption check found different data";
+        if (slot.Verdict == CanaryVerdict.Outvoted)
+            return "the verification of the upgrade found different data";
         return FindPersistentExitCode(view, slot) switch
         {
+            // The new image may be at fault. After a rollback, the previous image shows whether the data is intact.
+            _ when UpgradeRule.IsCanary(view, slot) => null,
             DataDamaged => "its data is damaged",
             Failed when IsVolumeAtFault(view, slot) => "it cannot start because of a failed disk or invalid data",
             // Other exit codes may be unrelated to the volume, for example if a certificate has expired.

@@ -28,7 +28,7 @@ internal static class StatefulSetRule
                 $"{desired.Names.Pod(requiredReplicas - 1)} is a member and needs its pod", name, existing.Metadata.Uid, requiredReplicas);
         }
 
-        var template = WithFencing(desired.Cluster.Spec.Updates.Hold ? existing.Spec.Template : view.Template);
+        var template = WithFencing(view.HoldsTemplate ? existing.Spec.Template : view.Template);
         // Keep the existing size, because the claim template is immutable. VolumeExpansionRule recreates the StatefulSet to change the
         // size.
         var target = desired.StatefulSet(view.StatefulSetReplicas, template, StatefulSetBuilder.ClaimSize(existing) ?? desired.StorageSize);

@@ -85,6 +85,8 @@ internal sealed class MemberConnection : IDisposable
 
     public Auth.AuthClient Auth => new(_channel);
 
+    public Watch.WatchClient Watches => new(_channel);
+
     public Lease.LeaseClient Leases => new(_channel);
 
     public Sessions.SessionsClient Sessions => new(_channel);

@@ -20,6 +20,17 @@ internal sealed class OperatorRelease(KubernetesAccess kubernetes, string regist
             .. settings.SelectMany(setting => new[] { "--set", setting }),
         ]);
 
+    /// <summary>Replaces the operator with that of a released commit, from that commit's chart.</summary>
+    public async Task InstallReleasedAsync(string commit, bool hasBackups)
+    {
+        await UninstallAsync();
+        var chart = Processes.ToolCache.GetPath($"releases/{commit}/source/charts/raft-operator", "tests/build-releases.sh images");
+        var backups = $",backups.enabled=true,backups.agentImage.repository={registry}/raft-agent,backups.agentImage.tag={commit}";
+        await kubernetes.HelmAsync(
+            "install", Release, chart, "--namespace", Namespace, "--wait", "--timeout", "3m",
+            "--set", $"image.repository={registry}/raft-operator,image.tag={commit}{(hasBackups ? backups : "")}");
+    }
+
     public Task UninstallAsync() => kubernetes.HelmAsync("uninstall", Release, "--namespace", Namespace, "--wait", "--timeout", "2m");
 
     /// <summary>

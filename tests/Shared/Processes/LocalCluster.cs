@@ -34,7 +34,7 @@ public sealed class LocalCluster : IAsyncDisposable
             AddMember(((char)('a' + number)).ToString());
     }
 
-    public ServerProgram Program { get; }
+    public ServerProgram Program { get; set; }
 
     public string Folder => _folder.FullName;
 

@@ -94,6 +94,8 @@ internal sealed class ClusterUnderTest
         CatchUpEntries = Settings.CatchUpEntries,
         LeasesRevokedPerTick = Settings.LeasesRevokedPerTick,
         Watching = Settings.Watching,
+        VersionRules = member.Software,
+        HoldsClusterVersion = member.Software.Holds,
         LearnersMax = 2,
         CompactionBatchSize = 3,
         KeysPerIterationMax = Settings.KeysPerIterationMax,

@@ -16,6 +16,8 @@ internal class Components
 
     public virtual ConsensusRules Rules => ConsensusRules.Standard;
 
+    public virtual MemberSoftware CreateSoftware() => new();
+
     public virtual IDisk Disk(IDisk disk) => disk;
 
     public virtual RecoveredLog Recovered(RecoveredLog log) => log;

@@ -50,6 +50,9 @@ internal sealed class SimulatedMember : INetworkHost
         Disk = new MemberDisk(cluster, this);
         Ports = new MemberPorts(cluster, this);
         Monitor = new MemberMonitor(cluster, this);
+        Software = cluster.Components.CreateSoftware();
+        if (!cluster.Settings.MixesVersions || initialMembers is null)
+            Software.Upgrade();
         TickMilliseconds = random.Between(FastestTickMilliseconds, 110);
         cluster.Trace.AddMember(id);
         SegmentedLog.Create(Disk.Content, LogOptions, Identity);
@@ -68,6 +71,8 @@ internal sealed class SimulatedMember : INetworkHost
     public MemberMonitor Monitor { get; }
 
     public MemberPorts Ports { get; }
+
+    public MemberSoftware Software { get; }
 
     public MemberDisk Disk { get; }
 
@@ -106,6 +111,7 @@ internal sealed class SimulatedMember : INetworkHost
     public void Start()
     {
         Incarnation++;
+        Software.Restart(Random);
         (_isPublishingName, _pausedUntil, _failure) = (false, 0, null);
         _iteration = new PendingAction(this, () => Random.Below(4), RunIterations);
         _poll = new PendingAction(this, () => Random.Between(1, 5), () => Node!.SendDeferredCommit());

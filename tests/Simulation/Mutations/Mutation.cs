@@ -9,7 +9,10 @@ internal sealed record Mutation(string Name, Components Components)
 {
     /// <summary>All mutations. Each is detected within a few hundred seeds.</summary>
     public static IReadOnlyList<Mutation> All { get; } =
-        [.. CoreMutations.All, .. LogMutations.All, .. StateMutations.All, .. ForwardingMutations.All, .. LeaseMutations.All];
+    [
+        .. CoreMutations.All, .. LogMutations.All, .. StateMutations.All, .. ForwardingMutations.All, .. LeaseMutations.All,
+        .. VersionMutations.All,
+    ];
 
     /// <summary>Runs seeds until one detects the mutation.</summary>
     /// <returns>The seed and the violation that it found. The violation is null if no seed detected the mutation.</returns>

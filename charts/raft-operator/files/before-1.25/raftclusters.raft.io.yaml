@@ -48,8 +48,8 @@ spec:
                   default: raft-datastore
                 version:
                   type: string
-                  description: Image tag. Changing it starts a rolling update, which restarts the leader last.
-                  pattern: ^[A-Za-z0-9_][A-Za-z0-9_.-]{0,127}$
+                  description: Image tag, sha256:DIGEST or TAG@sha256:DIGEST. Changing it starts a rolling update, which restarts the leader last.
+                  pattern: ^([A-Za-z0-9_][A-Za-z0-9_.-]{0,127}(@sha256:[a-f0-9]{64})?|@?sha256:[a-f0-9]{64})$
                 imagePullPolicy:
                   type: string
                   description: 'Image pull policy: Always, IfNotPresent or Never.'
@@ -626,6 +626,28 @@ spec:
                       type: boolean
                       description: Postpones rolling updates, including those caused by an operator upgrade. Scaling and member replacement continue.
                       default: false
+                    backupStoreRef:
+                      type: object
+                      properties:
+                        name:
+                          type: string
+                          description: Name of the object, which must be in the same namespace.
+                          maxLength: 253
+                          pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                      required:
+                        - name
+                      description: RaftBackupStore for a backup before each change of the image. The upgrade waits until the backup is complete.
+                    autoRollback:
+                      type: boolean
+                      description: Whether to return to the previous image if the first upgraded member has different data or is not healthy in time.
+                    canaryTimeoutSeconds:
+                      type: integer
+                      format: int32
+                      description: Seconds that the first upgraded member has to start and catch up. If unset, 600.
+                      minimum: 10
+                    holdClusterVersion:
+                      type: boolean
+                      description: Whether to keep the cluster version after an upgrade, so that a rollback stays possible. A change restarts no pod.
                   default:
                     hold: false
                   description: Settings for rolling updates.
@@ -1052,6 +1074,13 @@ spec:
                       version:
                         type: string
                         description: Version of the server.
+                      image:
+                        type: string
+                        description: Image of the pod.
+                      appliedIndex:
+                        type: integer
+                        format: int64
+                        description: Index of the last log entry that the member had applied when the status last changed for another reason.
                       podUid:
                         type: string
                         description: UID of the pod.
@@ -1098,6 +1127,40 @@ spec:
                 currentVersion:
                   type: string
                   description: Version of the members. During a rolling update, the previous version.
+                currentImage:
+                  type: string
+                  description: Image of the members. During an upgrade, the previous image.
+                clusterVersion:
+                  type: integer
+                  format: int32
+                  description: Cluster version, which determines the features in use and the oldest software that can run.
+                upgrade:
+                  type: object
+                  properties:
+                    from:
+                      type: string
+                      description: Image before the upgrade.
+                    to:
+                      type: string
+                      description: Image after the upgrade.
+                    state:
+                      type: string
+                      description: BackingUp, Verifying, Rolling, Completed, Stopped or RolledBack.
+                    failure:
+                      type: string
+                      description: Why the upgrade was stopped or rolled back.
+                    backup:
+                      type: string
+                      description: Name of the RaftBackup that precedes the upgrade.
+                    fromMaxClusterVersion:
+                      type: integer
+                      format: int32
+                      description: Highest cluster version that the previous image supports.
+                    rollbackPossible:
+                      type: boolean
+                      description: Whether the members can return to the previous image.
+                  description: State of the latest upgrade.
+                  x-kubernetes-map-type: atomic
                 backup:
                   type: object
                   properties:
@@ -1155,7 +1218,7 @@ spec:
                     required:
                       - type
                       - status
-                  description: 'Conditions of the cluster: Available, Progressing, Degraded, QuorumLost, NoSpace, SpecValid, ObjectsOwned, StorageResized and UpToDate, and where they apply, BackedUp, Archiving, Restoring, BootstrapFailed and RecoveryProposed.'
+                  description: 'Conditions of the cluster: Available, Progressing, Degraded, QuorumLost, NoSpace, SpecValid, ObjectsOwned, StorageResized and UpToDate, and where they apply, BackedUp, Archiving, Restoring, BootstrapFailed, RecoveryProposed and UpgradeBlocked.'
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - type

@@ -33,7 +33,7 @@ public abstract class RecoveryScenario(SampleCluster shared) : IAsyncLifetime
 
     internal Guide BackupGuide => new(Environment, "back-up-and-restore");
 
-    public async ValueTask InitializeAsync() => await shared.EnsureCreatedAsync();
+    public virtual async ValueTask InitializeAsync() => await shared.EnsureCreatedAsync();
 
     public async ValueTask DisposeAsync()
     {

@@ -12,9 +12,14 @@ internal sealed class AgentProcess : IAsyncDisposable
     private readonly string _statusUrl = $"http://127.0.0.1:{FreePort.Take()}";
 
     public AgentProcess(AgentTask task, params KeyValuePair<string, string>[] environment)
+        : this(ProgramPath, task, environment)
+    {
+    }
+
+    public AgentProcess(string program, AgentTask task, params KeyValuePair<string, string>[] environment)
     {
         var json = AgentProtocol.Encode(task with { ResultPath = _resultPath, StatusUrl = _statusUrl });
-        Process = ChildProcess.Start(ProgramPath, [], [new(AgentProtocol.TaskVariable, json), .. environment]);
+        Process = ChildProcess.Start(program, [], [new(AgentProtocol.TaskVariable, json), .. environment]);
     }
 
     public static string ProgramPath => Path.Combine(AppContext.BaseDirectory, "Raft.Agent");

@@ -42,7 +42,7 @@ internal sealed class LogTarget : IFuzzTarget
             CheckAcceptsEntries(disk, recovered);
             return "accepted";
         }
-        catch (Exception rejection) when (rejection is CorruptLogException or ForeignLogException)
+        catch (Exception rejection) when (rejection is CorruptLogException or ForeignLogException or Protocol.NewerDataException)
         {
             if (!disk.List().SequenceEqual(before.List()) || disk.List().Any(name => !disk[name].AsSpan().SequenceEqual(before[name])))
                 throw new FuzzFindingException("a rejected log was changed");

@@ -27,7 +27,8 @@ internal sealed class PeerTarget : IFuzzTarget
     private const ulong Cluster = 7;
     private const byte AllData = 0x80;
 
-    private static readonly PeerOptions Options = new() { ClusterId = Cluster, Self = new(1) };
+    /// <summary>Accepts frames without versions, so that the inputs of the corpus get past the handshake.</summary>
+    private static readonly PeerOptions Options = new() { ClusterId = Cluster, Self = new(1), GetClusterVersion = () => 1 };
 
     public string Name => "peer";
 

@@ -72,11 +72,15 @@ internal sealed class RecordTarget : IFuzzTarget
         var disk = new InMemoryDisk { [IdentityFile.Name] = bytes };
         try
         {
-            var identity = IdentityFile.Read(disk);
+            var identity = IdentityFile.Read(disk).Identity;
             return identity is { Name: not null, InitialMembers: { } members }
                 && members.All(member => member is { Name: not null, PeerUrls: not null })
                 ? "accepted"
                 : throw new FuzzFindingException("an incomplete identity is accepted");
+        }
+        catch (Protocol.NewerDataException)
+        {
+            return "rejected (identity: newer version)";
         }
         catch (DataDirectoryException rejection)
         {

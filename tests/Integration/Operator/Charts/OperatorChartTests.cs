@@ -44,6 +44,16 @@ public sealed class OperatorChartTests(ApiServer server)
         Assert.Contains("--namespace=only", Pod(objects).Containers.Single().Args);
     }
 
+    [Theory]
+    [InlineData("watchNamespace=only")]
+    [InlineData("watchNamespace=only,watchNamespaces={only}")]
+    public async Task The_value_for_a_single_namespace_limits_the_operator(string setting)
+    {
+        var objects = await RenderAsync(setting);
+        Assert.Contains("--namespace=only", Pod(objects).Containers.Single().Args);
+        Assert.DoesNotContain("secrets get", objects.OfType<V1ClusterRole>().Single().Rules.SelectMany(Permissions));
+    }
+
     [Fact]
     public async Task Each_watched_namespace_has_its_own_operator_lease_and_roles()
     {

@@ -39,8 +39,13 @@ internal sealed partial class ReferencePage(string name)
             }
         }
 
-        var last = lines.FindLastIndex(line => line.StartsWith('|')) + 1;
-        lines.InsertRange(last, missing.Select(row => Format(row.Key, row.Value)));
+        foreach (var (added, cells) in missing)
+        {
+            var row = Format(added, cells);
+            var closest = lines.Index().MaxBy(line => (line.Item.AsSpan().CommonPrefixLength(row), line.Index));
+            lines.Insert(closest.Index + 1, row);
+        }
+
         if (IsUpdate)
         {
             File.WriteAllLines(_path, lines);

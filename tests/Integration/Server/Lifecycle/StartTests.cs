@@ -347,5 +347,5 @@ public sealed class StartTests : IDisposable
         $"--data-dir={dataDirectory}",
         "--name=a",
         "--listen-client-urls=http://127.0.0.1:0",
-        "--listen-peer-urls=http://127.0.0.1:1");
+        $"--listen-peer-urls=http://127.0.0.1:{FreePort.Take()}");
 }

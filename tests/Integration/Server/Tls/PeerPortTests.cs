@@ -156,6 +156,7 @@ public sealed class PeerPortTests : IDisposable
         var known = (await OpenStreamAsync(new PeerFrame { Discovery = new() }, member, "member", authority))!.Members;
         var to = IdOf(member);
         var hello = new PeerFrame { ClusterId = known.ClusterId, From = IdOf(caller), To = to, DirectoryId = DirectoryIdOf(caller) };
+        hello.Versions = new() { Max = Protocol.ClusterVersion.Latest };
 
         var answer = await OpenStreamAsync(hello, member, "member", authority);
         Assert.Equal(to, answer?.MemberId);

@@ -159,7 +159,7 @@ public sealed class DataDirectoryTests : IDisposable
         var json = File.ReadAllLines(path)[0].Replace("\"version\":1", "\"version\":99", StringComparison.Ordinal);
         var checksum = Protocol.Crc32C.Compute(System.Text.Encoding.UTF8.GetBytes(json));
         File.WriteAllText(path, $"{json}\ncrc32c {checksum:x8}\n");
-        Assert.Equal(DataDirectoryProblem.NewerVersion, OpenError().Problem);
+        Assert.Throws<Protocol.NewerDataException>(() => DataDirectory.Open(Data));
     }
 
     [Theory]

@@ -178,7 +178,7 @@ public sealed class ConnectionTests
                 accepted.Add(connection);
                 Assert.Equal(PeerConnection.Preface.ToArray(), await connection.ReadBytesAsync(PeerConnection.Preface.Length));
                 Assert.Equal(Two.Value, (await connection.ReadAsync(PeerFrame.Parser))!.To);
-                await connection.SendAsync(RawConnection.Frame(new PeerReply { ClusterId = 7, MemberId = Two.Value }));
+                await connection.SendAsync(RawConnection.Frame(new PeerReply { ClusterId = 7, MemberId = Two.Value, DirectoryId = 2 }));
             }
         }
 
@@ -206,7 +206,8 @@ public sealed class ConnectionTests
         one.SetPeers((Two, [$"http://{listener.LocalEndpoint}"]));
         using var connection = new RawConnection(await listener.AcceptTcpClientAsync(Stop));
         var rejection = new Rejection { Reason = reason, Message = "this member must stop" };
-        await connection.SendAsync(RawConnection.Frame(new PeerReply { ClusterId = cluster, MemberId = member, Rejection = rejection }));
+        await connection.SendAsync(
+            RawConnection.Frame(new PeerReply { ClusterId = cluster, MemberId = member, DirectoryId = 2, Rejection = rejection }));
         await one.Log.UntilContainsAsync("Connection to peer 2222");
         Assert.False(one.Inbox.ReportedRemoval.Task.IsCompleted);
         Assert.False(one.Inbox.ReportedDataLoss.Task.IsCompleted);

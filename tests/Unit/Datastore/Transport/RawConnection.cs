@@ -32,7 +32,7 @@ internal sealed class RawConnection(TcpClient client) : IDisposable
         return connection;
     }
 
-    public static PeerFrame Hello(TestPeer to) => new() { ClusterId = 7, From = One.Value, To = to.Id.Value };
+    public static PeerFrame Hello(TestPeer to) => new() { ClusterId = 7, From = One.Value, To = to.Id.Value, DirectoryId = 1 };
 
     public static byte[] Frame(IMessage? message)
     {

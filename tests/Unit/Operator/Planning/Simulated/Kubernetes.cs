@@ -50,6 +50,8 @@ internal sealed class Claim(int ordinal, string uid, ResourceQuantity size)
 
     /// <summary>The <see cref="Labels.Joining"/> annotation.</summary>
     public bool Joining { get; set; }
+
+    public string? Verification { get; set; }
 }
 
 internal sealed class Pod(int ordinal, string uid, V1PodTemplateSpec template, DateTimeOffset createdAt)
@@ -70,6 +72,8 @@ internal sealed class Pod(int ordinal, string uid, V1PodTemplateSpec template, D
 
     /// <summary>Whether the image exists.</summary>
     public bool CanStart => !Image.Contains("bad", StringComparison.Ordinal);
+    public int MaxClusterVersion => ImageName.VersionOf(Image) == "new" ? 3 : 2;
+
     public DateTimeOffset CreatedAt { get; } = createdAt;
     public Claim? Claim { get; set; }
     public int StartsInTicks { get; set; } = 2;
@@ -200,6 +204,7 @@ internal sealed class Kubernetes(Random random, ClusterNames names)
         ClusterId = claim.ClusterId,
         Retained = claim.Retained,
         Loss = claim.Disk.NodeDeleted ? "its node no longer exists" : null,
+        Verification = claim.Verification,
         Joining = claim.Joining,
         Requested = claim.Size,
         Capacity = claim.Size,

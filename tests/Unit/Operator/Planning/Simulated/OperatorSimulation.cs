@@ -50,6 +50,9 @@ internal sealed class OperatorSimulation
     public List<string> Timeline { get; } = [];
     public List<Step> Steps { get; } = [];
     public List<ClusterEvent> Events { get; } = [];
+    /// <summary>The result of the next verification of a canary.</summary>
+    public CanaryVerdict Verdict { get; set; }
+
     public int Plans { get; private set; }
 
     /// <summary>Percentage of requests to running members that fail.</summary>
@@ -165,6 +168,9 @@ internal sealed class OperatorSimulation
         QuorumMissingSince = status.QuorumMissingSince,
         Phase = status.Phase,
         CurrentVersion = status.CurrentVersion,
+        CurrentImage = status.CurrentImage,
+        ClusterVersion = status.ClusterVersion,
+        Upgrade = status.Upgrade,
     };
 
     private void WriteStatus(RaftClusterStatus derived)
@@ -247,6 +253,16 @@ internal sealed class OperatorSimulation
             case Step.RemoveMember remove when Raft.HasQuorum:
                 Raft.Members.RemoveAll(member => member.Id == remove.MemberId);
                 break;
+            case UpgradeStep.VerifyCanary verify when Claim(verify.Volume.Uid) is { } verified:
+                verified.Verification = $"{verify.Canary.Uid} {Verdict}";
+                _volumeCache.Update();
+                break;
+            case UpgradeStep.RaiseClusterVersion raise:
+                Raft.ClusterVersion = raise.Version;
+                break;
+            case UpgradeStep.CreateUpgradeBackup create:
+                Agent.Backups.Add(create.Backup);
+                break;
             case Step.MoveLeader move:
                 Raft.TransferLeadership(move.To);
                 break;
@@ -320,6 +336,10 @@ internal sealed class OperatorSimulation
                 AssertMatchesSpec();
                 return;
             }
+            // Damage to a canary is indistinguishable from a faulty image, so the operator asks the user to roll back.
+            if (plan.Status.Upgrade is { State: UpgradeStates.Stopped } stopped)
+                ChangeSpec(spec => spec.Version = ImageName.VersionOf(stopped.From)!);
+
             Execute(plan.Step);
             Tick();
         }

@@ -36,6 +36,8 @@ internal sealed class RaftGroup(Random random, Kubernetes kubernetes, ClusterNam
     public MemberId? LeaderId { get; private set; }
     public ulong Committed { get; private set; } = 20000;
     public ulong Term { get; private set; } = 1;
+    public int ClusterVersion { get; set; } = MemberReport.InitialVersion;
+
     public int LeadershipChanges { get; private set; }
 
     public IEnumerable<GroupMember> Voters => Members.Where(member => !member.IsLearner);
@@ -130,7 +132,11 @@ internal sealed class RaftGroup(Random random, Kubernetes kubernetes, ClusterNam
             : new MemberProbe.Initialized(cluster, id, "1", new MemberReport(
                 leader, Term, Committed, disk.Applied, Members.Exists(member => member.Id == id && member.IsLearner),
                 [.. Corrupt.Select(corrupt => $"memberID:{corrupt.Value} alarm:CORRUPT ")],
-                LastLogTerm: disk.LastLogTerm, LastLogIndex: disk.LastLogIndex));
+                LastLogTerm: disk.LastLogTerm, LastLogIndex: disk.LastLogIndex)
+            {
+                ClusterVersion = Math.Min(ClusterVersion, pod.MaxClusterVersion),
+                MaxClusterVersion = pod.MaxClusterVersion,
+            });
     }
 
     private void SetLeader(MemberId leader)

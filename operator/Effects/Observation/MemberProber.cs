@@ -1,0 +1,63 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using Grpc.Core;
+using Raft.Operator.Effects.Members;
+using Raft.Operator.Planning;
+using Raft.Operator.Planning.Observation;
+using Raft.Protocol.Etcd;
+using Raft.Protocol.V1;
+
+namespace Raft.Operator.Effects.Observation;
+
+/// <summary>Reads the identity and the status of a member of any released version.</summary>
+internal static class MemberProber
+{
+    public static async Task<MemberProbe> ProbeAsync(MemberClient client, CallOptions options)
+    {
+        try
+        {
+            using var stream = client.Status.Watch(new WatchStatusRequest { Once = true }, options);
+            MemberProbe probe = new MemberProbe.Unreachable("the member closed the stream");
+            while (await stream.ResponseStream.MoveNext(options.CancellationToken).ConfigureAwait(false))
+                probe = Convert(stream.ResponseStream.Current);
+            return probe;
+        }
+        catch (RpcException error) when (error.StatusCode == StatusCode.Unimplemented)
+        {
+            // Only release 8fdf3c5f lacks the service.
+            var status = await client.Maintenance.StatusAsync(new StatusRequest(), options).ConfigureAwait(false);
+            var report = new MemberReport(
+                status.Leader == 0 ? null : new MemberId(status.Leader), status.RaftTerm, status.RaftIndex, status.RaftAppliedIndex,
+                status.IsLearner, [.. status.Errors])
+            {
+                ClusterVersion = MemberReport.IncompatibleVersion,
+                MaxClusterVersion = MemberReport.IncompatibleVersion,
+            };
+            return new MemberProbe.Initialized(new(status.Header.ClusterId), new(status.Header.MemberId), Status: report);
+        }
+    }
+
+    private static MemberProbe Convert(WatchStatusResponse status) => Convert(
+        status.Identity,
+        // Term 0 means that the member has an identity, but is not running yet or has been removed.
+        status.Term == 0 ? null : new MemberReport(
+            status.Leader == 0 ? null : new MemberId(status.Leader), status.Term, status.CommitIndex, status.AppliedIndex, status.IsLearner,
+            [.. status.Alarms.Select(Format)], status.StoreBytes, status.QuotaBytes,
+            status.LastLogTerm, status.LastLogIndex)
+        {
+            ClusterVersion = Math.Max((int)status.ClusterVersion, MemberReport.InitialVersion),
+            MaxClusterVersion = Math.Max((int)status.MaxClusterVersion, MemberReport.InitialVersion),
+        });
+
+    private static MemberProbe Convert(IdentityResponse identity, MemberReport? status) => identity.State switch
+    {
+        IdentityResponse.Types.State.Awaiting => new MemberProbe.Uninitialized(identity.Version),
+        IdentityResponse.Types.State.Initialized => new MemberProbe.Initialized(
+            new ClusterId(identity.ClusterId), new MemberId(identity.MemberId), identity.Version, status),
+        _ => new MemberProbe.Unreachable($"the member reports the unknown state {identity.State}"),
+    };
+
+    /// <summary>Formats an alarm as it appears in the errors field of etcd's status response.</summary>
+    private static string Format(AlarmMember alarm) =>
+        (alarm.MemberID == 0 ? "" : $"memberID:{alarm.MemberID} ") + $"alarm:{alarm.Alarm.ToString().ToUpperInvariant()} ";
+}

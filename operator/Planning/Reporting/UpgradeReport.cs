@@ -1,0 +1,44 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using Raft.Operator.Api;
+using Raft.Operator.Planning.Observation;
+using Raft.Operator.Planning.Rules;
+
+namespace Raft.Operator.Planning.Reporting;
+
+/// <summary>Computes the <see cref="ConditionTypes.UpgradeBlocked"/> condition.</summary>
+internal static class UpgradeReport
+{
+    /// <summary>Returns null if there is no upgrade.</summary>
+    public static Finding? Create(ClusterView view)
+    {
+        if (view.Upgrade.AwaitsApproval)
+            return new Finding(true, "ApprovalRequired", FullRestartRule.DescribeOffer(view));
+        if (UpgradeRule.Advance(view) is not { } upgrade)
+            return null;
+
+        var back = $"set spec.version to {ImageName.VersionOf(upgrade.From)}";
+        return upgrade.State switch
+        {
+            _ when view.Upgrade.IsRollbackRefused => new Finding(
+                true, "RollbackImpossible",
+                $"{upgrade.From} does not support cluster version {view.Upgrade.ClusterVersion}, so the members keep {upgrade.To}; set "
+                + $"spec.version to {ImageName.VersionOf(upgrade.To)} again, or restore a backup into a new cluster"),
+            UpgradeStates.Stopped => new Finding(true, "CanaryDataDiffers", $"{upgrade.Failure}; to roll back, {back}"),
+            UpgradeStates.RolledBack => new Finding(
+                true, "RolledBack", $"{upgrade.Failure}; the operator uses {upgrade.From}. Before you try {upgrade.To} again, {back}"),
+            UpgradeStates.BackingUp when UpgradeRule.FindBackup(view)?.FinishedAt() is not null => new Finding(
+                true, "BackupFailed",
+                $"RaftBackup {upgrade.Backup} has failed; delete it to try again, or remove spec.updates.backupStoreRef"),
+            UpgradeStates.BackingUp => new Finding(
+                false, upgrade.State, $"waiting for RaftBackup {upgrade.Backup}; to skip it, remove spec.updates.backupStoreRef"),
+            UpgradeStates.Verifying when UpgradeRule.FindUnhealthyCanary(view) is { } canary && IsFailing(view, canary) =>
+                new Finding(true, "CanaryNotReady", $"{UpgradeRule.DescribeUnhealthy(canary)}; to roll back, {back}"),
+            _ => new Finding(false, upgrade.State, $"upgrade from {upgrade.From} to {upgrade.To}"),
+        };
+    }
+
+    /// <summary>A new pod can be unschedulable for a moment.</summary>
+    private static bool IsFailing(ClusterView view, MemberSlot canary) =>
+        canary.Pod is { Problem: not null, Node: not null } || UpgradeRule.IsOverdue(view, canary);
+}

@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using System.Collections.Immutable;
+using System.Globalization;
+using k8s.Models;
+using Raft.Operator.Api;
+using Raft.Operator.Planning.Observation;
+
+namespace Raft.Operator.Planning;
+
+/// <summary>Relates the image in the spec to the recorded upgrade, and determines the image for new pods.</summary>
+/// <remarks>The pods' own image names are unsuitable for this, because admission webhooks can rewrite them.</remarks>
+internal sealed class UpgradeView
+{
+    public UpgradeView(RaftCluster cluster, ClusterObservation observation, ImmutableArray<MemberSlot> slots)
+    {
+        var (status, wanted) = (cluster.Status ?? new RaftClusterStatus(), ImageName.Of(cluster.Spec));
+        var reports = slots.Select(slot => slot.Identity?.Status).OfType<MemberReport>().ToList();
+        var container = observation.StatefulSet?.Spec?.Template?.Spec?.Containers?.FirstOrDefault(
+            container => container.Name == ClusterNames.Container);
+        CurrentImage = status.Bootstrapped == true ? status.CurrentImage ?? container?.Image ?? wanted : wanted;
+        ClusterVersion = reports.Max(report => (int?)report.ClusterVersion) ?? status.ClusterVersion;
+        MaxClusterVersion = reports.Min(report => (int?)report.MaxClusterVersion) ?? ClusterVersion ?? MemberReport.InitialVersion;
+        AwaitsApproval = NeedsFullRestart
+            && (wanted == CurrentImage || cluster.GetAnnotation(Labels.ApproveUpgrade) != cluster.Spec.Version);
+
+        var recorded = status.Upgrade;
+        IsRollbackRefused = recorded?.From == wanted && !CanRollBack(recorded);
+        Record = recorded?.To == wanted || IsRollbackRefused ? recorded
+            : wanted == CurrentImage || cluster.Spec.Updates.Hold || AwaitsApproval ? null
+            : Begin(cluster, wanted);
+        Image = Record is { State: UpgradeStates.RolledBack or UpgradeStates.BackingUp } ? Record.From : Record?.To ?? wanted;
+    }
+
+    /// <summary>The image that all members ran most recently.</summary>
+    public string CurrentImage { get; }
+
+    /// <summary>The image for the pod template.</summary>
+    public string Image { get; }
+
+    /// <summary>The upgrade as of the start of this reconciliation, or null if there is none.</summary>
+    public UpgradeStatus? Record { get; }
+
+    /// <summary>The cluster version, or null if no member has ever reported it.</summary>
+    public int? ClusterVersion { get; }
+
+    /// <summary>The highest cluster version that all responding members support.</summary>
+    public int MaxClusterVersion { get; }
+
+    /// <summary>Whether some members cannot work beside members of any later version.</summary>
+    public bool NeedsFullRestart => MaxClusterVersion == MemberReport.IncompatibleVersion;
+
+    public bool AwaitsApproval { get; }
+
+    /// <summary>Whether the spec names the previous image, which can no longer open the data.</summary>
+    public bool IsRollbackRefused { get; }
+
+    public bool CanRollBack(UpgradeStatus upgrade) =>
+        upgrade.FromMaxClusterVersion >= Math.Max(ClusterVersion ?? 0, MemberReport.InitialVersion);
+
+    private UpgradeStatus Begin(RaftCluster cluster, string image)
+    {
+        var backsUp = cluster.Spec.Updates.BackupStoreRef is not null && !NeedsFullRestart;
+
+        // Backups outlive their cluster, so the generation alone would not be unique.
+        var backup = string.Create(
+            CultureInfo.InvariantCulture, $"{cluster.Name()}-upgrade-{cluster.Uid().Split('-')[0]}-{cluster.Generation()}");
+        return new UpgradeStatus
+        {
+            From = CurrentImage,
+            To = image,
+            State = NeedsFullRestart ? UpgradeStates.Rolling : backsUp ? UpgradeStates.BackingUp : UpgradeStates.Verifying,
+            Backup = backsUp ? backup : null,
+            FromMaxClusterVersion = MaxClusterVersion,
+        };
+    }
+}

@@ -1,0 +1,173 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using Google.Protobuf;
+using k8s;
+using k8s.Models;
+using Raft.EndToEnd.Tests.Backups;
+using Raft.EndToEnd.Tests.Environment;
+using Raft.EndToEnd.Tests.Workload;
+using Raft.KeyValue.Ports;
+using Raft.Storage;
+
+namespace Raft.EndToEnd.Tests.Scenarios.Recovery;
+
+/// <summary>Upgrades the operator and a cluster from each release.</summary>
+[Trait("Needs", "releases")]
+public sealed class UpgradingReleases(SampleCluster shared) : RecoveryScenario(shared)
+{
+    private const string First = "8fdf3c5f";
+    private const string Second = "d45b4d55";
+
+    private string Current => Environment.FirstTag;
+
+    private CustomResource Cluster => Resource(Sample);
+
+    /// <summary>Each scenario creates its own cluster, and a failed one may have left an old operator.</summary>
+    public override async ValueTask InitializeAsync()
+    {
+        await Environment.Operator.InstallAsync();
+        await DiscardSampleAsync();
+    }
+
+    [Fact]
+    public async Task Upgrades_the_operator_and_the_members_with_a_rollback_halfway()
+    {
+        await Environment.Operator.InstallReleasedAsync(Second, hasBackups: true);
+        await Sample.CreateAsync(3, Second);
+        await CreateSwiftStoreAsync();
+        await Schedule.ApplyAsync($"{References}, schedule: '@yearly', archiving: {{enabled: true}}");
+        await Schedule.WaitForConditionAsync("Archiving");
+        var oldBackup = (string?)(await Schedule.WaitForConditionAsync("Verified"))["lastCompleted"];
+        await using var streams = await StreamingClient.StartAsync(Sample.Membership);
+
+        await ChangeAsync($"upgrade the operator from {Second}", Second, async () =>
+        {
+            await Environment.Operator.InstallAsync();
+            await Cluster.WaitAsync("a cluster version", status => (int?)status["clusterVersion"] == 2);
+            await Sample.WaitUntilStableAsync(3, Second);
+            await BackUpAsync("old-members");
+            await WaitUntilArchivedAsync();
+        });
+        await ChangeAsync($"upgrade from {Second}, and roll back halfway", Second, async () =>
+        {
+            await UseVersionAsync(Current);
+            var halfway = await Cluster.WaitAsync("a verified canary", status => (string?)status["upgrade"]?["state"] == "Rolling");
+            Assert.True((bool)halfway["upgrade"]!["rollbackPossible"]!);
+            await Until.TrueAsync("two pods are upgraded", Timeout, async () => await CountPodsAsync(Current) >= 2);
+            await UseVersionAsync(Second);
+        });
+        await ChangeAsync($"upgrade from {Second} after a backup", Current, async () =>
+        {
+            await Sample.PatchAsync($$"""{"version": "{{Current}}", "updates": {"backupStoreRef": {"name": "backups"} } }""");
+            var done = await Cluster.WaitAsync("a higher cluster version", status => (int?)status["clusterVersion"] > 2);
+            Assert.False((bool)done["upgrade"]!["rollbackPossible"]!);
+            await Backup((string)done["upgrade"]!["backup"]!).WaitForConditionAsync("Completed");
+        });
+        await streams.VerifyAsync();
+
+        var leader = await Sample.Membership.LeaderAsync();
+        var revision = (await leader.KeyValue.PutAsync(new() { Key = ByteString.CopyFromUtf8("after") })).Header.Revision - 1;
+        var writes = await WaitUntilArchivedAsync();
+        var restored = Track("restored");
+        await StartRestoreAsync(restored, $"name: {oldBackup}, target: {{revision: {revision}}}");
+        await restored.WaitUntilStableAsync(1);
+        var copy = await restored.Membership.LeaderAsync();
+        Assert.Null(await Verification.HashDifferenceAsync([leader, copy], revision));
+        Assert.Empty((await copy.KeyValue.RangeAsync(new() { Key = ByteString.CopyFromUtf8("after") })).Kvs);
+        await AssertContainsAsync("restore to a point after the upgrade from a backup before it", restored, 1, writes);
+    }
+
+    [Fact]
+    public async Task A_canary_that_does_not_start_or_has_different_data_stops_the_rollout()
+    {
+        await Sample.CreateAsync(3, Second);
+        await (await Sample.Membership.LeaderAsync()).KeyValue.PutAsync(
+            new() { Key = ByteString.CopyFromUtf8("fact"), Value = ByteString.CopyFromUtf8("right") });
+
+        await ChangeAsync("roll back a canary that does not start", Second, async () =>
+        {
+            await UseVersionAsync("missing");
+            await AssertStoppedAsync("CanaryNotReady", "missing");
+            await Sample.PatchAsync("""{"updates": {"autoRollback": true, "canaryTimeoutSeconds": 10}}""");
+            await Cluster.WaitForConditionAsync("UpgradeBlocked", reason: "RolledBack");
+        });
+        await ChangeAsync("stop at a canary with different data", Second, async () =>
+        {
+            await UpgradeWithFalsifiedCanaryAsync();
+            await AssertStoppedAsync("CanaryDataDiffers", Current);
+            await Cluster.WaitForConditionAsync("Progressing", reason: "Upgrade", message: "has stopped");
+            Assert.Equal(1, await CountPodsAsync(Current));
+            await Sample.PatchAsync($$"""{"version": "{{Second}}", "serverOptions": null}""");
+        });
+    }
+
+    [Fact]
+    public async Task Upgrades_the_first_release_after_one_approval()
+    {
+        await Environment.Operator.InstallReleasedAsync(First, hasBackups: false);
+        await Sample.CreateAsync(3, First);
+        var before = await ListObjectsAsync();
+
+        await ChangeAsync($"upgrade from {First}", Current, async () =>
+        {
+            await Environment.Operator.InstallAsync();
+            await Cluster.WaitForConditionAsync("UpgradeBlocked", reason: "ApprovalRequired");
+            await UseVersionAsync(Current);
+            await Cluster.WaitForConditionAsync("UpgradeBlocked", message: $"raft.io/approve-upgrade={Current}");
+            await Cluster.WaitForConditionAsync("Available");
+            Assert.Equal(before, await ListObjectsAsync());
+            await Cluster.AnnotateAsync($"raft.io/approve-upgrade={Current}");
+        });
+
+        Task<string> ListObjectsAsync() => Sample.KubectlAsync(
+            "get", "pods,statefulsets", "--selector=raft.io/cluster=sample", "-o=custom-columns=:metadata.uid,:metadata.generation");
+    }
+
+    private async Task ChangeAsync(string scenario, string version, Func<Task> change) =>
+        (await Sample.UnderLoadAsync(scenario, _ => change(), () => Sample.WaitUntilStableAsync(3, version))).LostNothing().FailedNoWrite();
+
+    private Task UseVersionAsync(string version) => Sample.PatchAsync($$"""{"version": "{{version}}"}""");
+
+    private async Task<int> CountPodsAsync(string version) =>
+        (await Sample.Membership.PodsAsync()).Count(pod => pod.Spec.Containers[0].Image.EndsWith(version, StringComparison.Ordinal));
+
+    private async Task AssertStoppedAsync(string reason, string version)
+    {
+        await Cluster.WaitForConditionAsync("UpgradeBlocked", reason: reason);
+        await Cluster.WaitForConditionAsync("Available");
+        Assert.InRange(await CountPodsAsync(version), 0, 1);
+        Assert.Equal(2, await CountPodsAsync(Second));
+    }
+
+    /// <summary>Changes a value while the canary waits for a node. The member's own check is off, as it is for large stores.</summary>
+    private async Task UpgradeWithFalsifiedCanaryAsync()
+    {
+        Assert.SkipUnless(await Kubernetes.Machine.GetImplementationAsync() == "plain", "the volumes must be on this machine");
+        await Kubernetes.KubectlAsync("cordon", "--selector=kubernetes.io/hostname");
+        try
+        {
+            await Sample.PatchAsync(
+                $$"""{"version": "{{Current}}", "updates": null, "serverOptions": {"extraFlags": {"initial-corrupt-check": "false"} } }""");
+            await Until.TrueAsync("the canary is pending", Timeout, async () => await CountPodsAsync(Current) == 1);
+            var canary = (await Sample.Membership.PodsAsync()).Single(pod => pod.Spec.NodeName is null);
+            var claim = await Kubernetes.Client.CoreV1.ReadNamespacedPersistentVolumeClaimAsync($"data-{canary.Name()}", Namespace);
+            var volume = await Kubernetes.Client.CoreV1.ReadPersistentVolumeAsync(claim.Spec.VolumeName);
+            var path = Path.Combine(volume.Spec.Local.Path, "data");
+            using (var directory = DataDirectory.Open(path))
+            using (var store = directory.OpenStore(new()))
+            {
+                var (batch, version) = (new OrderedBatch(), store.Get("kfact"u8)!);
+                "wrong"u8.CopyTo(version.AsSpan(version.AsSpan().IndexOf("right"u8)));
+                batch.Put("kfact"u8.ToArray(), version);
+                store.Write(batch);
+                await store.FlushAsync();
+            }
+
+            await Command.RunAsync("chown", ["-R", $"--reference={path}", path]);
+        }
+        finally
+        {
+            await Kubernetes.KubectlAsync("uncordon", "--selector=kubernetes.io/hostname");
+        }
+    }
+}

@@ -1,0 +1,106 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using System.Formats.Tar;
+using System.IO.Compression;
+using Grpc.Core;
+using Grpc.Net.Client;
+using Raft.Agent.Tests.Harness;
+using Raft.AgentApi;
+using Raft.Processes;
+using Raft.Protocol.Etcd;
+using Raft.Protocol.V1;
+
+namespace Raft.Agent.Tests.Releases;
+
+/// <summary>Stores the sample data in every format of a release, with that release's own programs.</summary>
+internal static class FixtureWriter
+{
+    public static async Task WriteAsync(Release release)
+    {
+        await using var cluster = await LocalCluster.StartAsync(release.Server);
+        var member = cluster.Members[0];
+        var channel = cluster.GetChannel(member);
+        var folder = Directory.CreateDirectory(Path.Combine(cluster.Folder, "fixture")).FullName;
+        await File.WriteAllTextAsync(Path.Combine(folder, "key"), new string('7', 64));
+        await AddAndRemovePeerAsync(cluster);
+
+        // The restart flushes the first round. The second round is only in the log of the killed member, and in the archives.
+        var first = await SampleData.WriteAsync(channel, round: 1);
+        await member.Process!.TerminateAsync();
+        cluster.Restart(member);
+        await cluster.WaitUntilReadyAsync();
+        await RunAgentAsync(release, cluster, folder, archives: false);
+        var second = await SampleData.WriteAsync(channel, round: 2);
+        await RunAgentAsync(release, cluster, folder, archives: true);
+
+        await File.WriteAllLinesAsync(Path.Combine(folder, "sessions"), new[] { first, second }.Select(s => $"{s.Session} {s.Revision}"));
+        await File.WriteAllLinesAsync(Path.Combine(folder, "expected"), await SampleData.DescribeAsync(channel));
+        await member.Process.KillAsync();
+        Copy(member.DataDirectory, Path.Combine(folder, "killed"));
+        cluster.Restart(member);
+        await cluster.WaitUntilReadyAsync();
+        await SaveSnapshotAsync(channel, Path.Combine(folder, "snapshot"));
+        await member.Process.TerminateAsync();
+        Copy(member.DataDirectory, Path.Combine(folder, "stopped"));
+
+        await using var archive = new GZipStream(File.Create(release.Fixture), CompressionLevel.SmallestSize);
+        await TarFile.CreateFromDirectoryAsync(folder, archive, includeBaseDirectory: false);
+    }
+
+    private static async Task AddAndRemovePeerAsync(LocalCluster cluster)
+    {
+        var client = new Cluster.ClusterClient(cluster.GetChannel(cluster.Members[0]));
+        var learner = await cluster.AddLearnerAsync();
+        await learner.Process!.DisposeAsync();
+        cluster.Members.Remove(learner);
+        await client.MemberRemoveAsync(new() { ID = (await client.MemberListAsync(new())).Members.Single(member => member.IsLearner).ID });
+    }
+
+    private static async Task RunAgentAsync(Release release, LocalCluster cluster, string folder, bool archives)
+    {
+        if (release.Commit == Release.First)
+            return;
+        var channel = cluster.GetChannel(cluster.Members[0]);
+        await SampleData.DisableAuthenticationAsync(channel);
+        var status = await new Maintenance.MaintenanceClient(channel).StatusAsync(new());
+        var location = new ClusterLocation("default", "sample", $"{status.Header.ClusterId:x}");
+        var index = (long)(await new Archive.ArchiveClient(channel).PositionAsync(new())).CommitIndex;
+        var members = BackupScenario.Access(cluster.Members);
+        foreach (var store in new[] { Release.Store(folder, "plain"), Release.Store(folder, "encrypted") })
+        {
+            await using var agent = new AgentProcess(release.FindProgram("Agent"), archives
+                ? new ArchiveTask(store, location, members, TimeSpan.FromMilliseconds(200))
+                : new BackupTask(store, new(location, "full"), members));
+            if (archives)
+            {
+                await Until.TrueAsync("the log is archived", async () => (await agent.TryReadStatusAsync())?.Archive?.Index >= index);
+                await agent.Process.TerminateAsync();
+            }
+
+            Assert.Null((await agent.WaitForResultAsync()).Failure);
+        }
+
+        await new Auth.AuthClient(channel).AuthEnableAsync(new());
+    }
+
+    private static async Task SaveSnapshotAsync(GrpcChannel channel, string path)
+    {
+        await using var file = File.Create(path);
+        using var call = new Maintenance.MaintenanceClient(channel).Snapshot(new(), await SampleData.LogInAsync(channel));
+        await foreach (var chunk in call.ResponseStream.ReadAllAsync())
+            await file.WriteAsync(chunk.Blob.Memory);
+    }
+
+    /// <summary>Omits RocksDB's diagnostic logs, which describe the machine.</summary>
+    private static void Copy(string source, string target)
+    {
+        Directory.CreateDirectory(target);
+        foreach (var entry in new DirectoryInfo(source).EnumerateFileSystemInfos())
+        {
+            if (entry is DirectoryInfo)
+                Copy(entry.FullName, Path.Combine(target, entry.Name));
+            else if (!entry.Name.StartsWith("LOG", StringComparison.Ordinal))
+                File.Copy(entry.FullName, Path.Combine(target, entry.Name));
+        }
+    }
+}

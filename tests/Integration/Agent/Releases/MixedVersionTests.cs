@@ -1,0 +1,104 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using Google.Protobuf;
+using Grpc.Core;
+using Raft.Processes;
+using Raft.Protocol;
+using Raft.Protocol.Etcd;
+using Raft.Protocol.V1;
+
+namespace Raft.Agent.Tests.Releases;
+
+/// <summary>Runs this server beside the servers of the releases.</summary>
+[Trait("Needs", "releases")]
+public sealed class MixedVersionTests
+{
+    /// <summary>Writes a missing fixture, which must then be checked in.</summary>
+    [Theory]
+    [InlineData(Release.First)]
+    [InlineData(Release.Second)]
+    public async Task Each_release_has_a_fixture(string commit)
+    {
+        var release = new Release(commit);
+        var exists = File.Exists(release.Fixture);
+        if (!exists)
+            await FixtureWriter.WriteAsync(release);
+        Assert.True(exists, $"{release.Fixture} was missing and has been written; check it in");
+    }
+
+    [Fact]
+    public async Task Refuses_members_of_the_first_release_and_has_all_data_once_they_are_upgraded()
+    {
+        await using var cluster = await LocalCluster.StartAsync(new Release(Release.First).Server, size: 3);
+        var leader = await cluster.WaitForLeaderAsync();
+        var first = cluster.Members.First(member => member != leader);
+        await SampleData.WriteAsync(cluster.GetChannel(leader), round: 1);
+        await SampleData.DisableAuthenticationAsync(cluster.GetChannel(first));
+
+        await ReplaceAsync(cluster, first, ServerProgram.Raft);
+        foreach (var member in new[] { first, leader })
+        {
+            await Until.TrueAsync($"{member.Name} names both versions", () => member.Process!.Output.Contains(
+                "incompatible versions: 8fdf3c5f supports at most cluster version 1, but 0.", StringComparison.Ordinal));
+        }
+
+        var (kv, key) = (new KV.KVClient(cluster.GetChannel(first)), ByteString.CopyFromUtf8("1/once"));
+        Assert.Single((await kv.RangeAsync(new() { Key = key, Serializable = true })).Kvs);
+        var refusal = await Assert.ThrowsAsync<RpcException>(() => kv.RangeAsync(new() { Key = key }).ResponseAsync);
+        Assert.Equal(StatusCode.Unavailable, refusal.StatusCode);
+
+        await new Auth.AuthClient(cluster.GetChannel(leader)).AuthEnableAsync(new());
+        await SampleData.WriteAsync(cluster.GetChannel(leader), round: 2);
+        var expected = await SampleData.DescribeAsync(cluster.GetChannel(leader));
+        foreach (var member in cluster.Members.Except([first]))
+            await ReplaceAsync(cluster, member, ServerProgram.Raft);
+        await AssertAllHaveAsync(cluster, expected);
+    }
+
+    [Fact]
+    public async Task Upgrades_and_rolls_back_beside_the_second_release_until_the_version_rises()
+    {
+        // Each stopped member misses enough entries to need a snapshot, so that snapshots pass in both directions.
+        var old = new Release(Release.Second).Server.With("--snapshot-count=3");
+        var current = ServerProgram.Raft.With("--snapshot-count=3");
+        await using var cluster = await LocalCluster.StartAsync(old, size: 3);
+        var round = 0;
+        foreach (var program in new[] { current.With("--hold-cluster-version"), old, current })
+        {
+            foreach (var member in cluster.Members)
+            {
+                await member.Process!.TerminateAsync();
+                var other = cluster.Members.First(other => other != member);
+                await cluster.WaitUntilReadyAsync(other);
+                await SampleData.WriteAsync(cluster.GetChannel(other), ++round);
+                await ReplaceAsync(cluster, member, program);
+                await AssertAllHaveAsync(cluster, await SampleData.DescribeAsync(cluster.GetChannel(other)));
+            }
+        }
+
+        var last = cluster.Members[2];
+        await Until.TrueAsync("the version has risen", async () =>
+        {
+            using var call = new MemberStatus.MemberStatusClient(cluster.GetChannel(last)).Watch(new() { Once = true });
+            return (await call.ResponseStream.ReadAllAsync().SingleAsync()).ClusterVersion == ClusterVersion.Latest;
+        });
+        await last.Process!.TerminateAsync();
+        await ReplaceAsync(cluster, last, old);
+        Assert.Equal(65, await last.Process.WaitForExitAsync());
+        Assert.Contains("Start the version that wrote the data directory", last.Process.Output, StringComparison.Ordinal);
+    }
+
+    private static async Task ReplaceAsync(LocalCluster cluster, LocalMember member, ServerProgram program)
+    {
+        await member.Process!.DisposeAsync();
+        cluster.Program = program;
+        cluster.Start(member);
+    }
+
+    private static async Task AssertAllHaveAsync(LocalCluster cluster, List<string> expected)
+    {
+        await cluster.WaitUntilReadyAsync();
+        foreach (var member in cluster.Members)
+            Assert.Equal(expected, await SampleData.DescribeAsync(cluster.GetChannel(member)));
+    }
+}

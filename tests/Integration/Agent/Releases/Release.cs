@@ -1,0 +1,35 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using System.Formats.Tar;
+using System.IO.Compression;
+using Raft.AgentApi;
+using Raft.Processes;
+
+namespace Raft.Agent.Tests.Releases;
+
+/// <summary>The programs of a released commit, and the fixture with the data that they wrote.</summary>
+internal sealed record Release(string Commit)
+{
+    public const string First = "8fdf3c5f";
+    public const string Second = "d45b4d55";
+
+    public ServerProgram Server => ServerProgram.Raft with { Path = FindProgram("Server") };
+
+    public string Fixture => Repository.Find($"tests/Integration/Agent/Releases/{Commit}.tar.gz");
+
+    /// <summary>Returns the backup store "plain" or "encrypted" in a fixture's folder.</summary>
+    public static StoreSettings Store(string folder, string name) => new()
+    {
+        Volume = new(Directory.CreateDirectory(Path.Combine(folder, name)).FullName),
+        Encryption = name == "encrypted" ? new(Path.Combine(folder, "key"), []) : null,
+    };
+
+    public string FindProgram(string name) =>
+        ToolCache.GetPath($"releases/{Commit}/{name}/Raft.{name}", "tests/build-releases.sh programs");
+
+    public void ExtractFixture(string folder)
+    {
+        using var archive = new GZipStream(File.OpenRead(Fixture), CompressionMode.Decompress);
+        TarFile.ExtractToDirectory(archive, folder, overwriteFiles: false);
+    }
+}

@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using Raft.Node.Tests.Fakes;
+using Raft.Protocol;
+using Raft.Protocol.V1;
+
+namespace Raft.Node.Tests;
+
+public sealed class ClusterVersionTests
+{
+    [Fact]
+    public void Rises_only_while_every_member_responds_and_survives_a_restart()
+    {
+        var cluster = new TestCluster().Elect();
+        var log = cluster[3].Crash();
+        Assert.Equal(ClusterVersion.Initial, Raise(cluster));
+
+        cluster[3].Start(log);
+        Assert.Equal(ClusterVersion.Latest, Raise(cluster));
+
+        cluster[2].Restart();
+        cluster.TickUntil(() => cluster.Running.Count(member => member.Node.ClusterVersion == ClusterVersion.Latest) == 3);
+    }
+
+    [Fact]
+    public void One_follower_can_hold_the_version()
+    {
+        var cluster = new TestCluster(configure: options => options with { HoldsClusterVersion = options.Consensus.Id.Value == 3 });
+
+        Assert.Equal(ClusterVersion.Initial, Raise(cluster.Elect()));
+    }
+
+    [Fact]
+    public void A_command_of_a_higher_version_does_not_enter_the_log()
+    {
+        var cluster = new TestCluster().Elect();
+        var last = cluster.Leader.Status.Consensus.Last;
+        var command = new Command { RaiseClusterVersion = new() { Version = ClusterVersion.Latest } };
+
+        Assert.All(cluster.Running, member =>
+            Assert.Equal(NodeError.ClusterVersionTooLow, cluster.GetRejection(member.Node.ProposeAsync(command)).Error));
+        Assert.Equal(last, cluster.Leader.Status.Consensus.Last);
+    }
+
+    private static uint Raise(TestCluster cluster) => cluster.Complete(cluster.Leader.Node.RaiseClusterVersionAsync(default));
+}

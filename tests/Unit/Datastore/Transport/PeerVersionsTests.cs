@@ -1,0 +1,42 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using Raft.Protocol.V1;
+using Raft.Transport.Connections;
+using static Raft.Transport.Tests.TestMessages;
+using Reason = Raft.Protocol.V1.Rejection.Types.Reason;
+
+namespace Raft.Transport.Tests;
+
+public sealed class PeerVersionsTests
+{
+    [Theory]
+    [InlineData(2, 0, 0, 0, "8fdf3c5f supports at most cluster version 1, but ours needs at least 2")]
+    [InlineData(2, 1, 0, 0, null)]
+    [InlineData(3, 1, 0, 0, "d45b4d55 supports at most cluster version 2, but ours needs at least 3")]
+    [InlineData(2, 1, 3, 99, null)]
+    [InlineData(3, 1, 98, 99, "but theirs needs at least 98")]
+    public async Task Accepts_a_caller_only_if_the_ranges_overlap(uint current, ulong directory, uint min, uint max, string? refusal)
+    {
+        await using var two = await TestPeer.StartAsync(Options(Two) with { SoftwareVersion = "ours", GetClusterVersion = () => current });
+        using var connection = await RawConnection.OpenAsync(two);
+        var hello = RawConnection.Hello(two);
+        (hello.DirectoryId, hello.Versions) = (directory, max == 0 ? null : new() { Min = min, Max = max, Software = "theirs" });
+
+        await connection.SendAsync([.. PeerConnection.Preface, .. RawConnection.Frame(hello)]);
+
+        var reply = await connection.ReadAsync(PeerReply.Parser);
+        Assert.Equal(refusal is null ? null : Reason.UnsupportedVersion, reply!.Rejection?.Reason);
+        Assert.Contains(refusal ?? "", reply.Rejection?.Message ?? "", StringComparison.Ordinal);
+        Assert.Equal(refusal is null, two.Options.Directories.Of([One]).Count == 1);
+    }
+
+    [Fact]
+    public void A_rejection_by_an_incompatible_peer_is_not_taken_for_data_loss()
+    {
+        var reply = new PeerReply { ClusterId = 7, MemberId = Two.Value, Rejection = new() { Reason = Reason.DataLost } };
+
+        var error = Assert.Throws<PeerRejectedException>(() => Handshake.CheckReply(reply, Two, Options(One)));
+
+        Assert.Equal(Reason.UnsupportedVersion, error.Reason);
+    }
+}

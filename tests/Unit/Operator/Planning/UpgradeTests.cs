@@ -1,0 +1,193 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using k8s.Models;
+using Raft.Operator.Api;
+using Raft.Operator.Planning.Tests.Simulated;
+
+namespace Raft.Operator.Planning.Tests;
+
+/// <summary>The image "1" supports cluster version 2, "new" supports version 3, and "bad" does not start.</summary>
+public sealed class UpgradeTests
+{
+    private OperatorSimulation _simulation = Settled(replicas: 3);
+
+    private RaftClusterStatus Status => _simulation.Cluster.Status;
+
+    private string Versions => string.Join(' ', _simulation.Kubernetes.Pods.Values.Select(pod => ImageName.VersionOf(pod.Image)).Order());
+
+    [Fact]
+    public void Verifies_the_canary_before_the_second_restart_and_raises_the_version_last()
+    {
+        Change(spec => spec.Version = "new");
+
+        Assert.Equal(
+            ["UpdateObject", "DeletePod", "VerifyCanary", "DeletePod", "MoveLeader", "DeletePod", "RaiseClusterVersion"],
+            _simulation.Steps.Where(step => step.Changes).Select(step => step.EventReason));
+        Assert.Equal((3, "raft-datastore:new"), (Status.ClusterVersion, Status.CurrentImage));
+        Assert.Equal((UpgradeStates.Completed, false), (Status.Upgrade!.State, Status.Upgrade.RollbackPossible));
+    }
+
+    [Fact]
+    public void Refuses_a_rollback_after_the_version_has_risen()
+    {
+        Change(spec => spec.Version = "new");
+        Change(spec => spec.Version = "1");
+
+        AssertBlocked("RollbackImpossible", "new new new");
+        Assert.DoesNotContain(_simulation.Steps, step => step.Changes);
+    }
+
+    [Fact]
+    public void A_held_version_permits_a_rollback_and_is_released_without_a_restart()
+    {
+        Change(spec => (spec.Version, spec.Updates.HoldClusterVersion) = ("new", true));
+        Assert.Equal(("new new new", 2, true), (Versions, Status.ClusterVersion, Status.Upgrade!.RollbackPossible));
+
+        Change(spec => spec.Version = "1");
+        Assert.Equal("1 1 1", Versions);
+
+        Change(spec => spec.Version = "new");
+        Change(spec => spec.Updates.HoldClusterVersion = false);
+        Assert.IsType<UpgradeStep.RaiseClusterVersion>(Assert.Single(_simulation.Steps, step => step.Changes));
+    }
+
+    [Fact]
+    public void A_canary_that_does_not_start_stops_the_rollout_until_the_old_version_is_set()
+    {
+        Change(spec => spec.Version = "bad");
+        AssertBlocked("CanaryNotReady", "1 1 bad");
+
+        Change(spec => spec.Version = "1");
+        Assert.Equal(("1 1 1", Phases.Running), (Versions, Status.Phase));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Different_data_stops_the_rollout_and_only_an_outvoted_canary_is_replaced(bool isOutvoted)
+    {
+        _simulation.Verdict = isOutvoted ? CanaryVerdict.Outvoted : CanaryVerdict.Differs;
+        Change(spec => spec.Version = "new");
+        AssertBlocked("CanaryDataDiffers", "1 1 new");
+        Assert.Equal(isOutvoted ? 1 : 0, _simulation.Steps.Count(step => step is Step.RemoveMember));
+
+        _simulation.Verdict = CanaryVerdict.Agrees;
+        Change(spec => spec.Version = "1");
+        Change(spec => spec.Version = "new");
+        Assert.Equal("new new new", Versions);
+    }
+
+    [Theory]
+    [InlineData(74, "CanaryDataDiffers")]
+    [InlineData(76, "CanaryNotReady")]
+    public void A_canary_that_cannot_open_its_data_keeps_its_volume(int exitCode, string reason)
+    {
+        _simulation.ChangeSpec(spec => spec.Version = "new");
+        _simulation.RunUntil(() => Versions == "1 1 new");
+        _simulation.Kubernetes.Claims[2].Disk.ExitCode = exitCode;
+        _simulation.Run(300);
+
+        AssertBlocked(reason, "1 1 new");
+        Assert.DoesNotContain(_simulation.Steps, step => step is Step.RemoveMember or Step.DeleteVolumeClaim);
+    }
+
+    [Theory]
+    [InlineData(3, "bad", "1 1 1")]
+    [InlineData(3, "new", "1 1 1")]
+    [InlineData(1, "bad", "1")]
+    public void Rolls_back_automatically_and_does_not_try_again(int replicas, string version, string expected)
+    {
+        _simulation = Settled(replicas);
+        _simulation.Verdict = CanaryVerdict.Differs;
+
+        Change(spec => (spec.Version, spec.Updates.AutoRollback, spec.Updates.CanaryTimeoutSeconds) = (version, true, 30));
+
+        AssertBlocked("RolledBack", expected);
+        Assert.Equal(2, _simulation.Steps.Count(step => step is Step.DeletePod));
+    }
+
+    [Fact]
+    public void Changes_no_pod_or_template_before_the_backup_is_complete()
+    {
+        Change(spec => (spec.Version, spec.Updates.BackupStoreRef) = ("new", new() { Name = "bucket" }));
+        var backup = Assert.IsType<UpgradeStep.CreateUpgradeBackup>(Assert.Single(_simulation.Steps, step => step.Changes)).Backup;
+        Assert.Equal(("store", "bucket"), (backup.Spec.ClusterRef.Name, backup.Spec.StoreRef.Name));
+
+        backup.Status = new() { FailedAt = TestResources.Start.UtcDateTime };
+        _simulation.Run(60);
+        AssertBlocked("BackupFailed", "1 1 1");
+
+        backup.Status = new() { CompletedAt = TestResources.Start.UtcDateTime };
+        _simulation.Settle();
+        Assert.Equal("new new new", Versions);
+    }
+
+    [Theory]
+    [InlineData("2", null)]
+    [InlineData("2", "3")]
+    [InlineData("1", "1")]
+    public void Changes_nothing_in_an_incompatible_cluster_without_a_matching_approval(string version, string? approval)
+    {
+        var builder = Incompatible(version, approval);
+        builder.Objects = [];
+
+        var plan = builder.Plan();
+
+        Assert.IsType<Step.Wait>(plan.Step);
+        Assert.Equal("ApprovalRequired", plan.Status.Condition(ConditionTypes.UpgradeBlocked).Reason);
+        Assert.Equal("True", plan.Status.Condition(ConditionTypes.Available).Status);
+    }
+
+    [Fact]
+    public void Restarts_all_incompatible_members_once_the_new_image_has_started()
+    {
+        var builder = Incompatible("2", approval: "2");
+        Assert.Equal("store-1", builder.PlanStep<Step.DeletePod>().Name);
+
+        builder.WithPod(1, pod => pod with { TemplateHash = builder.CurrentHash }).WithUnreachableMember(1, "ErrImagePull");
+        Assert.Contains("ErrImagePull", builder.PlanStep<Step.Wait>().Reason, StringComparison.Ordinal);
+
+        Assert.Equal("store-2", builder.WithStatus(1, knowsLeader: false).PlanStep<Step.DeletePod>().Name);
+        Assert.Equal("store-0", builder.WithPod(2, _ => null).WithUnknownMemberList().PlanStep<Step.DeletePod>().Name);
+    }
+
+    [Theory]
+    [InlineData("1.0", "host:5000/raft:1.0")]
+    [InlineData("sha256:ab", "host:5000/raft@sha256:ab")]
+    [InlineData("1.0@sha256:ab", "host:5000/raft:1.0@sha256:ab")]
+    public void A_version_is_a_tag_or_a_digest(string version, string image)
+    {
+        var desired = new DesiredState(TestResources.Cluster(version: version, configure: spec => spec.Image = "host:5000/raft"));
+
+        Assert.Equal((image, version), (desired.Template.Spec.Containers[0].Image, ImageName.VersionOf(image)));
+    }
+
+    private static ObservationBuilder Incompatible(string version, string? approval)
+    {
+        var builder = new ObservationBuilder(TestResources.Cluster(3, version, spec => spec.DisruptionBudget.Enabled = false));
+        builder.Cluster.Status.CurrentImage = "raft-datastore:1";
+        builder.Cluster.SetAnnotation(Labels.ApproveUpgrade, approval);
+        return builder.WithOutdatedPods(0, 1, 2).WithReports(report => report with { ClusterVersion = 1, MaxClusterVersion = 1 });
+    }
+
+    private static OperatorSimulation Settled(int replicas)
+    {
+        var simulation = new OperatorSimulation(1, TestResources.Cluster(replicas, "1", spec => spec.DisruptionBudget.Enabled = false));
+        simulation.Settle();
+        return simulation;
+    }
+
+    private void Change(Action<RaftClusterSpec> change)
+    {
+        _simulation.Steps.Clear();
+        _simulation.ChangeSpec(change);
+        _simulation.Run(200);
+    }
+
+    private void AssertBlocked(string reason, string versions)
+    {
+        var condition = Status.Condition(ConditionTypes.UpgradeBlocked);
+        Assert.Equal(("True", reason, versions), (condition.Status, condition.Reason, Versions));
+        Assert.Equal("True", Status.Condition(ConditionTypes.Available).Status);
+    }
+}

@@ -1,0 +1,52 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: Apache-2.0
+
+# Builds the released commits from the git history into the cache.
+#   build-releases.sh programs   the servers and agents, in releases/COMMIT/Server and releases/COMMIT/Agent
+#   build-releases.sh images     the images, with each release's own script and the commit as their tag; prints their names
+set -euo pipefail
+
+repository=$(CDPATH='' cd "$(dirname "$0")/.." && pwd)
+# shellcheck source=operator/deploy/prerequisites.sh
+source "$repository/operator/deploy/prerequisites.sh"
+export DOTNET_NOLOGO=1 MSBUILDDISABLENODEREUSE=1
+# A release cannot be changed to satisfy a later SDK, its analyzers or its security advisories.
+export RunAnalyzers=false NuGetAudit=false CI=false
+
+extract() {
+  [ ! -d "$folder/source" ] || return 0
+  git -C "$repository" cat-file -e "$release^{commit}" 2> /dev/null ||
+    { echo "The git history lacks the release $release; fetch it with: git fetch --unshallow" >&2; exit 1; }
+  mkdir -p "$folder/new"
+  git -C "$repository" archive "$release" | tar -x -C "$folder/new"
+  mv "$folder/new" "$folder/source"
+}
+
+build_programs() {
+  local program
+  for program in Server Agent; do
+    if [ -d "$folder/$program" ] || [ ! -d "$folder/source/datastore/$program" ]; then continue; fi
+    with_progress "compiling the $program of $release" \
+      dotnet publish "$folder/source/datastore/$program" -c Release --output "$folder/$program.new" --nologo -v quiet
+    mv "$folder/$program.new" "$folder/$program"
+  done
+}
+
+has_image() { if docker_answers; then docker image inspect "$1"; else buildah inspect --type image "$1"; fi > /dev/null 2>&1; }
+
+build_images() {
+  local name image names=(datastore operator)
+  [ ! -d "$folder/source/datastore/Agent" ] || names+=(agent)
+  for name in "${names[@]}"; do
+    image=${RAFT_REGISTRY:-localhost}/raft-$name:$release
+    has_image "$image" || with_progress "building the images of $release" "$folder/source/tests/EndToEnd/images/build.sh" "$release"
+    echo "$image"
+  done
+}
+
+[[ ${1:-} =~ ^(programs|images)$ ]] || { echo "usage: $0 programs|images" >&2; exit 2; }
+for release in d45b4d55 8fdf3c5f; do
+  folder=$raft_cache/releases/$release
+  extract
+  "build_$1"
+done
