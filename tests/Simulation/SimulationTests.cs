@@ -49,8 +49,8 @@ public class SimulationTests
     /// If you intentionally change the behaviour of the members or the simulator, update the hashes. A refactoring must not change them.
     /// </summary>
     [Theory]
-    [InlineData(1, 0xa3176e0d63a38e41UL)]
-    [InlineData(2, 0xee41765d0da5f039UL)]
+    [InlineData(1, 0x78f6a9c5d36d3e98UL)]
+    [InlineData(2, 0x6c4a90759b912776UL)]
     public void A_seed_gives_the_same_run_on_every_machine(ulong seed, ulong hash)
     {
         var simulator = new Simulator(seed);

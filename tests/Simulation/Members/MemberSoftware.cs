@@ -10,7 +10,7 @@ namespace Raft.Simulation.Tests.Members;
 
 /// <summary>
 /// The software version of one member. At each start, the member may be upgraded, or rolled back while it still holds the cluster version.
-/// A put of one special key stands for a feature of the new version: a member of the old version stops if it has to apply it.
+/// Deleting one special key stands for a feature of the new version: a member of the old version stops if it has to apply it.
 /// </summary>
 internal class MemberSoftware : VersionRules
 {
@@ -25,13 +25,14 @@ internal class MemberSoftware : VersionRules
         New,
     }
 
-    public static Command NewCommand => new() { Put = new() { Key = NewKey } };
+    public static Command NewCommand => new() { DeleteRange = new() { Key = NewKey } };
 
     public bool Holds => _stage == Stage.Holding;
 
     public override uint Supported => _stage == Stage.Old ? ClusterVersion.Initial : ClusterVersion.Latest;
 
-    public override uint RequiredBy(Command command) => command.Put?.Key == NewKey ? ClusterVersion.Latest : base.RequiredBy(command);
+    public override uint RequiredBy(Command command) =>
+        command.DeleteRange?.Key == NewKey ? ClusterVersion.Latest : base.RequiredBy(command);
 
     public void Upgrade() => _stage = Stage.New;
 

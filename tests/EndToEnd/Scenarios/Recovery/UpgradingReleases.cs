@@ -32,7 +32,7 @@ public sealed class UpgradingReleases(SampleCluster shared) : RecoveryScenario(s
     [Fact]
     public async Task Upgrades_the_operator_and_the_members_with_a_rollback_halfway()
     {
-        await Environment.Operator.InstallReleasedAsync(Second, hasBackups: true);
+        await Environment.Operator.InstallReleasedAsync(Second, isFirstRelease: false);
         await Sample.CreateAsync(3, Second);
         await CreateSwiftStoreAsync();
         await Schedule.ApplyAsync($"{References}, schedule: '@yearly', archiving: {{enabled: true}}");
@@ -104,7 +104,7 @@ public sealed class UpgradingReleases(SampleCluster shared) : RecoveryScenario(s
     [Fact]
     public async Task Upgrades_the_first_release_after_one_approval()
     {
-        await Environment.Operator.InstallReleasedAsync(First, hasBackups: false);
+        await Environment.Operator.InstallReleasedAsync(First, isFirstRelease: true);
         await Sample.CreateAsync(3, First);
         var before = await ListObjectsAsync();
 
@@ -143,6 +143,8 @@ public sealed class UpgradingReleases(SampleCluster shared) : RecoveryScenario(s
     private async Task UpgradeWithFalsifiedCanaryAsync()
     {
         Assert.SkipUnless(await Kubernetes.Machine.GetImplementationAsync() == "plain", "the volumes must be on this machine");
+        foreach (var member in Sample.Membership.Reachable())
+            await member.Maintenance.DefragmentAsync(new()); // flushes the store
         await Kubernetes.KubectlAsync("cordon", "--selector=kubernetes.io/hostname");
         try
         {

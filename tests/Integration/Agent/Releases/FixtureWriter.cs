@@ -24,28 +24,30 @@ internal static class FixtureWriter
         await File.WriteAllTextAsync(Path.Combine(folder, "key"), new string('7', 64));
         await AddAndRemovePeerAsync(cluster);
 
-        // The restart flushes the first round. The second round is only in the log of the killed member, and in the archives.
+        // The first round is in the store. The second round is only in the log of the killed member, and in the archives.
         var first = await SampleData.WriteAsync(channel, round: 1);
-        await member.Process!.TerminateAsync();
-        cluster.Restart(member);
-        await cluster.WaitUntilReadyAsync();
+        await FlushAsync(channel);
         await RunAgentAsync(release, cluster, folder, archives: false);
         var second = await SampleData.WriteAsync(channel, round: 2);
         await RunAgentAsync(release, cluster, folder, archives: true);
 
         await File.WriteAllLinesAsync(Path.Combine(folder, "sessions"), new[] { first, second }.Select(s => $"{s.Session} {s.Revision}"));
         await File.WriteAllLinesAsync(Path.Combine(folder, "expected"), await SampleData.DescribeAsync(channel));
-        await member.Process.KillAsync();
+        await member.Process!.KillAsync();
         Copy(member.DataDirectory, Path.Combine(folder, "killed"));
         cluster.Restart(member);
         await cluster.WaitUntilReadyAsync();
         await SaveSnapshotAsync(channel, Path.Combine(folder, "snapshot"));
+        await FlushAsync(channel);
         await member.Process.TerminateAsync();
         Copy(member.DataDirectory, Path.Combine(folder, "stopped"));
 
         await using var archive = new GZipStream(File.Create(release.Fixture), CompressionLevel.SmallestSize);
         await TarFile.CreateFromDirectoryAsync(folder, archive, includeBaseDirectory: false);
     }
+
+    private static async Task FlushAsync(GrpcChannel channel) =>
+        await new Maintenance.MaintenanceClient(channel).DefragmentAsync(new(), await SampleData.LogInAsync(channel));
 
     private static async Task AddAndRemovePeerAsync(LocalCluster cluster)
     {

@@ -35,6 +35,7 @@ public sealed class MixedVersionTests
         await SampleData.WriteAsync(cluster.GetChannel(leader), round: 1);
         await SampleData.DisableAuthenticationAsync(cluster.GetChannel(first));
 
+        await first.Process!.TerminateAsync();
         await ReplaceAsync(cluster, first, ServerProgram.Raft);
         foreach (var member in new[] { first, leader })
         {

@@ -154,10 +154,16 @@ public sealed class ReleasedDataTests : IAsyncDisposable
     /// <summary>Retries on the stopped store, because the time of a real request would expire the sessions.</summary>
     private async Task AssertSessionsAsync()
     {
-        await StartAsync();
-        await Member.Process!.TerminateAsync();
         using var directory = DataDirectory.Open(Member.DataDirectory);
         using var ordered = directory.OpenStore(new());
+        var (log, recovered) = directory.OpenLog(new());
+        log.Dispose();
+        using (var machine = new Node.OfflineStateMachine(ordered))
+        {
+            foreach (var entry in recovered.Entries.Where(entry => entry.Id.Index > machine.Applied.Index))
+                machine.Apply(entry);
+        }
+
         var store = new KeyValueStore(ordered);
         var sessions = await File.ReadAllLinesAsync(PathOf("sessions"));
         Assert.Equal(2, sessions.Length);

@@ -32,7 +32,8 @@ internal sealed class RawConnection(TcpClient client) : IDisposable
         return connection;
     }
 
-    public static PeerFrame Hello(TestPeer to) => new() { ClusterId = 7, From = One.Value, To = to.Id.Value, DirectoryId = 1 };
+    public static PeerFrame Hello(TestPeer to) =>
+        new() { ClusterId = 7, From = One.Value, To = to.Id.Value, Versions = PeerVersions.Own(to.Options) };
 
     public static byte[] Frame(IMessage? message)
     {

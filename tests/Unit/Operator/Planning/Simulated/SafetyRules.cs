@@ -26,6 +26,7 @@ internal sealed class SafetyRules(OperatorSimulation simulation)
     private bool IsIntact(GroupMember member) =>
         !simulation.Raft.Corrupt.Contains(member.Id)
         && simulation.Kubernetes.Claims.TryGetValue(member.Ordinal, out var claim) && claim.Disk.Member == member.Id && claim.Disk.ExitCode != 74
+        && claim.Verification?.EndsWith(nameof(CanaryVerdict.Outvoted), StringComparison.Ordinal) != true
         && !(simulation.Kubernetes.Pods.TryGetValue(member.Ordinal, out var pod) && pod.NodeLost);
 
     public void Verify(Plan plan)
