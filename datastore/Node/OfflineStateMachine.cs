@@ -28,7 +28,8 @@ public sealed class OfflineStateMachine : IDisposable
         _store = new ConcurrentStore(state);
         try
         {
-            _applier = new Applier(_store, new MemberDirectory(), watches: null, new ProposalQueue(), KeysPerStepMax, VersionRules.Standard);
+            _applier = new Applier(
+                _store, new MemberDirectory(), watches: null, new ProposalQueue(), KeysPerStepMax, VersionRules.Standard);
         }
         catch
         {

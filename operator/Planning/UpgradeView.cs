@@ -47,7 +47,7 @@ internal sealed class UpgradeView
     /// <summary>The highest cluster version that all responding members support.</summary>
     public int MaxClusterVersion { get; }
 
-    /// <summary>Whether some members cannot work beside members of any later version.</summary>
+    /// <summary>Whether some members cannot work with members of any later version.</summary>
     public bool NeedsFullRestart => MaxClusterVersion == MemberReport.IncompatibleVersion;
 
     public bool AwaitsApproval { get; }

@@ -47,7 +47,9 @@ internal sealed record AppliedRecord(EntryId Last, Configuration Configuration)
 
     private byte[] Encode()
     {
-        var configuration = new WireConfiguration { ClusterVersion = ClusterVersion > Protocol.ClusterVersion.Initial ? ClusterVersion : 0 };
+        var configuration = new WireConfiguration();
+        if (ClusterVersion > Protocol.ClusterVersion.Initial)
+            configuration.ClusterVersion = ClusterVersion;
         configuration.Voters.AddRange(Configuration.Voters.Select(voter => voter.Value));
         configuration.Learners.AddRange(Configuration.Learners.Select(learner => learner.Value));
         var bytes = new byte[HeaderBytes + configuration.CalculateSize()];

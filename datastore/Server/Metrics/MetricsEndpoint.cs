@@ -14,11 +14,12 @@ internal static class MetricsEndpoint
         var server = endpoints.ServiceProvider.GetRequiredService<ServerMetrics>();
         var grpc = endpoints.ServiceProvider.GetRequiredService<GrpcMetrics>();
         var connections = endpoints.ServiceProvider.GetRequiredService<ConnectionMetrics>();
-        MetricSet[] sets = [server.All, grpc.All, connections.All, ProcessMetrics.All, StorageMetrics.All, TransportMetrics.All];
         return endpoints.MapGet("/metrics", async context =>
         {
             context.Response.ContentType = MetricWriter.ContentType;
-            MetricSet.Write(context.Response.BodyWriter, sets);
+            MetricSet.Write(
+                context.Response.BodyWriter, server.All, grpc.All, connections.All, ProcessMetrics.All, StorageMetrics.All,
+                TransportMetrics.All);
             await context.Response.BodyWriter.FlushAsync(context.RequestAborted);
         });
     }

@@ -5,7 +5,7 @@ using Raft.Operator.Planning.Observation;
 namespace Raft.Operator.Planning.Rules;
 
 /// <summary>
-/// Upgrades members of release 8fdf3c5f, which cannot work beside later members. The cluster is unavailable while they restart, so a user
+/// Upgrades members of release 8fdf3c5f, which cannot work with later members. The cluster is unavailable while they restart, so a user
 /// must approve the upgrade.
 /// </summary>
 internal static class FullRestartRule

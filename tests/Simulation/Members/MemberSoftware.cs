@@ -10,7 +10,7 @@ namespace Raft.Simulation.Tests.Members;
 
 /// <summary>
 /// The software version of one member. At each start, the member may be upgraded, or rolled back while it still holds the cluster version.
-/// Deleting one special key stands for a feature of the new version: a member of the old version stops if it has to apply it.
+/// Deleting one special key represents a feature of the new version: a member of the old version stops if it has to apply it.
 /// </summary>
 internal class MemberSoftware : VersionRules
 {

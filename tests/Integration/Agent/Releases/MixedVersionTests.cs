@@ -9,7 +9,7 @@ using Raft.Protocol.V1;
 
 namespace Raft.Agent.Tests.Releases;
 
-/// <summary>Runs this server beside the servers of the releases.</summary>
+/// <summary>Runs this server with the servers of the releases.</summary>
 [Trait("Needs", "releases")]
 public sealed class MixedVersionTests
 {
@@ -57,7 +57,7 @@ public sealed class MixedVersionTests
     }
 
     [Fact]
-    public async Task Upgrades_and_rolls_back_beside_the_second_release_until_the_version_rises()
+    public async Task Upgrades_and_rolls_back_with_the_second_release_until_the_version_rises()
     {
         // Each stopped member misses enough entries to need a snapshot, so that snapshots pass in both directions.
         var old = new Release(Release.Second).Server.With("--snapshot-count=3");
