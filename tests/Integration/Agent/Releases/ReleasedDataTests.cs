@@ -14,7 +14,7 @@ using Raft.Storage;
 
 namespace Raft.Agent.Tests.Releases;
 
-/// <summary>Opens the checked-in data of each release, and compares it with what that release's server returned.</summary>
+/// <summary>Opens the checked-in data of each release, and compares it with the responses of that release's server.</summary>
 public sealed class ReleasedDataTests : IAsyncDisposable
 {
     private readonly LocalCluster _cluster = new(ServerProgram.Raft, size: 1);

@@ -85,7 +85,10 @@ public sealed class GrpcMetricsTests
 
         await CallAsync(invoker, "etcdserverpb.KV", "Put", new PutRequest { Key = ByteString.CopyFromUtf8("a") }.ToByteArray());
         var after = await EndedAsync(member, Put, "OK");
-        Assert.Equal(before.Samples.Keys.Order(StringComparer.Ordinal), after.Samples.Keys.Order(StringComparer.Ordinal));
+
+        // The runtime adds a series at the first use of each listener and exception type.
+        Assert.All(after.Samples.Keys.Except(before.Samples.Keys), series => Assert.Matches("^(kestrel_|dotnet_exceptions_)", series));
+        Assert.All(after.Samples.Keys, series => Assert.DoesNotMatch("Steal|unknown.Service", series));
     }
 
     private static async Task<AsyncDuplexStreamingCall<WatchRequest, WatchResponse>> WatchAsync(Watch.WatchClient client)
