@@ -25,7 +25,8 @@ need_packages ${packages[@]+"${packages[@]}"}
 
 for group in "$@"; do
   case $group in
-    Agent:programs | Differential:programs) operator/deploy/etcd.sh ;;
+    Agent:programs) operator/deploy/etcd.sh; cache_tool minio ;;
+    Differential:programs) operator/deploy/etcd.sh ;;
     Agent:extras) tests/Shared/ObjectStores/install.sh ;;
     Agent:releases) tests/build-releases.sh programs ;;
     Lab:extras) docs/lab/Web/build.sh ;;

@@ -10,7 +10,7 @@
 #   tests/run.sh --scenarios                   runs the tests with the Scenario trait; LONG=1 selects their full size
 # NEEDS selects tests by their trait Needs, and installs what they need. It lists one or more of:
 #   sdk        no trait
-#   programs   etcd and its clients, kube-apiserver, Helm, Prometheus, one S3 store, network namespaces
+#   programs   etcd and its clients, kube-apiserver, Helm, Prometheus, MinIO, Swift, network namespaces
 #   extras     a browser, Go, Node.js, further object stores
 #   releases   the released versions, built from the git history
 # NATIVE=1 compiles the server ahead of time, as for the image, and tests that binary. This adds two minutes to the build, but the members

@@ -34,8 +34,11 @@ resources:
     memory: 256Mi
 
 # Scheduling constraints: affinity, tolerations, nodeSelector and topologySpreadConstraints, as in a pod spec.
-# By default, members are spread across nodes and zones.
+# By default, members are spread across nodes and zones where possible. requireSpread (Nodes or Zones) and rebalance enforce it.
 placement: {}
+
+# How much history to keep, for example {retention: 1h} or {revisions: 10000}. Without compaction, the history fills the quota.
+compaction: {}
 
 # Server settings: heartbeatIntervalMilliseconds, electionTimeoutMilliseconds, snapshotCount, quotaBackendBytes, logLevel and extraFlags.
 serverOptions: {}

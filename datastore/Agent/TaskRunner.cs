@@ -62,8 +62,7 @@ internal sealed class TaskRunner(ILogger logger)
         {
             case ProbeTask probe:
                 using (var repository = Open(probe.Store))
-                    await StoreProbe.RunAsync(repository, probe.Namespace, cancellationToken);
-                return new();
+                    return new() { Contents = await StoreProbe.RunAsync(repository, probe.Namespace, cancellationToken) };
 
             case BackupTask backup:
                 using (var repository = Open(backup.Store, TransferLimits))
@@ -100,7 +99,7 @@ internal sealed class TaskRunner(ILogger logger)
                 using (var repository = Open(restore.Store))
                 {
                     var restorer = new ClusterRestorer(restore, repository, Safeguards, Report, logger);
-                    return new() { Restore = await restorer.RunAsync(cancellationToken) };
+                    return await restorer.RunAsync(cancellationToken);
                 }
 
             case ArchiveTask archive:

@@ -36,6 +36,9 @@ public static class AgentProtocol
     {
         // The serializer escapes all characters outside ASCII, so the length equals the size in bytes.
         var json = JsonSerializer.Serialize(result, Options);
+        if (json.Length > ResultBytesMax && result.Contents is { Clusters.Count: > 0 } contents)
+            return Encode(result with { Contents = new([.. contents.Clusters.SkipLast(1)], contents.Omitted + 1) });
+
         return json.Length > ResultBytesMax && result.Failure is { Message.Length: > 0 } failure
             ? Encode(result with { Failure = failure with { Message = failure.Message[..(failure.Message.Length / 2)] } })
             : json;

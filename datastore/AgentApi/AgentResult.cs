@@ -16,6 +16,11 @@ public sealed record AgentResult : AgentMessage
 
     /// <summary>Set by <see cref="RestoreTask"/>, unless an earlier attempt had already initialized the member.</summary>
     public RestoreResult? Restore { get; init; }
+
+    /// <summary>True if an optional restore has found no backup.</summary>
+    public bool? StartedEmpty { get; init; }
+
+    public StoreContents? Contents { get; init; }
 }
 
 public sealed record BackupResult

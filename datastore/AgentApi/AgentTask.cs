@@ -69,7 +69,11 @@ public sealed record DeleteTask(StoreSettings Store, BackupLocation Backup) : Ag
 /// <param name="MemberId">ID of its first member.</param>
 /// <param name="BumpRevision">Added to the revision. Unless it is 0, all earlier revisions count as compacted.</param>
 public sealed record RestoreTask(
-    StoreSettings Store, RestoreOrigin Origin, MemberAccess Member, ulong ClusterId, ulong MemberId, long BumpRevision = 0) : AgentTask;
+    StoreSettings Store, RestoreOrigin Origin, MemberAccess Member, ulong ClusterId, ulong MemberId, long BumpRevision = 0) : AgentTask
+{
+    /// <summary>The operator's user, which gets the root role if the restored data enables authentication.</summary>
+    public string? RootUser { get; init; }
+}
 
 /// <summary>Archives the log until the process is stopped. Retries after all failures and reports them in its status.</summary>
 /// <param name="Members">Client ports of the members, or of a Service that selects them.</param>

@@ -18,7 +18,9 @@ public abstract record RestoreOrigin
     /// The newest intact backup before the target. The optional values select the cluster that wrote it. If they match several clusters
     /// with backups, the restore fails with <see cref="AgentFailureReason.InvalidTask"/> and lists them.
     /// </summary>
-    public sealed record NewestBackup(RecoveryPoint Target, string? Namespace = null, string? Name = null, string? ClusterId = null)
+    /// <param name="IsOptional">Whether to start empty if the store has nothing under the name, and to follow earlier restores.</param>
+    public sealed record NewestBackup(
+        RecoveryPoint Target, string? Namespace = null, string? Name = null, string? ClusterId = null, bool IsOptional = false)
         : RestoreOrigin;
 
     /// <param name="Key">Name of an unencrypted etcd snapshot file, relative to the prefix of the store.</param>

@@ -98,11 +98,11 @@ public sealed class RestoredState : IDisposable
     }
 
     /// <summary>Turns the store into the durable initial state of a new cluster, and closes it.</summary>
-    public async Task FormClusterAsync(IReadOnlyList<Member> members, long revisionBump)
+    public async Task FormClusterAsync(IReadOnlyList<Member> members, long revisionBump, string rootUser = "")
     {
         try
         {
-            await InitialState.RestoreAsync(_store, members, revisionBump).ConfigureAwait(false);
+            await InitialState.RestoreAsync(_store, members, revisionBump, rootUser).ConfigureAwait(false);
         }
         catch (Exception error) when (RestoreErrors.FromStateMachine(error) is { } converted)
         {

@@ -153,6 +153,15 @@ public sealed class StoreTransaction
             _state = _state with { CompactedRevision = _state.Revision };
     }
 
+    /// <summary>Lets a user administer restored data that enables authentication. A new user has no password.</summary>
+    public void GrantRootForRestore(string user)
+    {
+        if (!_auth.State.IsEnabled || user.Length == 0)
+            return;
+        _auth.Apply(new Command { AuthUserAdd = new() { Name = user, Options = new() { NoPassword = true } } }); // may exist already
+        _auth.Apply(new Command { AuthUserGrantRole = new() { User = user, Role = AuthState.Root } });
+    }
+
     /// <summary>
     /// Returns a caller-defined value, or null if it does not exist. Uncommitted changes in this transaction are visible.
     /// </summary>

@@ -48,7 +48,7 @@ public static class InitialState
     /// <param name="revisionBump">See <see cref="StoreTransaction.ResetForRestore"/>.</param>
     /// <returns>The initial revision of the new cluster.</returns>
     /// <exception cref="InvalidDataException">The store does not contain any member state.</exception>
-    public static async Task<long> RestoreAsync(IStateStore state, IReadOnlyList<Member> members, long revisionBump)
+    public static async Task<long> RestoreAsync(IStateStore state, IReadOnlyList<Member> members, long revisionBump, string rootUser = "")
     {
         using var store = new ConcurrentStore(state);
         if (AppliedRecord.Read(store) == AppliedRecord.None)
@@ -56,6 +56,7 @@ public static class InitialState
 
         var transaction = store.Begin();
         transaction.ResetForRestore(revisionBump);
+        transaction.GrantRootForRestore(rootUser);
         await WriteAsync(state, store, transaction, members).ConfigureAwait(false);
         return store.Revision;
     }

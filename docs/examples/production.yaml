@@ -8,22 +8,15 @@ spec:
   image: registry.example.com/team/raft-datastore
   version: "0.2.0"
   resources:
-    requests: {cpu: "2", memory: 2Gi}
+    requests: {cpu: 2, memory: 2Gi}
     limits: {memory: 2Gi}
   storage:
     size: 20Gi
     storageClassName: ssd
   serverOptions:
     quotaBackendBytes: 4294967296 # 4 GiB
-    extraFlags:
-      auto-compaction-retention: 1h
-  placement:
-    affinity:
-      podAntiAffinity:
-        requiredDuringSchedulingIgnoredDuringExecution:
-          - topologyKey: topology.kubernetes.io/zone
-            labelSelector:
-              matchLabels: {app.kubernetes.io/name: raft, app.kubernetes.io/instance: production}
+  compaction: {retention: 1h}
+  placement: {requireSpread: Zones}
 ---
 apiVersion: raft.io/v1alpha1
 kind: RaftBackupStore

@@ -7,6 +7,7 @@ spec:
   replicas: 3
   image: localhost/raft-datastore
   version: dev
+  compaction: {retention: 1h}
   storage:
     size: 1Gi
   resources:

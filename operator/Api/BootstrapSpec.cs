@@ -42,6 +42,11 @@ public sealed class BackupBootstrapSpec
     [Description("RaftBackupStore in which to find the newest intact backup before the target. No RaftBackup resource is needed.")]
     public LocalReference? StoreRef { get; set; }
 
+    [Description(
+        "Whether the cluster starts empty if the store has no backup of it, and from its retained volumes if they exist. clusterName and "
+        + "clusterNamespace then default to those of this cluster. A store that cannot be read never counts as empty.")]
+    public bool? Optional { get; set; }
+
     [Description("Name of the cluster that was backed up. Required only if the store contains backups of several clusters.")]
     [Pattern(NamePattern)]
     public string? ClusterName { get; set; }

@@ -7,8 +7,11 @@ namespace Raft.Operator.Api;
 /// <summary>The progress and the result of a restore or a migration.</summary>
 public sealed record BootstrapStatus
 {
-    [Description("Time at which the restore began. From then on, the operator never starts the cluster empty.")]
+    [Description("Time at which the restore began. From then on, removing spec.bootstrap does not start the cluster empty.")]
     public DateTime? StartedAt { get; set; }
+
+    [Description("True if the restore was optional, and the store had no backup.")]
+    public bool? StartedEmpty { get; set; }
 
     [Description("Location of the backup or snapshot file that was restored.")]
     public string? Uri { get; set; }

@@ -8,6 +8,18 @@ namespace Raft.Operator.Api;
 /// <summary>Pod scheduling constraints.</summary>
 public sealed class PlacementSpec
 {
+    public const string Nodes = "Nodes";
+    public const string Zones = "Zones";
+
+    [Description(
+        "Nodes requires a separate node for each member. Zones also requires an even spread across the zones. A pod stays pending while no "
+        + "node qualifies.")]
+    [EnumValues(Nodes, Zones)]
+    public string? RequireSpread { get; set; }
+
+    [Description("Whether the operator restarts followers, one at a time, while one node or zone holds a majority and another has room.")]
+    public bool? Rebalance { get; set; }
+
     [Description("Node affinity, pod affinity and pod anti-affinity rules for the member pods.")]
     public V1Affinity? Affinity { get; set; }
 

@@ -35,4 +35,41 @@ public sealed record RaftBackupStoreStatus : JobOwnerStatus
 
     [Description("Resource generation and value of the annotation raft.io/probe at the last successful probe.")]
     public string? ProbeTrigger { get; set; }
+
+    [Description("Clusters with backups at the last successful probe: first those of this namespace, and the newest first.")]
+    public IList<StoredClusterStatus>? Clusters { get; set; }
+
+    [Description("Number of further clusters that do not fit into the list.")]
+    public int? OmittedClusters { get; set; }
+}
+
+/// <summary>The backups of one cluster in a store.</summary>
+public sealed record StoredClusterStatus
+{
+    [Description("Namespace of the cluster.")]
+    public string Namespace { get; set; } = string.Empty;
+
+    [Description("Name of the cluster.")]
+    public string Name { get; set; } = string.Empty;
+
+    [Description("ID of the cluster, in hexadecimal.")]
+    public string ClusterId { get; set; } = string.Empty;
+
+    [Description("Number of backups.")]
+    public int Backups { get; set; }
+
+    [Description("Time of the oldest backup.")]
+    public DateTime FirstBackupAt { get; set; }
+
+    [Description("Time of the newest backup.")]
+    public DateTime LastBackupAt { get; set; }
+
+    [Description("Number of keys in the newest readable backup.")]
+    public long? Keys { get; set; }
+
+    [Description("Range for point-in-time recovery.")]
+    public RecoverableRangeStatus? Recoverable { get; set; }
+
+    [Description("Why a backup cannot be read, for example KeyMissing.")]
+    public string? Problem { get; set; }
 }

@@ -45,6 +45,9 @@ public sealed class RaftClusterSpec
     [Description("Scheduling constraints. By default, pods are spread across nodes and zones.")]
     public PlacementSpec? Placement { get; set; }
 
+    [Description("Automatic compaction. If unset, the history grows until a client compacts it or the store reaches its quota.")]
+    public CompactionSpec? Compaction { get; set; }
+
     [Description("Server settings. Unset fields use the server defaults.")]
     public ServerOptionsSpec? ServerOptions { get; set; }
 

@@ -76,6 +76,9 @@ public sealed class RaftClusterStatus
     [XMapType(XMapType.Atomic)]
     public UpgradeStatus? Upgrade { get; set; }
 
+    [Description("Time at which the operator began to restart members for spec.placement.rebalance. Unset once they are spread.")]
+    public DateTime? RebalancedAt { get; set; }
+
     [Description("Backups of the cluster. With a RaftBackupSchedule, the cluster also has the conditions BackedUp and Archiving.")]
     [XMapType(XMapType.Atomic)]
     public ClusterBackupStatus? Backup { get; set; }
@@ -83,9 +86,7 @@ public sealed class RaftClusterStatus
     [Description("Time at which the cluster lost quorum. Unset while it has a quorum.")]
     public DateTime? QuorumMissingSince { get; set; }
 
-    [Description(
-        "Conditions of the cluster: Available, Progressing, Degraded, QuorumLost, NoSpace, SpecValid, ObjectsOwned, StorageResized "
-        + "and UpToDate, and where they apply, BackedUp, Archiving, Restoring, BootstrapFailed, RecoveryProposed and UpgradeBlocked.")]
+    [Description("Conditions of the cluster, such as Available, Progressing, Degraded, QuorumLost, QuorumAtRisk and SpecValid.")]
     [XListType(XListType.Map)]
     [XListMapKeys("type")]
     public IList<ClusterCondition>? Conditions { get; set; }
@@ -216,4 +217,16 @@ public static class ConditionTypes
 
     /// <summary>The members do not move to the image in the spec. Absent until the image changes.</summary>
     public const string UpgradeBlocked = "UpgradeBlocked";
+
+    /// <summary>The loss of one node, or of one of several zones, would cost the quorum.</summary>
+    public const string QuorumAtRisk = "QuorumAtRisk";
+
+    /// <summary>A step keeps failing or has no effect. Absent until this first happens.</summary>
+    public const string StepFailing = "StepFailing";
+
+    /// <summary>The store approaches its quota. Absent until this first happens.</summary>
+    public const string NearQuota = "NearQuota";
+
+    /// <summary>A new cluster was not restored, although backups exist under its name. Absent for other clusters.</summary>
+    public const string EarlierBackups = "EarlierBackups";
 }

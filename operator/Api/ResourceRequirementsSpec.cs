@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using System.Text.Json.Serialization;
 using KubeOps.Abstractions.Entities.Attributes;
 
 namespace Raft.Operator.Api;
@@ -8,8 +9,12 @@ namespace Raft.Operator.Api;
 public sealed class ResourceRequirementsSpec
 {
     [Description("Resource requests, for example cpu: 500m, memory: 512Mi.")]
+    [PreserveUnknownFields]
+    [JsonConverter(typeof(ScalarMapConverter))]
     public IDictionary<string, string>? Requests { get; set; }
 
     [Description("Resource limits, for example memory: 1Gi.")]
+    [PreserveUnknownFields]
+    [JsonConverter(typeof(ScalarMapConverter))]
     public IDictionary<string, string>? Limits { get; set; }
 }

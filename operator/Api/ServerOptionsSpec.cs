@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using System.Text.Json.Serialization;
 using KubeOps.Abstractions.Entities.Attributes;
 
 namespace Raft.Operator.Api;
@@ -41,5 +42,7 @@ public sealed class ServerOptionsSpec
     public string? LogLevel { get; set; }
 
     [Description("Additional server flags, keyed by name without the leading dashes. Flags set by the operator cannot be overridden.")]
+    [PreserveUnknownFields]
+    [JsonConverter(typeof(ScalarMapConverter))]
     public IDictionary<string, string>? ExtraFlags { get; set; }
 }

@@ -11,13 +11,13 @@ namespace Raft.Operator.Api;
     message: "storageClassName cannot be changed")]
 public sealed class StorageSpec
 {
-    [Description("Size of each volume, as a whole number of M, G, T, Mi, Gi or Ti. It can grow, but not shrink.")]
+    [Description("Size of each volume, in M, G, T, Mi, Gi or Ti, for example 1.5Gi. It can grow, but not shrink.")]
     [Pattern(Quantities.StoragePattern)]
-    [Length(maxLength: 8)]
+    [Length(maxLength: 12)]
     [DefaultValue("8Gi")]
     [ValidationRule(
-        "int(self.find('^[0-9]+')) * " + Quantities.Units + "[self.find('[MGT]i?$')]"
-        + " >= int(oldSelf.find('^[0-9]+')) * " + Quantities.Units + "[oldSelf.find('[MGT]i?$')]",
+        "double(self.find('^[0-9.]+')) * " + Quantities.Units + "[self.find('[MGT]i?$')]"
+        + " >= double(oldSelf.find('^[0-9.]+')) * " + Quantities.Units + "[oldSelf.find('[MGT]i?$')]",
         message: "a volume can grow, but not shrink")]
     public string Size { get; set; } = "8Gi";
 
@@ -53,11 +53,11 @@ public sealed class VolumeRetentionSpec
 public static class Quantities
 {
     /// <summary>
-    /// Matches an integer with a unit suffix. Before Kubernetes 1.29, validation rules cannot compare arbitrary quantities.
+    /// Matches a number with a unit suffix. Before Kubernetes 1.29, validation rules cannot compare arbitrary quantities.
     /// </summary>
-    public const string StoragePattern = "^[1-9][0-9]{0,5}[MGT]i?$";
+    public const string StoragePattern = "^([1-9][0-9]{0,5}([.][0-9]{1,3})?|0[.][1-9][0-9]{0,2})[MGT]i?$";
 
     /// <summary>Bytes per unit, as a CEL map. CEL has no <c>quantity()</c> before Kubernetes 1.29.</summary>
     public const string Units =
-        "{'M': 1000000, 'Mi': 1048576, 'G': 1000000000, 'Gi': 1073741824, 'T': 1000000000000, 'Ti': 1099511627776}";
+        "{'M': 1e6, 'Mi': 1048576.0, 'G': 1e9, 'Gi': 1073741824.0, 'T': 1e12, 'Ti': 1099511627776.0}";
 }

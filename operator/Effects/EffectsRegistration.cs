@@ -27,6 +27,8 @@ internal static class EffectsRegistration
         .AddSingleton<AgentObserver>()
         .AddSingleton<AgentStatusReader>()
         .AddSingleton<AgentWriter>()
+        .AddSingleton<NodeReader>()
+        .AddSingleton<WarningReader>()
         .AddSingleton<PodReader>()
         .AddSingleton<MemberObserver>()
         .AddSingleton<VolumeLossReader>()

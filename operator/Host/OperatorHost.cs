@@ -83,6 +83,7 @@ internal static class OperatorHost
         services.AddSingleton<EventThrottle>();
         services.AddSingleton<ClusterEvents>();
         services.AddSingleton<VolumeGuard>();
+        services.AddSingleton<StepHistories>();
         services.AddSingleton<RetryBackoff>();
         services.AddSingleton(provider => new ClusterMetrics(
             provider.GetRequiredService<MetricSet>(), () => provider.GetRequiredService<Leadership>().IsHeld));

@@ -24,6 +24,7 @@ internal sealed class ClusterView
         Members = observation.Members is MemberList.Known known ? known.Members : [];
         Slots = SlotMatcher.Match(desired, observation, Members, ClusterId);
         Leader = Slots.FirstOrDefault(slot => slot.IsLeader);
+        Deferred = new DeferredSteps(observation.History, now);
         Upgrade = new UpgradeView(desired.Cluster, observation, Slots);
         _restartRequest = RestartRequest.FindLatest(desired.Cluster, observation, now);
     }
@@ -68,6 +69,8 @@ internal sealed class ClusterView
     public int VoterCount => Members.Count(member => !member.IsLearner);
 
     public MemberSlot? Leader { get; }
+
+    public DeferredSteps Deferred { get; }
 
     public UpgradeView Upgrade { get; }
 

@@ -25,6 +25,12 @@ internal sealed record MemberSlot
     /// <summary>The entry in the member list, or null if the list has no entry for this slot or is unknown.</summary>
     public ListedMember? Member { get; init; }
 
+    /// <inheritdoc cref="ClusterObservation.Warnings"/>
+    public string? Warning { get; init; }
+
+    /// <summary>Why the pod does not run, with the remedy, or null if Kubernetes reports no problem.</summary>
+    public string? Trouble => Warning ?? Pod?.Explanation ?? Pod?.Problem;
+
     public bool IsLeader { get; init; }
 
     /// <summary>

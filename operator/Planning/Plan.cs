@@ -13,6 +13,12 @@ internal sealed record Plan(string Rule, Step Step, RaftClusterStatus Status)
     /// <summary>Time until the restart scheduled by <c>spec.restartAt</c>, or null if no restart is pending.</summary>
     public TimeSpan? UntilRestart { get; init; }
 
+    /// <summary>The history to which the execution of the step is added.</summary>
+    public StepHistory History { get; init; } = StepHistory.Empty;
+
+    /// <summary>Whether the nodes must be polled, because no event signals that a member can move.</summary>
+    public bool AwaitsFreeNode { get; init; }
+
     /// <summary>
     /// The delay until the next reconciliation. A change to one of the cluster's objects triggers a reconciliation sooner.
     /// </summary>
@@ -20,7 +26,7 @@ internal sealed record Plan(string Rule, Step Step, RaftClusterStatus Status)
     {
         Step.Wait wait => wait.RequeueAfter,
         // Poll while the NOSPACE alarm is active, because no event signals that the store has shrunk enough for the alarm to be disarmed.
-        Step.Nothing when HasNoSpace => RequeueIntervals.Medium,
+        Step.Nothing when HasNoSpace || AwaitsFreeNode => RequeueIntervals.Medium,
         Step.Nothing when UntilRestart < RequeueIntervals.Settled => UntilRestart.Value,
         Step.Nothing => RequeueIntervals.Settled,
         _ => TimeSpan.Zero,

@@ -31,7 +31,7 @@ internal static class Planner
     /// <summary>
     /// The rules in order of priority. The first rule that returns a step wins. The order encodes the safety policy: repairs precede
     /// voluntary changes, a membership change is completed before the next one begins, and the rules after <c>quorum</c> can rely on a
-    /// quorum.
+    /// quorum. A step that is stuck is deferred (see <see cref="StepHistory"/>), and the rules that do not depend on it continue.
     /// </summary>
     public static readonly ImmutableArray<Rule> Rules =
     [
@@ -40,36 +40,45 @@ internal static class Planner
         new("invalid spec", PreconditionRule.InvalidSpec, Phases.Invalid),
         new("upgrade approval", FullRestartRule.AwaitApproval),
         new("ownership", OwnershipRule.Decide),
+        RetryRule.While(static _ => true),
         new("certificates", CertificateRule.Decide),
         new("objects", ObjectRule.Decide),
         new("existing data", BootstrapCheckRule.ExistingData),
         new("volume expansion", VolumeExpansionRule.ExpandClaim),
-        new("claim template", VolumeExpansionRule.ReplaceClaimTemplate),
+        new("claim template", VolumeExpansionRule.ReplaceClaimTemplate, Needs: Dependencies.CanReplacePods),
         new("stateful set", StatefulSetRule.Decide),
+        RetryRule.While(static view => view.Observation.StatefulSet is null || !Dependencies.IsFenced(view)),
         new("unfenced pod", FencingRule.ReplaceUnfencedPod, Phases.Healing),
+        RetryRule.While(static view => Dependencies.IsRecovering(view) && view.Deferred.Any(step => step is Step.DeletePod)),
         new("pod without PVC", StuckPodRule.DeletePodWithoutClaim),
         new("leftover pod", StuckPodRule.DeletePodOfEarlierCluster),
         new("quorum recovery", QuorumRecoveryRule.Advance, Phases.Healing),
-        new("full restart", FullRestartRule.Decide, Phases.Updating),
-        new("stuck pod", StuckPodRule.ReplaceOutdatedPod, Phases.Updating),
+        new("full restart", FullRestartRule.Decide, Phases.Updating, Dependencies.CanReplacePods),
+        RetryRule.While(static view => view.Upgrade.NeedsFullRestart),
+        new("stuck pod", StuckPodRule.ReplaceOutdatedPod, Phases.Updating, Dependencies.CanReplacePods),
         new("restore", RestoreRule.Decide),
+        RetryRule.While(static view => view.Deferred.Any(step => step is BootstrapStep)),
         new("bootstrap", BootstrapRule.Decide),
         new("authorization", BootstrapCheckRule.Authorization),
         new("quorum recovery", QuorumRecoveryRule.Decide, Phases.Healing),
+        RetryRule.While(static view => !view.Bootstrapped || Dependencies.IsRecovering(view)),
+        new("certificates", AuthorityRetentionRule.Decide),
+        new("volume retention", VolumeRetentionRule.UpdateOwner),
         new("quorum", QuorumRule.Decide),
         new("corrupt alarm", DamagedMemberRule.DisarmAlarm, Phases.Healing),
         new("no space", NoSpaceRule.Decide),
         new("migration", MirrorRule.Decide),
         new("leadership transfer", DamagedMemberRule.TransferLeadership, Phases.Healing),
         new("learner", LearnerRule.Decide, Phases.Scaling),
-        new("lost pod", LostPodRule.Decide, Phases.Healing),
-        new("damaged member", DamagedMemberRule.Decide, Phases.Healing),
-        new("uninitialized voter", LostVolumeRule.RemoveUninitializedVoter, Phases.Healing),
+        new("lost pod", LostPodRule.Decide, Phases.Healing, Dependencies.HasNoLearner),
+        new("damaged member", DamagedMemberRule.Decide, Phases.Healing, Dependencies.HasNoLearner),
+        new("uninitialized voter", LostVolumeRule.RemoveUninitializedVoter, Phases.Healing, Dependencies.HasNoLearner),
         new("stale volume", LostVolumeRule.DeleteStaleVolume, Phases.Healing),
-        new("scale in", ScaleInRule.Decide, Phases.Scaling),
-        new("scale out", ScaleOutRule.Decide, Phases.Scaling),
-        new("upgrade", UpgradeRule.Decide, Phases.Updating),
-        new("rolling update", RollingUpdateRule.Decide, Phases.Updating),
+        new("scale in", ScaleInRule.Decide, Phases.Scaling, Dependencies.HasNoLearner),
+        new("scale out", ScaleOutRule.Decide, Phases.Scaling, Dependencies.CanAddMembers),
+        new("upgrade", UpgradeRule.Decide, Phases.Updating, Dependencies.CanRestartMembers),
+        RetryRule.While(static view => view.Deferred.Any(step => step is UpgradeStep)),
+        new("rolling update", RollingUpdateRule.Decide, Phases.Updating, Dependencies.CanRestartMembers),
         new("unused volume", VolumeRetentionRule.DeleteUnusedClaim),
         new("fenced volume", QuorumRecoveryRule.ReleaseVolume),
         new("volume retention", VolumeRetentionRule.AdoptClaim),
@@ -77,6 +86,8 @@ internal static class Planner
         new("cluster version", UpgradeRule.RaiseClusterVersion),
         new("migration", MirrorRule.Wait),
         new("rollout limit", RollingUpdateRule.WaitForOtherClusters),
+        new("rebalancing", PlacementRule.Rebalance, Phases.Updating, Dependencies.CanRestartMembers),
+        RetryRule.While(RetryRule.HasUnfinishedSteps),
         new("settled", static _ => new Step.Nothing()),
     ];
 
@@ -89,10 +100,12 @@ internal static class Planner
         var view = new ClusterView(desired, observation, now);
         foreach (var rule in rules)
         {
-            if (rule.Decide(view) is { } step)
+            if (rule.Needs?.Invoke(view) != false && view.Deferred.FirstDue(rule.Decide(view)) is { } step)
             {
                 return new Plan(rule.Name, step, StatusReport.Create(view, rule, step))
                 {
+                    History = view.Deferred.Remaining(step),
+                    AwaitsFreeNode = PlacementRule.AwaitsFreeNode(desired.Cluster),
                     UntilRestart = RestartRequest.TimeUntil(desired.Cluster, now),
                 };
             }

@@ -33,6 +33,12 @@ internal sealed record RestoreSource(string Store, RestoreOrigin Origin, long Bu
         return cluster.Spec.Bootstrap switch
         {
             { EtcdSnapshot: { } file } => new(file.StoreRef.Name, new RestoreOrigin.EtcdSnapshot(file.Key), file.BumpRevision),
+            { Backup: { StoreRef: { } store, Optional: true } spec } => new(
+                store.Name,
+                new RestoreOrigin.NewestBackup(
+                    RecoveryPoint.Latest, spec.ClusterNamespace ?? cluster.Metadata.NamespaceProperty,
+                    spec.ClusterName ?? cluster.Metadata.Name, spec.ClusterId, IsOptional: true),
+                spec.BumpRevision),
             { Backup: { StoreRef: { } store } spec } => new(
                 store.Name,
                 new RestoreOrigin.NewestBackup(

@@ -8,4 +8,5 @@ namespace Raft.Operator.Planning;
 /// </param>
 /// <param name="Decide">Returns the next step, or null to defer to the next rule.</param>
 /// <param name="Phase">The phase to report when this rule returns a step, or null to derive the phase from the conditions.</param>
-internal sealed record Rule(string Name, Func<ClusterView, Step?> Decide, string? Phase = null);
+/// <param name="Needs">A condition without which the rule is skipped.</param>
+internal sealed record Rule(string Name, Func<ClusterView, Step?> Decide, string? Phase = null, Func<ClusterView, bool>? Needs = null);

@@ -47,6 +47,7 @@ internal static class SlotMatcher
                 Pod = pod,
                 Volume = volumes.GetValueOrDefault(ordinal),
                 Probe = ProbeOf(pod, desired, observation),
+                Warning = observation.Warnings.GetValueOrDefault(ordinal),
                 Member = members.GetValueOrDefault(ordinal),
             };
         }).ToList();

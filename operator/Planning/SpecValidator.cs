@@ -24,10 +24,14 @@ internal static partial class SpecValidator
         List<string> problems = [];
         if (cluster.Metadata.Name.Length > NameLengthMax)
             problems.Add($"metadata.name has more than {NameLengthMax} characters");
+        if (!ServiceName().IsMatch(cluster.Metadata.Name) && cluster.Status?.Bootstrapped != true)
+            problems.Add("metadata.name must start with a letter and contain no dots, because it is part of the names of Services");
         if (spec.Replicas < 1)
             problems.Add("spec.replicas must be at least 1");
         if (string.IsNullOrWhiteSpace(spec.Image))
             problems.Add("spec.image is empty");
+        else if (ImageName.VersionOf(spec.Image) is { } tag && !spec.Image.EndsWith("@sha256", StringComparison.Ordinal))
+            problems.Add($"spec.image must not contain a tag or digest; move '{tag}' to spec.version");
         if (string.IsNullOrWhiteSpace(spec.Version))
             problems.Add("spec.version is empty");
         if (!StorageSize().IsMatch(spec.Storage.Size))
@@ -45,6 +49,11 @@ internal static partial class SpecValidator
             problems.AddRange(ValidateBootstrap(bootstrap));
         if (spec.ServerOptions is { } options)
             problems.AddRange(ValidateOptions(options));
+        if (spec.Compaction is { } compaction && (compaction.Retention is null) == (compaction.Revisions is null))
+            problems.Add("spec.compaction must contain exactly one of retention and revisions");
+        if (spec.Compaction is not null && ServerFlags.HasCompactionFlags(spec))
+            problems.Add("spec.compaction replaces the auto-compaction flags; remove them from spec.serverOptions.extraFlags");
+
         var secrets = new[] { spec.Tls.ServerSecretName, spec.Tls.PeerSecretName, spec.Tls.OperatorSecretName };
         if (secrets.Count(name => name is not null) is not (0 or 3))
             problems.Add("spec.tls must contain serverSecretName, peerSecretName and operatorSecretName together, or none of them");
@@ -90,6 +99,8 @@ internal static partial class SpecValidator
             yield return "spec.bootstrap.backup must contain exactly one of name and storeRef";
         if (backup.StoreRef is null && CountSet(backup.ClusterName, backup.ClusterNamespace, backup.ClusterId) > 0)
             yield return "clusterName, clusterNamespace and clusterId in spec.bootstrap.backup require storeRef";
+        if (backup is { Optional: true } and ({ StoreRef: null } or { Target.Latest: false }))
+            yield return "spec.bootstrap.backup.optional requires storeRef, and restores the latest state; remove name and target";
         if (backup.Target is { } target && CountSet(target.Time, target.Revision, target.LogIndex) != (target.Latest ? 0 : 1))
             yield return "spec.bootstrap.backup.target must contain exactly one of latest, time, revision and logIndex";
 
@@ -118,6 +129,9 @@ internal static partial class SpecValidator
 
     [GeneratedRegex(Quantities.StoragePattern)]
     private static partial Regex StorageSize();
+
+    [GeneratedRegex("^[a-z][^.]*$")]
+    private static partial Regex ServiceName();
 
     [GeneratedRegex("^[a-z][a-z0-9-]*$")]
     private static partial Regex FlagName();

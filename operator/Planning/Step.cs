@@ -22,6 +22,15 @@ internal abstract record Step(string Reason)
     /// <summary>The reason field of the event that is published after the step.</summary>
     public virtual string EventReason => GetType().Name;
 
+    /// <summary>Identifies repetitions of the step.</summary>
+    public string Key => this switch
+    {
+        UpdateObject update => $"{Reason} {KubernetesJson.Serialize((object)update.Target)}",
+        DeletePod pod => $"{nameof(DeletePod)} {pod.Uid}",
+        RecordClusterIdentity => nameof(RecordClusterIdentity),
+        _ => $"{GetType().Name} {Reason}",
+    };
+
     /// <summary>Whether this event requires a user's attention.</summary>
     public virtual bool IsWarning => false;
 
@@ -35,6 +44,9 @@ internal abstract record Step(string Reason)
 
     /// <summary>Makes the cluster the owner of an object, unless the object has changed since it was observed.</summary>
     public sealed record AdoptObject(string Reason, Ownership Target) : Step(Reason);
+
+    /// <summary>Adds PVCs to the owners of a CA's Secret, unless the Secret has changed since it was observed.</summary>
+    public sealed record RetainAuthority(string Reason, Ownership Secret, IReadOnlyList<V1OwnerReference> Owners) : Step(Reason);
 
     /// <summary>Deletes the PodDisruptionBudget.</summary>
     public sealed record DeleteDisruptionBudget(string Reason, string Name, string Uid, bool PolicyV1) : Step(Reason);

@@ -123,6 +123,7 @@ package_of() {
     kubectl) echo kubernetes-client=1.34.3 ;;
     helm) echo kubernetes-helm=3.17.3 ;;
     kube-apiserver) echo kubernetes-server=1.20.3 ;; # the oldest version that the charts support
+    minio) echo minio-server=2025.01.20.14.49.07 ;;
     actionlint) echo actionlint=1.7.12 ;;
   esac
 }
@@ -132,6 +133,7 @@ instructions_for() {
     kubectl) echo https://kubernetes.io/docs/tasks/tools/ ;;
     kube-apiserver) echo https://kubernetes.io/releases/download/ ;;
     helm) echo https://helm.sh/docs/intro/install/ ;;
+    minio) echo https://github.com/minio/minio ;;
     actionlint) echo https://github.com/rhysd/actionlint/blob/main/docs/install.md ;;
     micromamba) echo https://mamba.readthedocs.io/en/latest/installation/micromamba-installation.html ;;
   esac

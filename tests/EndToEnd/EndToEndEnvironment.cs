@@ -41,17 +41,17 @@ public sealed class EndToEndEnvironment : IAsyncLifetime
         Kubernetes = new KubernetesAccess(_repository, await new Machine(_repository).GetImplementationAsync());
         Operator = new OperatorRelease(Kubernetes, Registry, Variable("RAFT_E2E_OPERATOR_TAG"), Variable("RAFT_E2E_AGENT_TAG"));
         Table = new ScenarioTable(Artifacts);
-        foreach (var name in new[] { Namespace, OperatorRelease.Namespace })
-        {
-            await Kubernetes.ApplyAsync(
-                $$$"""
-                apiVersion: v1
-                kind: Namespace
-                metadata: {name: {{{name}}}, labels: {pod-security.kubernetes.io/enforce: restricted}}
-                """);
-        }
+        await CreateNamespaceAsync(Namespace);
+        await CreateNamespaceAsync(OperatorRelease.Namespace);
         await Operator.InstallAsync();
     }
+
+    internal Task CreateNamespaceAsync(string name) => Kubernetes.ApplyAsync(
+        $$$"""
+        apiVersion: v1
+        kind: Namespace
+        metadata: {name: {{{name}}}, labels: {pod-security.kubernetes.io/enforce: restricted}}
+        """);
 
     public ValueTask DisposeAsync()
     {

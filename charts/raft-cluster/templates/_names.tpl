@@ -1,6 +1,7 @@
 {{- define "raft-cluster.name" -}}
 {{- $name := .Values.nameOverride | default .Release.Name -}}
 {{- if gt (len $name) 40 }}{{ fail (printf "the name %s has more than 40 characters: set nameOverride" $name) }}{{ end -}}
+{{- if not (regexMatch "^[a-z][^.]*$" $name) }}{{ fail (printf "the name %s must start with a letter and contain no dots: set nameOverride" $name) }}{{ end -}}
 {{ $name }}
 {{- end }}
 

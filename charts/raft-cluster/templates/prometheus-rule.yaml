@@ -48,6 +48,25 @@ spec:
         summary: Cluster {{ $cluster }} has fewer healthy members than desired.
         description: A member has been missing or unhealthy for 15 minutes, and the operator could not replace it. Fault tolerance is reduced.
         runbook_url: {{ $runbooks }}/RaftDegraded.md
+    - alert: RaftUnavailable
+      expr: |-
+        max by (namespace, cluster) (raft_cluster_condition{ {{- $of }}, type="Available", status="False"}) == 1
+        and max by (namespace, cluster) (raft_cluster_condition{ {{- $of }}, type="Degraded", status="True"}) == 1
+        and max by (namespace, cluster) (raft_cluster_condition{ {{- $of }}, type="QuorumLost", status="False"}) == 1
+      for: 2m
+      labels: {severity: critical}
+      annotations:
+        summary: Cluster {{ $cluster }} accepts no writes, because too many members cannot run.
+        description: The Degraded condition names the cause, such as a memory limit that is too small. No recovery is needed.
+        runbook_url: {{ $runbooks }}/RaftUnavailable.md
+    - alert: RaftQuorumAtRisk
+      expr: max by (namespace, cluster) (raft_cluster_condition{ {{- $of }}, type="QuorumAtRisk", status="True"}) == 1
+      for: 30m
+      labels: {severity: warning}
+      annotations:
+        summary: One node or zone holds a majority of cluster {{ $cluster }}.
+        description: The members are healthy, but a single failure would stop the cluster.
+        runbook_url: {{ $runbooks }}/RaftQuorumAtRisk.md
     - alert: RaftDataCorrupt
       expr: max by (namespace, cluster) (raft_server_corrupt_alarms{ {{- $of -}} }) > 0
       labels: {severity: critical}

@@ -30,15 +30,12 @@ spec:
     logLevel: {{ . }}
     {{- end }}
     {{- with .extraFlags }}
-    extraFlags:
-      {{- range $flag, $value := . }}
-      {{ $flag }}: {{ $value | quote }}
-      {{- end }}
+    extraFlags: {{ toJson . }}
     {{- end }}
   {{- end }}
-  {{- range $field := list "imagePullSecrets" "resources" "placement" "clientService" "podLabels" "podAnnotations" }}
+  {{- range $field := list "compaction" "imagePullSecrets" "resources" "placement" "clientService" "podLabels" "podAnnotations" }}
   {{- with index $.Values $field }}
-  {{ $field }}: {{- toYaml . | nindent 4 }}
+  {{ $field }}: {{ toJson . }}
   {{- end }}
   {{- end }}
   {{- $ids := dict }}

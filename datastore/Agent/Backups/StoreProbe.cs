@@ -6,10 +6,10 @@ using Raft.AgentApi;
 
 namespace Raft.Agent.Backups;
 
-/// <summary>Detects missing permissions and missing encryption keys before a backup or a restore needs them.</summary>
+/// <summary>Detects missing permissions and encryption keys before a backup or a restore needs them, and lists the store.</summary>
 internal static class StoreProbe
 {
-    public static async Task RunAsync(BackupRepository repository, string @namespace, CancellationToken cancellationToken)
+    public static async Task<StoreContents> RunAsync(BackupRepository repository, string @namespace, CancellationToken cancellationToken)
     {
         var prefix = ObjectNames.GetPrefix(@namespace);
         await CheckAccessAsync(repository, $"{prefix}probe_{Guid.NewGuid():N}", cancellationToken);
@@ -31,6 +31,25 @@ internal static class StoreProbe
 
         foreach (var segment in oldestSegments.Values)
             await CheckKeyAsync(ArchiveSegment.ReadAsync(repository, segment, cancellationToken));
+        return await ListAsync(repository, @namespace, cancellationToken);
+    }
+
+    private static async Task<StoreContents> ListAsync(BackupRepository repository, string @namespace, CancellationToken cancellationToken)
+    {
+        List<StoredCluster> clusters;
+        try
+        {
+            clusters = await StoreInventory.ListAsync(repository, prefix: "", cancellationToken);
+        }
+        catch (Exception error) when (error.ToFailure().Reason == AgentFailureReason.AccessDenied)
+        {
+            // The credentials can be limited to one namespace.
+            clusters = await StoreInventory.ListAsync(repository, ObjectNames.GetPrefix(@namespace), cancellationToken);
+        }
+
+        var ownFirst = clusters.OrderBy(found => found.Cluster.Namespace != @namespace);
+        var described = await StoreInventory.DescribeAsync(repository, ownFirst, cancellationToken);
+        return new StoreContents(described, clusters.Count - described.Count);
     }
 
     private static async Task CheckAccessAsync(BackupRepository repository, string name, CancellationToken cancellationToken)

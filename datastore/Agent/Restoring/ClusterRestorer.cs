@@ -13,8 +13,8 @@ internal sealed class ClusterRestorer(
 {
     private static readonly TimeSpan IdentityTimeout = TimeSpan.FromSeconds(30);
 
-    /// <returns>Null if an earlier attempt has already initialized the member.</returns>
-    public async Task<RestoreResult?> RunAsync(CancellationToken cancellationToken)
+    /// <returns>An empty result if an earlier attempt has already initialized the member.</returns>
+    public async Task<AgentResult> RunAsync(CancellationToken cancellationToken)
     {
         if (task.Member.Endpoints is not [var endpoint])
             throw new AgentException(AgentFailureReason.InvalidTask, "A restore must name exactly one member.");
@@ -25,16 +25,24 @@ internal sealed class ClusterRestorer(
         if (identity.State == IdentityResponse.Types.State.Initialized
             && (identity.ClusterId, identity.MemberId) == (task.ClusterId, task.MemberId))
         {
-            return null;
+            return new();
         }
 
-        return task.Origin switch
+        if (await ClusterSearch.IsAbsentAsync(repository, task.Origin, cancellationToken))
+        {
+            var empty = new InitializeRequest { ClusterId = task.ClusterId, MemberId = task.MemberId, FormNewCluster = true };
+            await member.InitializeAsync(empty, deadline: DateTime.UtcNow + IdentityTimeout, cancellationToken: cancellationToken);
+            return new() { StartedEmpty = true };
+        }
+
+        var restored = task.Origin switch
         {
             RestoreOrigin.NamedBackup named => await RestoreNamedAsync(member, named, cancellationToken),
             RestoreOrigin.NewestBackup newest => await RestoreNewestAsync(member, newest, cancellationToken),
             RestoreOrigin.EtcdSnapshot snapshot => await ImportAsync(member, snapshot.Key, cancellationToken),
             _ => throw new AgentException(AgentFailureReason.InvalidTask, "A restore must have an origin."),
         };
+        return new() { Restore = restored };
     }
 
     private async Task<RestoreResult?> RestoreNamedAsync(
@@ -48,7 +56,7 @@ internal sealed class ClusterRestorer(
         // Add the named backup explicitly, because the listing may not include it yet.
         var backups = catalog.Backups.Prepend(named).DistinctBy(static backup => backup.Location);
         var planner = new ReplayPlanner([.. backups.OrderByDescending(static backup => backup.Manifest.LogIndex)], archive);
-        return await TryPlansAsync(member, planner.Plan(named, origin.Target), unreadable: [], cancellationToken);
+        return await TryPlansAsync(member, planner.Plan(named, origin.Target), unreadable: [], named, cancellationToken);
     }
 
     private async Task<RestoreResult?> RestoreNewestAsync(
@@ -61,13 +69,15 @@ internal sealed class ClusterRestorer(
 
         // With an explicit target, all backups lead to the same state, so unreadable ones matter only if none is usable.
         var isLatest = origin.Target is { Time: null, Revision: null, LogIndex: null };
-        return await TryPlansAsync(member, plans, isLatest || plans.Count == 0 ? catalog.Unreadable : [], cancellationToken);
+        var oldest = catalog.Backups is [.., var last] ? last : null;
+        return await TryPlansAsync(member, plans, isLatest || plans.Count == 0 ? catalog.Unreadable : [], oldest, cancellationToken);
     }
 
     private async Task<RestoreResult?> TryPlansAsync(
         Bootstrap.BootstrapClient member,
         IEnumerable<ReplayPlan> plans,
         IReadOnlyList<UnreadableBackup> unreadable,
+        StoredBackup? oldest,
         CancellationToken cancellationToken)
     {
         AgentFailure? damage = null;
@@ -94,7 +104,10 @@ internal sealed class ClusterRestorer(
 
         var failure = damage ?? (unreadable is [var newest, ..] ? newest.Failure : null);
         throw failure is null
-            ? new AgentException(AgentFailureReason.TargetUnreachable, "The target precedes the oldest backup; choose a later target.")
+            ? new AgentException(
+                AgentFailureReason.TargetUnreachable,
+                $"The target precedes the oldest backup ({oldest?.RecoverableFrom:u}, revision {oldest?.Manifest.Revision}); choose a "
+                + "later target.")
             : new AgentException(failure.Reason, failure.Message);
     }
 

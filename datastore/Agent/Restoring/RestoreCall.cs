@@ -48,7 +48,7 @@ internal sealed class RestoreCall(
 
     public async Task<InitializeFromResponse> CompleteAsync()
     {
-        await SendAsync(new() { End = new RestoreEnd { RevisionBump = task.BumpRevision } });
+        await SendAsync(new() { End = new RestoreEnd { RevisionBump = task.BumpRevision, RootUser = task.RootUser ?? "" } });
         await _call.RequestStream.CompleteAsync();
         return await ReceiveAsync();
     }

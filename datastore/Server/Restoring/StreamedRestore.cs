@@ -104,11 +104,12 @@ internal sealed class StreamedRestore(MemberHost host, ServerOptions options, IL
             state.Replay(request.Entries.Entries, target);
         }
 
-        var bump = (await requests.TakeAsync(Part.End, cancellationToken)).End.RevisionBump;
+        var end = (await requests.TakeAsync(Part.End, cancellationToken)).End;
+        var bump = end.RevisionBump;
         BootstrapErrors.CheckRevisionBump(bump);
         state.EnsureReached(target);
         var position = state.Position;
-        await state.FormClusterAsync(InitialIdentity.GetMembers(identity), bump);
+        await state.FormClusterAsync(InitialIdentity.GetMembers(identity), bump, end.RootUser);
         logger.BackupRestored(position.Revision, position.LogIndex, bump);
         return position;
     }

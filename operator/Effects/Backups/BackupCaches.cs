@@ -11,9 +11,11 @@ namespace Raft.Operator.Effects.Backups;
 /// <summary>Reads custom resources from the caches. If backups are disabled, it finds no stores, backups or schedules.</summary>
 internal sealed class BackupCaches(IEnumerable<IInformer> informers)
 {
-    public ClusterBackups OfCluster(ObjectKey cluster) => new(List<RaftBackup>(cluster), List<RaftBackupSchedule>(cluster));
+    public ClusterBackups OfCluster(ObjectKey cluster) =>
+        new(List<RaftBackup>(cluster), List<RaftBackupSchedule>(cluster)) { Stores = ListNamespace<RaftBackupStore>(cluster.Namespace) };
 
-    public IEnumerable<RaftCluster> ListClusters(string @namespace) => CacheOf<RaftCluster>()?.ListNamespace(@namespace) ?? [];
+    public IReadOnlyList<T> ListNamespace<T>(string @namespace)
+        where T : IKubernetesObject<V1ObjectMeta> => [.. CacheOf<T>()?.ListNamespace(@namespace) ?? []];
 
     public T? Find<T>(string @namespace, string? name)
         where T : class, IKubernetesObject<V1ObjectMeta> => name is null ? null : CacheOf<T>()?.Find(new ObjectKey(@namespace, name));

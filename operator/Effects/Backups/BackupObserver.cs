@@ -19,7 +19,10 @@ internal sealed class BackupObserver(
     TimeProvider time)
 {
     public async Task<BackupStoreView> ObserveAsync(RaftBackupStore store, CancellationToken cancellationToken) =>
-        new(store, await ObserveJobsAsync(store, store.Status, [], cancellationToken).ConfigureAwait(false));
+        new(store, await ObserveJobsAsync(store, store.Status, [], cancellationToken).ConfigureAwait(false))
+        {
+            Backups = caches.ListNamespace<RaftBackup>(store.Metadata.NamespaceProperty),
+        };
 
     public async Task<BackupView> ObserveAsync(RaftBackup backup, CancellationToken cancellationToken) =>
         new(backup, await ObserveJobsAsync(backup, backup.Status, StoreReferences.Of(backup), cancellationToken).ConfigureAwait(false))
@@ -50,7 +53,7 @@ internal sealed class BackupObserver(
         TimeZoneInfo.TryFindSystemTimeZoneById(name == "Etc/UTC" ? "UTC" : name, out var zone) ? zone : null;
 
     private HashSet<string> FindStoresInUseByRestores(string @namespace, DateTime now) =>
-        [.. ActiveRestores.FindStores(caches.ListClusters(@namespace), name => caches.Find<RaftBackup>(@namespace, name), now)];
+        [.. ActiveRestores.FindStores(caches.ListNamespace<RaftCluster>(@namespace), name => caches.Find<RaftBackup>(@namespace, name), now)];
 
     private async Task<JobObservation> ObserveJobsAsync(
         IKubernetesObject<V1ObjectMeta> owner, JobOwnerStatus status, IEnumerable<string> stores, CancellationToken cancellationToken)

@@ -95,6 +95,18 @@ internal sealed class ObjectWriter(IKubernetesClient kubernetes, LiveObjects liv
         };
     }
 
+    /// <summary>Replaces the owners of a Secret. Fails if it has changed since it was read.</summary>
+    public Task SetOwnersAsync(
+        string @namespace, Ownership secret, IEnumerable<V1OwnerReference> owners, CancellationToken cancellationToken)
+    {
+        var metadata = new JsonObject
+        {
+            ["resourceVersion"] = secret.ResourceVersion,
+            ["ownerReferences"] = JsonNode.Parse(KubernetesJson.Serialize(owners)),
+        };
+        return MergeAsync<V1Secret>(secret.Name, @namespace, new JsonObject { ["metadata"] = metadata }, cancellationToken);
+    }
+
     /// <summary>Applies a merge patch to an object. Fails if the UID does not match.</summary>
     public Task MergeAsync<T>(string name, string @namespace, string uid, JsonObject change, CancellationToken cancellationToken)
         where T : IKubernetesObject<V1ObjectMeta>

@@ -51,6 +51,11 @@ internal sealed class StepExecutor(
         {
             return $"the API server returned {(int)error.Response.StatusCode}: {MessageOf(error)}";
         }
+        catch (Exception error) when (!cancellationToken.IsCancellationRequested)
+        {
+            // Any failure must count as an attempt, or the step would block all later ones.
+            return $"{error.GetType().Name}: {error.Message}";
+        }
     }
 
     private Task DispatchAsync(RaftCluster cluster, Step step, CancellationToken cancellationToken)
@@ -61,6 +66,7 @@ internal sealed class StepExecutor(
             Step.CreateObject create => writer.CreateAsync(create.Target, cancellationToken),
             Step.UpdateObject update => writer.UpdateAsync(update.Target, update.Uid, cancellationToken),
             Step.AdoptObject adopt => writer.AdoptAsync(cluster, adopt.Target, cancellationToken),
+            Step.RetainAuthority retain => writer.SetOwnersAsync(@namespace, retain.Secret, retain.Owners, cancellationToken),
             Step.DeleteDisruptionBudget budget => deleter.DeleteBudgetAsync(cluster, budget, cancellationToken),
             Step.RecreateStatefulSet recreate => deleter.OrphanStatefulSetAsync(cluster, recreate.Name, recreate.Uid, cancellationToken),
             Step.ScaleStatefulSet scale => ScaleAsync(cluster, scale, cancellationToken),

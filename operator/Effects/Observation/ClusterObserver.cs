@@ -30,6 +30,8 @@ internal sealed class ClusterObserver(
     SecretStore secrets,
     KubernetesFeatureReader featureReader,
     PodReader podReader,
+    NodeReader nodes,
+    WarningReader warnings,
     MemberObserver memberObserver,
     RecoveryObserver recoveryObserver,
     MemberClients clients,
@@ -64,6 +66,7 @@ internal sealed class ClusterObserver(
         clients.Close(ObjectKey.Of(cluster));
         expectations.Forget(ObjectKey.Of(cluster));
         secrets.Forget(cluster);
+        warnings.Forget(cluster);
     }
 
     private async Task<ClusterObservation> ObserveAsync(
@@ -98,6 +101,8 @@ internal sealed class ClusterObserver(
         observation = await recoveryObserver.CompleteAsync(cluster, observation, cancellationToken).ConfigureAwait(false);
         return observation with
         {
+            Nodes = await nodes.ReadAsync(cluster, pods, cancellationToken).ConfigureAwait(false),
+            Warnings = await warnings.ReadAsync(cluster, observation, cancellationToken).ConfigureAwait(false),
             ForeignClaims = await ForeignClaimReader.ReadAsync(cluster, observation, objects, cancellationToken).ConfigureAwait(false),
         };
     }
@@ -122,7 +127,7 @@ internal sealed class ClusterObserver(
     private async Task<bool?> IsExpandableAsync(string? name, CancellationToken cancellationToken)
     {
         if (string.IsNullOrEmpty(name))
-            return null;
+            return false;
         try
         {
             var storageClass = await kubernetes.ApiClient.StorageV1.ReadStorageClassAsync(
@@ -131,7 +136,7 @@ internal sealed class ClusterObserver(
         }
         catch (HttpOperationException error) when (error.Response.StatusCode is HttpStatusCode.NotFound or HttpStatusCode.Forbidden)
         {
-            return null;
+            return error.Response.StatusCode == HttpStatusCode.NotFound ? false : null;
         }
     }
 

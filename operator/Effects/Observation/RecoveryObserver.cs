@@ -29,9 +29,9 @@ internal sealed class RecoveryObserver(
             : RestoreSource.IsRequired(cluster) ? await ReadRestoreAsync(cluster, cancellationToken).ConfigureAwait(false)
             : await ReadMirrorAsync(cluster, cancellationToken).ConfigureAwait(false);
 
-        // Check access only until a second member has joined, which proves that the operator is authorized.
-        if (cluster.Status is { Bootstrapped: true, Bootstrap.StartedAt: not null }
-            && observation.Members is not MemberList.Known { Members.Length: > 1 }
+        // An unknown user cannot read the member list. After a restore, only a second member proves that the user has the root role.
+        if (cluster.Status is { Bootstrapped: true } status
+            && (observation.Members is not MemberList.Known known || (status.Bootstrap?.StartedAt is not null && known.Members.Length == 1))
             && await members.IsAccessDeniedAsync(cluster, observation, cancellationToken).ConfigureAwait(false))
         {
             bootstrap = bootstrap with { IsAccessDenied = true };

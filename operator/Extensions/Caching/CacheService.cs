@@ -12,6 +12,9 @@ internal sealed class CacheService(IEnumerable<IInformer> informers) : Backgroun
     /// <summary>Completes when the caches contain all existing objects.</summary>
     public Task Synchronized => Task.WhenAll(_informers.Select(informer => informer.Synchronized));
 
+    /// <inheritdoc cref="IInformer.Problem"/>
+    public string? Problem => _informers.Select(informer => informer.Problem).FirstOrDefault(problem => problem is not null);
+
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
         try

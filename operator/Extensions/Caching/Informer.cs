@@ -16,6 +16,9 @@ internal interface IInformer
     /// <summary>Completes when the cache contains all existing objects.</summary>
     Task Synchronized { get; }
 
+    /// <summary>The error of a watch that keeps failing, or null.</summary>
+    string? Problem { get; }
+
     /// <summary>The start time of the last completed list request, as a <see cref="TimeProvider"/> timestamp.</summary>
     long ListedAt { get; }
 
@@ -42,6 +45,9 @@ internal sealed class Informer<T>(
     ObjectSource<T> source, Func<T, string?> getOwner, TimeProvider time, CacheMetrics metrics, ILogger<Informer<T>> logger) : IInformer
     where T : IKubernetesObject<V1ObjectMeta>
 {
+    /// <summary>The number of consecutive failures, over about ten seconds, after which the problem is reported.</summary>
+    private const int PersistentFailures = 7;
+
     private static readonly TimeSpan InitialRetryDelay = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan MaximumRetryDelay = TimeSpan.FromSeconds(30);
 
@@ -55,11 +61,14 @@ internal sealed class Informer<T>(
     private CancellationTokenSource? _watch;
     private TaskCompletionSource? _refreshed;
     private long _listedAt;
+    private volatile string? _problem;
 
     public event Action<ObjectKey>? Changed;
 
     /// <summary>Raised when the API server is reachable again after repeated failures.</summary>
     public event Action? Reconnected;
+
+    public string? Problem => _problem;
 
     public long ListedAt => Volatile.Read(ref _listedAt);
 
@@ -92,7 +101,7 @@ internal sealed class Informer<T>(
                     if (type != WatchEventType.Bookmark)
                         Report(Cache.Apply(type, target));
                     version = target.Metadata.ResourceVersion;
-                    failures = 0;
+                    (failures, _problem) = (0, null); // an idle watch receives a bookmark every minute
                 }
             }
             catch (OperationCanceledException) when (watch.IsCancellationRequested && !cancellationToken.IsCancellationRequested)
@@ -108,6 +117,7 @@ internal sealed class Informer<T>(
             {
                 // Retry after any error. Without a running watch, the operator would appear healthy but miss all changes.
                 var delay = GetDelay(failures++);
+                _problem = failures >= PersistentFailures ? $"cannot watch {typeof(T).Name}: {error.Message}" : null;
                 metrics.WatchRestarted(typeof(T).Name, "failure");
                 logger.LogWarning("Failed to watch {Type}; retrying in {Delay}: {Error}", typeof(T).Name, delay, error.Message);
                 await Task.Delay(delay, time, cancellationToken).ConfigureAwait(false);

@@ -34,6 +34,9 @@ internal static class SchemaConstraints
             case RangeMaximumAttribute maximum:
                 Range(schema, "maximum", maximum.Maximum, "exclusiveMaximum", maximum.ExclusiveMaximum);
                 break;
+            case PreserveUnknownFieldsAttribute when schema["additionalProperties"] is not null:
+                schema["additionalProperties"] = new JsonObject { ["x-kubernetes-preserve-unknown-fields"] = true }; // values of any type
+                break;
             case PreserveUnknownFieldsAttribute: schema["x-kubernetes-preserve-unknown-fields"] = true; break;
             case EmbeddedResourceAttribute: schema["x-kubernetes-embedded-resource"] = true; break;
             case XListTypeAttribute list: schema["x-kubernetes-list-type"] = Lower(list.ListType); break;

@@ -15,6 +15,7 @@ namespace Raft.Operator.Host.Backups;
 internal sealed class BackupTriggers(IServiceProvider services)
 {
     private readonly Informer<RaftBackup> _backups = services.GetRequiredService<Informer<RaftBackup>>();
+    private readonly Informer<RaftBackupStore> _stores = services.GetRequiredService<Informer<RaftBackupStore>>();
     private readonly Informer<RaftBackupSchedule> _schedules = services.GetRequiredService<Informer<RaftBackupSchedule>>();
 
     private readonly Dictionary<string, Action<ObjectKey>> _enqueue = new()
@@ -31,11 +32,12 @@ internal sealed class BackupTriggers(IServiceProvider services)
         services.GetRequiredService<Informer<V1Deployment>>().Changed += OnWorkloadChanged;
         services.GetRequiredService<Informer<AgentPod>>().Changed += OnWorkloadChanged;
         services.GetRequiredService<Informer<RaftCluster>>().Changed += OnClusterChanged;
-        services.GetRequiredService<Informer<RaftBackupStore>>().Changed += OnStoreChanged;
+        _stores.Changed += OnStoreChanged;
         // These two caches are grouped by cluster, so their events name the cluster.
         _schedules.Changed += _enqueue[RaftCluster.KindName];
         _backups.Changed += _enqueue[RaftCluster.KindName];
         _backups.Changed += cluster => Enqueue(_schedules.Cache.List(cluster));
+        _backups.Changed += cluster => Enqueue(_stores.Cache.ListNamespace(cluster.Namespace));
     }
 
     private void OnWorkloadChanged(ObjectKey owner)
@@ -52,6 +54,8 @@ internal sealed class BackupTriggers(IServiceProvider services)
 
     private void OnStoreChanged(ObjectKey store)
     {
+        foreach (var stored in _stores.Cache.Find(store)?.Status.Clusters ?? [])
+            _enqueue[RaftCluster.KindName](store with { Name = stored.Name });
         Enqueue(_schedules.Cache.ListNamespace(store.Namespace).Where(schedule => StoreReferences.Of(schedule).Contains(store.Name)));
         Enqueue(_backups.Cache.ListNamespace(store.Namespace).Where(backup => StoreReferences.Of(backup).Contains(store.Name)
             && backup.Status.Conditions?.Any(condition => condition.Reason is StoreValidator.NotFound or StoreValidator.Invalid) == true));

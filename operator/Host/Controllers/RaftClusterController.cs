@@ -29,17 +29,20 @@ namespace Raft.Operator.Host.Controllers;
     typeof(V1StatefulSet),
     Verbs = RbacVerb.Get | RbacVerb.List | RbacVerb.Watch | RbacVerb.Create | RbacVerb.Patch | RbacVerb.Delete)]
 [EntityRbac(
-    typeof(V1Service), typeof(V1ServiceAccount), Verbs = RbacVerb.Get | RbacVerb.List | RbacVerb.Watch | RbacVerb.Create | RbacVerb.Patch)]
+    typeof(V1Service), typeof(V1ServiceAccount),
+    Verbs = RbacVerb.Get | RbacVerb.List | RbacVerb.Watch | RbacVerb.Create | RbacVerb.Patch | RbacVerb.Delete)]
 [EntityRbac(
     typeof(V1PodDisruptionBudget),
     Verbs = RbacVerb.Get | RbacVerb.List | RbacVerb.Watch | RbacVerb.Create | RbacVerb.Patch | RbacVerb.Delete)]
-[EntityRbac(typeof(V1Secret), Verbs = RbacVerb.Get | RbacVerb.List | RbacVerb.Watch | RbacVerb.Create | RbacVerb.Update | RbacVerb.Patch)]
+[EntityRbac(
+    typeof(V1Secret),
+    Verbs = RbacVerb.Get | RbacVerb.List | RbacVerb.Watch | RbacVerb.Create | RbacVerb.Update | RbacVerb.Patch | RbacVerb.Delete)]
 [EntityRbac(typeof(V1Pod), Verbs = RbacVerb.Get | RbacVerb.List | RbacVerb.Watch | RbacVerb.Delete)]
 [EntityRbac(typeof(V1PersistentVolumeClaim), Verbs = RbacVerb.Get | RbacVerb.List | RbacVerb.Watch | RbacVerb.Patch | RbacVerb.Delete)]
 [EntityRbac(typeof(V1Node), Verbs = RbacVerb.Get | RbacVerb.List)]
 [EntityRbac(typeof(V1StorageClass), Verbs = RbacVerb.Get)]
 [EntityRbac(typeof(V1PersistentVolume), Verbs = RbacVerb.Get | RbacVerb.Patch)]
-[EntityRbac(typeof(Corev1Event), Verbs = RbacVerb.Get | RbacVerb.Create | RbacVerb.Update | RbacVerb.Patch)]
+[EntityRbac(typeof(Corev1Event), Verbs = RbacVerb.Get | RbacVerb.List | RbacVerb.Create | RbacVerb.Update | RbacVerb.Patch)]
 internal sealed class RaftClusterController(
     IKubernetesClient client,
     IClusterObserver observer,
@@ -49,6 +52,7 @@ internal sealed class RaftClusterController(
     ClusterEvents events,
     ClusterMetrics metrics,
     RetryBackoff backoff,
+    StepHistories histories,
     Leadership leadership,
     RolloutLimiter rollouts,
     TimeProvider time,
@@ -78,7 +82,7 @@ internal sealed class RaftClusterController(
             var (error, requeueAfter) = await RunAsync(entity, cancellationToken);
             if (error is not null)
                 return Fail(entity, error);
-            metrics.Reconciled("success");
+            metrics.Reconciled(histories.Get(entity).Attempts.Exists(step => step.Error is not null) ? "failure" : "success");
             backoff.Reset(entity);
             return ReconciliationResult<RaftCluster>.Success(entity, requeueAfter);
         }
@@ -111,6 +115,7 @@ internal sealed class RaftClusterController(
     public Task<ReconciliationResult<RaftCluster>> DeletedAsync(RaftCluster entity, CancellationToken cancellationToken)
     {
         backoff.Reset(entity);
+        histories.Forget(entity);
         observer.Forget(entity);
         rollouts.Forget(entity);
         if (metrics.Remove(entity))
@@ -137,6 +142,7 @@ internal sealed class RaftClusterController(
             // The caches can be stale, so confirm a destructive step against the live state.
             if (plan.Step.IsDestructive)
                 plan = await PlanAsync(entity, await observer.ObserveLiveAsync(entity, cancellationToken), cancellationToken);
+            histories.Set(entity, plan.History);
             var isEntityUpdated = await ReportAsync(entity, observation, plan, cancellationToken);
             if (plan.Step is Step.Nothing)
                 observer.CloseIdleConnections(entity);
@@ -176,6 +182,7 @@ internal sealed class RaftClusterController(
     private async Task<Plan> PlanAsync(RaftCluster entity, ClusterObservation observation, CancellationToken cancellationToken)
     {
         var (desired, now) = (new DesiredState(entity), time.GetUtcNow());
+        observation = observation with { History = histories.Get(entity) };
         var plan = Planner.Plan(desired, observation, now);
         return await rollouts.PermitAsync(entity, plan.Status, cancellationToken)
             ? plan
@@ -198,9 +205,11 @@ internal sealed class RaftClusterController(
     private async Task<string?> ExecuteAsync(RaftCluster entity, Plan plan, CancellationToken cancellationToken)
     {
         var error = await executor.ExecuteAsync(entity, plan.Step, cancellationToken);
+        var isRetry = plan.History.Find(plan.Step) is { IsStuck: true };
+        histories.Set(entity, plan.History.Add(plan.Step, error, time.GetUtcNow()));
         if (error is not null)
         {
-            await events.PublishFailureAsync(entity, plan.Step, error, backoff.IsFailingRepeatedly(entity), cancellationToken);
+            await events.PublishFailureAsync(entity, plan.Step, error, isRetry, cancellationToken);
             await status.WriteAsync(entity, plan.Status, isTransient: false, cancellationToken);
             return $"{plan.Step.GetType().Name} failed: {error}";
         }

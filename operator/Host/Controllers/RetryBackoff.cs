@@ -25,8 +25,5 @@ internal sealed class RetryBackoff
         return (exponential < Maximum ? exponential : Maximum) * (0.5 + Random.Shared.NextDouble() / 2);
     }
 
-    /// <summary>Whether the resource's last three reconciliations have failed.</summary>
-    public bool IsFailingRepeatedly(IMetadata<V1ObjectMeta> resource) => _failures.GetValueOrDefault(resource.Metadata.Uid) >= 3;
-
     public void Reset(IMetadata<V1ObjectMeta> resource) => _failures.TryRemove(resource.Metadata.Uid, out _);
 }

@@ -13,9 +13,9 @@ internal static class ProbeEndpoints
             ? Results.Text("the operator has stopped", statusCode: StatusCodes.Status503ServiceUnavailable)
             : Results.Text("ok"));
         // Standby replicas also report ready, because their caches are synchronized and they can take over.
-        application.MapGet("/readyz", () => caches.Synchronized.IsCompletedSuccessfully
+        application.MapGet("/readyz", () => caches is { Synchronized.IsCompletedSuccessfully: true, Problem: null }
             ? Results.Text("ok")
-            : Results.Text("the caches are not synchronized yet", statusCode: StatusCodes.Status503ServiceUnavailable));
+            : Results.Text(caches.Problem ?? "the caches are not synchronized yet", statusCode: StatusCodes.Status503ServiceUnavailable));
         return application;
     }
 }

@@ -71,6 +71,8 @@ internal static class ChartValuesSchema
             return node.DeepClone();
         if (fields["x-kubernetes-int-or-string"] is not null)
             return new JsonObject { ["type"] = new JsonArray("integer", "string") };
+        if (fields["x-kubernetes-preserve-unknown-fields"] is not null && fields["type"] is null)
+            return new JsonObject { ["type"] = new JsonArray("boolean", "number", "string") };
         var closed = new JsonObject();
         foreach (var (name, value) in fields)
         {

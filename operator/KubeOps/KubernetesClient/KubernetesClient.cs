@@ -33,10 +33,16 @@ public sealed class KubernetesClient : IKubernetesClient
 
     public async Task<IList<TEntity>> ListAsync<TEntity>(
         string? @namespace = null, string? labelSelector = null, string? fieldSelector = null, CancellationToken cancellationToken = default)
+        where TEntity : IKubernetesObject<V1ObjectMeta> =>
+        (await ListWithVersionAsync<TEntity>(@namespace, labelSelector, fieldSelector, cancellationToken).ConfigureAwait(false)).Items;
+
+    /// <summary>Also returns the resource version from which a watch continues.</summary>
+    internal async Task<(List<TEntity> Items, string? Version)> ListWithVersionAsync<TEntity>(
+        string? @namespace, string? labelSelector, string? fieldSelector, CancellationToken cancellationToken)
         where TEntity : IKubernetesObject<V1ObjectMeta>
     {
         List<TEntity> items = [];
-        string? next = null;
+        string? next = null, version;
         do
         {
             var query = Query(
@@ -45,10 +51,10 @@ public sealed class KubernetesClient : IKubernetesClient
                 HttpMethod.Get, ResourcePath.Of<TEntity>().Collection(@namespace) + query, null, Json, cancellationToken)
                 .ConfigureAwait(false);
             items.AddRange(page.Items ?? []);
-            next = page.Metadata?.ContinueProperty;
+            (next, version) = (page.Metadata?.ContinueProperty, page.Metadata?.ResourceVersion);
         }
         while (!string.IsNullOrEmpty(next));
-        return items.ConvertAll(WithType);
+        return (items.ConvertAll(WithType), version);
     }
 
     public Task<TEntity> CreateAsync<TEntity>(TEntity entity, CancellationToken cancellationToken = default)

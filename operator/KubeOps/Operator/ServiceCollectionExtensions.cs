@@ -22,7 +22,8 @@ public static class ServiceCollectionExtensions
         services.TryAddSingleton(TimeProvider.System);
         services.TryAddSingleton(_ => KubernetesClientConfiguration.BuildDefaultConfig());
         services.TryAddSingleton<IKubernetes>(provider => new Kubernetes(provider.GetRequiredService<KubernetesClientConfiguration>()));
-        services.TryAddSingleton<IKubernetesClient, KubernetesClient.KubernetesClient>();
+        services.TryAddSingleton<KubernetesClient.KubernetesClient>();
+        services.TryAddSingleton<IKubernetesClient>(provider => provider.GetRequiredService<KubernetesClient.KubernetesClient>());
         services.TryAddSingleton<ILeaderElectorFactory, KubernetesLeaderElectorFactory>();
         services.AddSingleton<LeaderElectionLoop>();
         services.AddSingleton<EventRecorder>();

@@ -103,7 +103,6 @@ internal static class AgentBuilder
     {
         var (settings, cluster) = (workload.Store?.Spec.Pod, workload.Cluster?.Spec);
         // All pods of a store need the same user and group IDs, because they share the files on its volume.
-        var ids = workload.Store is null ? cluster?.SecurityContext : settings?.SecurityContext;
         return new V1PodSpec
         {
             ServiceAccountName = (workload.StoreSpecs.FirstOrDefault(AgentMounts.UsesCloudIdentity) ?? workload.Store?.Spec)
@@ -120,7 +119,7 @@ internal static class AgentBuilder
                 .. LostNodeTaints.Select(key =>
                     new V1Toleration { Key = key, OperatorProperty = "Exists", Effect = "NoExecute", TolerationSeconds = LostNodeSeconds }),
             ],
-            SecurityContext = PodTemplateBuilder.SecurityContext(ids ?? SecurityContextSpec.Default),
+            SecurityContext = PodTemplateBuilder.SecurityContext(workload.Ids ?? SecurityContextSpec.Default),
             Containers = [Container(workload, image)],
             Volumes = [.. AgentMounts.Volumes(workload).Select(mount => mount.Volume)],
         };

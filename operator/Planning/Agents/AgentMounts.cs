@@ -13,9 +13,6 @@ internal static class AgentMounts
     /// <summary>The only writable directory outside a store.</summary>
     public const string Scratch = "/tmp";
 
-    /// <summary>File mode 0440.</summary>
-    private const int GroupReadable = 0b100_100_000;
-
     public static string Secret(string name) => $"/etc/raft/secrets/{name}";
 
     public static StoreSettings Store(RaftBackupStore store)
@@ -64,14 +61,16 @@ internal static class AgentMounts
     public static IEnumerable<(V1Volume Volume, string Path)> Volumes(AgentWorkload workload)
     {
         var size = workload.Capacity?.VolumeSize is { } text ? new ResourceQuantity(text) : null;
-        yield return (new V1Volume { Name = "scratch", EmptyDir = new V1EmptyDirVolumeSource { SizeLimit = size } }, Scratch);
+        if (workload.Work is VerifyTask) // kubectl drain refuses pods with an emptyDir volume, and no other task writes files
+            yield return (new V1Volume { Name = "scratch", EmptyDir = new V1EmptyDirVolumeSource { SizeLimit = size } }, Scratch);
 
         foreach (var (index, name) in workload.Secrets.Union(workload.StoreSpecs.SelectMany(Secrets)).Index())
         {
             // With an optional mount, the agent starts and reports which file is missing. Otherwise, the pod would stay in
             // ContainerCreating.
             var isOptional = !workload.Secrets.Contains(name);
-            var secret = new V1SecretVolumeSource { SecretName = name, DefaultMode = GroupReadable, Optional = isOptional };
+            var mode = Objects.PodTemplateBuilder.SecretMode(workload.Ids);
+            var secret = new V1SecretVolumeSource { SecretName = name, DefaultMode = mode, Optional = isOptional };
             yield return (new V1Volume { Name = $"secret-{index}", Secret = secret }, Secret(name));
         }
 

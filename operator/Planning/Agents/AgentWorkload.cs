@@ -32,6 +32,9 @@ internal sealed record AgentWorkload(IKubernetesObject<V1ObjectMeta> Owner, stri
     /// <summary>Additional Secrets, each of which is mounted at <see cref="AgentMounts.Secret"/>.</summary>
     public IReadOnlyList<string> Secrets { get; init; } = [];
 
+    /// <summary>The user and group IDs, or null for the default ones.</summary>
+    public SecurityContextSpec? Ids => Store is null ? Cluster?.Spec.SecurityContext : Store.Spec.Pod?.SecurityContext;
+
     /// <summary>Overrides the resources and limits the size of <see cref="AgentMounts.Scratch"/>.</summary>
     public VerificationPodSpec? Capacity { get; init; }
 

@@ -30,14 +30,14 @@ internal static class ObjectDrift
         return !Contains(actual.RootElement, expected.RootElement, isQuantity: false, isRoot: true);
     }
 
-    private static bool Contains(JsonElement actual, JsonElement expected, bool isQuantity, bool isRoot = false)
+    private static bool Contains(JsonElement actual, JsonElement expected, bool isQuantity, bool isRoot = false, bool isMap = false)
     {
         switch (expected.ValueKind)
         {
             case JsonValueKind.Null:
                 return true;
             case JsonValueKind.Object:
-                return ContainsFields(actual, expected, isQuantity, isRoot);
+                return ContainsFields(actual, expected, isQuantity, isRoot, isMap);
             case JsonValueKind.Array:
                 return actual.ValueKind == JsonValueKind.Array && ContainsItems(actual, expected, isQuantity);
             case JsonValueKind.String when isQuantity && actual.ValueKind == JsonValueKind.String:
@@ -50,7 +50,7 @@ internal static class ObjectDrift
         }
     }
 
-    private static bool ContainsFields(JsonElement actual, JsonElement expected, bool isQuantity, bool isRoot)
+    private static bool ContainsFields(JsonElement actual, JsonElement expected, bool isQuantity, bool isRoot, bool isMap)
     {
         if (actual.ValueKind != JsonValueKind.Object)
             return expected.EnumerateObject().All(field => field.Value.ValueKind == JsonValueKind.Null);
@@ -63,14 +63,16 @@ internal static class ObjectDrift
                 continue;
             if (!actual.TryGetProperty(field.Name, out var value))
             {
-                if (IsEmpty(field.Value))
+                // The API server omits empty fields, but keeps the empty values of labels and annotations.
+                if (!isMap && IsEmpty(field.Value))
                     continue;
                 return false;
             }
 
             var matches = field.Value.ValueKind == JsonValueKind.Array && KeyedLists.Contains(field.Name)
                 ? ContainsKeyedItems(value, field.Value)
-                : Contains(value, field.Value, isQuantity || field.Name is "requests" or "limits");
+                : Contains(
+                    value, field.Value, isQuantity || field.Name is "requests" or "limits", isMap: field.Name is "labels" or "annotations");
             if (!matches)
                 return false;
         }
@@ -97,7 +99,8 @@ internal static class ObjectDrift
     }
 
     private static bool IsEmpty(JsonElement value) =>
-        (value.ValueKind == JsonValueKind.Object && !value.EnumerateObject().Any())
+        (value.ValueKind == JsonValueKind.String && value.ValueEquals(""))
+        || (value.ValueKind == JsonValueKind.Object && !value.EnumerateObject().Any())
         || (value.ValueKind == JsonValueKind.Array && value.GetArrayLength() == 0);
 
     private static decimal ParseQuantity(JsonElement text) => new ResourceQuantity(text.GetString()).ToDecimal();

@@ -12,11 +12,6 @@ namespace Raft.Operator.Planning.Objects;
 /// <summary>Builds the members' pod template, which complies with the <c>restricted</c> Pod Security Standard.</summary>
 internal static class PodTemplateBuilder
 {
-    /// <summary>File mode 0440.</summary>
-    private const int GroupReadable = 0b100_100_000;
-
-    private static readonly string[] TopologyKeys = ["kubernetes.io/hostname", "topology.kubernetes.io/zone"];
-
     /// <summary>Builds the template and adds its hash as an annotation.</summary>
     /// <param name="restartRequest">The latest request to restart all members; see <see cref="RestartRequest"/>.</param>
     public static V1PodTemplateSpec Build(RaftCluster cluster, string? restartRequest = null, string? image = null)
@@ -71,10 +66,10 @@ internal static class PodTemplateBuilder
             TerminationGracePeriodSeconds = 30,
             PriorityClassName = spec.PriorityClassName,
             ImagePullSecrets = NullIfEmpty(spec.ImagePullSecrets),
-            Affinity = spec.Placement?.Affinity,
+            Affinity = PodPlacement.Affinity(cluster),
             Tolerations = NullIfEmpty(spec.Placement?.Tolerations),
             NodeSelector = spec.Placement?.NodeSelector is { Count: > 0 } selector ? selector : null,
-            TopologySpreadConstraints = NullIfEmpty(spec.Placement?.TopologySpreadConstraints ?? DefaultSpread(ClusterNames.Of(cluster))),
+            TopologySpreadConstraints = NullIfEmpty(PodPlacement.Spread(cluster)),
             SecurityContext = SecurityContext(spec.SecurityContext ?? SecurityContextSpec.Default),
             Containers = [Container(cluster, image)],
             Volumes = Volumes(cluster),
@@ -110,6 +105,8 @@ internal static class PodTemplateBuilder
             FieldVariable("POD_NAME", "metadata.name"),
             FieldVariable("POD_NAMESPACE", "metadata.namespace"),
             FieldVariable("RAFT_FENCED_CLUSTER_IDS", $"metadata.annotations['{Labels.FencedClusterIds}']"),
+            // With an emptyDir volume for temporary files, kubectl drain would demand --delete-emptydir-data.
+            new V1EnvVar { Name = "TMPDIR", Value = ServerFlags.VolumePath },
         ],
         Ports =
         [
@@ -125,12 +122,12 @@ internal static class PodTemplateBuilder
         // Check only that the member follows a leader. The full /readyz check also fails on alarms and slow linearizable reads, which
         // affect the whole cluster and would remove all members from the Service at the same time.
         ReadinessProbe = Probe("/readyz/follows_leader", periodSeconds: 2, failures: 3),
+        TerminationMessagePolicy = "FallbackToLogsOnError",
         // No preStop hook is necessary, because the server transfers leadership on SIGTERM.
         SecurityContext = ContainerSecurityContext(),
         VolumeMounts =
         [
             new V1VolumeMount { Name = ClusterNames.ClaimTemplate, MountPath = ServerFlags.VolumePath },
-            new V1VolumeMount { Name = "tmp", MountPath = "/tmp" },
             .. cluster.Spec.Tls.Enabled
                 ? new[]
                 {
@@ -164,34 +161,20 @@ internal static class PodTemplateBuilder
     private static Dictionary<string, ResourceQuantity>? ToQuantities(IDictionary<string, string>? quantities) =>
         quantities is { Count: > 0 } ? quantities.ToDictionary(pair => pair.Key, pair => new ResourceQuantity(pair.Value)) : null;
 
-    private static List<V1Volume> Volumes(RaftCluster cluster)
+    /// <summary>Returns the file mode 0440, or 0444 without an <c>fsGroup</c>, because the files then belong to root.</summary>
+    public static int SecretMode(SecurityContextSpec? ids) => ids is { FsGroup: null } ? 0b100_100_100 : 0b100_100_000;
+
+    private static List<V1Volume>? Volumes(RaftCluster cluster)
     {
         var certificates = CertificateNames.Of(cluster);
-        List<V1Volume> volumes = [new() { Name = "tmp", EmptyDir = new V1EmptyDirVolumeSource() }];
-        if (!cluster.Spec.Tls.Enabled)
-            return volumes;
-        volumes.Add(SecretVolume("server-tls", certificates.Server));
-        volumes.Add(SecretVolume("peer-tls", certificates.Peer));
-        return volumes;
-    }
+        return cluster.Spec.Tls.Enabled ? [Mount("server-tls", certificates.Server), Mount("peer-tls", certificates.Peer)] : null;
 
-    private static V1Volume SecretVolume(string name, string secret) => new()
-    {
-        Name = name,
-        Secret = new V1SecretVolumeSource { SecretName = secret, DefaultMode = GroupReadable },
-    };
-
-    private static List<V1TopologySpreadConstraint> DefaultSpread(ClusterNames names) =>
-    [
-        .. TopologyKeys.Select(key => new V1TopologySpreadConstraint
+        V1Volume Mount(string name, string secret) => new()
         {
-            MaxSkew = 1,
-            TopologyKey = key,
-            // Allow members to share a node if there are too few nodes.
-            WhenUnsatisfiable = "ScheduleAnyway",
-            LabelSelector = new V1LabelSelector { MatchLabels = Labels.Selector(names) },
-        }),
-    ];
+            Name = name,
+            Secret = new V1SecretVolumeSource { SecretName = secret, DefaultMode = SecretMode(cluster.Spec.SecurityContext) },
+        };
+    }
 
     private static IList<T>? NullIfEmpty<T>(IList<T>? list) => list is { Count: > 0 } ? list : null;
 }

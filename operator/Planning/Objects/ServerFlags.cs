@@ -48,7 +48,17 @@ internal static class ServerFlags
             yield return flag;
         foreach (var flag in cluster.Spec.ServerOptions is { } options ? Options(options) : [])
             yield return flag;
+        if (cluster.Spec.Compaction is { } compaction)
+        {
+            yield return $"--auto-compaction-mode={(compaction.Revisions is null ? "periodic" : "revision")}";
+            yield return compaction.Revisions is { } revisions
+                ? Flag("auto-compaction-retention", revisions)
+                : $"--auto-compaction-retention={compaction.Retention}";
+        }
     }
+
+    public static bool HasCompactionFlags(RaftClusterSpec spec) =>
+        spec.ServerOptions?.ExtraFlags?.Keys.Any(name => name is "auto-compaction-mode" or "auto-compaction-retention") == true;
 
     private static IEnumerable<string> ClientUrls(RaftCluster cluster, string scheme, string internalName)
     {

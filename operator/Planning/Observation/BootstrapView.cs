@@ -26,6 +26,6 @@ internal sealed record BootstrapView
     /// <summary>The progress of the running Job or mirror, or null if the agent did not respond.</summary>
     public AgentStatus? Progress { get; init; }
 
-    /// <summary>Whether the restored data enables authentication without granting the root role to the operator.</summary>
+    /// <summary>Whether authentication is enabled, and the operator lacks the root role.</summary>
     public bool IsAccessDenied { get; init; }
 }

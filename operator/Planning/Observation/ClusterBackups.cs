@@ -8,6 +8,9 @@ namespace Raft.Operator.Planning.Observation;
 internal sealed record ClusterBackups(IReadOnlyList<RaftBackup> Backups, IReadOnlyList<RaftBackupSchedule> Schedules)
 {
     public static readonly ClusterBackups None = new([], []);
+
+    /// <summary>All stores in the cluster's namespace.</summary>
+    public IReadOnlyList<RaftBackupStore> Stores { get; init; } = [];
 }
 
 internal static class BackupPredicates

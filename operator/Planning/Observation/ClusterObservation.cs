@@ -44,6 +44,14 @@ internal sealed record ClusterObservation
 
     public ClusterBackups Backups { get; init; } = ClusterBackups.None;
 
+    public StepHistory History { get; init; } = StepHistory.Empty;
+
+    /// <summary>All nodes, or none if the operator may not list them.</summary>
+    public ImmutableArray<NodeView> Nodes { get; init; } = [];
+
+    /// <summary>The warning events that explain why a pod is missing or does not start, by ordinal.</summary>
+    public ImmutableDictionary<int, string> Warnings { get; init; } = ImmutableDictionary<int, string>.Empty;
+
     public KubernetesFeatures Features { get; init; } = new();
 
     /// <summary>Whether the operator-wide limit on concurrent rolling updates allows this cluster to start its update.</summary>

@@ -44,6 +44,12 @@ internal sealed record PodView
     /// <summary>Why the pod is not running, for example <c>ImagePullBackOff</c>, or null if Kubernetes reports no problem.</summary>
     public string? Problem { get; init; }
 
+    /// <summary>The cause and the remedy of a problem; see <see cref="PodTrouble"/>.</summary>
+    public string? Explanation { get; init; }
+
+    /// <summary>Whether the container was killed for its memory, and has not started successfully since then.</summary>
+    public bool IsOutOfMemory { get; init; }
+
     /// <summary>The container's most recent exit code, or null if it has never terminated.</summary>
     public int? ExitCode { get; init; }
 
@@ -82,6 +88,8 @@ internal sealed record PodView
             CreatedAt = Utc(pod.Metadata.CreationTimestamp) ?? default,
             DeletionTimestamp = Utc(pod.Metadata.DeletionTimestamp),
             Problem = ProblemOf(pod),
+            Explanation = PodTrouble.Describe(pod, container, ProblemOf(pod)),
+            IsOutOfMemory = PodTrouble.FindCrash(container)?.Reason == PodTrouble.OutOfMemory,
             ExitCode = (container?.State?.Terminated ?? container?.LastState?.Terminated)?.ExitCode,
             Restarts = container?.RestartCount ?? 0,
             ReplacementRequested = pod.GetAnnotation(Labels.Replace) == "true",

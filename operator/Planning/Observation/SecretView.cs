@@ -12,6 +12,9 @@ internal sealed record SecretView
     /// <summary>The certificate under <c>tls.crt</c>, or null if it is missing or invalid.</summary>
     public CertificateView? Certificate { get; init; }
 
+    /// <summary>The common name of <see cref="Certificate"/>, which is the user name of its holder.</summary>
+    public string? CommonName { get; init; }
+
     /// <summary>Digests of the trusted CAs in <c>ca.crt</c>.</summary>
     public ImmutableArray<string> Trusted { get; init; } = [];
 

@@ -6,7 +6,7 @@ using Raft.Operator.Planning.Rules;
 
 namespace Raft.Operator.Planning.Recovery;
 
-/// <summary>Blocks a restore or a migration if it has a problem that only a user can resolve.</summary>
+/// <summary>Waits for a user if old volumes prevent a restore, or if the operator is not authorized.</summary>
 internal static class BootstrapCheckRule
 {
     /// <summary>
@@ -19,7 +19,7 @@ internal static class BootstrapCheckRule
 
     public static AgentProblem? FindExistingData(ClusterView view)
     {
-        if (view.ClusterId is not null || view.Desired.Cluster.Spec.Bootstrap is null)
+        if (view.ClusterId is not null || view.Desired.Cluster.Spec.Bootstrap is null or { Backup.Optional: true })
             return null;
         var names = view.Desired.Names;
         var used = view.Slots.FirstOrDefault(
@@ -38,11 +38,11 @@ internal static class BootstrapCheckRule
         var certificates = CertificateNames.Of(view.Desired.Cluster);
         var user = $"{certificates.Client}.{view.Desired.Names.Namespace}";
         var remedy = !view.Desired.Cluster.Spec.Tls.Enabled
-            ? "without TLS, it cannot authenticate. Restore into a RaftCluster with TLS, or run: etcdctl --user root auth disable"
+            ? "without TLS, it cannot authenticate. Use a RaftCluster with TLS, or run: etcdctl --user root auth disable"
             : certificates.IssuedByOperator
                 ? $"run: etcdctl --user root user add --no-password {user}; etcdctl --user root user grant-role {user} root"
                 : $"grant it to a user with the common name of the certificate in Secret {certificates.Client}";
-        return new("OperatorNotAuthorized", $"the restored data enables authentication, and the operator needs the root role; {remedy}");
+        return new("OperatorNotAuthorized", $"authentication is enabled, and the operator needs the root role; {remedy}");
     }
 
     private static Step.Wait? WaitFor(AgentProblem? problem) => problem is null ? null : new(problem.Message, RequeueIntervals.Medium);

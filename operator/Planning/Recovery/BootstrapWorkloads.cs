@@ -27,6 +27,7 @@ internal static class BootstrapWorkloads
             AgentMounts.Store(observed.Store!), source.Origin, member, clusterId.Value, memberId.Value, source.BumpRevision)
         {
             StatusUrl = AgentBuilder.StatusUrl,
+            RootUser = view.Observation.Secrets.FirstOrDefault(secret => secret.Name == CertificateNames.Of(cluster).Client)?.CommonName,
         };
         return new AgentWorkload(cluster, names.RestoreJob, task) { Cluster = cluster, Store = observed.Store, Secrets = secrets };
     }

@@ -21,6 +21,8 @@ internal static class BootstrapReport
         var previous = view.Status.Bootstrap;
         if (view.Observation.Bootstrap.Progress?.Mirror is { } progress)
             return (previous ?? new()) with { Mirror = Mirror(view, previous?.Mirror, progress) };
+        if (RestoreRule.FindJob(view)?.Result?.StartedEmpty == true)
+            return (previous ?? new()) with { StartedEmpty = true };
         if (RestoreRule.FindJob(view)?.Result?.Restore is { } result)
         {
             return (previous ?? new()) with
@@ -35,7 +37,7 @@ internal static class BootstrapReport
         var isRestoring = RestoreSource.IsRequired(view.Desired.Cluster) && view.ClusterId is not null
             && view.FindSlot(0) is { AwaitsIdentity: true };
         // Keep the result of an earlier migration, because server-side apply cannot remove a nested object on Kubernetes 1.20.
-        return isRestoring && previous is not { StartedAt: not null, Uri: null }
+        return isRestoring && previous is not { StartedAt: not null, Uri: null, StartedEmpty: null }
             ? new() { StartedAt = view.Now.UtcDateTime, Mirror = previous?.Mirror }
             : previous;
     }
@@ -72,10 +74,11 @@ internal static class BootstrapReport
                 new(false, "Pending", $"see the {ConditionTypes.RecoveryProposed} condition"),
             { Bootstrap.Warning: { } warning } => new(false, "CompletedFromOlderBackup", warning),
             { Bootstrap.Uri: { } uri } => new(false, "Completed", $"the data was restored from {uri}"),
+            { Bootstrap.StartedEmpty: true } => new(false, "StartedEmpty", "the store had no backup of this cluster"),
             { Bootstrap.StartedAt: not null } => new(false, "Completed", "the data was restored"),
             { Bootstrap.Mirror.Phase: nameof(MirrorState.Completed) } => new(false, "Completed", "the data was copied from etcd"),
             { Mirroring: false } => new(false, "Canceled", "the migration ended before the cutover, so the data may be incomplete"),
-            _ => new(false, "Ignored", "spec.bootstrap was set after the cluster had been created; it applies only to a new RaftCluster"),
+            _ => new(false, "Ignored", "the cluster already had data; spec.bootstrap applies only to a new RaftCluster with new volumes"),
         };
     }
 

@@ -2,6 +2,7 @@
 
 using System.Globalization;
 using Raft.Operator.Api;
+using Raft.Operator.Planning.Observation;
 using Raft.Operator.Planning.Recovery;
 using Raft.Operator.Planning.Rules;
 
@@ -31,8 +32,6 @@ internal static class ConditionReport
     /// <summary>Time after which a new cluster that is still incomplete counts as degraded.</summary>
     private static readonly TimeSpan CreationTimeout = TimeSpan.FromMinutes(10);
 
-    private static readonly Finding AccessDenied = new(null, "OperatorNotAuthorized", "the members reject the operator's requests");
-
     /// <summary>Returns all conditions. Conditions with an unchanged status keep their last transition time.</summary>
     public static List<ClusterCondition> Create(ClusterView view, Rule rule, Step step)
     {
@@ -57,6 +56,7 @@ internal static class ConditionReport
             Condition(view, ConditionTypes.StorageResized, StorageResized(view)),
             Condition(view, ConditionTypes.UpToDate, RolloutReport.Create(view, rule, step)),
             .. UpgradeReport.Create(view) is { } upgrade ? new[] { Condition(view, ConditionTypes.UpgradeBlocked, upgrade) } : [],
+            .. RiskReport.Create(view, step).Select(each => Condition(view, each.Type, each.Finding)),
         ];
     }
 
@@ -79,8 +79,8 @@ internal static class ConditionReport
 
     private static Finding Available(ClusterView view, string? quorumProblem, bool quorumLost)
     {
-        if (view.Observation.Bootstrap.IsAccessDenied)
-            return AccessDenied;
+        if (OutageReport.FindObstacle(view) is { } obstacle)
+            return obstacle;
         if (view.Bootstrapped && quorumProblem is null)
         {
             if (view.CorruptMembers.Any())
@@ -117,12 +117,16 @@ internal static class ConditionReport
             return new Finding(true, "DataDamaged", damage);
         if (view.CorruptMembers.Contains(null))
             return new Finding(true, "DataDamaged", "the members have different data, and the corrupt member is unknown");
+        if (OutageReport.FindObstacle(view) is { } obstacle)
+            return obstacle with { Status = true };
+        if (incomplete.Find(slot => slot.Pod?.IsOutOfMemory == true) is { } killed)
+            return new Finding(true, PodTrouble.OutOfMemory, $"{killed.Name}: {killed.Trouble}; {CountHealthy(view)}");
         if (quorumProblem is not null)
             return new Finding(true, "NoQuorum", quorumProblem);
         if (incomplete.Count == 0)
             return new Finding(false, "AllHealthy", CountHealthy(view));
         return stuck is not null
-            ? new Finding(true, "PodTrouble", $"{stuck.Name}: {stuck.Pod!.Problem}; {CountHealthy(view)}")
+            ? new Finding(true, "PodTrouble", $"{stuck.Name}: {stuck.Trouble}; {CountHealthy(view)}")
             : new Finding(true, MemberUnhealthy, $"{incomplete[0].Name} is not a healthy voting member; {CountHealthy(view)}");
     }
 
@@ -131,7 +135,8 @@ internal static class ConditionReport
     /// as Unschedulable while they wait for a volume and a node.
     /// </summary>
     private static bool HasPersistentProblem(ClusterView view, MemberSlot slot) =>
-        slot.Pod is { Problem: not null, Terminating: false } pod && view.Now - pod.CreatedAt >= StuckPodRule.StartTimeout;
+        slot.Trouble is not null
+        && (slot.Pod is not { } pod || pod.IsOutOfMemory || (!pod.Terminating && view.Now - pod.CreatedAt >= StuckPodRule.StartTimeout));
 
     private static bool IsCreating(ClusterView view, string type) => Previous(view, type) is null or { Reason: Creating };
 
@@ -143,12 +148,14 @@ internal static class ConditionReport
     {
         if (!view.Bootstrapped)
             return new Finding(null, Creating, "the cluster has not been created yet");
-        if (view.Observation.Bootstrap.IsAccessDenied)
-            return AccessDenied;
+        if (OutageReport.FindObstacle(view) is { } obstacle)
+            return obstacle;
         if (view.CorruptMembers.Any())
             return new Finding(false, "Corrupt", "a quorum responds, but a CORRUPT alarm is active");
         if (quorumProblem is null)
             return new Finding(false, "QuorumHealthy", CountHealthy(view));
+        if (OutageReport.IsCausedByPods(view))
+            return new Finding(false, "PodTrouble", $"the quorum returns once the pods can run, without a recovery; {quorumProblem}");
         return view.Now - QuorumMissingSince(view) >= QuorumGrace || QuorumAssessment.IsDue(view.Desired.Cluster, view.Now)
             ? new Finding(true, "TooFewVoters", $"{quorumProblem}; {ListSurvivors(view)}")
             : new Finding(false, "Interrupted", $"{quorumProblem}; the outage has lasted less than {QuorumGrace.TotalSeconds} s");
@@ -195,7 +202,10 @@ internal static class ConditionReport
         var size = view.Desired.StorageSize;
         var small = VolumeExpansionRule.FindSmallClaims(view).ToList();
         if (small.FirstOrDefault(volume => volume.Expandable == false) is { } fixedSize)
-            return new Finding(false, "ClassCannotExpand", $"{fixedSize.Name} cannot grow: its storage class does not allow it");
+            return new Finding(false, "ClassCannotExpand", $"{fixedSize.Name} cannot grow: it has no storage class that allows it");
+        if (view.Observation.History.Attempts.Find(tried => tried is { IsStuck: true, Step: Step.ResizeVolume })
+            is { Error: { } error } rejected && small.Count > 0)
+            return new Finding(false, "ExpansionRejected", $"{rejected.Step.Reason}: {PodTrouble.Shorten(error)}");
         if (small.Count > 0)
             return new Finding(false, Resizing, $"{small[0].Name} will grow to {size}");
         return view.Observation.Volumes.FirstOrDefault(

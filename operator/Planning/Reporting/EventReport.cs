@@ -20,7 +20,8 @@ internal static class EventReport
     private static readonly HashSet<string> Problems =
     [
         ConditionTypes.Degraded, ConditionTypes.BootstrapFailed, ConditionTypes.QuorumLost, ConditionTypes.NoSpace,
-        ConditionTypes.UpgradeBlocked,
+        ConditionTypes.UpgradeBlocked, ConditionTypes.QuorumAtRisk, ConditionTypes.StepFailing, ConditionTypes.NearQuota,
+        ConditionTypes.EarlierBackups,
     ];
 
     // Every step already publishes its own event, so events for these conditions would be redundant.

@@ -22,7 +22,8 @@ internal static class PhaseReport
         var isReplacing = view.VoterCount < view.Desired.Replicas && view.Status.Phase is Phases.Healing or Phases.Degraded;
         if (rule.Phase == Phases.Scaling && isReplacing)
             return Phases.Healing;
-        return rule.Phase ?? (IsTrue(conditions, ConditionTypes.Degraded) ? Phases.Degraded : Phases.Running);
+        var isDegraded = IsTrue(conditions, ConditionTypes.Degraded) || IsTrue(conditions, ConditionTypes.NoSpace);
+        return rule.Phase ?? (isDegraded ? Phases.Degraded : Phases.Running);
     }
 
     private static bool IsCreating(ClusterCondition condition) =>

@@ -15,7 +15,7 @@ internal static class RecoveryReport
         { State: RecoveryStates.Proposed } recovery => new(true, "AwaitingApproval", string.Join(' ', Describe(view, recovery))),
         { State: RecoveryStates.Approved or RecoveryStates.Fencing or RecoveryStates.Reforming } recovery =>
             new(false, "Approved", $"recovery {recovery.Proposal} is in progress"),
-        _ when !view.MembersKnown && (quorumLost || QuorumAssessment.IsDue(view.Desired.Cluster, view.Now)) => ExplainAbsence(view),
+        _ when !view.MembersKnown && quorumLost => ExplainAbsence(view),
         null => null,
         _ => new(false, "NotNeeded", "the cluster does not need a recovery"),
     };

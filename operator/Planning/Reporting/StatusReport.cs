@@ -42,6 +42,7 @@ internal static class StatusReport
                 : view.Upgrade.CurrentImage,
             ClusterVersion = view.Upgrade.ClusterVersion,
             Upgrade = upgrade,
+            RebalancedAt = PlacementRule.FindRoundStart(view, restartsMember: rule.Decide == PlacementRule.Rebalance),
             Backup = backups?.Status,
             Conditions = conditions,
         };

@@ -99,9 +99,13 @@ internal static class BootstrapRule
         { Pod: null } => new(
             $"PVC {unknown.Volume!.Name} may contain data of an earlier cluster: delete it, or increase spec.replicas to use it",
             RequeueIntervals.Long),
+        { Volume: { Capacity: null, MemberId: null } volume } => new(
+            $"PVC {volume.Name} of an earlier cluster has no volume yet: {DescribeProblem(unknown)}. If its storage class "
+            + $"'{volume.StorageClass}' is wrong, delete the PVC",
+            RequeueIntervals.Medium),
         _ => new($"it is unknown whether {unknown.Name} contains data: {DescribeProblem(unknown)}", RequeueIntervals.Short),
     };
 
     private static string DescribeProblem(MemberSlot slot) =>
-        slot.Pod?.Problem ?? (slot.Probe as MemberProbe.Unreachable)?.Reason ?? "the pod is being deleted";
+        slot.Trouble ?? (slot.Probe as MemberProbe.Unreachable)?.Reason ?? "the pod is being deleted";
 }

@@ -35,7 +35,7 @@ internal static class CertificateRule
             return null;
         var names = CertificateNames.Of(view.Desired.Cluster);
         return names.IssuedByOperator
-            ? TrustDomains(view, names).Select(domain => Issue(view, domain)).FirstOrDefault(step => step is not null)
+            ? view.Deferred.FirstDue(TrustDomains(view, names).Select(domain => Issue(view, domain)))
             : WaitForMissingSecret(view, names);
     }
 

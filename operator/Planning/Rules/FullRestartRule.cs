@@ -36,7 +36,7 @@ internal static class FullRestartRule
         if ((isFirst || hasStarted) && outdated.MinBy(slot => (slot.Healthy, slot.IsLeader)) is { } next)
             return new Step.DeletePod($"restarting {next.Name} for the approved upgrade", next.Name, next.Pod!.Uid);
 
-        var problem = view.Slots.Where(slot => slot.Pod?.Problem is not null).Select(slot => $"; {slot.Name}: {slot.Pod!.Problem}");
+        var problem = view.Slots.Where(slot => slot.Trouble is not null).Select(slot => $"; {slot.Name}: {slot.Trouble}");
         return new Step.Wait($"waiting for the new image to start{problem.FirstOrDefault()}", RequeueIntervals.Short);
     }
 }

@@ -13,10 +13,9 @@ internal static class HealthRule
             && slot is not { IsVoter: true, Healthy: true, CaughtUp: true });
         if (unhealthy is null)
             return null;
-        var problem = unhealthy.Pod switch
+        var problem = unhealthy.Trouble ?? unhealthy.Pod switch
         {
             null => "the pod does not exist",
-            { Problem: { } reason } => reason,
             { Ready: false } => "the pod is not ready",
             _ => "the member has not caught up with the leader",
         };

@@ -10,7 +10,9 @@ namespace Raft.Operator.Planning.Rules;
 /// <summary>Creates the ServiceAccount, the Services and the PodDisruptionBudget, and reverts external changes to them.</summary>
 internal static class ObjectRule
 {
-    public static Step? Decide(ClusterView view)
+    public static Step? Decide(ClusterView view) => view.Deferred.FirstDue(FindSteps(view));
+
+    private static IEnumerable<Step?> FindSteps(ClusterView view)
     {
         foreach (var desired in DesiredObjects(view))
         {
@@ -18,12 +20,12 @@ internal static class ObjectRule
                 other => other.Metadata.Name == desired.Metadata.Name && other.GetType() == desired.GetType());
             var name = $"{desired.Kind} {desired.Metadata.Name}";
             if (existing is null)
-                return new Step.CreateObject($"creating {name}", desired);
-            if (ObjectDrift.Differs(desired, existing))
-                return new Step.UpdateObject($"updating {name}, which differs from its desired state", desired, existing.Metadata.Uid);
+                yield return new Step.CreateObject($"creating {name}", desired);
+            else if (ObjectDrift.Differs(desired, existing))
+                yield return new Step.UpdateObject($"updating {name}, which differs from its desired state", desired, existing.Uid());
         }
 
-        return FindUnneededBudget(view) is { } budget
+        yield return FindUnneededBudget(view) is { } budget
             ? new Step.DeleteDisruptionBudget(
                 "spec.disruptionBudget.enabled is false", budget.Metadata.Name, budget.Metadata.Uid, view.Observation.Features.PolicyV1)
             : null;

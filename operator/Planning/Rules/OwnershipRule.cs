@@ -21,7 +21,7 @@ internal static class OwnershipRule
         {
             null => null,
             { Terminating: false } adoptable when adoptable.CanBeAdoptedBy(cluster) => new Step.AdoptObject(
-                $"the {Labels.AdoptBy} annotation permits the use of {adoptable.Kind} {adoptable.Name}", adoptable),
+                $"adopting {adoptable.Kind} {adoptable.Name}, which is annotated or retained for this cluster", adoptable),
             var leftover => new Step.Wait($"the previous {leftover.Kind} {leftover.Name} is still being deleted", RequeueIntervals.Short),
         };
     }
@@ -76,6 +76,9 @@ internal static class OwnershipRule
         if (!desired.Cluster.Spec.Tls.Enabled || CertificateNames.Of(desired.Cluster) is not { IssuedByOperator: true } names)
             yield break;
         foreach (var secret in view.Observation.Secrets)
-            yield return secret.Ownership with { Problem = names.Leaves.Contains(secret.Name) ? null : secret.AuthorityProblem };
+        {
+            var problem = names.Leaves.Contains(secret.Name) ? null : secret.AuthorityProblem;
+            yield return AuthorityRetentionRule.Classify(view, secret.Ownership) with { Problem = problem };
+        }
     }
 }

@@ -14,7 +14,12 @@ internal static class QuorumRule
     public static string? FindProblem(ClusterView view)
     {
         if (view.Observation.Members is MemberList.Unknown unknown)
-            return $"the member list is unavailable: {unknown.Reason}";
+        {
+            return view.Slots.FirstOrDefault(slot => slot.Trouble is not null) is { } down
+                ? $"{down.Name} is not running: {down.Trouble}"
+                : $"the member list is unavailable: {unknown.Reason}";
+        }
+
         if (view.Leader is null)
             return "there is no leader";
         if (view.CorruptMembers.Contains(null))

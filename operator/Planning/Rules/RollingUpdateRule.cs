@@ -64,8 +64,8 @@ internal static class RollingUpdateRule
         slot => slot.Ordinal < view.Desired.Replicas && slot is not { Healthy: true, CaughtUp: true });
 
     private static Step.Wait WaitFor(ClusterView view, MemberSlot unhealthy) => new(
-        unhealthy.Pod is { } pod && !view.IsOutdated(unhealthy)
-            ? $"{unhealthy.Name} has not recovered with the current template: {pod.Problem ?? "it is starting"}"
+        unhealthy.Pod is not null && !view.IsOutdated(unhealthy)
+            ? $"{unhealthy.Name} has not recovered with the current template: {unhealthy.Trouble ?? "it is starting"}"
             : $"{unhealthy.Name} must recover before the rolling update continues",
         RequeueIntervals.Short);
 

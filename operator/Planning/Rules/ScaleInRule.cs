@@ -21,7 +21,7 @@ internal static class ScaleInRule
 
         if (view.Slots.LastOrDefault(slot => slot.Ordinal >= view.StatefulSetReplicas && slot.Pod is not null) is { } former)
             return new Step.Wait($"pod {former.Name} is being deleted", RequeueIntervals.Short);
-        if (VolumeRetentionRule.DeleteUnusedClaim(view) is { } deletion)
+        if (view.Deferred.FirstDue(VolumeRetentionRule.DeleteUnusedClaim(view)) is { } deletion)
             return deletion;
         if (view.Slots.LastOrDefault(slot => slot.Member is not null && slot.Ordinal >= replicas) is not { } surplus)
             return null;

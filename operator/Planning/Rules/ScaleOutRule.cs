@@ -22,8 +22,9 @@ internal static class ScaleOutRule
                     RequeueIntervals.Long);
             }
 
-            return RemoveEarlierClaim(view) ?? new Step.ScaleStatefulSet(
+            var grow = RemoveEarlierClaim(view) ?? new Step.ScaleStatefulSet(
                 $"scaling to {replicas} members", statefulSet.Metadata.Name, statefulSet.Metadata.Uid, replicas);
+            return view.Deferred.FirstDue(grow) ?? AddLearner(view, view.StatefulSetReplicas);
         }
 
         return AddLearner(view, replicas);
@@ -64,8 +65,8 @@ internal static class ScaleOutRule
 
     private static string DescribeProblem(MemberSlot vacant, ClusterView view) => vacant switch
     {
+        { Trouble: { } trouble } => trouble,
         { Pod: null } => "the pod does not exist",
-        { Pod.Problem: { } problem } => problem,
         { Volume.Terminating: true } => "its previous volume is being deleted",
         { Identity: { } identity } when identity.ClusterId != view.ClusterId =>
             $"its volume belongs to cluster {identity.ClusterId}: delete the PVC",

@@ -9,32 +9,47 @@ namespace Raft.Operator.Planning.Rules;
 /// <summary>Creates the StatefulSet, reverts external changes to it, and ensures that each member has a pod.</summary>
 internal static class StatefulSetRule
 {
-    public static Step? Decide(ClusterView view)
+    public static Step? Decide(ClusterView view) => view.Deferred.FirstDue(FindSteps(view));
+
+    /// <summary>Whether the existing template lists all fenced clusters.</summary>
+    public static bool HasFencing(ClusterView view, V1StatefulSet existing) =>
+        !view.FencedClusterIds.Except(existing.Spec.Template.GetAnnotation(Labels.FencedClusterIds)?.Split(',') ?? []).Any();
+
+    private static IEnumerable<Step?> FindSteps(ClusterView view)
     {
         var desired = view.Desired;
         var requiredReplicas = RequiredReplicas(view);
         if (view.Observation.StatefulSet is not { } existing)
         {
             var replicas = Math.Max(desired.Replicas, requiredReplicas);
-            return new Step.CreateObject(
+            yield return new Step.CreateObject(
                 string.Create(CultureInfo.InvariantCulture, $"creating StatefulSet {desired.Names.StatefulSet} with {replicas} pods"),
                 desired.StatefulSet(replicas, WithFencing(view.Template), desired.StorageSize));
+            yield break;
         }
 
         var name = existing.Metadata.Name;
         if (view.StatefulSetReplicas < requiredReplicas)
         {
-            return new Step.ScaleStatefulSet(
+            yield return new Step.ScaleStatefulSet(
                 $"{desired.Names.Pod(requiredReplicas - 1)} is a member and needs its pod", name, existing.Metadata.Uid, requiredReplicas);
         }
 
-        var template = WithFencing(view.HoldsTemplate ? existing.Spec.Template : view.Template);
-        // Keep the existing size, because the claim template is immutable. VolumeExpansionRule recreates the StatefulSet to change the
-        // size.
-        var target = desired.StatefulSet(view.StatefulSetReplicas, template, StatefulSetBuilder.ClaimSize(existing) ?? desired.StorageSize);
-        return Differs(target, existing)
-            ? new Step.UpdateObject($"updating StatefulSet {name}, which differs from its desired state", target, existing.Metadata.Uid)
-            : null;
+        yield return Update(view.HoldsTemplate ? existing.Spec.Template : view.Template);
+
+        // A recovery must not depend on a new template that the API server rejects.
+        if (!HasFencing(view, existing))
+            yield return Update(existing.Spec.Template);
+
+        Step? Update(V1PodTemplateSpec template)
+        {
+            // Keep the existing size, because the claim template is immutable. VolumeExpansionRule recreates the StatefulSet to change it.
+            var size = StatefulSetBuilder.ClaimSize(existing) ?? desired.StorageSize;
+            var target = desired.StatefulSet(view.StatefulSetReplicas, WithFencing(template), size);
+            return Differs(target, existing)
+                ? new Step.UpdateObject($"updating StatefulSet {name}, which differs from its desired state", target, existing.Metadata.Uid)
+                : null;
+        }
 
         V1PodTemplateSpec WithFencing(V1PodTemplateSpec pod) => PodTemplateBuilder.WithFencedClusters(pod, view.FencedClusterIds);
     }
@@ -52,6 +67,10 @@ internal static class StatefulSetRule
                 .Where(slot => slot.IsVoter || (slot.Member is not null && slot.Ordinal < view.Desired.Replicas))
                 .Select(slot => slot.Ordinal)
             : (view.Status.Members ?? []).Where(member => member.Id is not null).Select(member => member.Ordinal);
+
+        // A cluster that was recreated on retained volumes knows its members only from their PVCs.
+        if (!view.MembersKnown && !ordinals.Any() && view.Observation.ForeignClaims.IsEmpty)
+            ordinals = view.Observation.Volumes.Where(volume => volume.ClusterId == view.ClusterId).Select(volume => volume.Ordinal);
         return ordinals.DefaultIfEmpty(-1).Max() + 1;
     }
 

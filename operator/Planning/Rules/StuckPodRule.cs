@@ -42,7 +42,7 @@ internal static class StuckPodRule
     {
         // Skip removed members, because they cannot start with any template.
         var stuck = view.Slots.LastOrDefault(
-            slot => view.IsOutdated(slot) && !view.HasStaleVolume(slot) && IsStuck(view, slot));
+            slot => view.IsOutdated(slot) && !view.HasStaleVolume(slot) && !AwaitsReplacement(view, slot) && IsStuck(view, slot));
         if (stuck is null)
             return null;
         return FindPodInTransition(view) is { } other
@@ -51,6 +51,11 @@ internal static class StuckPodRule
             : new Step.DeletePod(
                 $"replacing {stuck.Name} ({stuck.Pod!.Problem ?? "not ready"}) with the current template", stuck.Name, stuck.Pod!.Uid);
     }
+
+    /// <summary>A member that was damaged before an upgrade must not become its canary, or the new image would get the blame.</summary>
+    private static bool AwaitsReplacement(ClusterView view, MemberSlot slot) =>
+        slot is { IsVoter: true, Pod: { ExitCode: DamagedMemberRule.DataDamaged } pod } && pod.Image == view.Status.CurrentImage
+        && pod.Image != view.Template.Spec.Containers[0].Image && view.CanRemove(slot);
 
     private static bool IsStuck(ClusterView view, MemberSlot slot)
     {

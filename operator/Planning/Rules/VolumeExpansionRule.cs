@@ -14,9 +14,8 @@ internal static class VolumeExpansionRule
     public static Step? ExpandClaim(ClusterView view)
     {
         var size = view.Desired.StorageSize;
-        return FindSmallClaims(view).FirstOrDefault(volume => volume.Expandable != false) is { } claim
-            ? new Step.ResizeVolume($"expanding {claim.Name} from {claim.Requested} to {size}", claim.Name, claim.Uid, size)
-            : null;
+        return view.Deferred.FirstDue(FindSmallClaims(view).Where(volume => volume.Expandable != false).Select(
+            claim => new Step.ResizeVolume($"expanding {claim.Name} from {claim.Requested} to {size}", claim.Name, claim.Uid, size)));
     }
 
     /// <summary>Recreates the StatefulSet to change its immutable claim template. The pods are orphaned and keep running.</summary>

@@ -20,13 +20,18 @@ internal static class VolumeRetentionRule
             : null;
     }
 
-    /// <summary>Adopts PVCs from an earlier RaftCluster, and adds or removes owner references to match the retention policy.</summary>
-    public static Step? AdoptClaim(ClusterView view)
+    /// <summary>Adds or removes owner references to match the retention policy. This does not depend on the members' health.</summary>
+    public static Step? UpdateOwner(ClusterView view) => Adopt(view, ofEarlierCluster: false);
+
+    /// <summary>Adopts PVCs from an earlier RaftCluster.</summary>
+    public static Step? AdoptClaim(ClusterView view) => Adopt(view, ofEarlierCluster: true);
+
+    private static Step.AdoptVolumeClaim? Adopt(ClusterView view, bool ofEarlierCluster)
     {
         var deleteWithCluster = view.Desired.Cluster.Spec.Storage.Retention.WhenDeleted == VolumeRetentionSpec.Delete;
         var ownerUid = deleteWithCluster ? view.Desired.Uid : null;
         var claim = view.Observation.Volumes.FirstOrDefault(
-            volume => !volume.Terminating && (volume.ClusterUid != view.Desired.Uid || volume.OwnerUid != ownerUid));
+            volume => !volume.Terminating && (volume.ClusterUid != view.Desired.Uid ? ofEarlierCluster : volume.OwnerUid != ownerUid));
         if (claim is null)
             return null;
         var effect = deleteWithCluster ? "deleted" : "retained";

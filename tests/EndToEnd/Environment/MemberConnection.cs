@@ -102,5 +102,16 @@ internal sealed class MemberConnection : IDisposable
         return call.ResponseStream.Current;
     }
 
+    public async Task EnableAuthenticationAsync(params string[] administrators)
+    {
+        foreach (var user in administrators)
+        {
+            await Auth.UserAddAsync(new() { Name = user, Options = new() { NoPassword = true } });
+            await Auth.UserGrantRoleAsync(new() { User = user, Role = "root" });
+        }
+
+        await Auth.AuthEnableAsync(new());
+    }
+
     public void Dispose() => _channel.Dispose();
 }

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using Raft.EndToEnd.Tests.Backups;
 using Raft.EndToEnd.Tests.Environment;
 
 namespace Raft.EndToEnd.Tests.Scenarios;
@@ -22,8 +23,7 @@ public sealed class LosingNodes(RunningCluster running) : IClassFixture<RunningC
                 async _ =>
                 {
                     await _kubernetes.KubectlAsync(
-                        "drain", node, "--ignore-daemonsets", "--delete-emptydir-data", $"--pod-selector=raft.io/cluster={_cluster.Name}",
-                        "--timeout=150s");
+                        "drain", node, $"--pod-selector=raft.io/cluster={_cluster.Name}", "--timeout=150s");
                     await _kubernetes.KubectlAsync("uncordon", node);
                 },
                 () => _cluster.WaitUntilStableAsync(3));
@@ -33,6 +33,36 @@ public sealed class LosingNodes(RunningCluster running) : IClassFixture<RunningC
         {
             await _kubernetes.KubectlAsync("uncordon", node);
         }
+    }
+
+    [Fact]
+    public async Task A_drain_that_leaves_a_majority_on_one_node_is_reported_and_rebalanced()
+    {
+        await _cluster.DistributeMembersAsync();
+        var (node, resource) = (await LeadersNodeAsync(), new CustomResource(_kubernetes, "RaftCluster", _cluster.Name));
+        Assert.SkipWhen(await _kubernetes.Machine.GetImplementationAsync() != "plain", "the volumes of this cluster cannot move");
+        var outcome = await _cluster.UnderLoadAsync(
+            "drain a node, and rebalance",
+            async _ =>
+            {
+                try
+                {
+                    await _kubernetes.KubectlAsync("drain", node, "--ignore-daemonsets", "--timeout=150s");
+                    await resource.WaitForConditionAsync("QuorumAtRisk", reason: "MajorityOnOneNode");
+                }
+                finally
+                {
+                    await _kubernetes.KubectlAsync("uncordon", node);
+                }
+
+                await _cluster.PatchAsync("""{"placement": {"rebalance": true}}""");
+                await resource.WaitForConditionAsync("QuorumAtRisk", "False");
+                await _cluster.PatchAsync("""{"placement": null}""");
+            },
+            () => _cluster.WaitUntilStableAsync(3));
+
+        outcome.LostNothing().FailedNoWrite();
+        Assert.Distinct((await _cluster.Membership.PodsAsync()).Select(pod => pod.Spec.NodeName));
     }
 
     [Fact]

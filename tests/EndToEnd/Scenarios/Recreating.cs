@@ -26,6 +26,32 @@ public sealed class Recreating(EndToEndEnvironment environment)
         }
     }
 
+    [Fact]
+    public async Task A_cluster_recreated_on_its_volumes_accepts_old_certificates_even_with_too_few_replicas()
+    {
+        var cluster = new RaftClusterUnderTest(environment, "retained");
+        try
+        {
+            await ApplyAsync(3);
+            await WriteAsync(cluster, "create, to be retained");
+            await cluster.KubectlAsync("delete", "raftcluster", cluster.Name, "--cascade=foreground");
+
+            // The test's client keeps the certificate and the CA that it has read before.
+            await ApplyAsync(1);
+            (await cluster.UnderLoadAsync("create again on the volumes", _ => Task.CompletedTask, () => ApplyAsync(3))).LostNothing();
+        }
+        finally
+        {
+            await cluster.DeleteWithRetainedVolumesAsync(); // also waits until the CAs are deleted
+        }
+
+        async Task ApplyAsync(int replicas)
+        {
+            await environment.Kubernetes.ApplyAsync(cluster.Manifest(replicas).Replace("whenDeleted: Delete", "whenDeleted: Retain"));
+            await cluster.WaitUntilStableAsync(replicas);
+        }
+    }
+
     private static Task<Workload.ScenarioOutcome> WriteAsync(RaftClusterUnderTest cluster, string scenario) =>
         cluster.UnderLoadAsync(
             scenario, client => client.WaitForWritesAsync(200, TimeSpan.FromMinutes(1)), () => cluster.WaitUntilStableAsync(3));

@@ -90,6 +90,23 @@ public sealed class InformerTests(ApiServer server) : IAsyncLifetime
         await ReportedAsync("+later");
     }
 
+    [Fact]
+    public async Task Reports_a_watch_that_keeps_failing_until_it_works_again()
+    {
+        var informer = Start();
+        await informer.Synchronized;
+
+        _faults.Interrupt(HttpStatusCode.InternalServerError);
+        await Until.TrueAsync("the problem is reported", () => informer.Problem is not null);
+
+        _faults.Interrupt(HttpStatusCode.Gone);
+        await Until.TrueAsync("the problem has ended", async () =>
+        {
+            await server.Admin.CoreV1.CreateNamespacedConfigMapAsync(Named($"{Guid.NewGuid()}"), _namespace, cancellationToken: Stop);
+            return informer.Problem is null;
+        });
+    }
+
     private Informer<V1ConfigMap> Start()
     {
         // Each object is its own owner, so that the Changed event identifies the object.

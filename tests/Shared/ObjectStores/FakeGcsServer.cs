@@ -70,10 +70,11 @@ public sealed class FakeGcsServer : IAsyncDisposable
 
     private async Task HandleAsync(HttpContext context)
     {
-        var bodies = await ReadBodiesAsync(context.Request);
+        using var body = new MemoryStream();
+        await context.Request.Body.CopyToAsync(body);
         IResult result;
         lock (_lock)
-            result = IsAuthorized(context.Request) ? Route(context, bodies) : Error(401, "Invalid Credentials");
+            result = IsAuthorized(context.Request) ? Route(context, body.ToArray()) : Error(401, "Invalid Credentials");
         await result.ExecuteAsync(context);
     }
 
@@ -83,7 +84,7 @@ public sealed class FakeGcsServer : IAsyncDisposable
             Encoding.ASCII.GetBytes($"{header}.{claims}"), WebEncoders.Base64UrlDecode(signature),
             HashAlgorithmName.SHA256, RSASignaturePadding.Pkcs1);
 
-    private IResult Route(HttpContext context, List<byte[]> bodies)
+    private IResult Route(HttpContext context, byte[] body)
     {
         var query = context.Request.Query;
         var path = context.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget.Split('?')[0];
@@ -96,20 +97,16 @@ public sealed class FakeGcsServer : IAsyncDisposable
 
         switch (context.Request.Method, isUpload ? query["uploadType"].ToString() : null, rest)
         {
-            case ("POST", "multipart", []):
-                var metadata = JsonNode.Parse(bodies[0])!;
-                return query["ifGenerationMatch"] == "0" && bucket.ContainsKey($"{metadata["name"]}")
-                    ? Error(412, "the object exists")
-                    : Store(bucket, $"{metadata["name"]}", bodies[1], $"crc32c={metadata["crc32c"]}");
             case ("POST", "resumable", []):
+                var metadata = JsonNode.Parse(body)!;
+                if (query["ifGenerationMatch"] == "0" && bucket.ContainsKey($"{metadata["name"]}"))
+                    return Error(412, "the object exists");
                 var id = $"{Guid.NewGuid():N}";
-                _sessions[id] = new Session($"{JsonNode.Parse(bodies[0])!["name"]}", []);
+                _sessions[id] = new Session($"{metadata["name"]}", (string?)metadata["crc32c"], []);
                 context.Response.Headers.Location = $"{Endpoint}{path}?uploadType=resumable&upload_id={id}";
                 return Results.Ok();
             case ("PUT", "resumable", []) when _sessions.TryGetValue($"{query["upload_id"]}", out var session):
-                return Append(context, bucket, session, bodies[0]);
-            case ("DELETE", "resumable", []) when _sessions.Remove($"{query["upload_id"]}"):
-                return Results.StatusCode(499);
+                return Append(context, bucket, session, body);
             case ("GET", null, []):
                 return List(bucket, $"{query["prefix"]}", $"{query["pageToken"]}", int.Parse($"{query["maxResults"]}", provider: null));
             case ("GET", null, [var name]) when query["alt"] == "media" && bucket.TryGetValue(name, out var blob):
@@ -126,23 +123,33 @@ public sealed class FakeGcsServer : IAsyncDisposable
 
     private IResult Append(HttpContext context, SortedDictionary<string, Blob> bucket, Session session, byte[] part)
     {
-        var range = ContentRangeHeaderValue.Parse($"{context.Request.Headers.ContentRange}");
-        var persisted = session.Content.Count - (int)range.From!.Value;
-        if (persisted < 0 || range.To - range.From + 1 != part.Length || (range.Length is null && part.Length % PartMultiple != 0))
-            return Error(400, "invalid Content-Range");
-        session.Content.AddRange(part.AsSpan(persisted));
-        if (range.Length == session.Content.Count)
-            return Store(bucket, session.Name, [.. session.Content], $"{context.Request.Headers["X-Goog-Hash"]}");
-        context.Response.Headers.Range = $"bytes=0-{session.Content.Count - 1}";
+        // A request without a byte range asks for the progress.
+        var header = $"{context.Request.Headers.ContentRange}";
+        var range = header == "bytes */*" ? null : ContentRangeHeaderValue.Parse(header);
+        if (range?.From is { } from)
+        {
+            var persisted = session.Content.Count - (int)from;
+            var isLast = range.To + 1 == range.Length;
+            if (persisted < 0 || range.To - from + 1 != part.Length || (!isLast && part.Length % PartMultiple != 0))
+                return Error(400, "invalid Content-Range");
+            session.Content.AddRange(part.AsSpan(persisted));
+        }
+
+        if (range?.Length == session.Content.Count)
+            return Store(bucket, session, $"{context.Request.Headers["X-Goog-Hash"]}");
+        if (session.Content.Count > 0)
+            context.Response.Headers.Range = $"bytes=0-{session.Content.Count - 1}";
         return Results.StatusCode(308);
     }
 
-    private IResult Store(SortedDictionary<string, Blob> bucket, string name, byte[] content, string hash)
+    private IResult Store(SortedDictionary<string, Blob> bucket, Session session, string hash)
     {
-        if (hash != $"crc32c={Convert.ToBase64String(BitConverter.GetBytes(IPAddress.HostToNetworkOrder((int)Crc32C.Compute(content))))}")
+        byte[] content = [.. session.Content];
+        var crc32c = Convert.ToBase64String(BitConverter.GetBytes(IPAddress.HostToNetworkOrder((int)Crc32C.Compute(content))));
+        if ((session.Checksum ?? crc32c) != crc32c || (hash.Length > 0 && hash != $"crc32c={crc32c}"))
             return Error(400, "Provided CRC32C doesn't match calculated CRC32C");
-        bucket[name] = new Blob(content, ++_generation, DateTime.UtcNow);
-        return Results.Json(new { name });
+        bucket[session.Name] = new Blob(content, ++_generation, DateTime.UtcNow);
+        return Results.Json(new { name = session.Name, crc32c });
     }
 
     private static IResult List(SortedDictionary<string, Blob> bucket, string prefix, string after, int limit)
@@ -155,27 +162,9 @@ public sealed class FakeGcsServer : IAsyncDisposable
         return Results.Json(new { items = items.Count > 0 ? items : null, nextPageToken = items.Count == limit ? items[^1].name : null });
     }
 
-    private static async Task<List<byte[]>> ReadBodiesAsync(HttpRequest request)
-    {
-        if (request.GetMultipartBoundary() is not { Length: > 0 } boundary)
-            return [await ReadAsync(request.Body)];
-        var reader = new MultipartReader(boundary, request.Body);
-        List<byte[]> bodies = [];
-        while (await reader.ReadNextSectionAsync() is { } section)
-            bodies.Add(await ReadAsync(section.Body));
-        return bodies;
-
-        static async Task<byte[]> ReadAsync(Stream stream)
-        {
-            using var buffer = new MemoryStream();
-            await stream.CopyToAsync(buffer);
-            return buffer.ToArray();
-        }
-    }
-
     private static IResult Error(int code, string message) => Results.Json(new { error = new { code, message } }, statusCode: code);
 
     private sealed record Blob(byte[] Content, long Generation, DateTime Updated, bool IsHeld = false);
 
-    private sealed record Session(string Name, List<byte> Content);
+    private sealed record Session(string Name, string? Checksum, List<byte> Content);
 }

@@ -24,6 +24,7 @@ internal sealed class ProxiedRequest(HttpContext context, StoreFault? fault, Tas
                 StoreFault.AccessDenied => RejectAsync(403, "AccessDenied"),
                 StoreFault.BucketMissing => RejectAsync(404, "NoSuchBucket"),
                 StoreFault.ClockSkew => RejectAsync(403, "RequestTimeTooSkewed"),
+                StoreFault.BucketLock => RejectAsync(403, "ObjectLockedByBucketPolicy"),
                 StoreFault.Full => RejectAsync(507, "InsufficientStorage"),
                 StoreFault.ConnectionReset => throw new IOException("injected fault"),
                 _ => ForwardAsync(client, target),

@@ -48,6 +48,23 @@ public sealed class S3Server : IAsyncDisposable
         return new S3Server(process, User, Secret);
     }
 
+    /// <summary>Starts MinIO, which verifies signatures and supports conditional writes and Object Lock.</summary>
+    public static async Task<S3Server> StartMinioAsync()
+    {
+        const string User = "minio", Secret = "minio-secret";
+        var program = Processes.ToolCache.GetPath("conda-forge/minio/minio", "tests/Shared/ObjectStores/install.sh");
+        var process = new StoreProcess(address: null);
+        await process.StartAsync(program, ["server", "--address", $"{process.Host}:{process.Port}", $"{process.Folder}/data"], new()
+        {
+            ["HOME"] = process.Folder,
+            ["MINIO_ROOT_USER"] = User,
+            ["MINIO_ROOT_PASSWORD"] = Secret,
+            ["MINIO_BROWSER"] = "off",
+            ["MINIO_UPDATE"] = "off", // otherwise, it asks its vendor for a newer version
+        }, readyPath: "/minio/health/cluster");
+        return new S3Server(process, User, Secret);
+    }
+
     public static async Task<S3Server> StartMotoAsync(IPAddress? address = null)
     {
         // moto labels its error responses as HTML, which the AWS SDK for .NET does not parse.

@@ -18,6 +18,9 @@ public enum StoreFault
     BucketMissing,
     ClockSkew,
 
+    /// <summary>Responds as Cloudflare R2 does for an object under a bucket lock.</summary>
+    BucketLock,
+
     /// <summary>Rejects uploads with 507. Reads and deletions succeed.</summary>
     Full,
 

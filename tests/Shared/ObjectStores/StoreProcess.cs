@@ -24,7 +24,7 @@ internal sealed class StoreProcess(IPAddress? address) : IAsyncDisposable
     public static string GetInstalled(string path) => ToolCache.GetPath($"object-stores/{path}", "tests/Shared/ObjectStores/install.sh");
 
     /// <summary>Starts the store and waits until it responds to a request.</summary>
-    public async Task StartAsync(string program, string[] arguments, Dictionary<string, string>? environment = null)
+    public async Task StartAsync(string program, string[] arguments, Dictionary<string, string>? environment = null, string readyPath = "")
     {
         _process = ChildProcess.Start(program, arguments, environment);
         using var http = new HttpClient { Timeout = StartTimeout };
@@ -32,8 +32,9 @@ internal sealed class StoreProcess(IPAddress? address) : IAsyncDisposable
         {
             try
             {
-                using var response = await http.GetAsync(Endpoint);
-                return;
+                using var response = await http.GetAsync(Endpoint + readyPath);
+                if (readyPath.Length == 0 || response.IsSuccessStatusCode)
+                    return;
             }
             catch (Exception exception) when (exception is HttpRequestException or OperationCanceledException)
             {

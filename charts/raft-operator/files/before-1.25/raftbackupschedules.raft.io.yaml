@@ -158,18 +158,18 @@ spec:
                         requests:
                           type: object
                           additionalProperties:
-                            type: string
+                            x-kubernetes-preserve-unknown-fields: true
                           description: 'Resource requests, for example cpu: 500m, memory: 512Mi.'
                         limits:
                           type: object
                           additionalProperties:
-                            type: string
+                            x-kubernetes-preserve-unknown-fields: true
                           description: 'Resource limits, for example memory: 1Gi.'
                       description: CPU and memory of the pod. If unset, spec.pod.resources of the store applies.
                     volumeSize:
                       type: string
                       description: Size limit of the emptyDir volume that holds the restored data, for example 20Gi.
-                      pattern: ^[1-9][0-9]{0,5}[MGT]i?$
+                      pattern: ^([1-9][0-9]{0,5}([.][0-9]{1,3})?|0[.][1-9][0-9]{0,2})[MGT]i?$
                     enabled:
                       type: boolean
                       description: Whether to verify backups.

@@ -218,12 +218,12 @@ spec:
                         requests:
                           type: object
                           additionalProperties:
-                            type: string
+                            x-kubernetes-preserve-unknown-fields: true
                           description: 'Resource requests, for example cpu: 500m, memory: 512Mi.'
                         limits:
                           type: object
                           additionalProperties:
-                            type: string
+                            x-kubernetes-preserve-unknown-fields: true
                           description: 'Resource limits, for example memory: 1Gi.'
                       description: CPU and memory of each pod.
                     securityContext:
@@ -386,6 +386,56 @@ spec:
                 probeTrigger:
                   type: string
                   description: Resource generation and value of the annotation raft.io/probe at the last successful probe.
+                clusters:
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      namespace:
+                        type: string
+                        description: Namespace of the cluster.
+                      name:
+                        type: string
+                        description: Name of the cluster.
+                      clusterId:
+                        type: string
+                        description: ID of the cluster, in hexadecimal.
+                      backups:
+                        type: integer
+                        format: int32
+                        description: Number of backups.
+                      firstBackupAt:
+                        type: string
+                        format: date-time
+                        description: Time of the oldest backup.
+                      lastBackupAt:
+                        type: string
+                        format: date-time
+                        description: Time of the newest backup.
+                      keys:
+                        type: integer
+                        format: int64
+                        description: Number of keys in the newest readable backup.
+                      recoverable:
+                        type: object
+                        properties:
+                          from:
+                            type: string
+                            format: date-time
+                            description: Start of the most recent continuous recovery window.
+                          to:
+                            type: string
+                            format: date-time
+                            description: Latest time to which the cluster can be restored.
+                        description: Range for point-in-time recovery.
+                      problem:
+                        type: string
+                        description: Why a backup cannot be read, for example KeyMissing.
+                  description: 'Clusters with backups at the last successful probe: first those of this namespace, and the newest first.'
+                omittedClusters:
+                  type: integer
+                  format: int32
+                  description: Number of further clusters that do not fit into the list.
               description: Observed state of the store, with the condition Reachable. The operator writes it.
           required:
             - spec

@@ -71,9 +71,9 @@ spec:
                   properties:
                     size:
                       type: string
-                      description: Size of each volume, as a whole number of M, G, T, Mi, Gi or Ti. It can grow, but not shrink.
-                      pattern: ^[1-9][0-9]{0,5}[MGT]i?$
-                      maxLength: 8
+                      description: Size of each volume, in M, G, T, Mi, Gi or Ti, for example 1.5Gi. It can grow, but not shrink.
+                      pattern: ^([1-9][0-9]{0,5}([.][0-9]{1,3})?|0[.][1-9][0-9]{0,2})[MGT]i?$
+                      maxLength: 12
                       default: 8Gi
                     storageClassName:
                       type: string
@@ -112,17 +112,26 @@ spec:
                     requests:
                       type: object
                       additionalProperties:
-                        type: string
+                        x-kubernetes-preserve-unknown-fields: true
                       description: 'Resource requests, for example cpu: 500m, memory: 512Mi.'
                     limits:
                       type: object
                       additionalProperties:
-                        type: string
+                        x-kubernetes-preserve-unknown-fields: true
                       description: 'Resource limits, for example memory: 1Gi.'
                   description: CPU and memory requests and limits for each member.
                 placement:
                   type: object
                   properties:
+                    requireSpread:
+                      type: string
+                      description: Nodes requires a separate node for each member. Zones also requires an even spread across the zones. A pod stays pending while no node qualifies.
+                      enum:
+                        - Nodes
+                        - Zones
+                    rebalance:
+                      type: boolean
+                      description: Whether the operator restarts followers, one at a time, while one node or zone holds a majority and another has room.
                     affinity:
                       type: object
                       properties:
@@ -522,6 +531,19 @@ spec:
                             type: string
                       description: How the pods are spread across nodes and zones. If unset, they are spread as evenly as possible; an empty list disables this.
                   description: Scheduling constraints. By default, pods are spread across nodes and zones.
+                compaction:
+                  type: object
+                  properties:
+                    retention:
+                      type: string
+                      description: How long to keep history, in hours, minutes and seconds, for example 72h or 1h30m.
+                      pattern: ^[1-9][0-9]{0,4}[hms]([0-9]{1,2}[ms]){0,2}$
+                    revisions:
+                      type: integer
+                      format: int64
+                      description: Number of revisions to keep.
+                      minimum: 1
+                  description: Automatic compaction. If unset, the history grows until a client compacts it or the store reaches its quota.
                 serverOptions:
                   type: object
                   properties:
@@ -558,7 +580,7 @@ spec:
                     extraFlags:
                       type: object
                       additionalProperties:
-                        type: string
+                        x-kubernetes-preserve-unknown-fields: true
                       description: Additional server flags, keyed by name without the leading dashes. Flags set by the operator cannot be overridden.
                   description: Server settings. Unset fields use the server defaults.
                 tls:
@@ -677,6 +699,9 @@ spec:
                           required:
                             - name
                           description: RaftBackupStore in which to find the newest intact backup before the target. No RaftBackup resource is needed.
+                        optional:
+                          type: boolean
+                          description: Whether the cluster starts empty if the store has no backup of it, and from its retained volumes if they exist. clusterName and clusterNamespace then default to those of this cluster. A store that cannot be read never counts as empty.
                         clusterName:
                           type: string
                           description: Name of the cluster that was backed up. Required only if the store contains backups of several clusters.
@@ -924,7 +949,10 @@ spec:
                     startedAt:
                       type: string
                       format: date-time
-                      description: Time at which the restore began. From then on, the operator never starts the cluster empty.
+                      description: Time at which the restore began. From then on, removing spec.bootstrap does not start the cluster empty.
+                    startedEmpty:
+                      type: boolean
+                      description: True if the restore was optional, and the store had no backup.
                     uri:
                       type: string
                       description: Location of the backup or snapshot file that was restored.
@@ -1161,6 +1189,10 @@ spec:
                       description: Whether the members can return to the previous image.
                   description: State of the latest upgrade.
                   x-kubernetes-map-type: atomic
+                rebalancedAt:
+                  type: string
+                  format: date-time
+                  description: Time at which the operator began to restart members for spec.placement.rebalance. Unset once they are spread.
                 backup:
                   type: object
                   properties:
@@ -1218,7 +1250,7 @@ spec:
                     required:
                       - type
                       - status
-                  description: 'Conditions of the cluster: Available, Progressing, Degraded, QuorumLost, NoSpace, SpecValid, ObjectsOwned, StorageResized and UpToDate, and where they apply, BackedUp, Archiving, Restoring, BootstrapFailed, RecoveryProposed and UpgradeBlocked.'
+                  description: Conditions of the cluster, such as Available, Progressing, Degraded, QuorumLost, QuorumAtRisk and SpecValid.
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - type

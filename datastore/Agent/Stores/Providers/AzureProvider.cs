@@ -108,6 +108,7 @@ internal sealed class AzureProvider(AzureSettings settings, CredentialFiles? sec
             "ConditionNotMet" => StoreFailure.Unavailable,
             _ => IsLocked(error) ? StoreFailure.AccessDenied : StoreHttp.Classify(error.Status),
         },
+        AuthenticationFailedException when IsOutage(exception) => StoreFailure.Unavailable,
         AuthenticationFailedException => StoreFailure.AccessDenied,
 
         // The SDK reports an interrupted download as an AggregateException.
@@ -116,6 +117,16 @@ internal sealed class AzureProvider(AzureSettings settings, CredentialFiles? sec
     };
 
     public void Dispose() => _http.Dispose();
+
+    /// <summary>Azure.Identity wraps every error in one type, including an unreachable token service.</summary>
+    private static bool IsOutage(Exception? error) => error switch
+    {
+        null or CredentialUnavailableException => false,
+        HttpRequestException or IOException or System.Net.Sockets.SocketException or OperationCanceledException => true,
+        RequestFailedException { Status: 0 or 429 or >= 500 } => true,
+        Microsoft.Identity.Client.MsalServiceException { StatusCode: 429 or >= 500 } => true,
+        _ => IsOutage(error.InnerException),
+    };
 
     private BlockBlobClient GetBlob(string key) => GetContainer().GetBlockBlobClient(key);
 

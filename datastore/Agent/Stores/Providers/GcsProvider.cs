@@ -2,77 +2,82 @@
 
 using System.Buffers.Binary;
 using System.Net;
-using System.Text.Json;
+using Google;
 using Google.Apis.Auth.OAuth2.Responses;
+using Google.Apis.Http;
+using Google.Apis.Storage.v1;
+using Google.Cloud.Storage.V1;
 using Raft.Agent.Stores.Transfers;
 using Raft.AgentApi;
 using Raft.Protocol;
-using static System.Uri;
+using GcsObject = Google.Apis.Storage.v1.Data.Object;
 
 namespace Raft.Agent.Stores.Providers;
 
 /// <summary>Google Cloud Storage.</summary>
-/// <remarks>It uses the JSON API directly, because the client library can neither send single parts nor return a download stream.</remarks>
-internal sealed class GcsProvider(GcsSettings settings, GcsClient client) : IStoreProvider
+internal sealed class GcsProvider(GcsSettings settings, CredentialFiles? secret, HttpMessageHandler http) : IStoreProvider
 {
-    private readonly string _endpoint = StoreHttp.CheckUrl(settings.Endpoint ?? "https://storage.googleapis.com", "gcs.endpoint");
-    private readonly string _objects = $"storage/v1/b/{EscapeDataString(settings.Bucket)}/o";
+    /// <summary>The library buffers one chunk and reports no progress within it, so a chunk must fit into the silence timeout.</summary>
+    private const int ChunkBytes = 2 * 1024 * 1024;
+
+    private readonly StorageClientImpl _client = CreateClient(
+        StoreHttp.CheckUrl(settings.Endpoint ?? "https://storage.googleapis.com", "gcs.endpoint"), secret, http);
 
     public string Uri { get; } = $"gs://{settings.Bucket}";
 
+    public string? Endpoint => settings.Endpoint;
+
     public async Task<bool> PutAsync(string key, UploadBody body, bool overwrite, CancellationToken cancellationToken)
     {
-        var url = $"{_endpoint}/upload/{_objects}?uploadType=multipart{(overwrite ? "" : "&ifGenerationMatch=0")}";
-        using var content = new MultipartContent("related")
-        {
-            ToJson(new { name = key, crc32c = FormatChecksum(Crc32C.Compute(body.Content.Span)) }),
-            new StreamContent(body.OpenRead()) { Headers = { ContentType = new("application/octet-stream") } },
-        };
+        var target = new GcsObject { Bucket = settings.Bucket, Name = key, Crc32c = FormatChecksum(Crc32C.Compute(body.Content.Span)) };
+        var options = new UploadObjectOptions { ChunkSize = ChunkBytes, IfGenerationMatch = overwrite ? null : 0 };
         try
         {
-            using var response = await client.SendAsync(new(HttpMethod.Post, url) { Content = content }, cancellationToken);
+            await _client.UploadObjectAsync(target, body.OpenRead(), options, cancellationToken);
             return true;
         }
-        catch (HttpRequestException exception)
-            when (!overwrite && (exception.StatusCode == HttpStatusCode.PreconditionFailed || IsLocked(exception)))
+        catch (GoogleApiException error) when (!overwrite && (error.HttpStatusCode == HttpStatusCode.PreconditionFailed || IsLocked(error)))
         {
             return false;
         }
     }
 
-    public async Task<IMultipartUpload> StartUploadAsync(string key, CancellationToken cancellationToken)
-    {
-        var url = $"{_endpoint}/upload/{_objects}?uploadType=resumable";
-        using var response = await client.SendAsync(new(HttpMethod.Post, url) { Content = ToJson(new { name = key }) }, cancellationToken);
+    public Task<IMultipartUpload> StartUploadAsync(string key, CancellationToken cancellationToken) =>
+        Task.FromResult<IMultipartUpload>(new GcsUpload(content =>
+            _client.CreateObjectUploader(new() { Bucket = settings.Bucket, Name = key }, content, new() { ChunkSize = ChunkBytes })));
 
-        // The host in the response is ignored, so that the data and the access token only go to the configured endpoint.
-        return response.Headers.Location is { IsAbsoluteUri: true } session
-            ? new Upload(client, _endpoint + session.PathAndQuery)
-            : throw new IOException("the response contains no session URI");
-    }
-
+    /// <summary>Sends the library's request itself, because its downloader writes to a stream instead of returning one.</summary>
     public async Task<ObjectDownload> GetAsync(string key, long offset, CancellationToken cancellationToken)
     {
-        using var request = new HttpRequestMessage(HttpMethod.Get, $"{GetUrl(key)}?alt=media");
+        var get = _client.Service.Objects.Get(settings.Bucket, key);
+        using var request = get.CreateRequest();
+        request.RequestUri = new UriBuilder(request.RequestUri!) { Query = "alt=media" }.Uri;
         request.Headers.Range = offset > 0 ? new(offset, null) : null;
-        var response = await SendToObjectAsync(key, request, cancellationToken)
-            ?? throw new ObjectStoreException(StoreFailure.ObjectMissing, "the object does not exist");
-        var generation = response.Headers.TryGetValues("x-goog-generation", out var values) ? values.First() : null;
-        if (response.Content.Headers.ContentLength is { } length)
+        var response = await _client.Service.HttpClient.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancellationToken);
+        if (response is { IsSuccessStatusCode: true, Content.Headers.ContentLength: { } length })
+        {
+            var generation = response.Headers.TryGetValues("x-goog-generation", out var values) ? values.First() : null;
             return new ObjectDownload(await response.Content.ReadAsStreamAsync(cancellationToken), length, generation);
-        response.Dispose();
-        throw new IOException("the response has no Content-Length header");
+        }
+
+        using var failed = response;
+        if (failed.StatusCode != HttpStatusCode.NotFound)
+        {
+            failed.EnsureSuccessStatusCode();
+            throw new IOException("the response has no Content-Length header");
+        }
+
+        await RequireBucketAsync(key, cancellationToken);
+        throw new ObjectStoreException(StoreFailure.ObjectMissing, "the object does not exist");
     }
 
     public async Task<ListingPage<StoredObject>> ListAsync(ListingQuery query, CancellationToken cancellationToken)
     {
-        var url = $"{_endpoint}/{_objects}?prefix={EscapeDataString(query.Prefix)}&maxResults={query.PageSize}"
-            + "&fields=nextPageToken,items(name,size,updated)"
-            + (query.PageToken is null ? "" : $"&pageToken={EscapeDataString(query.PageToken)}");
-        using var response = await client.SendAsync(new(HttpMethod.Get, url), cancellationToken);
-        var page = await GcsClient.ReadAsync<Listing>(response, cancellationToken);
-        var objects = page.Items?.Select(static item => new StoredObject(item.Name ?? "", item.Size, item.Updated ?? DateTime.UtcNow));
-        return new([.. objects ?? []], page.NextPageToken);
+        var options = new ListObjectsOptions { PageToken = query.PageToken, Fields = "nextPageToken,items(name,size,updated)" };
+        var page = await _client.ListObjectsAsync(settings.Bucket, query.Prefix, options).ReadPageAsync(query.PageSize, cancellationToken);
+        var objects = page.Select(static item =>
+            new StoredObject(item.Name ?? "", (long)(item.Size ?? 0), item.UpdatedDateTimeOffset ?? DateTimeOffset.UtcNow));
+        return new([.. objects], page.NextPageToken);
     }
 
     /// <summary>Returns an empty list, because the API cannot list unfinished uploads. They expire after a week.</summary>
@@ -83,108 +88,68 @@ internal sealed class GcsProvider(GcsSettings settings, GcsClient client) : ISto
     {
         try
         {
-            using var response = await SendToObjectAsync(key, new(HttpMethod.Delete, GetUrl(key)), cancellationToken);
-            return DeleteOutcome.Deleted;
+            await _client.DeleteObjectAsync(settings.Bucket, key, options: null, cancellationToken);
         }
-        catch (HttpRequestException exception) when (IsLocked(exception))
+        catch (GoogleApiException error) when (error.HttpStatusCode == HttpStatusCode.NotFound)
+        {
+            await RequireBucketAsync(key, cancellationToken);
+        }
+        catch (GoogleApiException error) when (IsLocked(error))
         {
             return DeleteOutcome.Locked;
         }
+
+        return DeleteOutcome.Deleted;
     }
 
     public StoreFailure? Classify(Exception exception) => exception switch
     {
-        HttpRequestException { StatusCode: HttpStatusCode.NotFound } => StoreFailure.BucketMissing,
-        HttpRequestException error when IsChecksumMismatch(error) => StoreFailure.Unavailable,
+        GoogleApiException { HttpStatusCode: HttpStatusCode.NotFound } => StoreFailure.BucketMissing,
+        GoogleApiException { HttpStatusCode: < HttpStatusCode.Ambiguous } => StoreFailure.Unavailable, // a malformed response
+        GoogleApiException error => IsChecksumMismatch(error) ? StoreFailure.Unavailable : StoreHttp.Classify((int)error.HttpStatusCode),
         HttpRequestException { StatusCode: { } status } => StoreHttp.Classify((int)status),
-        TokenResponseException { StatusCode: >= HttpStatusCode.TooManyRequests } or JsonException => StoreFailure.Unavailable,
+        TokenResponseException { StatusCode: >= HttpStatusCode.TooManyRequests } => StoreFailure.Unavailable,
         TokenResponseException => StoreFailure.AccessDenied,
         _ => null,
     };
 
-    public void Dispose() => client.Dispose();
+    public void Dispose() => _client.Dispose();
 
-    /// <summary>Returns null if the object does not exist.</summary>
-    private async Task<HttpResponseMessage?> SendToObjectAsync(string key, HttpRequestMessage request, CancellationToken cancellationToken)
-    {
-        try
-        {
-            return await client.SendAsync(request, cancellationToken);
-        }
-        catch (HttpRequestException exception) when (exception.StatusCode == HttpStatusCode.NotFound)
-        {
-            // A missing bucket has the same error code as a missing object, but it also makes the listing fail.
-            await ListAsync(new ListingQuery(key, PageSize: 1, PageToken: null), cancellationToken);
-            return null;
-        }
-    }
+    public static bool IsChecksumMismatch(GoogleApiException error) =>
+        error.HttpStatusCode == HttpStatusCode.BadRequest && error.Message.Contains("CRC32C", StringComparison.OrdinalIgnoreCase);
 
-    private string GetUrl(string key) => $"{_endpoint}/{_objects}/{EscapeDataString(key)}";
-
-    // Whether an error indicates a locked object. The API can report holds and retention policies with the same error code as a missing
-    // permission.
-    private static bool IsLocked(HttpRequestException exception) =>
-        exception.StatusCode == HttpStatusCode.Forbidden && exception.Message.Contains("cannot be deleted", StringComparison.Ordinal);
-
-    private static bool IsChecksumMismatch(HttpRequestException exception) =>
-        exception.StatusCode == HttpStatusCode.BadRequest && exception.Message.Contains("CRC32C", StringComparison.OrdinalIgnoreCase);
-
-    private static StringContent ToJson(object value) => new(JsonSerializer.Serialize(value), encoding: null, "application/json");
-
-    private static string FormatChecksum(uint checksum)
+    public static string FormatChecksum(uint checksum)
     {
         Span<byte> bytes = stackalloc byte[sizeof(uint)];
         BinaryPrimitives.WriteUInt32BigEndian(bytes, checksum);
         return Convert.ToBase64String(bytes);
     }
 
-    private sealed record Listing(IReadOnlyList<Item>? Items, string? NextPageToken);
-
-    private readonly record struct Item(string? Name, long Size, DateTimeOffset? Updated);
-
-    /// <summary>A resumable upload. A retry repeats the whole part, and the API skips the bytes that it has already persisted.</summary>
-    private sealed class Upload(GcsClient client, string session) : IMultipartUpload
+    /// <summary>Disables the library's retries and timeout, because <see cref="StoreRequests"/> owns both.</summary>
+    private static StorageClientImpl CreateClient(string endpoint, CredentialFiles? secret, HttpMessageHandler http)
     {
-        private const HttpStatusCode Canceled = (HttpStatusCode)499;
-
-        private uint _checksum;
-
-        public async Task PutPartAsync(PartPosition part, UploadBody body, CancellationToken cancellationToken)
+        var service = new StorageService(new()
         {
-            var checksum = Crc32C.Append(_checksum, body.Content.Span);
-            var lastByte = part.Offset + body.Content.Length - 1;
-            using var request = new HttpRequestMessage(HttpMethod.Put, session) { Content = new StreamContent(body.OpenRead()) };
-            request.Content.Headers.ContentRange = part.IsLast ? new(part.Offset, lastByte, lastByte + 1) : new(part.Offset, lastByte);
-            if (part.IsLast)
-                request.Headers.Add("X-Goog-Hash", $"crc32c={FormatChecksum(checksum)}");
-            try
-            {
-                using var response = await client.SendAsync(request, cancellationToken);
-                var isPersisted = part.IsLast
-                    ? response.IsSuccessStatusCode
-                    : response.Headers.NonValidated.TryGetValues("Range", out var range) && range.ToString() == $"bytes=0-{lastByte}";
-                _checksum = isPersisted ? checksum : throw new IOException($"the store has not persisted all bytes of part {part.Number}");
-            }
-            catch (HttpRequestException exception)
-                when (exception.StatusCode is HttpStatusCode.NotFound or HttpStatusCode.Gone || IsChecksumMismatch(exception))
-            {
-                throw new ObjectStoreException(StoreFailure.Unavailable, $"the store discarded the upload: {exception.Message}", exception);
-            }
-        }
+            BaseUri = $"{endpoint}/storage/v1/",
+            GZipEnabled = false,
+            HttpClientFactory = new HandlerFactory(new GcsAuthorization(secret, new Uri(endpoint), http)),
+            HttpClientTimeout = Timeout.InfiniteTimeSpan,
+        });
+        service.HttpClient.MessageHandler.NumTries = 1;
+        service.HttpClient.MessageHandler.FollowRedirect = false;
+        return new StorageClientImpl(service);
+    }
 
-        // The last part has already completed the upload.
-        public Task CommitAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+    /// <summary>The API can report holds and retention policies with the same error code as a missing permission.</summary>
+    private static bool IsLocked(GoogleApiException error) =>
+        error.HttpStatusCode == HttpStatusCode.Forbidden && error.Message.Contains("cannot be deleted", StringComparison.Ordinal);
 
-        public async Task AbortAsync(CancellationToken cancellationToken)
-        {
-            try
-            {
-                using var request = new HttpRequestMessage(HttpMethod.Delete, session) { Content = new ByteArrayContent([]) };
-                using var response = await client.SendAsync(request, cancellationToken);
-            }
-            catch (HttpRequestException exception) when (exception.StatusCode == Canceled)
-            {
-            }
-        }
+    /// <summary>A missing bucket has the same error code as a missing object, but it also makes the listing fail.</summary>
+    private async Task RequireBucketAsync(string key, CancellationToken cancellationToken) =>
+        await ListAsync(new ListingQuery(key, PageSize: 1, PageToken: null), cancellationToken);
+
+    private sealed class HandlerFactory(HttpMessageHandler handler) : HttpClientFactory
+    {
+        protected override HttpMessageHandler CreateHandler(CreateHttpClientArgs args) => handler;
     }
 }

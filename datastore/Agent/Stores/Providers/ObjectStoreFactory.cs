@@ -35,7 +35,7 @@ internal static class ObjectStoreFactory
         return (settings.S3, settings.Gcs, settings.Azure, settings.Volume) switch
         {
             ({ } s3, null, null, null) => new S3Provider(s3, secret, StoreHttp.CreateClient(settings.CaFile)),
-            (null, { } gcs, null, null) => new GcsProvider(gcs, new GcsClient(secret, StoreHttp.CreateClient(settings.CaFile))),
+            (null, { } gcs, null, null) => new GcsProvider(gcs, secret, StoreHttp.CreateHandler(settings.CaFile)),
             (null, null, { } azure, null) => new AzureProvider(azure, secret, StoreHttp.CreateClient(settings.CaFile)),
             (null, null, null, { } volume) => new VolumeProvider(volume),
             _ => throw new ObjectStoreException(StoreFailure.InvalidSettings, "set exactly one of s3, gcs, azure and volume"),

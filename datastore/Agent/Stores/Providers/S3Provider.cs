@@ -18,6 +18,8 @@ internal sealed class S3Provider(S3Settings settings, CredentialFiles? secret, H
     /// <summary>The metadata field whose random value identifies the upload that created an object.</summary>
     private const string UploadTokenField = "upload";
 
+    private const string LockedByR2 = "ObjectLockedByBucketPolicy";
+
     private readonly AmazonS3Client _client = S3Clients.Create(settings, secret, http);
     private readonly string _bucket = settings.Bucket;
     private readonly HttpClient _http = http;
@@ -26,6 +28,8 @@ internal sealed class S3Provider(S3Settings settings, CredentialFiles? secret, H
     private readonly bool _usesTls = settings.Endpoint?.StartsWith("https:", StringComparison.OrdinalIgnoreCase) ?? true;
 
     private volatile bool _rejectsConditions;
+
+    public string? Endpoint => settings.Endpoint;
 
     public string Uri => $"s3://{_bucket}";
 
@@ -47,7 +51,8 @@ internal sealed class S3Provider(S3Settings settings, CredentialFiles? secret, H
             await _client.PutObjectAsync(request, cancellationToken);
             return true;
         }
-        catch (AmazonS3Exception exception) when (isConditional && exception.StatusCode == HttpStatusCode.PreconditionFailed)
+        catch (AmazonS3Exception exception)
+            when (isConditional && (exception.StatusCode == HttpStatusCode.PreconditionFailed || exception.ErrorCode == LockedByR2))
         {
             return false;
         }
@@ -122,6 +127,10 @@ internal sealed class S3Provider(S3Settings settings, CredentialFiles? secret, H
         }
         catch (AmazonS3Exception exception) when (exception.ErrorCode == "NoSuchKey")
         {
+        }
+        catch (AmazonS3Exception exception) when (exception.ErrorCode == LockedByR2)
+        {
+            return DeleteOutcome.Locked;
         }
 
         return DeleteOutcome.Deleted;

@@ -8,13 +8,15 @@ namespace Raft.Agent.Stores.Providers;
 /// <summary>The HTTP settings and status codes that all cloud stores share.</summary>
 internal static class StoreHttp
 {
-    public static HttpClient CreateClient(string? caFile)
+    public static HttpClient CreateClient(string? caFile) => new(CreateHandler(caFile)) { Timeout = Timeout.InfiniteTimeSpan };
+
+    public static SocketsHttpHandler CreateHandler(string? caFile)
     {
         // Limit the connection lifetime, so that a long-running archiver picks up DNS changes.
         var handler = new SocketsHttpHandler { AllowAutoRedirect = false, PooledConnectionLifetime = TimeSpan.FromMinutes(5) };
         if (caFile is not null)
             handler.SslOptions.CertificateChainPolicy = LoadAuthorities(caFile);
-        return new HttpClient(handler) { Timeout = Timeout.InfiniteTimeSpan };
+        return handler;
     }
 
     /// <summary>Returns the URL without a trailing slash. The error omits the value, because it might contain credentials.</summary>

@@ -11,6 +11,9 @@ internal interface IStoreProvider : IDisposable
     /// <summary>The location of the bucket, without a trailing slash.</summary>
     string Uri { get; }
 
+    /// <summary>The configured URL of the server, if <see cref="Uri"/> does not show it.</summary>
+    string? Endpoint => null;
+
     /// <summary>Returns false if the object exists and <paramref name="overwrite"/> is false.</summary>
     Task<bool> PutAsync(string key, UploadBody body, bool overwrite, CancellationToken cancellationToken);
 

@@ -70,7 +70,14 @@ internal sealed class StoreRequests(IStoreProvider provider, StoreLimits limits,
             catch (Exception exception) when (Classify(exception) is { } reason)
             {
                 cancellationToken.ThrowIfCancellationRequested();
-                var uri = $"{provider.Uri}/{key}";
+                var uri = $"{provider.Uri}/{key}{(provider.Endpoint is { } endpoint ? $" at {endpoint}" : "")}";
+                if (reason == StoreFailure.ObjectMissing && verb == "list")
+                {
+                    // The store has taken the bucket's name for that of an object.
+                    throw new ObjectStoreException(
+                        StoreFailure.InvalidSettings, $"cannot list {uri}; remove the bucket from the endpoint's URL", exception);
+                }
+
                 var timedOut = reason == StoreFailure.Unavailable && timer.IsCancellationRequested;
                 var problem = timedOut ? $"the store did not respond for {timeout.TotalSeconds:0.#} s" : Describe(exception);
                 var delay = backoff * (0.5 + (Random.Shared.NextDouble() / 2));
@@ -80,7 +87,7 @@ internal sealed class StoreRequests(IStoreProvider provider, StoreLimits limits,
                 var elapsed = Stopwatch.GetElapsedTime(startedAt);
                 deadline ??= limits.RetryPeriod + (elapsed > limits.SilenceTimeout ? elapsed - limits.SilenceTimeout : TimeSpan.Zero);
                 if (isPermanent || elapsed + delay > deadline)
-                    throw new ObjectStoreException(reason, $"cannot {verb} {uri}: {problem}{GetRemedy(reason)}", exception);
+                    throw new ObjectStoreException(reason, $"cannot {verb} {uri}: {problem}{GetRemedy(reason, exception)}", exception);
 
                 logger.LogWarning("Failed to {Verb} {Uri}; retrying in {Delay:0.0} s: {Error}", verb, uri, delay.TotalSeconds, problem);
                 await Task.Delay(delay, cancellationToken);
@@ -121,8 +128,9 @@ internal sealed class StoreRequests(IStoreProvider provider, StoreLimits limits,
         return string.Concat(message.TakeWhile(static character => !char.IsControl(character)).Take(DetailLengthMax)).TrimEnd('.');
     }
 
-    private static string GetRemedy(StoreFailure reason) => reason switch
+    private static string GetRemedy(StoreFailure reason, Exception exception) => reason switch
     {
+        _ when exception.GetBaseException() is AuthenticationException => "; check that the endpoint serves HTTPS, and check its CA",
         StoreFailure.AccessDenied => "; check the credentials and their permissions",
         StoreFailure.BucketMissing => "; create it, or correct its name",
         StoreFailure.ClockSkew => "; synchronize the clocks of the node and the store",

@@ -6,7 +6,6 @@ using k8s.Autorest;
 using k8s.Models;
 using KubeOps.Abstractions.Builder;
 using KubeOps.Abstractions.Entities;
-using KubeOps.KubernetesClient;
 using KubeOps.Operator.Queue;
 using KubeOps.Operator.Reconciliation;
 using Microsoft.Extensions.Logging;
@@ -16,7 +15,7 @@ namespace KubeOps.Operator.Watching;
 /// <summary>Watches the entities of one type and enqueues those that have changed.</summary>
 /// <remarks>Like KubeOps, it misses deletions that occur while the watch is interrupted.</remarks>
 internal sealed class EntityWatcher<TEntity>(
-    IKubernetesClient client,
+    KubernetesClient.KubernetesClient client,
     IEntityLabelSelector<TEntity> selector,
     WorkQueue<EntityKey> queue,
     Reconciler<TEntity> reconciler,
@@ -37,7 +36,6 @@ internal sealed class EntityWatcher<TEntity>(
     {
         _enqueuedVersions.Clear();
         var failures = 0;
-        // A watch without a resource version starts by reporting all existing entities.
         string? version = null;
         while (!cancellationToken.IsCancellationRequested)
         {
@@ -45,9 +43,17 @@ internal sealed class EntityWatcher<TEntity>(
             timeout.CancelAfter(WatchTimeout);
             try
             {
+                var labels = await selector.GetLabelSelectorAsync(cancellationToken).ConfigureAwait(false);
+                if (version is null)
+                {
+                    // List first, because some API servers cannot serve a watch that starts with the existing entities.
+                    (var entities, version) = await client.ListWithVersionAsync<TEntity>(settings.Namespace, labels, null, timeout.Token)
+                        .ConfigureAwait(false);
+                    entities.ForEach(entity => OnChanged(WatchEventType.Added, entity));
+                }
+
                 var changes = client.WatchAsync<TEntity>(
-                    settings.Namespace, version, await selector.GetLabelSelectorAsync(cancellationToken).ConfigureAwait(false),
-                    allowWatchBookmarks: true, cancellationToken: timeout.Token);
+                    settings.Namespace, version, labels, allowWatchBookmarks: true, cancellationToken: timeout.Token);
                 await foreach (var (type, entity) in changes.ConfigureAwait(false))
                 {
                     version = entity.Metadata.ResourceVersion;

@@ -11,6 +11,9 @@ internal sealed class BackupStoreView(RaftBackupStore store, JobObservation obse
 {
     public override TimeSpan Deadline => TimeSpan.FromMinutes(10);
 
+    /// <summary>The backups in the store's namespace.</summary>
+    public IReadOnlyList<RaftBackup> Backups { get; init; } = [];
+
     /// <summary>A value that changes whenever the spec changes or a probe is requested.</summary>
     public string Trigger => $"{Owner.Generation()}/{Owner.GetAnnotation(BackupAnnotations.Probe)}";
 }

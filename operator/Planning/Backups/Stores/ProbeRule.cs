@@ -8,31 +8,61 @@ using Raft.Operator.Planning.Backups.Jobs;
 
 namespace Raft.Operator.Planning.Backups.Stores;
 
-/// <summary>Probes a store when its spec changes, on request, and daily.</summary>
+/// <summary>Probes and lists a store when its spec changes, on request, after backups, and daily.</summary>
 internal sealed class ProbeRule() : JobRule<BackupStoreView, RaftBackupStoreStatus>(Name)
 {
     public const string Name = "probe";
 
     public static readonly TimeSpan Interval = TimeSpan.FromDays(1);
 
+    /// <summary>Limits the cost of listing a store that receives frequent backups.</summary>
+    private static readonly TimeSpan ListingInterval = TimeSpan.FromHours(1);
+
     public override TimeSpan RetryDelayMax => TimeSpan.FromMinutes(5);
 
     public override IEnumerable<DueJob> FindDue(BackupStoreView view)
     {
-        var isCurrent = view.Status.ProbeTrigger == view.Trigger && view.Now < view.Status.ProbedAt + Interval;
+        var isCurrent = view.Status.ProbeTrigger == view.Trigger && view.Now < NextProbe(view, view.Status);
         if (isCurrent || view.FindStore(view.Owner.Name()) is not { } store)
             yield break;
         var task = new ProbeTask(AgentMounts.Store(store), store.Namespace());
         yield return new DueJob(store.Name(), view.Trigger, name => new AgentWorkload(store, name, task) { Store = store });
     }
 
+    public static DateTime? NextProbe(BackupStoreView view, RaftBackupStoreStatus status)
+    {
+        var unlisted = view.Backups.Where(backup => backup.Status.Store == view.Owner.Name() && backup.Status.CompletedAt > status.ProbedAt)
+            .Select(backup => BackupLocation.TryParse(backup.Status.Path)?.Cluster.ClusterId).ToList();
+        var hasNewCluster = status.OmittedClusters is null && unlisted.Except(status.Clusters?.Select(each => each.ClusterId) ?? []).Any();
+        return status.ProbedAt + (hasNewCluster ? TimeSpan.Zero : unlisted.Count > 0 ? ListingInterval : Interval);
+    }
+
     public override bool IsObsolete(BackupStoreView view, ActiveJobStatus job) => job.Trigger != view.Trigger;
 
     public override BackupPlan<RaftBackupStoreStatus> OnSucceeded(
         BackupStoreView view, RaftBackupStoreStatus status, ActiveJobStatus job, AgentResult result) =>
-        new(status with { ProbedAt = view.Now, ProbeTrigger = job.Trigger });
+        new(status with
+        {
+            ProbedAt = job.StartedAt, // the list may lack a backup that completed while the Job ran
+            ProbeTrigger = job.Trigger,
+            Clusters = result.Contents?.Clusters.Select(ToStatus).ToList(),
+            OmittedClusters = result.Contents?.Omitted is > 0 and var omitted ? omitted : null,
+        });
 
     public override BackupPlan<RaftBackupStoreStatus> OnFailed(
         BackupStoreView view, RaftBackupStoreStatus status, FailedJobStatus failure) =>
         (status with { ProbeTrigger = null }).ToPlan().WithWarning("ProbeFailed", $"{failure.Reason}: {failure.Message}");
+
+    private static StoredClusterStatus ToStatus(StoredCluster stored) => new()
+    {
+        Namespace = stored.Cluster.Namespace,
+        Name = stored.Cluster.Name,
+        ClusterId = stored.Cluster.ClusterId,
+        Backups = stored.Backups,
+        FirstBackupAt = stored.First.UtcDateTime,
+        LastBackupAt = stored.Last.UtcDateTime,
+        Keys = stored.Keys,
+        Recoverable = stored is { From: { } from, To: { } to } ? new() { From = from.UtcDateTime, To = to.UtcDateTime } : null,
+        Problem = stored.Problem?.ToString(),
+    };
 }

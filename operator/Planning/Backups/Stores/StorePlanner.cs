@@ -16,15 +16,18 @@ internal static class StorePlanner
     {
         var plan = Sequence.Decide(view) ?? view.Status.ToPlan();
         return (plan with { Status = view.WithConditions(plan.Status, (BackupConditionTypes.Reachable, Reachable(view, plan.Status))) })
-            .RequeueAtEarliest(view.Now, Sequence.NextCheck(view), plan.Status.ProbedAt + ProbeRule.Interval);
+            .RequeueAtEarliest(view.Now, Sequence.NextCheck(view), ProbeRule.NextProbe(view, plan.Status));
     }
 
     private static Finding Reachable(BackupStoreView view, RaftBackupStoreStatus status)
     {
         if (view.FindJobProblem(status, ProbeRule.Name, view.Owner.Name()) is { } problem)
             return new Finding(false, problem.Reason, problem.Message);
+        var keys = status.Clusters?.FirstOrDefault(cluster => cluster.Problem is not null) is { } unreadable
+            ? $"but backups of {unreadable.Namespace}/{unreadable.Name} cannot be read: {unreadable.Problem}"
+            : "and no encryption key is missing";
         return status.ProbeTrigger == view.Trigger
-            ? new Finding(true, "ProbeSucceeded", "a test object was written and read, and no encryption key is missing")
+            ? new Finding(true, "ProbeSucceeded", $"a test object was written and read, {keys}")
             : new Finding(null, "Probing", "waiting for the result of the probe");
     }
 }

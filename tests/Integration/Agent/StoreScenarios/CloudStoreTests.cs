@@ -13,6 +13,7 @@ public sealed class CloudStoreTests
 {
     [Theory]
     [InlineData(StoreKind.Azurite, Traits = ["Needs", "extras"])]
+    [InlineData(StoreKind.Minio, Traits = ["Needs", "programs"])]
     [InlineData(StoreKind.FakeGcs)]
     public async Task An_encrypted_multipart_backup_can_be_restored(StoreKind kind)
     {

@@ -9,6 +9,7 @@ namespace Raft.Agent.Tests.Stores;
 
 public enum StoreKind
 {
+    Minio,
     Swift,
     Moto,
     S3rver,
@@ -38,6 +39,7 @@ public sealed class SharedStoreServers : IAsyncDisposable
 
     private static async Task<IAsyncDisposable> StartAsync(StoreKind kind) => kind switch
     {
+        StoreKind.Minio => await S3Server.StartMinioAsync(),
         StoreKind.Swift => await S3Server.StartSwiftAsync(),
         StoreKind.Moto => await S3Server.StartMotoAsync(),
         StoreKind.S3rver => await S3Server.StartS3rverAsync(),

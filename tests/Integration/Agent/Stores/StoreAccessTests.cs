@@ -71,6 +71,7 @@ public sealed class StoreAccessTests
     [Theory]
     [InlineData(StoreKind.Swift, Traits = ["Needs", "programs"])]
     [InlineData(StoreKind.Azurite, Traits = ["Needs", "extras"])]
+    [InlineData(StoreKind.Minio, Traits = ["Needs", "programs"])]
     [InlineData(StoreKind.FakeGcs)]
     public async Task A_private_certificate_is_trusted_only_if_its_CA_is_configured(StoreKind kind)
     {

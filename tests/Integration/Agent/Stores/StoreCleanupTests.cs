@@ -15,6 +15,7 @@ public sealed class StoreCleanupTests
     [Theory]
     [InlineData(StoreKind.Moto, Traits = ["Needs", "extras"])]
     [InlineData(StoreKind.Azurite, Traits = ["Needs", "extras"])]
+    [InlineData(StoreKind.Minio, Traits = ["Needs", "programs"])]
     [InlineData(StoreKind.FakeGcs)]
     public async Task An_object_cannot_be_deleted_until_its_hold_is_released(StoreKind kind)
     {

@@ -34,7 +34,7 @@ public sealed class StoreRetryTests
         using var store = bucket.Open();
 
         // S3 needs one request to start the upload and another to commit it. The first has no body to truncate.
-        var requests = kind == StoreKind.Swift && fault != StoreFault.TruncatedUpload ? 4 : 3;
+        var requests = kind == StoreKind.FakeGcs || (kind == StoreKind.Swift && fault != StoreFault.TruncatedUpload) ? 4 : 3;
         for (var skip = 0; skip < requests; skip++)
         {
             proxy.Inject(fault, requests: 1, skip);
@@ -53,7 +53,7 @@ public sealed class StoreRetryTests
         await using var bucket = await TestBucket.CreateAsync(kind);
         var proxy = await bucket.StartProxyAsync();
         using var store = bucket.Open();
-        proxy.Inject(StoreFault.CorruptedUpload, requests: 1);
+        proxy.Inject(StoreFault.CorruptedUpload, requests: 1, skip: kind == StoreKind.FakeGcs ? 1 : 0); // GCS first opens a session
 
         await store.PutAsync("a", Small, default);
 

@@ -15,7 +15,7 @@ internal static class StoreRows
     private static TheoryDataRow WithNeeds(StoreKind kind, TheoryDataRow row)
     {
         if (kind is not (StoreKind.FakeGcs or StoreKind.Volume))
-            row.Traits["Needs"] = [kind == StoreKind.Swift ? "programs" : "extras"];
+            row.Traits["Needs"] = [kind is StoreKind.Minio or StoreKind.Swift ? "programs" : "extras"];
         return row;
     }
 }

@@ -58,7 +58,7 @@ public sealed class ApiServer : IAsyncLifetime
             $"--cert-dir={_processes.Inside("certificates")}", "--service-cluster-ip-range=10.0.0.0/16", "--authorization-mode=RBAC",
             $"--token-auth-file={_processes.Inside("tokens.csv")}", "--service-account-issuer=https://kubernetes.default.svc",
             $"--service-account-key-file={_processes.Inside("accounts.key")}", $"--service-account-signing-key-file={_processes.Inside("accounts.key")}",
-            "--disable-admission-plugins=ServiceAccount");
+            "--disable-admission-plugins=ServiceAccount", "--enable-admission-plugins=OwnerReferencesPermissionEnforcement");
         Admin = _processes.NewClient(AdminToken);
         await _processes.WriteKubeconfigAsync(AdminToken);
         await Until.TrueAsync("the API server is ready", StartTimeout, ReadyAsync);

@@ -28,6 +28,9 @@ public sealed partial class AlertTests
     /// <param name="Quiet">Similar series on which the alert must not fire.</param>
     /// <param name="Value">The expression value as it is formatted in the annotations.</param>
     /// <param name="Label">An expected alert label in addition to namespace and cluster.</param>
+    private static string Condition(string type, bool status) =>
+        $"raft_cluster_condition{{{OfCluster},type=\"{type}\",status=\"{status}\"}} 1x200";
+
     private sealed record Case(string Name, string[] Firing, string[] Quiet, string Value = "", (string Name, string Value)? Label = null);
 
     private static readonly Case[] Cases =
@@ -38,6 +41,10 @@ public sealed partial class AlertTests
         new("RaftQuorumLost",
             [$"raft_cluster_condition{{{OfCluster},type=\"QuorumLost\",status=\"True\"}} 1x200"],
             [$"raft_cluster_condition{{{OfCluster},type=\"QuorumLost\",status=\"False\"}} 1x200"]),
+        new("RaftUnavailable",
+            [Condition("Available", false), Condition("Degraded", true), Condition("QuorumLost", false)],
+            [Condition("Available", false), Condition("Degraded", true), Condition("QuorumLost", true)]),
+        new("RaftQuorumAtRisk", [Condition("QuorumAtRisk", true)], [Condition("QuorumAtRisk", false)]),
         new("RaftMemberDown", [$"up{{{OfMember}}} 0x200"], [$"up{{{OfMember}}} 1x200"], Label: ("pod", "db-0")),
         new("RaftDegraded",
             [$"raft_cluster_condition{{{OfCluster},type=\"Degraded\",status=\"True\"}} 1x200"],

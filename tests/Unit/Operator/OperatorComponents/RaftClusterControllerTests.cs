@@ -26,6 +26,7 @@ public sealed class RaftClusterControllerTests : IClusterObserver, IStepExecutor
     private readonly List<string> _calls = [];
     private readonly List<string> _steps = [];
     private readonly List<string> _eventTypes = [];
+    private readonly FakeTimeProvider _time = new() { AutoAdvanceAmount = TimeSpan.FromMinutes(5) }; // every retry is due
     private readonly RaftClusterController _controller;
     private ClusterObservation? _cached = new();
 
@@ -57,7 +58,7 @@ public sealed class RaftClusterControllerTests : IClusterObserver, IStepExecutor
         _controller = new RaftClusterController(
             client, this, this, this, new VolumeGuard(client), events,
             new ClusterMetrics(new(), () => true),
-            new RetryBackoff(), leadership, new RolloutLimiter(client, new OperatorOptions(), TimeProvider.System), TimeProvider.System,
+            new RetryBackoff(), new StepHistories(), leadership, new RolloutLimiter(client, new OperatorOptions(), TimeProvider.System), _time,
             NullLogger<RaftClusterController>.Instance);
     }
 
@@ -172,6 +173,20 @@ public sealed class RaftClusterControllerTests : IClusterObserver, IStepExecutor
             await ReconcileAsync();
 
         Assert.Equal(["Normal", "Normal", "Normal", "Warning"], _eventTypes);
+    }
+
+    [Fact]
+    public async Task Stops_repeating_steps_that_have_no_effect()
+    {
+        (_stored, _time.AutoAdvanceAmount) = (NewCluster(), TimeSpan.Zero);
+        await ReconcileAsync();
+        await ReconcileAsync();
+        _steps.Clear();
+
+        var result = await ReconcileAsync();
+
+        Assert.Empty(_steps);
+        Assert.InRange(result.RequeueAfter!.Value.TotalSeconds, 1, 30);
     }
 
     private Task<ReconciliationResult<RaftCluster>> ReconcileAsync() =>

@@ -223,7 +223,9 @@ internal sealed class ObservationBuilder
         FreshIdentity = new FreshIdentity(new ClusterId(0xf00d), new MemberId(0xbeef)),
     };
 
-    public Plan Plan() => Planner.Plan(Desired, Build(), Now);
+    public Plan Plan() => Plan(observation => observation);
+
+    public Plan Plan(Func<ClusterObservation, ClusterObservation> change) => Planner.Plan(Desired, change(Build()), Now);
 
     /// <summary>Plans the next step and verifies its type.</summary>
     public T PlanStep<T>()

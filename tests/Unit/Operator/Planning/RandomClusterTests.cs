@@ -74,6 +74,24 @@ public sealed class RandomClusterTests(ITestOutputHelper output)
             Assert.DoesNotContain(simulation.Events, @event => @event.IsWarning);
         }));
 
+    [Fact]
+    public void No_kind_of_step_violates_a_safety_rule_by_failing_during_faults_or_a_recovery()
+    {
+        var kinds = typeof(Step).Assembly.GetTypes().Where(type => type.IsSubclassOf(typeof(Step)) && !type.IsAbstract).ToList();
+        Parallel.ForEach(Seeds(), seed => Simulate(seed, simulation =>
+        {
+            var start = TestResources.Start.AddSeconds(simulation.Random.Next(60));
+            var isDisaster = seed / kinds.Count % 4 == 0;
+            simulation.StepError = simulation.Random.Next(2) == 0 ? "forbidden" : null;
+            simulation.IsBroken = step =>
+                step.GetType() == kinds[seed % kinds.Count] && (simulation.Kubernetes.Now - start).TotalSeconds is >= 0 and < 300;
+            if (isDisaster)
+                new DisasterRun(simulation).Run();
+            else
+                RunWithFaults(simulation);
+        }));
+    }
+
     private static IEnumerable<int> Seeds() => ReadVariable("RAFT_PLANNING_SEED") is { } seed ? [seed] : Enumerable.Range(1, Runs);
 
     private int Simulate(int seed, Action<OperatorSimulation> run)

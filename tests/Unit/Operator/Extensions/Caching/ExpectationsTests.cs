@@ -83,6 +83,8 @@ public sealed class ExpectationsTests
 
         public ObjectCache<V1ConfigMap> Cache { get; } = new(target => target.GetLabel("owner"), time);
 
+        public string? Problem => null;
+
         public long ListedAt { get; set; }
 
         public int Refreshes { get; private set; }

@@ -21,6 +21,7 @@ internal sealed class OperatorSimulation
     private readonly CacheHistory<VolumeView> _volumeCache;
     private readonly RecoveryEffects _recovery;
     private PlanBasis? _basis;
+    private StepHistory _history = StepHistory.Empty;
 
     public OperatorSimulation(int seed, RaftCluster cluster)
     {
@@ -53,6 +54,12 @@ internal sealed class OperatorSimulation
     /// <summary>The result of the next verification of a canary.</summary>
     public CanaryVerdict Verdict { get; set; }
 
+    /// <summary>Selects the steps that have no effect.</summary>
+    public Func<Step, bool> IsBroken { get; set; } = _ => false;
+
+    /// <summary>The error that a broken step returns, or null if it appears to succeed.</summary>
+    public string? StepError { get; set; }
+
     public int Plans { get; private set; }
 
     /// <summary>Percentage of requests to running members that fail.</summary>
@@ -68,6 +75,7 @@ internal sealed class OperatorSimulation
     {
         change(Cluster.Spec);
         Cluster.Metadata.Generation++;
+        _history = StepHistory.Empty;
         Desired = new DesiredState(Cluster);
         ReuseEqualObjects();
         var spec = Cluster.Spec;
@@ -102,6 +110,7 @@ internal sealed class OperatorSimulation
         {
             StatefulSet = Kubernetes.StatefulSet,
             Pods = pods,
+            History = _history,
             Volumes = live ? _volumeCache.Current : _volumeCache.Read(),
             Probes = pods.ToImmutableDictionary(pod => pod.Name, Probe),
             Members = members,
@@ -151,6 +160,7 @@ internal sealed class OperatorSimulation
         if (staleStatus is null)
             WriteStatus(plan.Status);
         _safety.Verify(plan);
+        _history = plan.History;
         return plan;
     }
 
@@ -196,6 +206,13 @@ internal sealed class OperatorSimulation
         if (step.Changes)
             Log($"{step.GetType().Name}: {step.Reason}");
         Steps.Add(step);
+        if (step.Changes)
+        {
+            _history = _history.Add(step, IsBroken(step) ? StepError : null, Kubernetes.Now);
+            if (IsBroken(step))
+                return;
+        }
+
         switch (step)
         {
             case Step.CreateObject { Target: V1StatefulSet set } when Kubernetes.StatefulSet is null:

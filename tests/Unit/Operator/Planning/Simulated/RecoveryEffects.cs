@@ -29,7 +29,7 @@ internal sealed class RecoveryEffects(OperatorSimulation simulation)
                 break;
             case RecoveryStep.FenceVolume fence when FindClaim(fence.ClaimUid) is { } claim:
                 Assert.DoesNotContain($"/{simulation.Names.Pod(claim.Ordinal)}/", _approval, StringComparison.Ordinal);
-                Status.FencedVolumes = [.. (Status.FencedVolumes ?? []).Union([new FencedVolume { ClaimUid = claim.Uid }])];
+                Status.FencedVolumes = [.. (Status.FencedVolumes ?? []).Union([new FencedVolume { Name = $"pv-{claim.Uid}", ClaimUid = claim.Uid }])];
                 claim.Retained = true;
                 claim.Terminating |= !isInterrupted;
                 break;

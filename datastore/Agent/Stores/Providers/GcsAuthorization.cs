@@ -1,52 +1,28 @@
 // SPDX-License-Identifier: Apache-2.0
 
-using System.Net;
 using System.Net.Http.Headers;
-using System.Text.Json;
 using Google.Apis.Auth.OAuth2;
 using Raft.AgentApi;
 
 namespace Raft.Agent.Stores.Providers;
 
-/// <summary>Sends authorized requests to the JSON API of Google Cloud Storage.</summary>
+/// <summary>Authorizes the requests to Google Cloud Storage with the current key, which can be rotated at any time.</summary>
 /// <param name="secret">Null selects the Application Default Credentials, such as Workload Identity Federation for GKE.</param>
-internal sealed class GcsClient(CredentialFiles? secret, HttpClient http) : IDisposable
+internal sealed class GcsAuthorization(CredentialFiles? secret, Uri endpoint, HttpMessageHandler inner) : DelegatingHandler(inner)
 {
-    /// <summary>The status with which the API acknowledges a part that is not the last one.</summary>
-    public const HttpStatusCode ResumeIncomplete = HttpStatusCode.PermanentRedirect;
-
     private const string Scope = "https://www.googleapis.com/auth/devstorage.read_write";
-    private const int JsonBytesMax = 8 * 1024 * 1024;
 
     private volatile Identity? _identity;
 
-    /// <exception cref="HttpRequestException">
-    /// The request failed. The exception contains the API's status code and error message.
-    /// </exception>
-    public async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
+    protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
     {
+        // The host of an upload session is ignored, so that the data and the access token only go to the configured endpoint.
+        request.RequestUri = new Uri(endpoint.GetLeftPart(UriPartial.Authority) + request.RequestUri!.PathAndQuery);
         var credential = await GetCredentialAsync(cancellationToken);
         request.Headers.Authorization = new AuthenticationHeaderValue(
             "Bearer", await credential.GetAccessTokenForRequestAsync(authUri: null, cancellationToken));
-        var response = await http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancellationToken);
-        if (response.IsSuccessStatusCode || (response.StatusCode == ResumeIncomplete && request.Method == HttpMethod.Put))
-            return response;
-
-        using (response)
-        {
-            var isJson = response.Content.Headers.ContentType?.MediaType == "application/json";
-            var message = isJson ? (await ReadAsync<ErrorResponse>(response, cancellationToken)).Error?.Message : null;
-            throw new HttpRequestException(message ?? $"{response.StatusCode:D} {response.ReasonPhrase}", null, response.StatusCode);
-        }
+        return await base.SendAsync(request, cancellationToken);
     }
-
-    public static async Task<T> ReadAsync<T>(HttpResponseMessage response, CancellationToken cancellationToken)
-    {
-        await response.Content.LoadIntoBufferAsync(JsonBytesMax, cancellationToken);
-        return await response.Content.ReadFromJsonAsync<T>(cancellationToken) ?? throw new JsonException("the response is null");
-    }
-
-    public void Dispose() => http.Dispose();
 
     private async Task<ITokenAccess> GetCredentialAsync(CancellationToken cancellationToken)
     {
@@ -88,8 +64,4 @@ internal sealed class GcsClient(CredentialFiles? secret, HttpClient http) : IDis
     }
 
     private sealed record Identity(string? Key, ITokenAccess Credential);
-
-    private sealed record ErrorResponse(ErrorDetail? Error);
-
-    private sealed record ErrorDetail(string? Message);
 }

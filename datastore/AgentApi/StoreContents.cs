@@ -1,0 +1,26 @@
+// SPDX-License-Identifier: Apache-2.0
+
+namespace Raft.AgentApi;
+
+/// <summary>The clusters that have backups in a store.</summary>
+/// <param name="Omitted">The number of further clusters, which do not fit into a result.</param>
+public sealed record StoreContents(IReadOnlyList<StoredCluster> Clusters, int Omitted);
+
+/// <summary>The number of a cluster's backups, and the times of the first and the last one.</summary>
+public sealed record StoredCluster(ClusterLocation Cluster, int Backups, DateTimeOffset First, DateTimeOffset Last)
+{
+    /// <summary>The number of keys in the newest readable backup.</summary>
+    public long? Keys { get; init; }
+
+    /// <summary>The revision of that backup.</summary>
+    public long? Revision { get; init; }
+
+    /// <summary>The start of the recoverable range.</summary>
+    public DateTimeOffset? From { get; init; }
+
+    /// <summary>The end of the recoverable range.</summary>
+    public DateTimeOffset? To { get; init; }
+
+    /// <summary>Why a backup cannot be read.</summary>
+    public AgentFailureReason? Problem { get; init; }
+}

@@ -1,0 +1,26 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using k8s.Models;
+using Raft.Operator.Api;
+
+namespace Raft.Operator.Planning.Observation;
+
+/// <summary>The node properties that the planner uses. Kubernetes taints a node that is cordoned or not ready.</summary>
+internal sealed record NodeView(string Name, IDictionary<string, string> Labels, IList<V1Taint> Taints)
+{
+    public const string HostLabel = "kubernetes.io/hostname";
+    public const string ZoneLabel = "topology.kubernetes.io/zone";
+
+    public string? Zone => Labels.TryGetValue(ZoneLabel, out var zone) ? zone : null;
+
+    public bool IsSelectedBy(PlacementSpec? placement) => placement?.NodeSelector?.All(Labels.Contains) != false;
+
+    /// <summary>Whether the scheduler might choose this node. Affinities and free resources are not considered.</summary>
+    public bool Accepts(PlacementSpec? placement) => IsSelectedBy(placement)
+        && Taints.All(taint => taint.Effect == "PreferNoSchedule" || placement?.Tolerations?.Any(each => Tolerates(each, taint)) == true);
+
+    private static bool Tolerates(V1Toleration toleration, V1Taint taint) =>
+        (string.IsNullOrEmpty(toleration.Key) || toleration.Key == taint.Key)
+        && (string.IsNullOrEmpty(toleration.Effect) || toleration.Effect == taint.Effect)
+        && (toleration.OperatorProperty == "Exists" || (toleration.Value ?? "") == (taint.Value ?? ""));
+}

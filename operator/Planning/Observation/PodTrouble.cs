@@ -1,0 +1,52 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using k8s.Models;
+
+namespace Raft.Operator.Planning.Observation;
+
+/// <summary>Turns the status of a pod that does not run into a cause and a remedy.</summary>
+internal static class PodTrouble
+{
+    public const string OutOfMemory = "OOMKilled";
+
+    private const int DetailLengthMax = 400;
+
+    /// <summary>Returns null if the pod is ready or starts normally.</summary>
+    public static string? Describe(V1Pod pod, V1ContainerStatus? container, string? problem)
+    {
+        var waiting = container?.State?.Waiting;
+        var unscheduled = pod.Status?.Conditions?.FirstOrDefault(condition => condition is { Type: "PodScheduled", Status: "False" });
+        return (problem, FindCrash(container)) switch
+        {
+            ("ErrImagePull" or "ImagePullBackOff" or "ErrImageNeverPull" or "InvalidImageName", _) =>
+                $"{problem} ({Shorten(waiting?.Message)}); correct spec.image, spec.version or spec.imagePullSecrets",
+            (_, { Reason: OutOfMemory }) => $"{OutOfMemory}; raise spec.resources.limits.memory, or free memory on the node",
+            (_, { } exit) =>
+                $"{problem ?? "restarting"} after exit code {exit.ExitCode} ({Shorten(LastError(exit.Message) ?? exit.Reason)}); see "
+                + $"kubectl logs --previous -n {pod.Namespace()} {pod.Name()}",
+            (null, _) => null,
+            _ when unscheduled is not null =>
+                $"{problem} ({Shorten(unscheduled.Message)}); add a node, or correct spec.placement or spec.resources.requests",
+            _ => $"{problem} ({Shorten(waiting?.Message ?? pod.Status?.Message)})",
+        };
+    }
+
+    /// <summary>Returns the failure of a container that has not started successfully since then.</summary>
+    public static V1ContainerStateTerminated? FindCrash(V1ContainerStatus? container) =>
+        container is { Ready: false, Started: not true }
+        && (container.State?.Terminated ?? container.LastState?.Terminated) is { ExitCode: not 0 } exit
+            ? exit
+            : null;
+
+    public static string Shorten(string? detail) =>
+        string.IsNullOrWhiteSpace(detail) ? "no details" : detail.Length > DetailLengthMax ? $"{detail[..DetailLengthMax]}..." : detail;
+
+    /// <summary>The message holds the end of the log. Errors in the settings are printed before logging starts, without a level.</summary>
+    private static string? LastError(string? log)
+    {
+        var lines = log?.Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries) ?? [];
+        string[] levels = [" crit: ", " fail: ", "\"Critical\"", "\"Error\""];
+        return lines.LastOrDefault(line => levels.Any(level => line.Contains(level, StringComparison.Ordinal)))
+            ?? (lines.Length > 0 ? string.Join(' ', lines.TakeLast(3)) : null);
+    }
+}

@@ -1,0 +1,101 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using k8s.Models;
+using Raft.AgentApi;
+using Raft.Operator.Api;
+using Raft.Operator.Planning.Objects;
+using Raft.Operator.Planning.Observation;
+using Raft.Operator.Planning.Rules;
+
+namespace Raft.Operator.Planning.Reporting;
+
+/// <summary>Computes the conditions that warn about a cluster that otherwise looks healthy.</summary>
+internal static class RiskReport
+{
+    private const int QuotaPercent = 70;
+
+    /// <summary>How long a cluster counts as new.</summary>
+    private static readonly TimeSpan NewClusterAge = TimeSpan.FromDays(7);
+
+    public static IEnumerable<(string Type, Finding Finding)> Create(ClusterView view, Step step)
+    {
+        yield return (ConditionTypes.QuorumAtRisk, Placement(view));
+        (string Type, Finding? Problem)[] warnings =
+        [
+            (ConditionTypes.StepFailing, StuckSteps(view.Deferred.Remaining(step))),
+            (ConditionTypes.NearQuota, Quota(view)),
+            (ConditionTypes.EarlierBackups, EarlierBackups(view)),
+        ];
+        foreach (var (type, problem) in warnings)
+        {
+            if (problem is not null || Finding.Read(view.Status.Conditions, type) is not null)
+                yield return (type, problem ?? new Finding(false, "Resolved", "the warning no longer applies"));
+        }
+    }
+
+    private static Finding Placement(ClusterView view)
+    {
+        // A cluster that grows or restarts a member has no stable placement.
+        if (!view.IsComplete || view.VoterCount != view.Desired.Replicas)
+            return Finding.Read(view.Status.Conditions, ConditionTypes.QuorumAtRisk) ?? new(null, "Pending", "waiting for all members");
+        if (PlacementRule.FindCrowded(view) is not { } crowded)
+        {
+            return view.VoterCount < 3
+                ? new Finding(null, "TooFewMembers", "a cluster needs three members to tolerate a failure")
+                : new Finding(false, "Spread", "no node, and none of several zones, holds a majority");
+        }
+
+        return new Finding(
+            true, crowded.IsZone ? "MajorityInOneZone" : "MajorityOnOneNode",
+            $"the loss of {crowded} would cost the quorum, because it runs {string.Join(", ", crowded.Slots.Select(slot => slot.Name))}; "
+            + "set spec.placement.rebalance or spec.placement.requireSpread, and see the RaftQuorumAtRisk runbook");
+    }
+
+    private static Finding? StuckSteps(StepHistory history)
+    {
+        var stuck = history.Attempts.Where(step => step.IsStuck).OrderBy(tried => tried.Step.Reason, StringComparer.Ordinal).ToList();
+        var problems = stuck.Select(tried => $"{tried.Step.Reason}: "
+            + PodTrouble.Shorten(tried.Error ?? "no effect; check for a webhook or controller that changes the result"));
+        return stuck.Count == 0
+            ? null
+            : new Finding(true, stuck.Exists(step => step.Error is not null) ? "Rejected" : "NoEffect", string.Join("; ", problems));
+    }
+
+    private static Finding? Quota(ClusterView view)
+    {
+        if (!view.Slots.Any(slot =>
+            slot.Identity?.Status is { QuotaBytes: > 0 } use && use.StoreBytes > use.QuotaBytes / 100 * QuotaPercent))
+            return null;
+        var usage = $"the store uses more than {QuotaPercent} % of its quota";
+        return view.Desired.Cluster.Spec is var spec && (spec.Compaction is not null || ServerFlags.HasCompactionFlags(spec))
+            ? new Finding(true, "StoreLarge", $"{usage}; keep less history, delete keys, or raise spec.serverOptions.quotaBackendBytes")
+            : new Finding(true, "HistoryNotCompacted", $"{usage}, and keeps all history unless a client compacts it; set spec.compaction");
+    }
+
+    private static Finding? EarlierBackups(ClusterView view)
+    {
+        var (cluster, backups) = (view.Desired.Cluster, view.Observation.Backups);
+        var startedEmpty = view is { Bootstrapped: true, Status: { Bootstrap: null or { StartedEmpty: true }, Mirroring: null } };
+        if (!startedEmpty || view.Now.UtcDateTime - cluster.CreationTimestamp() > NewClusterAge)
+            return null;
+
+        var listed =
+            from store in backups.Stores
+            from stored in store.Status.Clusters ?? []
+            where (stored.Namespace, stored.Name) == (cluster.Namespace(), cluster.Name())
+            select (Store: store.Name(), Id: stored.ClusterId);
+        var recorded =
+            from backup in backups.Backups
+            let location = BackupLocation.TryParse(backup.Status.Path)
+            where backup.IsUsable() && location is not null
+            select (Store: backup.Spec.StoreRef.Name, Id: location.Cluster.ClusterId);
+        var earlier = listed.Concat(recorded)
+            .Where(found => found.Id != view.Status.ClusterId && view.Status.FormerClusterIds?.Contains(found.Id) != true).Order().ToList();
+        return earlier is [var first, ..]
+            ? new Finding(
+                true, "NotRestored",
+                $"this cluster was not restored, but RaftBackupStore {first.Store} has backups of an earlier cluster with this name (ID "
+                + $"{first.Id}); to get its data, create a RaftCluster with spec.bootstrap.backup")
+            : null;
+    }
+}

@@ -1,0 +1,67 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using Raft.Operator.Api;
+using Raft.Operator.Planning.Observation;
+
+namespace Raft.Operator.Planning.Rules;
+
+/// <summary>A node or a zone whose loss would cost the quorum.</summary>
+internal sealed record CrowdedDomain(string Name, bool IsZone, IReadOnlyList<MemberSlot> Slots)
+{
+    public override string ToString() => $"{(IsZone ? "zone" : "node")} {Name}";
+}
+
+/// <summary>Finds a majority on one node or in one zone, and restarts one of them so that the scheduler can move it.</summary>
+internal static class PlacementRule
+{
+    /// <summary>A member that stays, for example because of a local volume, is not restarted again for this long.</summary>
+    private static readonly TimeSpan RetryInterval = TimeSpan.FromHours(6);
+
+    public static bool AwaitsFreeNode(RaftCluster cluster) => cluster.Spec.Placement?.Rebalance == true
+        && cluster.Status?.Conditions?.Any(condition => condition is { Type: ConditionTypes.QuorumAtRisk, Status: "True" }) == true;
+
+    public static CrowdedDomain? FindCrowded(ClusterView view)
+    {
+        var zones = view.Observation.Nodes.Where(node => node.IsSelectedBy(view.Desired.Cluster.Spec.Placement)).Select(node => node.Zone);
+        return view.VoterCount < 3
+            ? null
+            : Find(isZone: false) ?? (zones.OfType<string>().Distinct().Count() > 1 ? Find(isZone: true) : null);
+
+        CrowdedDomain? Find(bool isZone) => Group(view, isZone)
+            .Where(domain => domain.Key is not null && domain.Count() > Quorum.Tolerance(view.VoterCount))
+            .Select(domain => new CrowdedDomain(domain.Key!, isZone, [.. domain]))
+            .FirstOrDefault();
+    }
+
+    public static Step? Rebalance(ClusterView view)
+    {
+        var spec = view.Desired.Cluster.Spec;
+        if (!AwaitsFreeNode(view.Desired.Cluster) || spec.Updates.Hold || !view.IsRolledOut || FindCrowded(view) is not { } crowded)
+            return null;
+
+        var members = Group(view, crowded.IsZone);
+        var hasRoom = view.Observation.Nodes.Where(node => node.Accepts(spec.Placement))
+            .Any(node => (crowded.IsZone ? node.Zone : node.Name) is { } domain && members[domain].Count() + 1 < crowded.Slots.Count);
+
+        // A pod that was created after the first attempt has had its chance.
+        var since = view.Now.UtcDateTime - view.Status.RebalancedAt < RetryInterval ? view.Status.RebalancedAt : null;
+        return hasRoom && crowded.Slots.LastOrDefault(slot => !slot.IsLeader && !(slot.Pod!.CreatedAt.UtcDateTime >= since)) is { } moved
+            ? new Step.DeletePod($"restarting {moved.Name}, so that it can leave {crowded}", moved.Name, moved.Pod!.Uid)
+            : null;
+    }
+
+    /// <summary>Returns the start of the current round of restarts, or null once the members are spread.</summary>
+    public static DateTime? FindRoundStart(ClusterView view, bool restartsMember)
+    {
+        var (previous, now) = (view.Status.RebalancedAt, view.Now.UtcDateTime);
+        if (restartsMember && !(now - previous < RetryInterval))
+            return now.AddSeconds(-1); // creation times have whole seconds
+        return AwaitsFreeNode(view.Desired.Cluster) ? previous : null;
+    }
+
+    private static ILookup<string?, MemberSlot> Group(ClusterView view, bool isZone) =>
+        view.Slots.Where(slot => slot.IsVoter).ToLookup(slot => isZone ? FindNode(view, slot)?.Zone : slot.Pod?.Node);
+
+    private static NodeView? FindNode(ClusterView view, MemberSlot slot) =>
+        view.Observation.Nodes.FirstOrDefault(node => node.Name == slot.Pod?.Node);
+}

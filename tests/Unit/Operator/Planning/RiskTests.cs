@@ -1,0 +1,135 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using k8s.Models;
+using Raft.Operator.Api;
+using Raft.Operator.Planning.Observation;
+
+namespace Raft.Operator.Planning.Tests;
+
+/// <summary>Clusters whose members are healthy, but which are not safe.</summary>
+public sealed class RiskTests
+{
+    /// <param name="nodes">The node of each member.</param>
+    /// <param name="zones">The zone of each node.</param>
+    [Theory]
+    [InlineData("012", "aaa", "Spread")]
+    [InlineData("012", "abc", "Spread")]
+    [InlineData("00112", "abc", "Spread")]
+    [InlineData("011", "aaa", "MajorityOnOneNode")]
+    [InlineData("0012", "aaa", "MajorityOnOneNode")]
+    [InlineData("012", "aab", "MajorityInOneZone")]
+    [InlineData("012", "aaab", "MajorityInOneZone")]
+    [InlineData("0", "abc", "TooFewMembers")]
+    public void Reports_a_node_or_zone_whose_loss_would_cost_the_quorum(string nodes, string zones, string reason)
+    {
+        var plan = Plan(Placed(nodes, rebalance: false), zones);
+
+        Assert.Equal(reason, plan.Status.Condition(ConditionTypes.QuorumAtRisk).Reason);
+        Assert.IsType<Step.Nothing>(plan.Step);
+    }
+
+    [Theory]
+    [InlineData("001", "aaa", "store-1")]
+    [InlineData("012", "abbc", "store-2")]
+    [InlineData("001", "aa", null)]
+    [InlineData("012", "aabb", null)]
+    [InlineData("001", "aaA", null)]
+    public void Rebalancing_restarts_a_follower_only_if_there_is_a_better_place(string nodes, string zones, string? pod) =>
+        Assert.Equal(pod, (Plan(Placed(nodes, rebalance: true), zones).Step as Step.DeletePod)?.Name);
+
+    [Fact]
+    public void A_member_that_cannot_move_is_not_restarted_again_for_hours()
+    {
+        var cluster = Placed("001", rebalance: true);
+        Assert.IsType<Step.DeletePod>(Plan(cluster, "aaa").Step);
+        cluster.WithPod(1, pod => pod with { CreatedAt = cluster.Now });
+
+        cluster.Now += TimeSpan.FromHours(5);
+        Assert.IsType<Step.Nothing>(Plan(cluster, "aaa").Step);
+        cluster.Now += TimeSpan.FromHours(2);
+        Assert.IsType<Step.DeletePod>(Plan(cluster, "aaa").Step);
+    }
+
+    [Fact]
+    public void Required_spreading_becomes_hard_scheduling_rules()
+    {
+        var pod = Pod(spec => spec.Placement = new() { RequireSpread = PlacementSpec.Zones });
+
+        Assert.Equal(NodeView.HostLabel, Assert.Single(pod.Affinity.PodAntiAffinity.RequiredDuringSchedulingIgnoredDuringExecution).TopologyKey);
+        Assert.Equal("DoNotSchedule", pod.TopologySpreadConstraints.Single(each => each.TopologyKey == NodeView.ZoneLabel).WhenUnsatisfiable);
+    }
+
+    [Fact]
+    public void Members_discard_history_only_on_request()
+    {
+        Assert.Empty(Flags(null));
+        Assert.Equal(["--auto-compaction-mode=periodic", "--auto-compaction-retention=1h"], Flags(new() { Retention = "1h" }));
+        Assert.Equal(["--auto-compaction-mode=revision", "--auto-compaction-retention=500"], Flags(new() { Revisions = 500 }));
+
+        static IEnumerable<string> Flags(CompactionSpec? compaction) =>
+            Pod(spec => spec.Compaction = compaction).Containers[0].Args.Where(flag => flag.Contains("compaction", StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData(70, null)]
+    [InlineData(71, "HistoryNotCompacted")]
+    public void Warns_before_the_history_fills_the_quota(int percent, string? reason)
+    {
+        var plan = Placed("012", rebalance: false).WithReports(status => status with { StoreBytes = percent, QuotaBytes = 100 }).Plan();
+
+        Assert.Equal(reason, plan.Status.Conditions!.SingleOrDefault(each => each.Type == ConditionTypes.NearQuota)?.Reason);
+    }
+
+    [Theory]
+    [InlineData("store", "b0", "NotRestored")]
+    [InlineData("store", "c1", null)]
+    [InlineData("other", "b0", null)]
+    public void A_new_cluster_warns_about_earlier_backups_under_its_name(string name, string id, string? reason)
+    {
+        var store = new RaftBackupStore
+        {
+            Metadata = new() { Name = "bucket" },
+            Status = new() { Clusters = [new() { Namespace = "space", Name = name, ClusterId = id }] },
+        };
+
+        var plan = Placed("012", rebalance: false).Plan(seen => seen with { Backups = new([], []) { Stores = [store] } });
+
+        Assert.Equal(reason, plan.Status.Conditions!.SingleOrDefault(each => each.Type == ConditionTypes.EarlierBackups)?.Reason);
+    }
+
+    [Fact]
+    public void A_member_without_an_fsGroup_can_read_its_certificates()
+    {
+        var volumes = Pod(spec => (spec.Tls.Enabled, spec.SecurityContext) = (true, new())).Volumes;
+
+        Assert.Equal([0b100_100_100, 0b100_100_100], volumes.Select(volume => volume.Secret.DefaultMode));
+    }
+
+    private static V1PodSpec Pod(Action<RaftClusterSpec> configure) => new DesiredState(TestResources.Cluster(configure: configure)).Template.Spec;
+
+    private static ObservationBuilder Placed(string nodes, bool rebalance)
+    {
+        var cluster = new ObservationBuilder(TestResources.Cluster(nodes.Length, configure: spec =>
+            (spec.Placement, spec.DisruptionBudget.Enabled) = (new() { Rebalance = rebalance }, false)));
+        foreach (var (ordinal, node) in nodes.Index())
+            cluster.WithPod(ordinal, pod => pod with { Node = $"node-{node}" });
+        return cluster;
+    }
+
+    /// <summary>Plans twice, because rebalancing starts from the recorded condition. A capital letter marks a cordoned node.</summary>
+    private static Plan Plan(ObservationBuilder cluster, string zones)
+    {
+        var nodes = zones.Select((zone, index) => new NodeView(
+            $"node-{index}", new Dictionary<string, string> { [NodeView.ZoneLabel] = $"{char.ToLowerInvariant(zone)}" },
+            char.IsUpper(zone) ? [new() { Key = "node.kubernetes.io/unschedulable", Effect = "NoSchedule" }] : []));
+        Once();
+        return Once();
+
+        Plan Once()
+        {
+            var plan = cluster.Plan(seen => seen with { Nodes = [.. nodes] });
+            (cluster.Cluster.Status.Conditions, cluster.Cluster.Status.RebalancedAt) = (plan.Status.Conditions, plan.Status.RebalancedAt);
+            return plan;
+        }
+    }
+}
