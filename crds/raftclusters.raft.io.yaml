@@ -137,7 +137,7 @@ spec:
                         - Zones
                     rebalance:
                       type: boolean
-                      description: Whether the operator restarts followers, one at a time, while one node or zone holds a majority and another has room.
+                      description: Whether the operator restarts followers, one at a time, while one node or zone holds a majority and another has space.
                     affinity:
                       type: object
                       properties:

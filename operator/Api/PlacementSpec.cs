@@ -17,7 +17,7 @@ public sealed class PlacementSpec
     [EnumValues(Nodes, Zones)]
     public string? RequireSpread { get; set; }
 
-    [Description("Whether the operator restarts followers, one at a time, while one node or zone holds a majority and another has room.")]
+    [Description("Whether the operator restarts followers, one at a time, while one node or zone holds a majority and another has space.")]
     public bool? Rebalance { get; set; }
 
     [Description("Node affinity, pod affinity and pod anti-affinity rules for the member pods.")]

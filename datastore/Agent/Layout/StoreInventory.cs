@@ -7,7 +7,7 @@ namespace Raft.Agent.Layout;
 /// <summary>Finds the clusters in a store without any Kubernetes resources, which a disaster may have destroyed.</summary>
 internal static class StoreInventory
 {
-    /// <summary>The number of clusters whose manifests are worth reading, because no result has room for more.</summary>
+    /// <summary>The number of clusters whose manifests are worth reading, because no result has space for more.</summary>
     private const int DescribedMax = 12;
 
     /// <summary>Lists the clusters from the object names alone, with the most recent backup first.</summary>

@@ -2,20 +2,22 @@
 
 using k8s.Models;
 using Raft.Operator.Api;
-using Raft.Operator.Planning.Observation;
 
 namespace Raft.Operator.Planning.Objects;
 
 /// <summary>Adds the rules that spread the members to the scheduling constraints in the spec.</summary>
 internal static class PodPlacement
 {
+    public const string HostLabel = "kubernetes.io/hostname";
+    public const string ZoneLabel = "topology.kubernetes.io/zone";
+
     public static V1Affinity? Affinity(RaftCluster cluster)
     {
         var given = cluster.Spec.Placement?.Affinity;
         if (cluster.Spec.Placement?.RequireSpread is null)
             return given;
         var apart = given?.PodAntiAffinity ?? new V1PodAntiAffinity();
-        var term = new V1PodAffinityTerm { TopologyKey = NodeView.HostLabel, LabelSelector = Members(cluster) };
+        var term = new V1PodAffinityTerm { TopologyKey = HostLabel, LabelSelector = Members(cluster) };
         return (given ?? new V1Affinity()) with
         {
             PodAntiAffinity = apart with
@@ -29,9 +31,9 @@ internal static class PodPlacement
     {
         // By default, members can share a node if there are too few nodes.
         var given = cluster.Spec.Placement?.TopologySpreadConstraints
-            ?? [Evenly(NodeView.HostLabel, "ScheduleAnyway"), Evenly(NodeView.ZoneLabel, "ScheduleAnyway")];
+            ?? [Evenly(HostLabel, "ScheduleAnyway"), Evenly(ZoneLabel, "ScheduleAnyway")];
         return cluster.Spec.Placement?.RequireSpread == PlacementSpec.Zones
-            ? [.. given.Where(constraint => constraint.TopologyKey != NodeView.ZoneLabel), Evenly(NodeView.ZoneLabel, "DoNotSchedule")]
+            ? [.. given.Where(constraint => constraint.TopologyKey != ZoneLabel), Evenly(ZoneLabel, "DoNotSchedule")]
             : given;
 
         V1TopologySpreadConstraint Evenly(string key, string otherwise) =>

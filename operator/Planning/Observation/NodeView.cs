@@ -2,16 +2,15 @@
 
 using k8s.Models;
 using Raft.Operator.Api;
+using Raft.Operator.Planning.Objects;
 
 namespace Raft.Operator.Planning.Observation;
 
 /// <summary>The node properties that the planner uses. Kubernetes taints a node that is cordoned or not ready.</summary>
 internal sealed record NodeView(string Name, IDictionary<string, string> Labels, IList<V1Taint> Taints)
 {
-    public const string HostLabel = "kubernetes.io/hostname";
-    public const string ZoneLabel = "topology.kubernetes.io/zone";
 
-    public string? Zone => Labels.TryGetValue(ZoneLabel, out var zone) ? zone : null;
+    public string? Zone => Labels.TryGetValue(PodPlacement.ZoneLabel, out var zone) ? zone : null;
 
     public bool IsSelectedBy(PlacementSpec? placement) => placement?.NodeSelector?.All(Labels.Contains) != false;
 

@@ -9,7 +9,7 @@ namespace Raft.Operator.Planning.Reporting;
 /// <summary>Recognizes outages that look like a lost quorum, but for which a recovery would be the wrong remedy.</summary>
 internal static class OutageReport
 {
-    /// <summary>Returns why the operator cannot tell whether there is a quorum, or null if it can.</summary>
+    /// <summary>Returns why the operator cannot determine whether there is a quorum, or null if it can.</summary>
     public static Finding? FindObstacle(ClusterView view)
     {
         if (BootstrapCheckRule.FindMissingRole(view) is { } denied)

@@ -2,6 +2,7 @@
 
 using k8s.Models;
 using Raft.Operator.Api;
+using Raft.Operator.Planning.Objects;
 using Raft.Operator.Planning.Observation;
 
 namespace Raft.Operator.Planning.Tests;
@@ -55,8 +56,8 @@ public sealed class RiskTests
     {
         var pod = Pod(spec => spec.Placement = new() { RequireSpread = PlacementSpec.Zones });
 
-        Assert.Equal(NodeView.HostLabel, Assert.Single(pod.Affinity.PodAntiAffinity.RequiredDuringSchedulingIgnoredDuringExecution).TopologyKey);
-        Assert.Equal("DoNotSchedule", pod.TopologySpreadConstraints.Single(each => each.TopologyKey == NodeView.ZoneLabel).WhenUnsatisfiable);
+        Assert.Equal(PodPlacement.HostLabel, Assert.Single(pod.Affinity.PodAntiAffinity.RequiredDuringSchedulingIgnoredDuringExecution).TopologyKey);
+        Assert.Equal("DoNotSchedule", pod.TopologySpreadConstraints.Single(each => each.TopologyKey == PodPlacement.ZoneLabel).WhenUnsatisfiable);
     }
 
     [Fact]
@@ -120,7 +121,7 @@ public sealed class RiskTests
     private static Plan Plan(ObservationBuilder cluster, string zones)
     {
         var nodes = zones.Select((zone, index) => new NodeView(
-            $"node-{index}", new Dictionary<string, string> { [NodeView.ZoneLabel] = $"{char.ToLowerInvariant(zone)}" },
+            $"node-{index}", new Dictionary<string, string> { [PodPlacement.ZoneLabel] = $"{char.ToLowerInvariant(zone)}" },
             char.IsUpper(zone) ? [new() { Key = "node.kubernetes.io/unschedulable", Effect = "NoSchedule" }] : []));
         Once();
         return Once();

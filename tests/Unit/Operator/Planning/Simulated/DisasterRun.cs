@@ -88,6 +88,16 @@ internal sealed class DisasterRun(OperatorSimulation simulation)
     {
         BackUp();
         RepairDisks();
+
+        // If the quorum was lost before the status recorded a removal, the operator waits for that member until a user deletes its PVC.
+        if (simulation is { Raft.HasQuorum: false, Cluster.Status: { Recovery.State: RecoveryStates.None or RecoveryStates.Done } or { Recovery: null } })
+        {
+            var removed = simulation.Cluster.Status.Members!.Where(member =>
+                simulation.Raft.Members.All(other => other.Ordinal != member.Ordinal)
+                && simulation.Kubernetes.Claims.GetValueOrDefault(member.Ordinal)?.Disk.Member is { } id && id.ToString() == member.Id);
+            simulation.Inject(VolumeFault.ClaimDeleted, [.. removed.Select(member => member.Ordinal)]);
+        }
+
         if (simulation.Cluster.Status.Recovery is { State: RecoveryStates.Proposed, Proposal: { } proposal })
             simulation.Approve(proposal);
         return simulation.Plan().Step is Step.Nothing;
