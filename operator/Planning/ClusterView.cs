@@ -13,7 +13,7 @@ internal sealed class ClusterView
 {
     private readonly string? _restartRequest;
 
-    public ClusterView(DesiredState desired, ClusterObservation observation, DateTimeOffset now)
+    public ClusterView(DesiredState desired, ClusterObservation observation, DateTimeOffset now, StepHistory? history = null)
     {
         Desired = desired;
         Observation = observation;
@@ -24,7 +24,7 @@ internal sealed class ClusterView
         Members = observation.Members is MemberList.Known known ? known.Members : [];
         Slots = SlotMatcher.Match(desired, observation, Members, ClusterId);
         Leader = Slots.FirstOrDefault(slot => slot.IsLeader);
-        Deferred = new DeferredSteps(observation.History, now);
+        Deferred = new DeferredSteps(history ?? StepHistory.Empty, now);
         Upgrade = new UpgradeView(desired.Cluster, observation, Slots);
         _restartRequest = RestartRequest.FindLatest(desired.Cluster, observation, now);
     }

@@ -7,6 +7,8 @@ internal sealed class DeferredSteps(StepHistory history, DateTimeOffset now)
 {
     private readonly List<StepAttempts> _deferred = [];
 
+    public StepHistory History => history;
+
     public IReadOnlyList<StepAttempts> All => _deferred;
 
     public bool Any(Func<Step, bool> matches) => _deferred.Exists(deferred => matches(deferred.Step));

@@ -91,13 +91,14 @@ internal static class Planner
         new("settled", static _ => new Step.Nothing()),
     ];
 
-    public static Plan Plan(DesiredState desired, ClusterObservation observation, DateTimeOffset now) =>
-        Plan(desired, observation, now, Rules);
+    public static Plan Plan(DesiredState desired, ClusterObservation observation, DateTimeOffset now, StepHistory? history = null) =>
+        Plan(desired, observation, now, Rules, history);
 
     /// <summary>Plans with other rules. Tests use this to confirm that they detect a broken rule.</summary>
-    public static Plan Plan(DesiredState desired, ClusterObservation observation, DateTimeOffset now, ImmutableArray<Rule> rules)
+    public static Plan Plan(
+        DesiredState desired, ClusterObservation observation, DateTimeOffset now, ImmutableArray<Rule> rules, StepHistory? history = null)
     {
-        var view = new ClusterView(desired, observation, now);
+        var view = new ClusterView(desired, observation, now, history);
         foreach (var rule in rules)
         {
             if (rule.Needs?.Invoke(view) != false && view.Deferred.FirstDue(rule.Decide(view)) is { } step)

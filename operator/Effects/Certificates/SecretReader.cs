@@ -36,7 +36,7 @@ internal static class SecretReader
         NextAuthority = View(secret, "next.crt"),
         TrustChangedAt = Time(secret, TrustChangedAt),
         CertificateChangedAt = Time(secret, CertificateChangedAt),
-        CommonName = Certificates(secret, "tls.crt").FirstOrDefault()?.SubjectName.EnumerateRelativeDistinguishedNames()
+        CommonName = Certificates(secret, "tls.crt").Take(1).SelectMany(leaf => leaf.SubjectName.EnumerateRelativeDistinguishedNames())
             .FirstOrDefault(part => !part.HasMultipleElements && part.GetSingleElementType().Value == "2.5.4.3")?.GetSingleElementValue(),
         AuthorityProblem = secret.GetAnnotation(Labels.AdoptBy) is null ? null : AuthorityValidator.FindProblem(secret),
         Ownership = Ownership.Of(secret),

@@ -182,11 +182,11 @@ internal sealed class RaftClusterController(
     private async Task<Plan> PlanAsync(RaftCluster entity, ClusterObservation observation, CancellationToken cancellationToken)
     {
         var (desired, now) = (new DesiredState(entity), time.GetUtcNow());
-        observation = observation with { History = histories.Get(entity) };
-        var plan = Planner.Plan(desired, observation, now);
+        var history = histories.Get(entity);
+        var plan = Planner.Plan(desired, observation, now, history);
         return await rollouts.PermitAsync(entity, plan.Status, cancellationToken)
             ? plan
-            : Planner.Plan(desired, observation with { CanStartRollout = false }, now);
+            : Planner.Plan(desired, observation with { CanStartRollout = false }, now, history);
     }
 
     /// <summary>Updates the finalizer, the metrics and the status. Returns whether the resource has been changed.</summary>
@@ -211,6 +211,10 @@ internal sealed class RaftClusterController(
         {
             await events.PublishFailureAsync(entity, plan.Step, error, isRetry, cancellationToken);
             await status.WriteAsync(entity, plan.Status, isTransient: false, cancellationToken);
+
+            // The history delays a stuck step. Delaying the whole cluster as well would let several stuck steps starve all others.
+            if (histories.Get(entity).Find(plan.Step) is { IsStuck: true })
+                backoff.Reset(entity);
             return $"{plan.Step.GetType().Name} failed: {error}";
         }
 

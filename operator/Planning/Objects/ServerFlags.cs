@@ -19,7 +19,7 @@ internal static class ServerFlags
         "force-new-cluster", "discovery", "discovery-srv", "cert-file", "key-file", "trusted-ca-file", "client-cert-auth", "auto-tls",
         "client-cert-allowed-hostname", "peer-cert-file", "peer-key-file", "peer-trusted-ca-file", "peer-client-cert-auth", "peer-auto-tls",
         "heartbeat-interval", "election-timeout", "snapshot-count", "quota-backend-bytes", "log-level", "fenced-cluster-ids",
-        "hold-cluster-version",
+        "hold-cluster-version", "listen-client-http-urls", "client-cert-allowed-cn", "peer-client-cert-file", "peer-client-key-file",
     ], StringComparer.Ordinal);
 
     /// <summary>The dual-stack wildcard address. On nodes without IPv6, the server falls back to IPv4.</summary>

@@ -44,7 +44,6 @@ internal sealed record ClusterObservation
 
     public ClusterBackups Backups { get; init; } = ClusterBackups.None;
 
-    public StepHistory History { get; init; } = StepHistory.Empty;
 
     /// <summary>All nodes, or none if the operator may not list them.</summary>
     public ImmutableArray<NodeView> Nodes { get; init; } = [];

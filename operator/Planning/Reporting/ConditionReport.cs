@@ -203,7 +203,7 @@ internal static class ConditionReport
         var small = VolumeExpansionRule.FindSmallClaims(view).ToList();
         if (small.FirstOrDefault(volume => volume.Expandable == false) is { } fixedSize)
             return new Finding(false, "ClassCannotExpand", $"{fixedSize.Name} cannot grow: it has no storage class that allows it");
-        if (view.Observation.History.Attempts.Find(tried => tried is { IsStuck: true, Step: Step.ResizeVolume })
+        if (view.Deferred.History.Attempts.Find(tried => tried is { IsStuck: true, Step: Step.ResizeVolume })
             is { Error: { } error } rejected && small.Count > 0)
             return new Finding(false, "ExpansionRejected", $"{rejected.Step.Reason}: {PodTrouble.Shorten(error)}");
         if (small.Count > 0)

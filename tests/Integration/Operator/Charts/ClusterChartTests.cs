@@ -64,10 +64,15 @@ public sealed class ClusterChartTests(ApiServer server)
     }
 
     [Fact]
-    public async Task Rejects_numeric_values_for_extra_flags() =>
-        // Helm would render 2000000 as 2e+06, which the server does not accept.
-        Assert.Contains("Expected: string", (await Assert.ThrowsAsync<InvalidOperationException>(() =>
-            RenderAsync("--set", "serverOptions.extraFlags.max-request-bytes=2000000"))).Message, StringComparison.Ordinal);
+    public async Task Accepts_numbers_for_resources_and_extra_flags()
+    {
+        // Like a values file, --set-json yields floating-point numbers, which Helm could render as 2e+06.
+        var cluster = await RenderAsync(
+            "--set-json", "serverOptions.extraFlags.max-request-bytes=2000000", "--set-json", """resources.limits={"cpu":0.5}""");
+
+        Assert.Equal("2000000", cluster.Spec.ServerOptions!.ExtraFlags!["max-request-bytes"]);
+        Assert.Equal("0.5", cluster.Spec.Resources!.Limits!["cpu"]);
+    }
 
     [Theory]
     [InlineData("replicas=1", "with 1 member.")]

@@ -88,7 +88,7 @@ internal sealed class ApiFaults : DelegatingHandler
             return null;
         await request.Content.LoadIntoBufferAsync();
         var body = await request.Content.ReadAsStringAsync();
-        if (!path.Contains("/secrets", StringComparison.Ordinal))
+        if (request.Method == HttpMethod.Patch || !path.Contains("/secrets", StringComparison.Ordinal))
             return $"{request.Method} {path} {body}";
         // Identify Secrets by name, because a repeated write would contain a different certificate.
         using var secret = JsonDocument.Parse(body);

@@ -28,9 +28,6 @@ public sealed partial class AlertTests
     /// <param name="Quiet">Similar series on which the alert must not fire.</param>
     /// <param name="Value">The expression value as it is formatted in the annotations.</param>
     /// <param name="Label">An expected alert label in addition to namespace and cluster.</param>
-    private static string Condition(string type, bool status) =>
-        $"raft_cluster_condition{{{OfCluster},type=\"{type}\",status=\"{status}\"}} 1x200";
-
     private sealed record Case(string Name, string[] Firing, string[] Quiet, string Value = "", (string Name, string Value)? Label = null);
 
     private static readonly Case[] Cases =
@@ -176,4 +173,7 @@ public sealed partial class AlertTests
     /// </summary>
     [GeneratedRegex(@"\{\{ \$(labels\.(?<label>\w+)|value[^}]*) \}\}")]
     private static partial Regex Placeholder();
+
+    private static string Condition(string type, bool status) =>
+        $"raft_cluster_condition{{{OfCluster},type=\"{type}\",status=\"{status}\"}} 1x200";
 }

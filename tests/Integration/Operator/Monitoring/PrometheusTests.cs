@@ -182,6 +182,6 @@ public sealed partial class PrometheusTests(ApiServer server) : IAsyncLifetime
     [GeneratedRegex(@"\w+\{[^}]*\}")]
     private static partial Regex Selector();
 
-    [GeneratedRegex(""", (status="True"|result="failure")""")]
+    [GeneratedRegex(""", (status="(True|False)"|result="failure")""")]
     private static partial Regex ProblemLabel();
 }

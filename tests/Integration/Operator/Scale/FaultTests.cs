@@ -61,13 +61,16 @@ public sealed class FaultTests(ApiServer server)
         Assert.Empty(nodes.Members.Clusters.SelectMany(cluster => cluster.Violations));
         Assert.Empty(faults.RepeatedWrites);
 
-        Task SettledAsync(string version, int count) => Until.TrueAsync($"{count} clusters run {version}", Timeout, async () =>
+        Task SettledAsync(string version, int count) => Until.NoProblemAsync($"{count} clusters with {version}", Timeout, async _ =>
         {
             await Task.Delay(500, Stop);
-            return count == nodes.Clusters.Count(cluster => cluster.Status?.CurrentVersion == version
+            var isSettled = count == nodes.Clusters.Count(cluster => cluster.Status?.CurrentVersion == version
                 && Clusters.Condition(cluster, ConditionTypes.Available) == "True"
                 && Clusters.Condition(cluster, ConditionTypes.UpToDate) == "True"
                 && Clusters.Condition(cluster, ConditionTypes.Progressing) == "False");
+            var activities = nodes.Clusters.Select(cluster =>
+                cluster.Status?.Conditions?.FirstOrDefault(condition => condition.Type == ConditionTypes.Progressing)?.Message);
+            return isSettled ? null : string.Join('\n', activities);
         });
     }
 

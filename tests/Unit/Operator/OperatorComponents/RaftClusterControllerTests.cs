@@ -86,7 +86,9 @@ public sealed class RaftClusterControllerTests : IClusterObserver, IStepExecutor
         else
             _stepError = "the API server returned 500";
 
-        foreach (var (minimum, maximum) in ((double, double)[])[(1, 2), (2, 4), (4, 8), (8, 16), (16, 32), (30, 60), (30, 60)])
+        // After its third failure, a step has its own backoff, and the other steps must not wait for it.
+        (double, double)[] delays = throws ? [(1, 2), (2, 4), (4, 8), (8, 16), (16, 32), (30, 60), (30, 60)] : [(1, 2), (2, 4), (1, 2), (1, 2)];
+        foreach (var (minimum, maximum) in delays)
         {
             var result = await ReconcileAsync();
             Assert.False(result.IsSuccess);

@@ -110,7 +110,6 @@ internal sealed class OperatorSimulation
         {
             StatefulSet = Kubernetes.StatefulSet,
             Pods = pods,
-            History = _history,
             Volumes = live ? _volumeCache.Current : _volumeCache.Read(),
             Probes = pods.ToImmutableDictionary(pod => pod.Name, Probe),
             Members = members,
@@ -153,10 +152,10 @@ internal sealed class OperatorSimulation
         if (staleStatus is not null)
             desired = new DesiredState(new RaftCluster { Metadata = Cluster.Metadata, Spec = Cluster.Spec, Status = staleStatus });
         _basis = PlanBasis.Of(desired.Cluster);
-        var plan = Planner.Plan(desired, Observe(live: !HasOutdatedCaches), Kubernetes.Now, Rules);
+        var plan = Planner.Plan(desired, Observe(live: !HasOutdatedCaches), Kubernetes.Now, Rules, _history);
         // Like the real controller, replan a destructive step against the live state.
         if (HasOutdatedCaches && plan.Step.IsDestructive)
-            plan = Planner.Plan(desired, Observe(), Kubernetes.Now, Rules);
+            plan = Planner.Plan(desired, Observe(), Kubernetes.Now, Rules, _history);
         if (staleStatus is null)
             WriteStatus(plan.Status);
         _safety.Verify(plan);
