@@ -100,9 +100,8 @@ internal static partial class LogMessages
     [LoggerMessage(24, LogLevel.Warning, "Failed to compact the store up to revision {Revision}; retrying in {Delay}: {Error}")]
     public static partial void AutoCompactionFailed(this ILogger logger, long revision, TimeSpan delay, string error);
 
-    [LoggerMessage(
-        25, LogLevel.Warning, "Rejected the certificate {Subject} (signed by a CA in {File}): its name is not on the allowlist")]
-    public static partial void CertificateNotAllowed(this ILogger logger, string subject, string file);
+    [LoggerMessage(25, LogLevel.Warning, "Rejected the certificate {Subject}: {Reason}")]
+    public static partial void CertificateRefused(this ILogger logger, string subject, string reason);
 
     [LoggerMessage(26, LogLevel.Warning, "Leadership transfer did not complete within {Timeout}; shutting down anyway")]
     public static partial void StoppingAsLeader(this ILogger logger, TimeSpan timeout);
@@ -112,9 +111,6 @@ internal static partial class LogMessages
         + "and password hashes")]
     public static partial void DataDirectoryExposed(this ILogger logger, string directory, string mode);
 
-    [LoggerMessage(
-        60, LogLevel.Warning, "Rejected the certificate {Subject} with serial number {SerialNumber}: {File} lists it as revoked")]
-    public static partial void CertificateRevoked(this ILogger logger, string subject, string serialNumber, string file);
 
     [LoggerMessage(61, LogLevel.Error, "{File} expired on {Expiry:u} ({Subject}); TLS connections may fail until it is renewed")]
     public static partial void CertificateExpired(this ILogger logger, string file, string subject, DateTimeOffset expiry);
@@ -152,4 +148,17 @@ internal static partial class LogMessages
 
     [LoggerMessage(92, LogLevel.Information, "The cluster version is {Version}; this member supports versions up to {Supported}")]
     public static partial void ClusterVersionApplied(this ILogger logger, uint version, uint supported);
+
+    [LoggerMessage(100, LogLevel.Warning, "{Notice}")]
+    public static partial void SettingNotice(this ILogger logger, string notice);
+
+    [LoggerMessage(101, LogLevel.Warning, "The variable {Variable} is not a setting and has no effect")]
+    public static partial void UnknownVariable(this ILogger logger, string variable);
+
+    [LoggerMessage(102, LogLevel.Information, "Listening on {Urls}")]
+    public static partial void Listening(this ILogger logger, IEnumerable<string> urls);
+
+    // Launchers such as Testcontainers wait for these words in etcd's log.
+    [LoggerMessage(103, LogLevel.Information, "The member is ready to serve client requests")]
+    public static partial void Ready(this ILogger logger);
 }

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using Microsoft.Extensions.Logging.Console;
 using Raft.Server.Options;
 
 namespace Raft.Server;
@@ -17,8 +18,11 @@ internal static class Logging
         }
         else
         {
-            logging.AddSimpleConsole(
-                line => (line.SingleLine, line.UseUtcTimestamp, line.TimestampFormat) = (true, true, TimestampFormat + " "));
+            logging.AddSimpleConsole(line =>
+            {
+                (line.SingleLine, line.UseUtcTimestamp, line.TimestampFormat) = (true, true, TimestampFormat + " ");
+                line.ColorBehavior = options.LogOutputs is ["default"] ? LoggerColorBehavior.Default : LoggerColorBehavior.Disabled;
+            });
         }
 
         logging.SetMinimumLevel(options.LogLevel)

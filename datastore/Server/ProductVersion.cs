@@ -8,7 +8,7 @@ namespace Raft.Server;
 internal static class ProductVersion
 {
     /// <summary>Version of the etcd API that this server implements. Clients use it for feature detection.</summary>
-    public const string EtcdApi = "3.5.21";
+    public const string EtcdApi = "3.5.30";
 
     /// <summary>Version of the etcd API that the cluster as a whole supports.</summary>
     public const string EtcdCluster = "3.5.0";

@@ -5,6 +5,7 @@ using Raft.Server;
 using Raft.Server.Connections;
 using Raft.Server.Lifecycle;
 using Raft.Server.Options;
+using Raft.Server.Restoring;
 using Raft.Server.Snapshots;
 using Raft.Server.Tls;
 using Raft.Storage;
@@ -22,11 +23,31 @@ if (options is null)
     return exitCode;
 }
 
+if (!LogWriter.TryInstall(options.LogOutputs))
+{
+    return OptionsReader.BadSettings;
+}
+
+if (options.UsesPortableFiles)
+{
+    DataDirectory.UsePortableFiles();
+}
+
 // Keep a second worker on a single core, so that one disk access does not delay all other requests.
 ThreadPool.SetMinThreads(Math.Max(2, Environment.ProcessorCount), completionPortThreads: 1);
 
 using var startLoggers = LoggerFactory.Create(logging => Logging.Configure(logging, options));
 var startLogger = startLoggers.CreateLogger("Raft.Server");
+foreach (var notice in options.Notices)
+{
+    startLogger.SettingNotice(notice);
+}
+
+foreach (var variable in OptionsReader.FindUnknownVariables(Environment.GetEnvironmentVariables().Keys.Cast<string>()))
+{
+    startLogger.UnknownVariable(variable);
+}
+
 ProcessMemory.Configure();
 var memory = options.Memory;
 startLogger.MemoryDivided(
@@ -39,9 +60,10 @@ if (memory.TotalBytes < MemoryLimits.MinimumBytes)
 WebApplication app;
 try
 {
+    ExistingData.Check(options);
     app = ServerApplication.Build(options, startLogger);
 }
-catch (Exception error) when (error is CertificateException or CannotStartException)
+catch (Exception error) when (error is CertificateException or CannotStartException or IOException or UnauthorizedAccessException)
 {
     startLogger.CannotStart(error.Message);
     return ExitCodes.CannotStart;
@@ -66,7 +88,17 @@ try
 {
     ListenCheck.Ensure(options);
     await host.StartAsync(CancellationToken.None);
+    if (options.ForceNewCluster)
+    {
+        await app.Services.GetRequiredService<ForcedCluster>().RunAtStartAsync();
+    }
+
     await app.RunAsync();
+}
+catch (Exception error) when (error.GetBaseException() is DllNotFoundException missing)
+{
+    startLogger.CannotStart($"librocksdb must be in the same directory as the program. {missing.Message}");
+    return ExitCodes.CannotStart;
 }
 catch (OperationCanceledException) when (stopping.IsCancellationRequested)
 {

@@ -40,8 +40,10 @@ internal static class ServerApplication
         builder.Logging.ClearProviders();
         Logging.Configure(builder.Logging, options);
 
-        var clientCertificates = options.ClientTls.IsEnabled ? new CertificateFiles(options.ClientTls, startLogger) : null;
-        var peerCertificates = options.PeerTls.IsEnabled ? new CertificateFiles(options.PeerTls, startLogger) : null;
+        var clientCertificates = Load(
+            options.ClientTls, "client",
+            [.. options.ListenClientUrls, .. options.ListenClientHttpUrls, .. options.ListenMetricsUrls, .. options.AdvertiseClientUrls]);
+        var peerCertificates = Load(options.PeerTls, "peer", [.. options.ListenPeerUrls, .. options.AdvertisePeerUrls]);
         var tokenSigning = new TokenSigning(options.AuthToken.IsSigned ? new SignedTokens(options.AuthToken, TimeProvider.System) : null);
 
         builder.WebHost.UseSockets(sockets => sockets.MaxReadBufferSize = options.Memory.SocketBufferBytes);
@@ -55,6 +57,13 @@ internal static class ServerApplication
         app.Use(next => new RequestPipeline(app, next).ServeAsync);
         MapEndpoints(app, options);
         return app;
+
+        CertificateFiles? Load(TlsFiles files, string purpose, Uri[] urls)
+        {
+            var directory = Path.Combine(options.DataDirectory, Storage.DataDirectory.CertificatesName, purpose);
+            files = SelfSignedCertificate.Provide(files, directory, urls, options.SelfSignedYears);
+            return files.IsEnabled ? new CertificateFiles(files, startLogger, options.Tls) : null;
+        }
     }
 
     private static void AddServices(IServiceCollection services, ServerOptions options)
@@ -76,6 +85,7 @@ internal static class ServerApplication
         services.AddSingleton<WatchScheduler>();
         services.AddSingleton<SnapshotExports>();
         services.AddSingleton<Readiness>();
+        services.AddHostedService<StartupNotifier>();
         services.AddSingleton<ServerMetrics>();
         services.AddSingleton<GrpcMetrics>();
         services.AddSingleton<ConnectionMetrics>();
@@ -143,12 +153,17 @@ internal static class ServerApplication
         clients.MapGrpcService<AuthService>();
         clients.MapGrpcService<GrpcHealthService>();
         clients.MapGrpcReflectionService();
-        clients.MapGroup("").ProtectFromBrowsers(options).MapGateway();
+
+        var http = options.ListenClientHttpUrls.Count > 0 ? Listeners.ClientHttp : Listeners.Client;
+        if (options.ServesGateway)
+        {
+            app.MapGroup("").ServeOn(http).ProtectFromBrowsers(options).MapGateway();
+        }
 
         var peers = app.MapGroup("").ServeOn(Listeners.Peer);
         peers.MapGrpcService<BootstrapService>();
 
-        var probes = app.MapGroup("").ServeOn(Listeners.Client | Listeners.Metrics).ProtectFromBrowsers(options);
+        var probes = app.MapGroup("").ServeOn(http | Listeners.Metrics).ProtectFromBrowsers(options);
         probes.MapHealth();
         probes.MapMetrics();
     }

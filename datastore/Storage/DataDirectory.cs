@@ -18,6 +18,7 @@ namespace Raft.Storage;
 /// peers         the peers' data directory IDs
 /// log/          the write-ahead log
 /// store/        the RocksDB database
+/// fixtures/     self-signed certificates, if any
 /// staging/      snapshots that are being sent or received; emptied at each start
 /// restoring/    exists while a replacement for the identity, the log and the store is prepared
 /// initializing  exists during the initialization
@@ -41,6 +42,7 @@ public sealed class DataDirectory : IDisposable
 {
     public const string StoreName = "store";
     public const string StagingName = "staging";
+    public const string CertificatesName = "fixtures";
     internal const string InitializingName = "initializing";
     internal const string LogName = "log";
     private const string LockName = "lock";
@@ -51,7 +53,8 @@ public sealed class DataDirectory : IDisposable
     private static readonly HashSet<string> Ignored =
     [
         "lost+found", LockName, DirectoryReplacement.Name, IdentityFile.Name + AtomicFile.TemporarySuffix,
-        InitializingName + AtomicFile.TemporarySuffix,
+        InitializingName + AtomicFile.TemporarySuffix, CertificatesName,
+        "config", "name", // written by k3s and RKE2 before they start the server
     ];
 
     private readonly SafeFileHandle _lock;
@@ -85,6 +88,15 @@ public sealed class DataDirectory : IDisposable
             ? Convert.ToString((int)mode, 8)
             : null;
 
+    /// <summary>Whether the directory belongs to a member. Does not open it.</summary>
+    public static bool IsInitialized(string path) => File.Exists(System.IO.Path.Combine(path, IdentityFile.Name));
+
+    /// <summary>Makes this process use the file API of systems other than Linux.</summary>
+    public static void UsePortableFiles() => NativeFile.Calls = new PortableFileCalls();
+
+    /// <summary>Makes the files that this process creates accessible only to their owner.</summary>
+    public static void RestrictNewFiles() => NativeFile.RestrictNewFiles();
+
     /// <summary>
     /// Opens a data directory, or creates it if it does not exist, and reads its identity. All files that this process creates from then on
     /// have mode 0600 and all directories 0700, as in etcd. RocksDB has no option for file permissions, so the method sets the process
@@ -100,7 +112,7 @@ public sealed class DataDirectory : IDisposable
             Directory.CreateDirectory(path);
             var lockPath = System.IO.Path.Combine(path, LockName);
             var lockExisted = File.Exists(lockPath);
-            var lockFile = NativeFile.TryOpenLocked(lockPath)
+            var lockFile = NativeFile.Calls.TryOpenLocked(lockPath)
                 ?? throw new DataDirectoryException(
                     DataDirectoryProblem.InUse, $"The data directory '{path}' is in use by another process.");
             var directory = new DataDirectory(path, lockFile);

@@ -37,8 +37,8 @@ public sealed class DirectoryReplacement : IDisposable
 
     internal void Commit()
     {
-        NativeFile.SyncDirectory(Location);
-        NativeFile.SyncDirectory(_root);
+        NativeFile.Calls.SyncDirectory(Location);
+        NativeFile.Calls.SyncDirectory(_root);
         IdentityFile.Write(new RealDisk(Location), _identity);
     }
 
@@ -75,8 +75,8 @@ public sealed class DirectoryReplacement : IDisposable
 
         void Sync()
         {
-            NativeFile.SyncDirectory(root);
-            NativeFile.SyncDirectory(location);
+            NativeFile.Calls.SyncDirectory(root);
+            NativeFile.Calls.SyncDirectory(location);
         }
     }
 

@@ -39,8 +39,16 @@ internal static class ConnectionSetup
         limits.Http2.InitialConnectionWindowSize = 8 * 1024 * 1024;
         limits.Http2.InitialStreamWindowSize = 4 * 1024 * 1024;
         limits.Http2.MaxFrameSize = 256 * 1024;
-        limits.Http2.KeepAlivePingDelay = TimeSpan.FromSeconds(10);
-        limits.Http2.KeepAlivePingTimeout = TimeSpan.FromSeconds(10);
+    }
+
+    /// <summary>As in etcd, 0 for either time disables pings. Kestrel and gRPC both have a minimum of one second.</summary>
+    public static void UseKeepAlive(this KestrelServerLimits limits, TimeSpan interval, TimeSpan timeout)
+    {
+        if (interval > TimeSpan.Zero && timeout > TimeSpan.Zero)
+        {
+            limits.Http2.KeepAlivePingDelay = TimeSpan.FromSeconds(Math.Max(1, interval.TotalSeconds));
+            limits.Http2.KeepAlivePingTimeout = TimeSpan.FromSeconds(Math.Max(1, timeout.TotalSeconds));
+        }
     }
 
     /// <summary>Closes connections gracefully (see <see cref="GracefulConnection"/>). Call this before any other middleware.</summary>

@@ -17,6 +17,7 @@ internal static class ListenCheck
     public static void Ensure(ServerOptions options)
     {
         foreach (var (setting, url) in options.ListenClientUrls.Select(url => ("client", url))
+            .Concat(options.ListenClientHttpUrls.Select(url => ("client-http", url)))
             .Concat(options.ListenPeerUrls.Select(url => ("peer", url)))
             .Concat(options.ListenMetricsUrls.Select(url => ("metrics", url))))
         {

@@ -16,6 +16,7 @@ internal static class ListenerConfiguration
         kestrel.AllowAlternateSchemes = true;
         kestrel.AddServerHeader = false;
         kestrel.Limits.UseStreamLimits();
+        kestrel.Limits.UseKeepAlive(options.KeepAliveInterval, options.KeepAliveTimeout);
         kestrel.AcceptHeadersOfEtcdClients();
 
         // Disable the minimum data rate. A client may leave one stream unread for a while, and closing the connection would abort all of
@@ -28,6 +29,11 @@ internal static class ListenerConfiguration
         foreach (var url in options.ListenClientUrls)
         {
             Listen(kestrel, url, Listeners.Client, client, HttpProtocols.Http1AndHttp2);
+        }
+
+        foreach (var url in options.ListenClientHttpUrls)
+        {
+            Listen(kestrel, url, Listeners.ClientHttp, client, HttpProtocols.Http1AndHttp2);
         }
 
         foreach (var url in options.ListenPeerUrls)
@@ -71,6 +77,10 @@ internal static class ListenerConfiguration
         else if (url.ListenAddress is { } address)
         {
             kestrel.Listen(address, url.Port, Configure);
+        }
+        else if (url.Port == 0)
+        {
+            kestrel.Listen(System.Net.IPAddress.Loopback, 0, Configure); // IPv4 and IPv6 would get different ports
         }
         else
         {

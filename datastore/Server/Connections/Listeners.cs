@@ -18,6 +18,9 @@ internal enum Listeners
 
     /// <summary>--listen-metrics-urls: health checks and metrics.</summary>
     Metrics = 4,
+
+    /// <summary>--listen-client-http-urls: takes over everything but gRPC from the client listeners.</summary>
+    ClientHttp = 8,
 }
 
 /// <summary>The kind of listener that accepted a connection.</summary>

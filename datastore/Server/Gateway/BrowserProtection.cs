@@ -45,7 +45,7 @@ internal static class BrowserProtection
         // As in etcd, skip the Host header check for HTTPS. DNS rebinding does not work over TLS, because the server's certificate does not
         // match the attacker's host name.
         if (!context.Request.IsHttps && !metadata.GetRequiredMetadata<AllowedHosts>().Permit(host)
-            && context.Features.Get<ListenerFeature>()?.Listener == Listeners.Client)
+            && context.Features.Get<ListenerFeature>()?.Listener is Listeners.Client or Listeners.ClientHttp)
         {
             return RejectAsync(
                 context, HttpStatusCode.MisdirectedRequest,

@@ -42,7 +42,7 @@ internal static class InitialIdentity
         MemberId = memberId,
         Name = options.Name,
         FormedCluster = true,
-        InitialMembers = [new(memberId, options.Name, [.. options.AdvertisePeerUrls.Select(SettingList.Canonical)], IsLearner: false)],
+        InitialMembers = [new(memberId, options.Name, [.. options.AdvertisePeerUrls.Select(SettingValues.Canonical)], IsLearner: false)],
     };
 
     /// <summary>
@@ -55,7 +55,7 @@ internal static class InitialIdentity
     public static async Task<MemberIdentity> ForRunningClusterAsync(
         ServerOptions options, PeerOptions peers, CancellationToken cancellation)
     {
-        var ownUrls = options.AdvertisePeerUrls.Select(SettingList.Canonical).ToHashSet();
+        var ownUrls = options.AdvertisePeerUrls.Select(SettingValues.Canonical).ToHashSet();
         var otherUrls = options.InitialCluster.Select(member => member.PeerUrl).Where(url => !ownUrls.Contains(url)).ToList();
         try
         {

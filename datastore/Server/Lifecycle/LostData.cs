@@ -16,7 +16,7 @@ internal static class LostData
     /// <param name="source">The peer that reported the problem.</param>
     public static CannotStartException CreateError(MemberIdentity identity, ServerOptions options, string problem, string source)
     {
-        var peerUrls = string.Join(',', options.AdvertisePeerUrls.Select(SettingList.Canonical));
+        var peerUrls = string.Join(',', options.AdvertisePeerUrls.Select(SettingValues.Canonical));
         return new CannotStartException(
             $"Member {identity.Name} ({identity.MemberId:x}) {problem}, according to {source}, but its data directory "
             + $"'{options.DataDirectory}' does not contain its earlier data. Without this data, it could cause the loss of "

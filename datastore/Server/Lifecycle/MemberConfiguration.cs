@@ -56,6 +56,7 @@ internal static class MemberConfiguration
             UncommittedBytesMax = Math.Max(2 * options.Memory.RequestBytes, 2L * options.MaxRequestBytes),
         },
         JoinedMembers = identity.FormedCluster ? [] : InitialIdentity.GetMembers(identity),
+        LearnersMax = options.MaxLearners,
         HoldsClusterVersion = options.HoldClusterVersion,
         NewMemberId = () => BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong))),
         RequestTicks = (int)(GetRequestTimeout(options) / options.HeartbeatInterval),

@@ -182,7 +182,7 @@ internal sealed class RunningMember : IAsyncDisposable
             {
                 MemberId = Identity.MemberId,
                 Name = options.Name,
-                ClientUrls = { options.AdvertiseClientUrls.Select(SettingList.Canonical) },
+                ClientUrls = { options.AdvertiseClientUrls.Select(SettingValues.Canonical) },
             },
             () => Node.Members, command => Node.ProposeAsync(command));
         var quota = new QuotaMonitor(

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using System.Net;
+using System.Net.Sockets;
 using Raft.Server.Tls;
+using Raft.Storage;
 
 namespace Raft.Server.Options;
 
@@ -21,21 +24,36 @@ internal static class OptionsCheck
         problems.Require(
             options.ElectionTimeout <= TimeSpan.FromSeconds(50),
             $"--election-timeout must be at most 50000 ms, got {options.ElectionTimeout.TotalMilliseconds:0} ms");
-        foreach (var url in options.AdvertiseClientUrls.Concat(options.AdvertisePeerUrls))
+        foreach (var url in options.AdvertiseClientUrls.Concat(options.AdvertisePeerUrls).Where(IsWildcard))
         {
-            problems.Require(
-                url.Host is not ("0.0.0.0" or "[::]"),
-                $"other hosts cannot connect to {url.OriginalString}: advertise a host name or an IP address");
+            options = options.WithNotice($"Other hosts cannot connect to {url.OriginalString}: advertise a host name or an IP address");
         }
 
-        CheckTls(problems, "", "client-", "--listen-client-urls", options.ClientTls, options.ListenClientUrls);
+        problems.Require(
+            !options.ForceNewCluster || options.InitialClusterState != InitialClusterState.Await,
+            "--force-new-cluster cannot be used with the operator; approve the recovery that it proposes");
+        problems.Require(options.Tls.MinVersion <= options.Tls.MaxVersion, "--tls-min-version must not exceed --tls-max-version");
+        problems.Require(
+            options.Tls.CipherSuites.Count == 0 || !OperatingSystem.IsWindows(), "--cipher-suites: on Windows, use the system's policy");
+        CheckTls(
+            problems, "", "client-", "--listen-client-urls", options.ClientTls,
+            [.. options.ListenClientUrls, .. options.ListenClientHttpUrls, .. options.ListenMetricsUrls]);
+        if (IsUnprotected(options.ClientTls, options.ListenClientUrls.Concat(options.ListenClientHttpUrls))
+            || IsUnprotected(options.PeerTls, options.ListenPeerUrls))
+        {
+            options = options.WithNotice("TLS is configured, but the http URLs accept connections without a certificate");
+        }
+
         CheckTls(problems, "peer-", "peer-", "--listen-peer-urls", options.PeerTls, options.ListenPeerUrls);
-        if (options.InitialClusterState == InitialClusterState.New)
+
+        // The initial cluster matters only at the first start.
+        if (options.InitialClusterState == InitialClusterState.New && !DataDirectory.IsInitialized(options.DataDirectory))
         {
             var listed = options.InitialCluster.Where(member => member.Name == options.Name).Select(member => member.PeerUrl).Order();
-            var advertised = options.AdvertisePeerUrls.Select(SettingList.Canonical).Order();
+            var advertised = options.AdvertisePeerUrls.Select(SettingValues.Canonical).Order();
             problems.Require(
-                listed.SequenceEqual(advertised),
+                listed.Count() == advertised.Count()
+                && advertised.All(url => listed.Contains(url) || listed.Any(each => IsSame(each, url))),
                 $"--initial-cluster must contain {options.Name} with the URLs of --initial-advertise-peer-urls "
                 + $"({string.Join(',', advertised)})");
         }
@@ -54,7 +72,11 @@ internal static class OptionsCheck
         problems.Require(
             (tls.CertificateFile.Length > 0) == (tls.KeyFile.Length > 0),
             $"--{prefix}cert-file and --{prefix}key-file must be specified together");
-        problems.Require(!hasHttps || tls.IsEnabled, $"{listenFlag}: https requires --{prefix}cert-file and --{prefix}key-file");
+        problems.Require(
+            (tls.ClientCertificateFile.Length > 0) == (tls.ClientKeyFile.Length > 0) && (tls.IsEnabled || tls.ClientKeyFile.Length == 0),
+            $"--{prefix}client-cert-file and --{prefix}client-key-file must be specified together, and with --{prefix}cert-file");
+        problems.Require(
+            !hasHttps || tls.IsEnabled || tls.IsAutomatic, $"{listenFlag}: https requires --{prefix}cert-file and --{prefix}key-file");
         problems.Require(hasHttps || !tls.IsEnabled || urls.Count == 0, $"--{prefix}cert-file requires an https URL in {listenFlag}");
         problems.Require(
             !tls.RequireClientCertificate || tls.TrustedCaFile.Length > 0,
@@ -84,6 +106,26 @@ internal static class OptionsCheck
         problems.Require(isProtected, $"{allowed} requires https in {listenFlag}, because certificates are not available over http");
     }
 
+    private static bool IsUnprotected(TlsFiles tls, IEnumerable<Uri> urls) =>
+        (tls.DemandsCertificate || tls.IsAutomatic) && urls.Any(url => url.Scheme == "http");
+
+    private static bool IsWildcard(Uri url) => url.Host is "0.0.0.0" or "[::]";
+
+    /// <summary>As in etcd, a host name equals the addresses to which it resolves.</summary>
+    private static bool IsSame(string first, string second)
+    {
+        var (one, other) = (new Uri(first), new Uri(second));
+        try
+        {
+            return (one.Scheme, one.Port) == (other.Scheme, other.Port)
+                && Dns.GetHostAddresses(one.IdnHost).Intersect(Dns.GetHostAddresses(other.IdnHost)).Any();
+        }
+        catch (Exception error) when (error is SocketException or ArgumentException)
+        {
+            return false;
+        }
+    }
+
     private static void Require(this List<string> problems, bool isValid, string problem)
     {
         if (!isValid)
@@ -94,14 +136,19 @@ internal static class OptionsCheck
 
     private static ServerOptions AddDefaults(ServerOptions options)
     {
+        var listed = options.InitialCluster.Where(member => member.Name == options.Name).Select(member => new Uri(member.PeerUrl)).ToList();
         options = options with
         {
             DataDirectory = options.DataDirectory.Length > 0 ? options.DataDirectory : options.Name + ".raft",
             AdvertiseClientUrls = options.AdvertiseClientUrls.Count > 0 ? options.AdvertiseClientUrls : options.ListenClientUrls,
-            AdvertisePeerUrls = options.AdvertisePeerUrls.Count > 0 ? options.AdvertisePeerUrls : options.ListenPeerUrls,
+            AdvertisePeerUrls = options.AdvertisePeerUrls.Count > 0 ? options.AdvertisePeerUrls
+                : listed.Count > 0 && options.ListenPeerUrls.Any(IsWildcard) ? listed
+                : options.ListenPeerUrls,
         };
-        return options.InitialCluster.Count > 0
+
+        // etcd treats its default as unset, and sample files contain it.
+        return options.InitialCluster is not ([] or [("default", "http://localhost:2380")])
             ? options
-            : options with { InitialCluster = [.. options.AdvertisePeerUrls.Select(url => (options.Name, SettingList.Canonical(url)))] };
+            : options with { InitialCluster = [.. options.AdvertisePeerUrls.Select(url => (options.Name, SettingValues.Canonical(url)))] };
     }
 }

@@ -1,66 +1,47 @@
 // SPDX-License-Identifier: Apache-2.0
 
-using System.CommandLine;
-using System.CommandLine.Help;
-using YamlDotNet.Core;
-using YamlDotNet.RepresentationModel;
+using System.Text.RegularExpressions;
 
 namespace Raft.Server.Options;
 
 /// <summary>
-/// Reads the settings. In order of precedence, the sources are flags, <c>RAFT_*</c> environment variables, the YAML file given by
-/// <c>--config-file</c>, and the defaults. All problems are reported together.
+/// Reads the settings. In order of precedence, the sources are flags, <c>RAFT_*</c> variables, the configuration file, <c>ETCD_*</c>
+/// variables, and the defaults. An empty value counts as unset. All problems are reported together.
 /// </summary>
-internal static class OptionsReader
+internal static partial class OptionsReader
 {
     /// <summary>Exit code for invalid settings.</summary>
     public const int BadSettings = 64;
+
+    public const string OwnPrefix = "RAFT_";
+    private const string EtcdPrefix = "ETCD_";
 
     /// <summary>
     /// Returns the parsed options. If the settings are invalid or the user requested help, returns null options and an exit code.
     /// </summary>
     public static (ServerOptions? Options, int ExitCode) Read(string[] arguments, Func<string, string?> environment, TextWriter error)
     {
-        var flags = SettingList.All.ToDictionary(setting => setting.Name, setting => new Option<string>(
-            "--" + setting.Name, AliasesOf(setting))
-        {
-            Description = setting.Default.Length > 0 ? $"{setting.Description} [default: {setting.Default}]" : setting.Description,
-            Arity = ArgumentArity.ZeroOrOne,
-        });
-        var file = new Option<string>("--config-file")
-        {
-            Description = "YAML file with settings. Its keys are the flag names without leading dashes. [environment: RAFT_CONFIG_FILE]",
-        };
-        var command = new Command(
-            "Raft.Server",
-            "Runs a member of a Raft datastore with the etcd v3 API. Each flag can also be set as an environment variable: --data-dir as "
-            + "RAFT_DATA_DIR. 'Raft.Server snapshot --help' describes the backup commands.")
-        {
-            file, new HelpOption(), new VersionOption(),
-        };
-        foreach (var flag in flags.Values)
-        {
-            command.Add(flag);
-        }
-
-        ServerOptions? options = null;
         var problems = new List<string>();
-        command.SetAction(parsed => options = Combine(parsed, flags, file, environment, problems));
-        var result = command.Parse([.. arguments.Select(WithTwoDashes)]);
-        if (result.Errors.Count == 0)
+        var flags = new FlagParser(arguments, problems);
+        if (flags.WantsHelp || flags.WantsVersion)
         {
-            result.Invoke();
-        }
-        else
-        {
-            // Validate the other settings too, so that all problems are reported together.
-            problems.AddRange(result.Errors.Select(problem => problem.Message));
-            Combine(result, flags, file, environment, problems);
+            Console.WriteLine(flags.WantsHelp ? HelpText.Help : HelpText.Version);
+            return (null, 0);
         }
 
+        var ownFile = flags.ConfigFile is [_, ..] ? flags.ConfigFile : environment($"{OwnPrefix}CONFIG_FILE");
+        var path = ownFile is [_, ..] ? ownFile : environment($"{EtcdPrefix}CONFIG_FILE");
+        var file = path is [_, ..] ? new ConfigurationFile(path, problems).Read() : [];
+        var own = ReadVariables(OwnPrefix, environment);
+        var etcd = ReadVariables(EtcdPrefix, environment);
+        var options = Combine(setting => Find(setting.Name, flags.Values, own, file, etcd), problems);
         if (problems.Count == 0)
         {
-            return (options, 0);
+            // The released versions ignored ETCD_* variables, and read an empty flag as "true".
+            string? Released(string name) => flags.Values.GetValueOrDefault(name) is { Text: "" }
+                ? "true"
+                : Find(name, flags.Values, own, path == ownFile ? file : [])?.Text;
+            return (options with { FormerDataDirectory = Released("data-dir") ?? $"{Released("name") ?? "default"}.raft" }, 0);
         }
 
         error.WriteLine("Invalid settings:");
@@ -69,97 +50,46 @@ internal static class OptionsReader
         return (null, BadSettings);
     }
 
-    /// <summary>Combines the settings from all sources. Appends any validation errors to the given list.</summary>
-    private static ServerOptions Combine(
-        ParseResult parsed,
-        Dictionary<string, Option<string>> flags,
-        Option<string> file,
-        Func<string, string?> environment,
-        List<string> problems)
+    /// <summary>Applies the given values and the defaults. Appends any validation errors to the list.</summary>
+    public static ServerOptions Combine(Func<Setting, GivenValue?> find, List<string> problems)
     {
-        var fromFile = ReadFile(
-            parsed.GetResult(file) is { Tokens: [var path, ..] } ? path.Value : environment("RAFT_CONFIG_FILE"), problems);
         var options = new ServerOptions();
         foreach (var setting in SettingList.All)
         {
-            var given = parsed.GetResult(flags[setting.Name]) is { Implicit: false } result
-                ? result.Tokens.Count == 0 ? "true" : result.Tokens[0].Value
-                : NotEmpty(environment(setting.EnvironmentVariable))
-                    ?? fromFile.GetValueOrDefault(setting.Name) ?? (setting.Alias is { } alias ? fromFile.GetValueOrDefault(alias) : null);
+            var given = find(setting);
             try
             {
-                options = setting.Apply(options, given ?? setting.Default);
+                options = setting.Apply(options, given?.Text ?? setting.Default);
             }
             catch (SettingException problem)
             {
-                problems.Add($"--{setting.Name}: {problem.Message}");
+                problems.Add($"{given?.Origin}: {problem.Message}");
             }
         }
 
         return problems.Count == 0 ? OptionsCheck.Complete(options, problems) : options;
     }
 
-    private static string[] AliasesOf(Setting setting) => setting.Alias is { } alias ? ["--" + alias] : [];
+    /// <summary>Returns the variables that look like settings, but are none.</summary>
+    public static IEnumerable<string> FindUnknownVariables(IEnumerable<string> variables) =>
+        from prefix in new[] { OwnPrefix, EtcdPrefix }
+        let known = SettingList.All.SelectMany(setting => setting.Names).Append("config-file")
+        from variable in variables.Except(known.Select(name => Setting.ToVariable(prefix, name)))
+        where variable.StartsWith(prefix, StringComparison.Ordinal) && !ServiceLink().IsMatch(variable)
+        select variable;
 
-    /// <summary>Converts -flag to --flag. Go accepts both forms, and existing etcd command lines often use a single dash.</summary>
-    private static string WithTwoDashes(string argument) =>
-        argument is ['-', not '-', ..] && SettingList.All.Any(setting => setting.Name == argument[1..].Split('=')[0])
-            ? "-" + argument
-            : argument;
+    private static GivenValue? Find(string name, params Dictionary<string, GivenValue>[] sources) =>
+        sources.Select(source => source.GetValueOrDefault(name)).FirstOrDefault(value => value is { Text.Length: > 0 });
 
-    /// <summary>Treats an empty environment variable as unset, as etcd does.</summary>
-    private static string? NotEmpty(string? value) => string.IsNullOrEmpty(value) ? null : value;
+    /// <summary>Trims the values, because a file of variables may have Windows line endings.</summary>
+    private static Dictionary<string, GivenValue> ReadVariables(string prefix, Func<string, string?> environment) =>
+        (from setting in SettingList.All
+         from variable in setting.Names.Select(name => Setting.ToVariable(prefix, name))
+         let text = environment(variable)?.Trim()
+         where !string.IsNullOrEmpty(text)
+         select (setting.Name, new GivenValue(text, variable))).DistinctBy(pair => pair.Name).ToDictionary();
 
-    private static Dictionary<string, string> ReadFile(string? path, List<string> problems)
-    {
-        if (string.IsNullOrEmpty(path))
-        {
-            return [];
-        }
-
-        try
-        {
-            var values = ReadYaml(File.ReadAllText(path));
-            var known = SettingList.All.SelectMany(setting => new[] { setting.Name, setting.Alias }).ToHashSet();
-            problems.AddRange(values.Keys.Where(name => !known.Contains(name)).Select(name => $"{path}: unknown setting '{name}'"));
-            return values;
-        }
-        catch (Exception problem) when (problem is IOException or UnauthorizedAccessException or YamlException)
-        {
-            problems.Add($"--config-file: cannot read '{path}': {problem.Message}");
-            return [];
-        }
-    }
-
-    /// <summary>Returns the settings in the file. A setting with an empty value counts as unset.</summary>
-    private static Dictionary<string, string> ReadYaml(string text)
-    {
-        var yaml = new YamlStream();
-        yaml.Load(new StringReader(text));
-        var values = new Dictionary<string, string>(StringComparer.Ordinal);
-        if (yaml.Documents is not [var document, ..] || document.RootNode is YamlScalarNode { Value: null or "" })
-        {
-            return values;
-        }
-
-        if (document.RootNode is not YamlMappingNode settings)
-        {
-            throw new YamlException(document.RootNode.Start, document.RootNode.End, "expected a list of settings as 'name: value'");
-        }
-
-        foreach (var (name, value) in settings.Children)
-        {
-            if (name is not YamlScalarNode { Value: { } key } || value is not YamlScalarNode scalar)
-            {
-                throw new YamlException(value.Start, value.End, $"the value of '{name}' must be a string, a number or a Boolean");
-            }
-
-            if (scalar is not ({ Value: null or "" } or { Style: ScalarStyle.Plain, Value: "~" or "null" }))
-            {
-                values.Add(key, scalar.Value!);
-            }
-        }
-
-        return values;
-    }
+    /// <summary>Matches the variables that Kubernetes sets for a Service, such as ETCD_SERVICE_HOST and ETCD_PORT_2379_TCP.</summary>
+    [GeneratedRegex("_(SERVICE_HOST$|SERVICE_PORT|PORT$|PORT_[0-9])")]
+    private static partial Regex ServiceLink();
 }

@@ -24,6 +24,22 @@ internal sealed record ServerOptions
 
     public string DataDirectory { get; init; } = "";
 
+    /// <summary>The directory that a released version would use with the same flags and variables.</summary>
+    public string? FormerDataDirectory { get; init; }
+
+    public bool UsesPortableFiles { get; init; }
+
+    /// <summary>Messages about settings that have no effect, or not the one that users may expect.</summary>
+    public IReadOnlyList<string> Notices { get; init; } = [];
+
+    public IReadOnlyList<Uri> ListenClientHttpUrls { get; init; } = [];
+
+    public bool ServesGateway { get; init; }
+
+    public TimeSpan KeepAliveInterval { get; init; }
+
+    public TimeSpan KeepAliveTimeout { get; init; }
+
     public IReadOnlyList<Uri> ListenClientUrls { get; init; } = [];
 
     public IReadOnlyList<Uri> AdvertiseClientUrls { get; init; } = [];
@@ -42,6 +58,10 @@ internal sealed record ServerOptions
     public IReadOnlyList<(string Name, string PeerUrl)> InitialCluster { get; init; } = [];
 
     public string InitialClusterToken { get; init; } = "etcd-cluster";
+
+    public bool ForceNewCluster { get; init; }
+
+    public int MaxLearners { get; init; }
 
     public IReadOnlyList<ulong> FencedClusterIds { get; init; } = [];
 
@@ -96,6 +116,10 @@ internal sealed record ServerOptions
     /// <summary>Interval at which the leader compares the data of all members. Zero disables the check.</summary>
     public TimeSpan CorruptCheckTime { get; init; }
 
+    public TlsPolicy Tls { get; init; } = new();
+
+    public int SelfSignedYears { get; init; }
+
     public TlsFiles ClientTls { get; init; } = TlsFiles.None;
 
     public TlsFiles PeerTls { get; init; } = TlsFiles.None;
@@ -118,7 +142,11 @@ internal sealed record ServerOptions
 
     public LogLevel LogLevel { get; init; }
 
+    public IReadOnlyList<string> LogOutputs { get; init; } = [];
+
     public bool LogAsJson { get; init; }
 
     public int ElectionTicks => (int)(ElectionTimeout / HeartbeatInterval);
+
+    public ServerOptions WithNotice(string notice) => this with { Notices = [.. Notices, notice] };
 }

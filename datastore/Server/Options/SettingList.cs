@@ -1,24 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-using System.Globalization;
+using static Raft.Server.Options.SettingValues;
 
 namespace Raft.Server.Options;
-
-/// <summary>A setting that can be specified as a flag, an environment variable or a configuration file key.</summary>
-/// <param name="Name">The flag name without the leading dashes.</param>
-/// <param name="Default">The value used if the setting is not specified.</param>
-/// <param name="Description">The description in <c>--help</c>.</param>
-/// <param name="Apply">Parses the value and adds it to the options.</param>
-internal sealed record Setting(string Name, string Default, string Description, Func<ServerOptions, string, ServerOptions> Apply)
-{
-    /// <summary>An alternative name, for compatibility with etcd 3.5 configurations.</summary>
-    public string? Alias { get; init; }
-
-    public string EnvironmentVariable => "RAFT_" + Name.ToUpperInvariant().Replace('-', '_');
-}
-
-/// <summary>Thrown when a setting has an invalid value. The message describes the valid values.</summary>
-internal sealed class SettingException(string message) : Exception(message);
 
 /// <summary>All settings. Settings that also exist in etcd have the same names.</summary>
 internal static class SettingList
@@ -32,9 +16,26 @@ internal static class SettingList
             "data-dir", "", "Path to this member's data directory. Default: NAME.raft.",
             (o, v) => o with { DataDirectory = v }),
         new(
+            "portable-files", "false",
+            "Use .NET's file API, as on other systems than Linux. Syncs are slower, and disk space is not reserved.",
+            (o, v) => o with { UsesPortableFiles = Flag(v) }),
+        new(
             "listen-client-urls", "http://localhost:2379",
             "Comma-separated URLs to listen on for client traffic. Unix sockets (unix:///path/to/socket) are also supported.",
             (o, v) => o with { ListenClientUrls = ListenUrls(v, allowsUnix: true) }),
+        new(
+            "listen-client-http-urls", "",
+            "URLs for the JSON gateway, health checks and metrics. If set, --listen-client-urls serves only gRPC.",
+            (o, v) => o with { ListenClientHttpUrls = ListenUrls(v, allowsUnix: true) }),
+        new(
+            "enable-grpc-gateway", "true", "Serve the JSON gateway.",
+            (o, v) => o with { ServesGateway = Flag(v) }),
+        new(
+            "grpc-keepalive-interval", "10s", "Idle time after which the member pings a client. 0 disables pings.",
+            (o, v) => o with { KeepAliveInterval = DurationOrZero(v, TimeSpan.Zero) }),
+        new(
+            "grpc-keepalive-timeout", "10s", "Time for the response to a ping, after which the connection is closed. 0 disables pings.",
+            (o, v) => o with { KeepAliveTimeout = DurationOrZero(v, TimeSpan.Zero) }),
         new(
             "advertise-client-urls", "", "Client URLs to publish in the member list. Default: the value of --listen-client-urls.",
             (o, v) => o with { AdvertiseClientUrls = Urls(v, allowsUnix: true) }),
@@ -60,6 +61,17 @@ internal static class SettingList
         new(
             "initial-cluster-token", "etcd-cluster", "Token that distinguishes clusters bootstrapped with the same initial members.",
             (o, v) => o with { InitialClusterToken = v }),
+        new(
+            "force-new-cluster", "false",
+            "Make this member the only member of a new cluster, with its data. Writes that it has not received are lost. Remove the "
+            + "flag before you add members.",
+            (o, v) => o with { ForceNewCluster = Flag(v) }),
+        new(
+            "max-learners", "1", "Maximum number of learners in the cluster.",
+            (o, v) => o with { MaxLearners = (int)Number(v, 0, int.MaxValue) })
+        {
+            Aliases = ["experimental-max-learners"],
+        },
         new(
             "fenced-cluster-ids", "",
             "Comma-separated hexadecimal IDs of clusters that a recovery has replaced. A member of such a cluster does not start.",
@@ -132,26 +144,31 @@ internal static class SettingList
         new(
             "watch-progress-notify-interval", "10m",
             "Interval between progress notifications for watchers that request them, such as 5s or 10m.",
-            (o, v) => o with { WatchProgressNotifyInterval = Duration(v, TimeSpan.FromMilliseconds(100)) })
+            (o, v) => o with
+            {
+                WatchProgressNotifyInterval = Duration(GoDuration.TryParse(v) == TimeSpan.Zero ? "10m" : v, TimeSpan.FromMilliseconds(100)),
+            })
         {
-            Alias = "experimental-watch-progress-notify-interval",
+            Aliases = ["experimental-watch-progress-notify-interval"],
         },
         new(
             "initial-corrupt-check", "true",
             "Check this member's data against its peers for corruption before serving clients. Stores larger than 1 GiB are not checked.",
             (o, v) => o with { InitialCorruptCheck = Flag(v) })
         {
-            Alias = "experimental-initial-corrupt-check",
+            Aliases = ["experimental-initial-corrupt-check"],
         },
+        new(
+            "feature-gates", "",
+            "etcd's feature gates, as NAME=true, separated by commas. InitialCorruptCheck overrides --initial-corrupt-check. The others "
+            + "have no effect.",
+            (o, v) => Names(v).Aggregate(o, WithFeatureGate)),
         new(
             "corrupt-check-time", "10m",
             "Interval at which the leader checks all members for corruption, such as 90s, 10m or 1h30m. 0 disables the check.",
-            (o, v) => o with
-            {
-                CorruptCheckTime = GoDuration.TryParse(v) == TimeSpan.Zero ? TimeSpan.Zero : Duration(v, TimeSpan.FromSeconds(1)),
-            })
+            (o, v) => o with { CorruptCheckTime = DurationOrZero(v, TimeSpan.FromSeconds(1)) })
         {
-            Alias = "experimental-corrupt-check-time",
+            Aliases = ["experimental-corrupt-check-time"],
         },
         new(
             "cert-file", "", "Certificate for the client URLs (PEM).",
@@ -171,14 +188,32 @@ internal static class SettingList
             "Comma-separated host names or IP addresses. A client certificate must be valid for one of them. Default: no restriction.",
             (o, v) => o with { ClientTls = o.ClientTls with { Allowed = o.ClientTls.Allowed with { HostNames = HostNames(v) } } }),
         new(
+            "client-cert-allowed-cn", "",
+            "Comma-separated common names. A client certificate must have one of them. Default: no restriction.",
+            (o, v) => o with { ClientTls = o.ClientTls with { Allowed = o.ClientTls.Allowed with { CommonNames = Names(v) } } }),
+        new(
+            "auto-tls", "false",
+            "Without --cert-file, use a self-signed certificate, which is kept in fixtures/client in the data directory.",
+            (o, v) => o with { ClientTls = o.ClientTls with { IsAutomatic = Flag(v) } }),
+        new(
             "client-crl-file", "", "Revocation lists for client certificates (PEM or DER).",
             (o, v) => o with { ClientTls = o.ClientTls with { RevocationListFile = v } }),
         new(
-            "peer-cert-file", "", "Certificate for both incoming and outgoing peer connections (PEM).",
+            "peer-cert-file", "", "Certificate for peer connections (PEM).",
             (o, v) => o with { PeerTls = o.PeerTls with { CertificateFile = v } }),
         new(
             "peer-key-file", "", "Private key for --peer-cert-file (PEM).",
             (o, v) => o with { PeerTls = o.PeerTls with { KeyFile = v } }),
+        new(
+            "peer-client-cert-file", "", "Certificate for outgoing peer connections (PEM). Default: the value of --peer-cert-file.",
+            (o, v) => o with { PeerTls = o.PeerTls with { ClientCertificateFile = v } }),
+        new(
+            "peer-client-key-file", "", "Private key for --peer-client-cert-file (PEM).",
+            (o, v) => o with { PeerTls = o.PeerTls with { ClientKeyFile = v } }),
+        new(
+            "peer-auto-tls", "false",
+            "Without --peer-cert-file, use a self-signed certificate. This encrypts the traffic, but does not authenticate peers.",
+            (o, v) => o with { PeerTls = o.PeerTls with { IsAutomatic = Flag(v) } }),
         new(
             "peer-trusted-ca-file", "", "Trusted CA certificates for verifying peers (PEM). If set, peers must present a certificate.",
             (o, v) => o with { PeerTls = o.PeerTls with { TrustedCaFile = v } }),
@@ -195,6 +230,18 @@ internal static class SettingList
         new(
             "peer-crl-file", "", "Revocation lists for peer certificates (PEM or DER).",
             (o, v) => o with { PeerTls = o.PeerTls with { RevocationListFile = v } }),
+        new(
+            "self-signed-cert-validity", "1", "Lifetime of self-signed certificates, in years. A restart replaces an expired one.",
+            (o, v) => o with { SelfSignedYears = (int)Number(v, 1, 1000) }),
+        new(
+            "tls-min-version", "TLS1.2", "Lowest TLS version for clients and peers: TLS1.2 or TLS1.3.",
+            (o, v) => o with { Tls = o.Tls with { MinVersion = TlsVersion(v) } }),
+        new(
+            "tls-max-version", "TLS1.3", "Highest TLS version for clients and peers: TLS1.2 or TLS1.3.",
+            (o, v) => o with { Tls = o.Tls with { MaxVersion = TlsVersion(v) } }),
+        new(
+            "cipher-suites", "", "Comma-separated cipher suites for TLS 1.2. Default: the system's choice.",
+            (o, v) => o with { Tls = o.Tls with { CipherSuites = CipherSuites(v) } }),
         new(
             "cors", "",
             "Comma-separated origins allowed to access the JSON gateway through CORS (cross-origin resource sharing). Use * to allow any "
@@ -221,6 +268,13 @@ internal static class SettingList
             "log-level", "info", "Minimum level of log messages: debug, info, warn or error.",
             (o, v) => o with { LogLevel = Level(v) }),
         new(
+            "log-outputs", "default",
+            "Comma-separated destinations of the log: default or stdout, stderr or systemd/journal, or paths of files.",
+            (o, v) => o with { LogOutputs = Names(v) })
+        {
+            Aliases = ["log-output"],
+        },
+        new(
             "log-format", "console", "Format of log messages: console or json.",
             (o, v) => o with
             {
@@ -231,125 +285,9 @@ internal static class SettingList
                     _ => throw new SettingException($"invalid value '{v}': expected console or json"),
                 },
             }),
+        .. EtcdOnlySettings.All,
     ];
 
-    /// <summary>
-    /// Parses listen URLs. As in etcd, the host must be an IP address or localhost, because the addresses that a host name resolves to can
-    /// change.
-    /// </summary>
-    private static Uri[] ListenUrls(string text, bool allowsUnix = false)
-    {
-        var urls = Urls(text, allowsUnix);
-        return Array.Find(urls, url => url.HostNameType is UriHostNameType.Dns && url.Host != "localhost") is { } named
-            ? throw new SettingException($"invalid host '{named.Host}' in '{named.OriginalString}': expected an IP address or localhost")
-            : urls;
-    }
-
-    private static Uri[] Urls(string text, bool allowsUnix = false) =>
-        [.. text.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries).Select(url => Url(url, allowsUnix))];
-
-    private static Uri Url(string text, bool allowsUnix = false)
-    {
-        if (allowsUnix && text.StartsWith("unix:///", StringComparison.Ordinal))
-        {
-            return new Uri(text);
-        }
-
-        if (!Uri.TryCreate(text, UriKind.Absolute, out var url) || url.Scheme is not ("http" or "https"))
-        {
-            throw new SettingException($"invalid URL '{text}': expected http://host:port or https://host:port");
-        }
-
-        if (url.AbsolutePath != "/" || url.Query.Length > 0)
-        {
-            throw new SettingException($"invalid URL '{text}': expected http://host:port or https://host:port without a path");
-        }
-
-        return HasPort(url)
-            ? url
-            : throw new SettingException($"invalid URL '{text}': expected a port, as in {text.TrimEnd('/')}:2379");
-    }
-
-    private static string[] Origins(string text) =>
-        [.. Names(text).Select(origin =>
-            origin == "*"
-                || (Uri.TryCreate(origin, UriKind.Absolute, out var url) && url.Scheme is "http" or "https" && url.PathAndQuery == "/")
-                ? origin.TrimEnd('/')
-                : throw new SettingException($"invalid origin '{origin}': expected *, http://host or https://host:port"))];
-
-    private static (string, string)[] Cluster(string text) =>
-        [.. text.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries).Select(part =>
-        {
-            var equals = part.IndexOf('=', StringComparison.Ordinal);
-            return equals > 0
-                ? (part[..equals], Canonical(Url(part[(equals + 1)..])))
-                : throw new SettingException($"invalid member '{part}': expected NAME=http://host:2380");
-        })];
-
-    /// <summary>Whether the URL ends with a port. <see cref="Uri"/> does not distinguish a default port from a missing one.</summary>
-    public static bool HasPort(Uri url) =>
-        ushort.TryParse(Canonical(url).Split(':')[^1], NumberStyles.None, CultureInfo.InvariantCulture, out var port) && port == url.Port;
-
-    /// <summary>Returns the URL without the trailing slash that <see cref="Uri"/> adds, because URLs are compared as text.</summary>
-    public static string Canonical(Uri url) => url.OriginalString.TrimEnd('/');
-
-    /// <summary>
-    /// Parses a list of names. Rejects a value that contains only separators, because the resulting empty list would silently allow every
-    /// name.
-    /// </summary>
-    private static string[] Names(string text) =>
-        text.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries) is { Length: > 0 } names
-            ? names
-            : text.Length == 0 ? [] : throw new SettingException($"invalid list '{text}': expected at least one name");
-
-    private static string[] HostNames(string text) =>
-        [.. Names(text).Select(name => Uri.CheckHostName(name) is UriHostNameType.Dns or UriHostNameType.IPv4 or UriHostNameType.IPv6
-            ? name
-            : throw new SettingException($"invalid name '{name}': expected a host name or an IP address"))];
-
-    private static ulong[] ClusterIds(string text) =>
-        [.. Names(text).Select(name => ulong.TryParse(name, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var id)
-            ? id
-            : throw new SettingException($"invalid cluster ID '{name}': expected 1 to 16 hexadecimal digits"))];
-
-    private static TimeSpan Milliseconds(string text) => NumberOrDuration(text, TimeSpan.FromMilliseconds(1));
-
-    /// <summary>Parses either a plain number in the given unit (etcd's format) or a duration.</summary>
-    private static TimeSpan NumberOrDuration(string text, TimeSpan unit) =>
-        text.All(char.IsAsciiDigit) && text.Length > 0 ? Number(text, 1, int.MaxValue) * unit : Duration(text, unit);
-
-    private static TimeSpan Duration(string text, TimeSpan min) => GoDuration.TryParse(text) is { } duration && duration >= min
-        ? duration
-        : throw new SettingException(
-            $"invalid duration '{text}': expected at least {min.TotalMilliseconds}ms, such as 500ms, 90s or 1h30m");
-
-    private static long Number(string text, long min, long max) =>
-        long.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var number) && number >= min && number <= max
-            ? number
-            : throw new SettingException($"invalid number '{text}': expected {min} to {max}");
-
-    /// <summary>Parses a Boolean value in the forms that Go accepts.</summary>
-    private static bool Flag(string text) => text switch
-    {
-        "1" or "t" or "T" or "true" or "True" or "TRUE" => true,
-        "0" or "f" or "F" or "false" or "False" or "FALSE" => false,
-        _ => throw new SettingException($"invalid value '{text}': expected true or false"),
-    };
-
-    private static T Choice<T>(string text)
-        where T : struct, Enum =>
-        Enum.TryParse<T>(text, ignoreCase: true, out var choice) && Enum.IsDefined(choice)
-            ? choice
-            : throw new SettingException(
-                $"invalid value '{text}': expected {string.Join(", ", Enum.GetNames<T>().Select(name => name.ToLowerInvariant()))}");
-
-    private static LogLevel Level(string text) => text switch
-    {
-        "debug" => LogLevel.Debug,
-        "info" => LogLevel.Information,
-        "warn" => LogLevel.Warning,
-        "error" => LogLevel.Error,
-        "dpanic" or "panic" or "fatal" => LogLevel.Critical,
-        _ => throw new SettingException($"invalid value '{text}': expected debug, info, warn or error"),
-    };
+    /// <summary>Returns the setting with this name or alias, or null.</summary>
+    public static Setting? Find(string name) => All.FirstOrDefault(setting => setting.Names.Contains(name));
 }

@@ -31,12 +31,42 @@ internal sealed class ForcedCluster(MemberHost host, ServerOptions options, ILog
         try
         {
             await host.FormClusterAsync(
-                identity, () => Check(request), directory => PrepareAsync(directory, identity, request), cancellationToken);
+                identity, () => Check(request), directory => PrepareAsync(directory, identity, request, isListening: true),
+                cancellationToken);
         }
         catch (Exception error) when (BootstrapErrors.FromRestore(error) is { } status)
         {
             throw status;
         }
+    }
+
+    /// <summary>
+    /// Implements <c>--force-new-cluster</c>. Unlike in etcd, the cluster gets a new ID, so that it refuses the former members.
+    /// </summary>
+    public async Task RunAtStartAsync()
+    {
+        var status = host.Running?.Node.Status.Consensus;
+        if (status is null || status.Last == EntryId.Zero)
+        {
+            throw new CannotStartException("--force-new-cluster: this member was removed, or has received no data. Use another member.");
+        }
+
+        if (status.Configuration.Learners.Count == 0 && status.Configuration.Voters.SetEquals([new MemberId(host.Identity!.MemberId)]))
+        {
+            return;
+        }
+
+        var identity = InitialIdentity.ForOnlyVoter(options, CreateId(), CreateId());
+        var request = new ForceNewClusterRequest
+        {
+            ClusterId = host.Identity!.ClusterId,
+            NewClusterId = identity.ClusterId,
+            LastLogIndex = status.Last.Index.Value,
+        };
+        await host.FormClusterAsync(
+            identity, static () => { }, directory => PrepareAsync(directory, identity, request, isListening: false), default);
+
+        static ulong CreateId() => (ulong)Random.Shared.NextInt64(1, long.MaxValue);
     }
 
     private void Check(ForceNewClusterRequest request)
@@ -66,7 +96,7 @@ internal sealed class ForcedCluster(MemberHost host, ServerOptions options, ILog
         _ => null,
     };
 
-    private async Task PrepareAsync(string directory, MemberIdentity identity, ForceNewClusterRequest request)
+    private async Task PrepareAsync(string directory, MemberIdentity identity, ForceNewClusterRequest request, bool isListening)
     {
         var member = host.Require();
         using var state = await RestoredState.FromStoreAsync(directory, member.Store);
@@ -78,7 +108,7 @@ internal sealed class ForcedCluster(MemberHost host, ServerOptions options, ILog
         await state.FormClusterAsync(InitialIdentity.GetMembers(identity), request.RevisionBump);
 
         // Check again, because the member may have acknowledged further entries to a leader in the meantime.
-        if (!await member.Node.StopIfAsync(status => FindProblem(status, request) is null))
+        if (!await member.Node.StopIfAsync(status => !isListening || FindProblem(status, request) is null))
         {
             throw BootstrapErrors.Precondition("this member found a leader during the call");
         }

@@ -102,7 +102,7 @@ internal sealed class ClusterService(MemberHost host, CallerAuthenticator caller
         var isValid = urls.Count > 0 && urls.All(url =>
             Uri.TryCreate(url, UriKind.Absolute, out var parsed)
             && parsed.Scheme is "http" or "https"
-            && SettingList.HasPort(parsed)
+            && SettingValues.HasPort(parsed)
             && parsed.AbsolutePath == "/"
             && !url.EndsWith('/'));
         if (!isValid)

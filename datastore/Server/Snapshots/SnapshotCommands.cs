@@ -99,7 +99,7 @@ internal static class SnapshotCommands
             }
 
             var options = Options(setting => settings.TryGetValue(setting.Name, out var option)
-                ? parsed.GetValue(option) ?? environment(setting.EnvironmentVariable)
+                ? parsed.GetValue(option) ?? environment(Setting.ToVariable(OptionsReader.OwnPrefix, setting.Name))
                 : null);
             var path = parsed.GetValue(file)!;
             var (identity, revision) = await SnapshotRestore.RunAsync(new(options, path, parsed.GetValue(skip), revisionBump));
@@ -137,20 +137,8 @@ internal static class SnapshotCommands
     /// <summary>Builds server options from the command's settings and validates them in the same way as at server startup.</summary>
     private static ServerOptions Options(Func<Setting, string?> given)
     {
-        var (options, problems) = (new ServerOptions(), new List<string>());
-        foreach (var setting in SettingList.All)
-        {
-            try
-            {
-                options = setting.Apply(options, given(setting) ?? setting.Default);
-            }
-            catch (SettingException problem)
-            {
-                problems.Add($"--{setting.Name}: {problem.Message}");
-            }
-        }
-
-        options = problems.Count == 0 ? OptionsCheck.Complete(options, problems) : options;
+        var problems = new List<string>();
+        var options = OptionsReader.Combine(setting => given(setting) is { } text ? new(text, $"--{setting.Name}") : null, problems);
         return problems.Count == 0 ? options : throw new SettingException(string.Join("; ", problems));
     }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using System.Net.Security;
+using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
@@ -13,21 +14,22 @@ namespace Raft.Server.Tls;
 /// </summary>
 internal sealed class CertificateFiles
 {
-    // Extended key usages (RFC 5280, section 4.2.1.12). A certificate without this extension is valid for every use.
-    private static readonly Oid ForServers = new("1.3.6.1.5.5.7.3.1");
-    private static readonly Oid ForClients = new("1.3.6.1.5.5.7.3.2");
-
     private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(1);
 
     private readonly TlsFiles _files;
     private readonly ILogger _logger;
+    private readonly RefusalLog _refusals;
+    private readonly SslProtocols _protocols;
+    private readonly CipherSuitesPolicy? _ciphers;
     private readonly Lock _reading = new();
     private Loaded _loaded;
     private long _lastCheck;
 
     /// <exception cref="CertificateException">A file cannot be read or used.</exception>
-    public CertificateFiles(TlsFiles files, ILogger logger)
+    public CertificateFiles(TlsFiles files, ILogger logger, TlsPolicy? policy = null)
     {
+        policy ??= new();
+        (_protocols, _ciphers, _refusals) = (policy.Protocols, policy.CreateCipherPolicy(), new RefusalLog(logger));
         _files = files;
         _logger = logger;
         _loaded = Load();
@@ -35,7 +37,7 @@ internal sealed class CertificateFiles
     }
 
     private sealed record Loaded(
-        byte[] Content, SslStreamCertificateContext Certificate, X509Certificate2Collection Authorities, RevocationLists Revoked);
+        byte[] Content, SslStreamCertificateContext Certificate, SslStreamCertificateContext? ClientCertificate, CertificateCheck Check);
 
     /// <summary>Creates the TLS options for a listener.</summary>
     public SslServerAuthenticationOptions ForServer(HttpProtocols protocols)
@@ -46,8 +48,9 @@ internal sealed class CertificateFiles
             ServerCertificateContext = current.Certificate,
             ClientCertificateRequired = _files.DemandsCertificate,
             RemoteCertificateValidationCallback = (_, certificate, chain, _) =>
-                !_files.DemandsCertificate
-                || (certificate is X509Certificate2 presented && IsTrusted(presented, chain, current, ForClients) && IsAllowed(presented)),
+                _refusals.Accepts(certificate, current.Check.CheckClient(certificate as X509Certificate2, chain)),
+            EnabledSslProtocols = _protocols,
+            CipherSuitesPolicy = _ciphers,
             ApplicationProtocols = protocols switch
             {
                 HttpProtocols.Http1 => [SslApplicationProtocol.Http11],
@@ -57,63 +60,18 @@ internal sealed class CertificateFiles
         };
     }
 
-    /// <summary>
-    /// Creates the TLS options for an outgoing peer connection, using the same certificate and CAs as the listener. As in etcd, the
-    /// server's certificate is subject to the same restrictions as a certificate on an incoming peer connection.
-    /// </summary>
+    /// <summary>Creates the TLS options for an outgoing peer connection.</summary>
     public SslClientAuthenticationOptions ForClient()
     {
         var current = Current();
         return new SslClientAuthenticationOptions
         {
-            ClientCertificateContext = current.Certificate,
+            ClientCertificateContext = current.ClientCertificate ?? current.Certificate,
             RemoteCertificateValidationCallback = (_, certificate, chain, errors) =>
-                certificate is X509Certificate2 presented
-                && (errors & SslPolicyErrors.RemoteCertificateNameMismatch) == 0
-                && (_files.TrustedCaFile.Length == 0
-                    ? errors == SslPolicyErrors.None && !IsRevoked(chain, current)
-                    : IsTrusted(presented, chain, current, ForServers))
-                && IsAllowed(presented),
+                _refusals.Accepts(certificate, current.Check.CheckServer(certificate as X509Certificate2, chain, errors)),
+            EnabledSslProtocols = _protocols,
+            CipherSuitesPolicy = _ciphers,
         };
-    }
-
-    /// <summary>Whether a trusted certificate has one of the permitted names.</summary>
-    private bool IsAllowed(X509Certificate2 certificate)
-    {
-        var isAllowed = _files.Allowed.Permits(certificate);
-        if (!isAllowed)
-        {
-            _logger.CertificateNotAllowed(certificate.Subject, _files.TrustedCaFile);
-        }
-
-        return isAllowed;
-    }
-
-    private bool IsTrusted(X509Certificate2 certificate, X509Chain? presented, Loaded current, Oid use)
-    {
-        using var chain = new X509Chain();
-        chain.ChainPolicy.TrustMode = X509ChainTrustMode.CustomRootTrust;
-        chain.ChainPolicy.CustomTrustStore.AddRange(current.Authorities);
-        chain.ChainPolicy.RevocationMode = X509RevocationMode.NoCheck; // see IsRevoked
-        chain.ChainPolicy.ApplicationPolicy.Add(use);
-        if (presented is not null)
-        {
-            chain.ChainPolicy.ExtraStore.AddRange(presented.ChainElements.Select(element => element.Certificate).ToArray());
-        }
-
-        return chain.Build(certificate) && !IsRevoked(chain, current);
-    }
-
-    /// <summary>Whether any certificate in the chain, including an intermediate CA, has been revoked.</summary>
-    private bool IsRevoked(X509Chain? chain, Loaded current)
-    {
-        var revoked = chain?.ChainElements.Select(element => element.Certificate).FirstOrDefault(current.Revoked.Contains);
-        if (revoked is not null)
-        {
-            _logger.CertificateRevoked(revoked.Subject, revoked.SerialNumber, _files.RevocationListFile);
-        }
-
-        return revoked is not null;
     }
 
     private Loaded Current()
@@ -146,23 +104,38 @@ internal sealed class CertificateFiles
     private Loaded Load()
     {
         var content = ReadAll();
-        var certificates = Use(_files.CertificateFile, ReadCertificates);
-        var leaf = Use(_files.KeyFile, key => X509Certificate2.CreateFromPemFile(_files.CertificateFile, key));
+        var own = LoadPair(_files.CertificateFile, _files.KeyFile);
+        var outgoing = _files.ClientCertificateFile.Length > 0 ? LoadPair(_files.ClientCertificateFile, _files.ClientKeyFile) : null;
         var authorities = _files.TrustedCaFile.Length > 0 ? Use(_files.TrustedCaFile, ReadCertificates) : [];
         var revoked = _files.RevocationListFile.Length > 0
             ? Use(_files.RevocationListFile, file => RevocationLists.Parse(File.ReadAllBytes(file)))
             : RevocationLists.Empty;
 
-        // An expired certificate does not prevent startup, because the clock may still be wrong shortly after boot.
-        WarnIfExpired(_files.CertificateFile, leaf.Subject, leaf.NotAfter);
         foreach (var authority in authorities)
         {
             WarnIfExpired(_files.TrustedCaFile, authority.Subject, authority.NotAfter);
         }
 
         WarnIfExpired(_files.RevocationListFile, "revocation list", revoked.NextUpdate ?? DateTimeOffset.MaxValue);
+        return new Loaded(content, own, outgoing, new CertificateCheck(_files, authorities, revoked));
+    }
+
+    private SslStreamCertificateContext LoadPair(string certificateFile, string keyFile)
+    {
+        var certificates = Use(certificateFile, ReadCertificates);
+        var leaf = Use(keyFile, key => certificates[0].GetKeyAlgorithm() switch
+        {
+            "1.3.101.112" or "1.3.101.113" =>
+                throw new CryptographicException("Ed25519 and Ed448 keys are not supported; use ECDSA or RSA"),
+            _ when File.ReadLines(key).Any(line => line.Trim() is "-----BEGIN ENCRYPTED PRIVATE KEY-----" or "Proc-Type: 4,ENCRYPTED") =>
+                throw new CryptographicException("the key is encrypted; decrypt it with: openssl pkey -in FILE -out NEW-FILE"),
+            _ => X509Certificate2.CreateFromPemFile(certificateFile, key),
+        });
+
+        // An expired certificate does not prevent startup, because the clock may still be wrong shortly after boot.
+        WarnIfExpired(certificateFile, leaf.Subject, leaf.NotAfter);
         certificates.RemoveAt(0);
-        return new Loaded(content, SslStreamCertificateContext.Create(leaf, certificates, offline: true), authorities, revoked);
+        return SslStreamCertificateContext.Create(leaf, certificates, offline: true);
     }
 
     /// <summary>

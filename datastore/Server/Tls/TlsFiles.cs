@@ -13,6 +13,17 @@ internal sealed record TlsFiles(string CertificateFile, string KeyFile, string T
     /// <summary>The certificate revocation list (CRL) file. If unset, no certificate is treated as revoked.</summary>
     public string RevocationListFile { get; init; } = "";
 
+    /// <summary>The certificate for outgoing connections, if it differs from the listener's.</summary>
+    public string ClientCertificateFile { get; init; } = "";
+
+    public string ClientKeyFile { get; init; } = "";
+
+    /// <summary>Whether a self-signed certificate replaces a missing one.</summary>
+    public bool IsAutomatic { get; init; }
+
+    /// <summary>Whether the certificate has been generated. The peers' certificates then cannot be verified without a CA file.</summary>
+    public bool IsGenerated { get; init; }
+
     public bool IsEnabled => CertificateFile.Length > 0;
 
     /// <summary>Whether callers must present a certificate. As in etcd, setting a trusted CA file implies this requirement.</summary>
@@ -20,5 +31,6 @@ internal sealed record TlsFiles(string CertificateFile, string KeyFile, string T
 
     /// <summary>The paths of all configured files.</summary>
     public IEnumerable<string> All =>
-        new[] { CertificateFile, KeyFile, TrustedCaFile, RevocationListFile }.Where(static file => file.Length > 0);
+        new[] { CertificateFile, KeyFile, TrustedCaFile, RevocationListFile, ClientCertificateFile, ClientKeyFile }
+            .Where(static file => file.Length > 0);
 }

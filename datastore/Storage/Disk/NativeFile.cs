@@ -5,130 +5,35 @@ using Microsoft.Win32.SafeHandles;
 
 namespace Raft.Storage.Disk;
 
-/// <summary>Linux file system calls that .NET does not expose.</summary>
-internal static partial class NativeFile
+/// <summary>The file operations that differ between operating systems.</summary>
+internal interface IFileCalls
 {
-    private const int NoSpace = 28;
-    private const int NotSupported = 95;
-    private const int WouldBlock = 11;
-    private const int Interrupted = 4;
-
-    // O_RDONLY | O_DIRECTORY | O_CLOEXEC. The value of O_DIRECTORY depends on the architecture.
-    private const int ReadOnlyDirectory = 0x10000 | 0x80000;
-    private const int ReadOnlyDirectoryArm64 = 0x4000 | 0x80000;
-    private const int ReadWriteCreate = 0x2 | 0x40 | 0x80000; // O_RDWR | O_CREAT | O_CLOEXEC
-    private const uint OwnerOnly = 0b110_000_000;
-    private const uint GroupAndOthers = 0b000_111_111;
-    private const int LockExclusive = 2;
-    private const int LockNonBlocking = 4;
-
-    /// <summary>
-    /// Makes the contents of a file durable (fdatasync). <see cref="FileStream.Flush(bool)"/> also syncs the modification time, which
-    /// doubles the latency of a write to preallocated space.
-    /// </summary>
-    public static void SyncData(SafeFileHandle file, string path)
-    {
-        while (FDataSync(file) != 0)
-        {
-            ThrowUnlessInterrupted("fdatasync", path);
-        }
-    }
+    /// <summary>Makes the contents of a file durable.</summary>
+    void SyncData(SafeFileHandle file, string path);
 
     /// <summary>Makes the entries of a directory durable.</summary>
-    public static void SyncDirectory(string path)
-    {
-        var flags = RuntimeInformation.ProcessArchitecture == Architecture.Arm64 ? ReadOnlyDirectoryArm64 : ReadOnlyDirectory;
-        using var directory = OpenFile(path, flags, 0);
-        if (directory.IsInvalid)
-        {
-            throw Error("open", path, Marshal.GetLastPInvokeError());
-        }
+    void SyncDirectory(string path);
 
-        while (FSync(directory) != 0)
-        {
-            ThrowUnlessInterrupted("fsync", path);
-        }
-    }
-
-    /// <summary>
-    /// Reserves disk space, so that later writes cannot fail because the disk is full. On file systems that do not support fallocate, only
-    /// sets the file length.
-    /// </summary>
-    public static void Reserve(SafeFileHandle file, long lengthBytes, string path)
-    {
-        int error;
-        do
-        {
-            error = FAllocate(file, 0, 0, lengthBytes) == 0 ? 0 : Marshal.GetLastPInvokeError();
-        }
-        while (error == Interrupted);
-
-        if (error == NotSupported)
-        {
-            RandomAccess.SetLength(file, lengthBytes);
-        }
-        else if (error != 0)
-        {
-            throw Error("fallocate", path, error);
-        }
-    }
-
-    /// <summary>Sets the umask so that new files and directories are accessible only to their owner.</summary>
-    public static void RestrictNewFiles() => _ = UMask(GroupAndOthers);
+    /// <summary>Extends a file, and reserves its disk space if possible.</summary>
+    void Reserve(SafeFileHandle file, long lengthBytes, string path);
 
     /// <summary>Opens or creates a file and locks it until the handle is closed. Returns null if another process holds the lock.</summary>
-    public static SafeFileHandle? TryOpenLocked(string path)
+    SafeFileHandle? TryOpenLocked(string path);
+}
+
+internal static partial class NativeFile
+{
+    private const uint GroupAndOthers = 0b000_111_111;
+
+    public static IFileCalls Calls { get; set; } = OperatingSystem.IsLinux() ? new LinuxFileCalls() : new PortableFileCalls();
+
+    /// <summary>Sets the umask so that new files and directories are accessible only to their owner.</summary>
+    public static void RestrictNewFiles()
     {
-        var file = OpenFile(path, ReadWriteCreate, OwnerOnly);
-        if (file.IsInvalid)
-        {
-            throw Error("open", path, Marshal.GetLastPInvokeError());
-        }
-
-        while (FLock(file, LockExclusive | LockNonBlocking) != 0)
-        {
-            var error = Marshal.GetLastPInvokeError();
-            if (error == Interrupted)
-            {
-                continue;
-            }
-
-            file.Dispose();
-            return error == WouldBlock ? null : throw Error("flock", path, error);
-        }
-
-        return file;
+        if (!OperatingSystem.IsWindows())
+            _ = UMask(GroupAndOthers);
     }
-
-    private static void ThrowUnlessInterrupted(string call, string path)
-    {
-        var error = Marshal.GetLastPInvokeError();
-        if (error != Interrupted)
-        {
-            throw Error(call, path, error);
-        }
-    }
-
-    private static IOException Error(string call, string path, int error) =>
-        new(
-            $"{call} of '{path}' failed: {Marshal.GetPInvokeErrorMessage(error)}{(error == NoSpace ? "; free up disk space" : "")}.",
-            error);
-
-    [LibraryImport("libc", EntryPoint = "fdatasync", SetLastError = true)]
-    private static partial int FDataSync(SafeFileHandle file);
-
-    [LibraryImport("libc", EntryPoint = "fsync", SetLastError = true)]
-    private static partial int FSync(SafeFileHandle file);
-
-    [LibraryImport("libc", EntryPoint = "fallocate", SetLastError = true)]
-    private static partial int FAllocate(SafeFileHandle file, int mode, long offset, long length);
-
-    [LibraryImport("libc", EntryPoint = "flock", SetLastError = true)]
-    private static partial int FLock(SafeFileHandle file, int operation);
 
     [LibraryImport("libc", EntryPoint = "umask")]
     private static partial uint UMask(uint mask);
-
-    [LibraryImport("libc", EntryPoint = "open", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
-    private static partial SafeFileHandle OpenFile(string path, int flags, uint mode);
 }

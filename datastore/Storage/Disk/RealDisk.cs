@@ -37,7 +37,7 @@ public sealed class RealDisk(string path) : IDisk
 
     public void Delete(string name) => File.Delete(Describe(name));
 
-    public void SyncDirectory() => NativeFile.SyncDirectory(_path);
+    public void SyncDirectory() => NativeFile.Calls.SyncDirectory(_path);
 
     private sealed class RealFile(string path, FileMode mode) : IDiskFile
     {
@@ -64,7 +64,7 @@ public sealed class RealDisk(string path) : IDisk
 
         public void Write(long offset, ReadOnlySpan<byte> bytes) => RandomAccess.Write(_handle, bytes, offset);
 
-        public void Sync() => NativeFile.SyncData(_handle, path);
+        public void Sync() => NativeFile.Calls.SyncData(_handle, path);
 
         public void SetLength(long lengthBytes) => RandomAccess.SetLength(_handle, lengthBytes);
 
@@ -72,7 +72,7 @@ public sealed class RealDisk(string path) : IDisk
         {
             if (lengthBytes > 0)
             {
-                NativeFile.Reserve(_handle, lengthBytes, path);
+                NativeFile.Calls.Reserve(_handle, lengthBytes, path);
             }
         }
 

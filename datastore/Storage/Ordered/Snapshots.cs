@@ -81,7 +81,7 @@ internal sealed class StagedSnapshot : IReceivedSnapshot
     {
         await CloseFileAsync().ConfigureAwait(false);
         cancellation.ThrowIfCancellationRequested();
-        NativeFile.SyncDirectory(_path!);
+        NativeFile.Calls.SyncDirectory(_path!);
         _isComplete = true;
     }
 
@@ -133,7 +133,7 @@ internal sealed class StagedSnapshot : IReceivedSnapshot
     {
         if (_file is { } file)
         {
-            NativeFile.SyncData(file.SafeFileHandle, file.Name);
+            NativeFile.Calls.SyncData(file.SafeFileHandle, file.Name);
             _file = null;
             _fileName = null;
             await file.DisposeAsync().ConfigureAwait(false);

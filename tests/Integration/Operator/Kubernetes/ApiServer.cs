@@ -35,6 +35,9 @@ public sealed class ApiServer : IAsyncLifetime
     public int Port => _processes.Port;
 
     /// <summary>A kubeconfig with all permissions.</summary>
+    /// <summary>The flags for a store that is already running. If null, etcd is started.</summary>
+    public string[]? StoreFlags { get; init; }
+
     public string Kubeconfig => _processes.Kubeconfig;
 
     public async ValueTask InitializeAsync()
@@ -43,7 +46,7 @@ public sealed class ApiServer : IAsyncLifetime
         var apiServer = ServerProcesses.Find(
             "kube-apiserver", Path.Combine(binaries, "kube-apiserver"),
             "run operator/deploy/cluster/plain/install-kubernetes.sh, or set RAFT_KUBERNETES_BIN to the directory that contains it");
-        var etcd = _processes.StartEtcd();
+        var store = StoreFlags ?? [$"--etcd-servers={_processes.StartEtcd()}"];
         using (var key = RSA.Create(2048)) await File.WriteAllTextAsync(_processes.Inside("accounts.key"), key.ExportRSAPrivateKeyPem());
         await File.WriteAllTextAsync(
             _processes.Inside("tokens.csv"),
@@ -54,11 +57,11 @@ public sealed class ApiServer : IAsyncLifetime
             """);
         // Use static tokens and disable ServiceAccount admission, because no controller is running to issue service account tokens.
         _processes.Start(
-            apiServer, $"--etcd-servers={etcd}", $"--secure-port={_processes.Port}", "--bind-address=127.0.0.1",
+            apiServer, [.. store, $"--secure-port={_processes.Port}", "--bind-address=127.0.0.1",
             $"--cert-dir={_processes.Inside("certificates")}", "--service-cluster-ip-range=10.0.0.0/16", "--authorization-mode=RBAC",
             $"--token-auth-file={_processes.Inside("tokens.csv")}", "--service-account-issuer=https://kubernetes.default.svc",
             $"--service-account-key-file={_processes.Inside("accounts.key")}", $"--service-account-signing-key-file={_processes.Inside("accounts.key")}",
-            "--disable-admission-plugins=ServiceAccount", "--enable-admission-plugins=OwnerReferencesPermissionEnforcement");
+            "--disable-admission-plugins=ServiceAccount", "--enable-admission-plugins=OwnerReferencesPermissionEnforcement"]);
         Admin = _processes.NewClient(AdminToken);
         await _processes.WriteKubeconfigAsync(AdminToken);
         await Until.TrueAsync("the API server is ready", StartTimeout, ReadyAsync);

@@ -12,11 +12,14 @@ namespace Raft.Documentation.Tests;
 /// <summary>Verifies that the reference pages describe the current code. <c>make docs-update</c> rewrites them.</summary>
 public sealed partial class ReferencePageTests
 {
-    [Fact]
-    public void The_flags_reference_is_up_to_date() => new ReferencePage("flags.md").Verify(SettingList.All.Select(setting => (
-        "--" + setting.Name,
-        new[] { setting.Default.Length > 0 ? $"`{setting.Default}`" : "", setting.Description.Replace(
-            "|", "\\|", StringComparison.Ordinal) })));
+    [Theory]
+    [InlineData("flags.md", true)]
+    [InlineData("etcd-settings.md", false)]
+    public void The_flags_reference_is_up_to_date(string page, bool isImplemented) => new ReferencePage(page).Verify(
+        from setting in SettingList.All
+        where setting.IsImplemented == isImplemented
+        let description = setting.Description.Replace("|", "\\|", StringComparison.Ordinal)
+        select ("--" + setting.Name, new[] { setting.Default.Length > 0 ? $"`{setting.Default}`" : "", description }));
 
     [Theory]
     [InlineData("raftcluster")]

@@ -31,7 +31,7 @@ public sealed class ReleasedInterfaceTests
         });
         string[] current =
         [
-            .. SettingList.All.SelectMany(flag => new[] { flag.Name, flag.Alias }).OfType<string>().Select(name => $"flag --{name}"),
+            .. SettingList.All.SelectMany(flag => flag.Names).Select(name => $"flag --{name}"),
             .. Find("operator/Host/Options", "*.cs", "\"(--[a-z-]+)\"").Select(flag => $"operator-flag {flag}"),
             .. metrics.Concat(Find("operator", "*.cs", "\"(raft_[a-z_]+)\"")).Select(metric => $"metric {metric}"),
             .. routes.Select(route => $"route {route.RoutePattern.RawText}"),

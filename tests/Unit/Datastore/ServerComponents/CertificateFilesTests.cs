@@ -120,6 +120,59 @@ public sealed class CertificateFilesTests : IDisposable
         Assert.True(await ConnectsAsync(server, new CertificateFiles(Files, NullLogger.Instance).ForClient()));
     }
 
+    [Fact]
+    public async Task Trusts_an_intermediate_CA_without_its_root_but_nothing_else_under_that_root()
+    {
+        using TestAuthority trusted = new("team", _other), sibling = new("sibling", _other), namesake = new("team", _other);
+        await File.WriteAllTextAsync(GetPath("ca.crt"), trusted.Certificate.ExportCertificatePem(), Stop);
+        trusted.Issue(_folder.FullName, "member");
+        trusted.Issue(_folder.FullName, "only-server", TestAuthority.ServerUsage);
+        sibling.Issue(_folder.FullName, "cousin");
+        namesake.Issue(_folder.FullName, "forged");
+        var log = new EventLog();
+        var files = new CertificateFiles(Files, log);
+
+        Assert.True(await AcceptsAsync(files, "member"));
+        foreach (var client in new[] { "only-server", "cousin", "forged", "stranger", "stranger" })
+            Assert.False(await AcceptsAsync(files, client), client);
+        Assert.Equal(4, log.Events.Count(name => name == nameof(LogMessages.CertificateRefused)));
+    }
+
+    [Fact]
+    public async Task Enforces_TLS_versions_and_cipher_suites()
+    {
+        var old = new TlsPolicy(MaxVersion: SslProtocols.Tls12) { CipherSuites = [TlsCipherSuite.TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256] };
+        var other = new TlsPolicy { CipherSuites = [TlsCipherSuite.TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384] };
+        var modern = new TlsPolicy(MinVersion: SslProtocols.Tls13);
+
+        Assert.True(await ConnectsAsync(With(old), With(new()).ForClient()));
+        Assert.True(await ConnectsAsync(With(other), With(modern).ForClient()));
+        Assert.False(await ConnectsAsync(With(other), With(old).ForClient()));
+        Assert.False(await ConnectsAsync(With(modern), With(old).ForClient()));
+
+        CertificateFiles With(TlsPolicy policy) => new(Files, NullLogger.Instance, policy);
+    }
+
+    [Fact]
+    public async Task A_peer_can_use_a_separate_client_certificate()
+    {
+        _authority.Issue(_folder.FullName, "server", TestAuthority.ServerUsage);
+        var single = new CertificateFiles(Files, NullLogger.Instance);
+        var separate = Files with { ClientCertificateFile = GetPath("alice.crt"), ClientKeyFile = GetPath("alice.key") };
+
+        Assert.False(await ConnectsAsync(single, single.ForClient()));
+        Assert.True(await ConnectsAsync(single, new CertificateFiles(separate, NullLogger.Instance).ForClient()));
+    }
+
+    [Fact]
+    public void Names_an_encrypted_key()
+    {
+        var encryption = new PbeParameters(PbeEncryptionAlgorithm.Aes128Cbc, HashAlgorithmName.SHA256, 1);
+        File.WriteAllText(GetPath("server.key"), Load("server").GetECDsaPrivateKey()!.ExportEncryptedPkcs8PrivateKeyPem("secret", encryption));
+
+        Assert.Contains("the key is encrypted", Assert.Throws<CertificateException>(() => new CertificateFiles(Files, NullLogger.Instance)).Message);
+    }
+
     private static string Pem(byte[] list) => PemEncoding.WriteString("X509 CRL", list);
 
     private static byte[] List(TestAuthority authority, params byte[][] serialNumbers)

@@ -57,12 +57,23 @@ public sealed class OptionsTests : IDisposable
     [InlineData("--client-cert-auth=F")]
     [InlineData("--quota-backend-bytes=-5")]
     [InlineData("--log-level=fatal")]
+    [InlineData("--proxy=off")]
+    [InlineData("--wal-dir=")]
+    [InlineData("--advertise-client-urls=http://0.0.0.0:2379")]
+    [InlineData("--initial-cluster=default=http://127.0.0.1:2380")]
+    [InlineData("--cipher-suites=TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305")]
     [InlineData("--listen-client-urls=http://[::1]:2379,http://localhost:2379")]
     [InlineData("--advertise-client-urls=http://localhost:80,https://localhost:443/,http://[::1]:80")]
     public void Accepts_a_valid_flag(string flag) => Read([flag]);
 
     [Theory]
     [InlineData("--watch-progress-notify-interval=5", "invalid duration '5'")]
+    [InlineData("--wal-dir=/fast", "put --data-dir on the faster disk")]
+    [InlineData("--discovery-srv=example.com", "list them in --initial-cluster")]
+    [InlineData("--client-cert-auth=", "needs a value")]
+    [InlineData("--data-dir", "needs a value")]
+    [InlineData("--tls-min-version=TLS1.1", "expected TLS1.2 or TLS1.3")]
+    [InlineData("--cipher-suites=5", "unknown suite")]
     [InlineData("--shutdown-timeout=-1s", "invalid duration '-1s'")]
     [InlineData(
         "--listen-client-urls=http://no.such.host:2379",
@@ -78,6 +89,89 @@ public sealed class OptionsTests : IDisposable
 
         Assert.Null(OptionsReader.Read([flag], _ => null, error).Options);
         Assert.Contains(expected, error.ToString(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Flags_have_the_syntax_of_Go()
+    {
+        var options = Read(["-name", "a", "--name=b", "--data-dir=", "--force-new-cluster", "-max-txn-ops", "0x1_00", "--"]);
+
+        Assert.Equal(("b", "b.raft", true, 256), (options.Name, options.DataDirectory, options.ForceNewCluster, options.MaxTxnOps));
+    }
+
+    [Theory]
+    [InlineData("flag", "own", "file", "flag")]
+    [InlineData("", "own", "file", "own")]
+    [InlineData("", "", "file", "file")]
+    [InlineData("", "", "", "etcd")]
+    public void The_first_source_with_a_value_applies(string flag, string own, string file, string expected)
+    {
+        var variables = new Dictionary<string, string> { ["RAFT_NAME"] = own, ["ETCD_NAME"] = "etcd\r", ["ETCD_CONFIG_FILE"] = Save($"name: {file}") };
+
+        Assert.Equal(expected, Read([$"--name={flag}"], variables.GetValueOrDefault).Name);
+    }
+
+    [Theory]
+    [InlineData("", "\n")]
+    [InlineData("\uFEFF---\n", "  \r\n")]
+    public void Reads_the_sections_lists_and_spellings_of_the_file_of_etcd(string start, string lineEnd)
+    {
+        var pem = Save("");
+        var text = $"""
+            listen-peer-urls: https://127.0.0.1:2380
+            quota-backend-bytes: 8.589934592e+09
+            experimental-watch-progress-notify-interval: 3000000000
+            log-outputs: [stderr, member.log]
+            proxy: off
+            client-transport-security:
+            peer-transport-security:
+              cert-file: {pem}
+              key-file: {pem}
+              trusted-ca-file: {pem}
+              client-cert-auth: yes
+              allowed-cn:
+              - one
+              - two
+            """;
+
+        var options = Read(["--config-file", Save(start + text.ReplaceLineEndings(lineEnd))]);
+
+        Assert.Equal((8L << 30, 3), (options.QuotaBackendBytes, options.WatchProgressNotifyInterval.TotalSeconds));
+        Assert.Equal(["stderr", "member.log"], options.LogOutputs);
+        Assert.Equal(["one", "two"], options.PeerTls.Allowed.CommonNames);
+        Assert.Equal((true, false), (options.PeerTls.RequireClientCertificate, options.ClientTls.RequireClientCertificate));
+    }
+
+    [Theory]
+    [InlineData("name: a\nnmae: b", ":2: unknown setting 'nmae'")]
+    [InlineData("name: a\n\nmax-txn-ops: many", ":3: max-txn-ops: invalid number")]
+    [InlineData("name: a\nname: b", ":2: invalid YAML")]
+    [InlineData("name: a\ncors: 'b", ":2: invalid YAML")]
+    [InlineData("client-transport-security:\n  client-auth: true", ":2: unknown setting")]
+    public void An_error_in_the_file_names_its_line(string text, string expected) =>
+        Rejects_an_invalid_flag_with_the_expected_message($"--config-file={Save(text)}", expected);
+
+    [Fact]
+    public void A_setting_without_a_meaning_here_causes_one_notice()
+    {
+        var options = Read(["--unsafe-no-fsync", "--max-wals", "5", "--feature-gates=InitialCorruptCheck=false,Other=true"]);
+
+        Assert.Equal(3, options.Notices.Count);
+        Assert.False(options.InitialCorruptCheck);
+        Assert.Empty(Read([]).Notices);
+    }
+
+    [Fact]
+    public void Warns_about_unknown_variables_except_those_of_a_Service() => Assert.Equal(
+        ["RAFT_NMAE", "ETCD_DATADIR"],
+        OptionsReader.FindUnknownVariables(
+            ["RAFT_NMAE", "ETCD_DATADIR", "ETCD_NAME", "ETCDCTL_API", "ETCD_PORT", "ETCD_PORT_2379_TCP_ADDR", "ETCD_SERVICE_PORT_CLIENT"]));
+
+    private string Save(string text)
+    {
+        var path = Path.Combine(_folder.FullName, Path.GetRandomFileName());
+        File.WriteAllText(path, text);
+        return path;
     }
 
     /// <summary>Compares options by their JSON form, because lists lack value equality.</summary>

@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using Raft.Server.Options;
+using Raft.Storage;
+
+namespace Raft.Server.Lifecycle;
+
+/// <summary>Keeps a member from starting empty while the data that its administrator expects is in another format or place.</summary>
+internal static class ExistingData
+{
+    /// <exception cref="CannotStartException">Such data exists. Nothing was changed.</exception>
+    public static void Check(ServerOptions options)
+    {
+        var directory = Path.TrimEndingDirectorySeparator(Path.GetFullPath(options.DataDirectory));
+        if (DataDirectory.IsInitialized(directory))
+            return;
+        if (options.FormerDataDirectory is { } former && DataDirectory.IsInitialized(former))
+        {
+            throw new CannotStartException(
+                $"The settings select the data directory '{directory}', but '{Path.GetFullPath(former)}' has the data of a member. Earlier "
+                + "versions used it, because they ignored ETCD_* variables and misread empty flags. Move it, or select one of the two "
+                + "with --data-dir or RAFT_DATA_DIR. Nothing was changed.");
+        }
+
+        if (IsOfEtcd(directory))
+            throw Explain(options, directory, $"{directory}.raft");
+        if (options.DataDirectory == $"{options.Name}.raft" && IsOfEtcd($"{options.Name}.etcd"))
+            throw Explain(options, Path.GetFullPath($"{options.Name}.etcd"), directory);
+        if (options.ForceNewCluster)
+            throw new CannotStartException($"--force-new-cluster: '{directory}' has no data. Correct --data-dir, or remove the flag.");
+    }
+
+    private static bool IsOfEtcd(string directory) => Directory.Exists(Path.Combine(directory, "member"));
+
+    private static CannotStartException Explain(ServerOptions options, string source, string target)
+    {
+        var members = string.Join(',', options.InitialCluster.Select(member => $"{member.Name}={member.PeerUrl}"));
+        string[] restore =
+        [
+            Environment.ProcessPath!, "snapshot", "restore", Path.Combine(source, "member", "snap", "db"), "--skip-hash-check",
+            $"--data-dir={target}", $"--name={options.Name}", $"--initial-cluster={members}",
+            $"--initial-advertise-peer-urls={string.Join(',', options.AdvertisePeerUrls.Select(SettingValues.Canonical))}",
+        ];
+        return new CannotStartException(
+            $"'{source}' contains data of etcd, which must be converted. Nothing was changed. If etcd had one member and was stopped "
+            + $"normally, run `{string.Join(' ', restore.Select(Quote))}`, and start again with the data directory '{target}'. Otherwise, "
+            + "that file can lack acknowledged writes: start etcd, stop its clients, run `etcdctl snapshot save etcd.db`, stop etcd, and "
+            + "restore the same etcd.db on each member instead.");
+    }
+
+    private static string Quote(string word) => word.All(each => char.IsAsciiLetterOrDigit(each) || "-_./:=,".Contains(each))
+        ? word
+        : $"'{word.Replace("'", @"'\''", StringComparison.Ordinal)}'";
+}

@@ -1,0 +1,62 @@
+// SPDX-License-Identifier: Apache-2.0
+
+namespace Raft.Server.Options;
+
+/// <summary>
+/// Parses flags as Go's flag package does: with one or two dashes, and the last repetition wins. System.CommandLine does neither, and
+/// cannot distinguish an empty value from a missing one.
+/// </summary>
+internal sealed class FlagParser
+{
+    public FlagParser(IEnumerable<string> arguments, List<string> problems)
+    {
+        var rest = new Queue<string>(arguments);
+        while (rest.TryDequeue(out var argument) && argument != "--")
+        {
+            if (Read(argument, rest) is { } problem)
+                problems.Add(problem);
+        }
+
+        problems.AddRange(rest.Select(argument => $"unexpected argument '{argument}' after --"));
+    }
+
+    /// <summary>The values by the name of their setting. They can be empty.</summary>
+    public Dictionary<string, GivenValue> Values { get; } = [];
+
+    public string? ConfigFile { get; private set; }
+
+    public bool WantsHelp { get; private set; }
+
+    public bool WantsVersion { get; private set; }
+
+    private string? Read(string argument, Queue<string> rest)
+    {
+        if (argument is "gateway" or "grpc-proxy")
+            return $"there is no command '{argument}'; etcd's own {argument} can connect to this server";
+        if (argument is not ['-', _, ..])
+            return $"unexpected argument '{argument}': expected --flag=value";
+
+        var parts = argument[(argument[1] == '-' ? 2 : 1)..].Split(['=', ':'], 2);
+        var (name, value) = (parts[0], parts.ElementAtOrDefault(1));
+        WantsHelp |= name is "help" or "h" or "?";
+        WantsVersion |= name == "version" && SettingValues.TryFlag(value ?? "") != false;
+        if (name is "help" or "h" or "?" or "version")
+            return null;
+
+        var setting = SettingList.Find(name);
+        var isBoolean = setting is { IsBoolean: true };
+        if (value is null && rest.TryPeek(out var next)
+            && (isBoolean ? SettingValues.TryFlag(next) is not null : next is not ['-', '-', ..]))
+            value = rest.Dequeue();
+        if (setting is null && name != "config-file")
+            return $"unknown flag --{name}";
+        if (isBoolean ? value is "" : value is null)
+            return $"--{name} needs a value";
+
+        if (setting is null)
+            ConfigFile = value;
+        else
+            Values[setting.Name] = new GivenValue(value ?? "true", $"--{name}");
+        return null;
+    }
+}
