@@ -8,7 +8,7 @@ export DOTNET_CLI_TELEMETRY_OPTOUT := 1
 export DOTNET_NOLOGO := 1
 
 .DEFAULT_GOAL := help
-.PHONY: help build up down run test test-all test-extended quick scenarios-update docs-update e2e upgrade-test test-arm64 recovery-scenarios scale scale-faults sim lab robustness differential bench bench-backup images charts crds lint
+.PHONY: help build up down run test test-all test-extended quick scenarios-update docs-update e2e upgrade-test test-arm64 recovery-scenarios scale scale-faults sim lab robustness differential bench bench-backup images charts package test-packages crds lint
 
 help: ## show this list
 	@awk 'BEGIN { FS = ":.*## " } /^[a-z0-9-]+:.*## / { printf "  make %-18s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -38,6 +38,7 @@ test-extended: ## run what .ci/run omits: browsers, further object stores, Docke
 	@$(MAKE) test-arm64
 	@$(MAKE) e2e
 	@$(MAKE) upgrade-test
+	@$(MAKE) test-packages
 	@$(MAKE) recovery-scenarios
 
 quick: ## run the tests that need no server or other process, in about a minute
@@ -96,6 +97,12 @@ images: ## build the three images with the tag TAG, and push them if RAFT_REGIST
 
 charts: ## package both charts with the version VERSION, and push them if CHART_REGISTRY is set
 	@charts/package.sh $(or $(VERSION),0.0.0-$(TAG))
+
+package: ## build the server archive, the .NET tool and the charts, with checksums (VERSION=1.2.3; RAFT_REGISTRY as for `make images`)
+	@operator/deploy/package.sh $(VERSION)
+
+test-packages: ## build the packages, and install each of them
+	@tests/EndToEnd/packages.sh
 
 crds: ## generate crds/ from the types in operator/Api
 	@operator/Api/generate-crds.sh

@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 
 # Packages both charts into artifacts/charts: package.sh VERSION
+#   RAFT_REGISTRY    the registry of the images, as for `make images`; default: localhost
 #   CHART_REGISTRY   the registry to which the charts are pushed as OCI artifacts, for example ghcr.io/example/charts
 set -euo pipefail
 
@@ -16,6 +17,10 @@ rm -rf "$packages"
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 for chart in charts/*/; do cp -R "${chart%/}" "$work"; done
+# Only the values and the CRD's default have such lines.
+find "$work" -name '*.yaml' -exec sed -i.original -E \
+  "s#^( *(image|repository|default): )(raft-(datastore|operator|agent))\$#\1${RAFT_REGISTRY:-localhost}/\3#" {} +
+find "$work" -name '*.original' -delete
 for chart in "$work"/*/; do
   # The alerts link to the runbooks in the repository that publishes the chart.
   [ -z "${GITHUB_REPOSITORY:-}" ] || echo "home: ${GITHUB_SERVER_URL:-https://github.com}/$GITHUB_REPOSITORY" >> "$chart/Chart.yaml"

@@ -28,6 +28,14 @@ jobs:
       - uses: actions/upload-artifact@v4
         if: failure()
         with: {name: test-logs, path: artifacts/tests}
+  macos:
+    runs-on: macos-15
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-dotnet@v4
+        with: {global-json-file: global.json}
+      - run: dotnet run --project tests/Integration/Server -c Release -- -method '*portable_file_API*'
   programs:
     runs-on: ubuntu-24.04
     timeout-minutes: 60

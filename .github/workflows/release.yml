@@ -1,25 +1,57 @@
-# Publishes the images and charts when a version tag is pushed.
+# Publishes the images, the packages and the charts when a version tag is pushed.
 name: Release
 on:
   push: {tags: ["v*"]}
 permissions: {contents: write, packages: write}
+env:
+  GH_TOKEN: ${{ github.token }}
+  UseKubeOpsPackage: "true"
 jobs:
-  publish:
-    runs-on: ubuntu-24.04
+  build:
+    strategy:
+      matrix:
+        include:
+          - {architecture: amd64, runner: ubuntu-22.04} # its glibc is the oldest on which the archive runs
+          - {architecture: arm64, runner: ubuntu-22.04-arm}
+    runs-on: ${{ matrix.runner }}
     timeout-minutes: 60
-    env:
-      GH_TOKEN: ${{ github.token }}
-      UseKubeOpsPackage: "true"
     steps:
       - uses: actions/checkout@v4
-      - name: Select the version and the registry
+      - name: Select the version and the registry, and log in
         run: |
-          echo "VERSION=${GITHUB_REF_NAME#v}" >> "$GITHUB_ENV"
+          echo "ReleaseVersion=${GITHUB_REF_NAME#v}" >> "$GITHUB_ENV"
           echo "RAFT_REGISTRY=ghcr.io/${GITHUB_REPOSITORY_OWNER,,}" >> "$GITHUB_ENV"
-      - name: Log in to the registry
-        run: |
           docker login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<< "$GH_TOKEN"
+      - uses: actions/setup-dotnet@v4
+        with: {global-json-file: global.json}
+      - uses: mamba-org/setup-micromamba@v2
+      - run: make images TAG="${GITHUB_REF_NAME#v}-${{ matrix.architecture }}"
+      - run: make package VERSION="$GITHUB_REF_NAME"
+      - uses: actions/upload-artifact@v4
+        with: {name: "${{ matrix.architecture }}", path: artifacts/packages}
+  publish:
+    needs: build
+    runs-on: ubuntu-24.04
+    timeout-minutes: 20
+    steps:
+      - uses: actions/checkout@v4
+      - name: Select the version and the registry, and log in
+        run: |
+          echo "ReleaseVersion=${GITHUB_REF_NAME#v}" >> "$GITHUB_ENV"
+          echo "RAFT_REGISTRY=ghcr.io/${GITHUB_REPOSITORY_OWNER,,}" >> "$GITHUB_ENV"
+          docker login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<< "$GH_TOKEN"
+      - uses: actions/download-artifact@v4
+      - name: Combine the images of both architectures
+        run: |
+          for name in datastore operator agent; do
+            image=$RAFT_REGISTRY/raft-$name:${GITHUB_REF_NAME#v}
+            docker buildx imagetools create --tag "$image" "$image-amd64" "$image-arm64"
+          done
+      - name: Push the charts
+        run: |
           helm registry login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<< "$GH_TOKEN"
-      - run: make images TAG="$VERSION"
-      - run: make charts VERSION="$VERSION" CHART_REGISTRY="$RAFT_REGISTRY/charts"
-      - run: gh release create "$GITHUB_REF_NAME" --verify-tag --generate-notes artifacts/charts/*.tgz
+          for chart in amd64/*.tgz; do helm push "$chart" "oci://$RAFT_REGISTRY/charts"; done
+      - name: Create the release
+        run: |
+          grep linux-arm64 arm64/SHA256SUMS >> amd64/SHA256SUMS
+          gh release create "$GITHUB_REF_NAME" --verify-tag --generate-notes amd64/* arm64/*.tar.gz

@@ -9,6 +9,7 @@ COPY . /source/
 RUN find /source -type f ! -name '*.csproj' ! -name '*.props' ! -name '*.json' -delete && find /source -type d -empty -delete
 
 FROM ${SDK} AS build
+ARG ReleaseVersion
 WORKDIR /source
 COPY --from=projects /source/ ./
 # Backup schedules need the time zone database, which the base image lacks.

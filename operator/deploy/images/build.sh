@@ -8,6 +8,7 @@
 # with the .NET SDK, and put into images with buildah.
 #   RAFT_REGISTRY      the registry to push the images to; if unset, the images are named localhost/...
 #   SDK, BASE          override the build and runtime base images in the Dockerfiles; Docker pulls them once
+#   ReleaseVersion     the version that the programs report; default: the one in Directory.Build.props
 #   DOCKER_NETWORK     the network for the build containers, for example `host`
 #   UseKubeOpsPackage  true for the published KubeOps packages (default with Docker), false for their substitute (default with buildah)
 set -euo pipefail
@@ -32,6 +33,7 @@ build_with_docker() {
   local kubeops=
   [ "$2" != operator/Host ] || kubeops=${UseKubeOpsPackage:-}
   BUILDX_NO_DEFAULT_ATTESTATIONS=1 docker build --build-arg SDK="$SDK" --build-arg BASE="$BASE" ${DOCKER_NETWORK:+--network "$DOCKER_NETWORK"} \
+    ${ReleaseVersion:+--build-arg ReleaseVersion="$ReleaseVersion" --build-arg VERSION="$ReleaseVersion"} \
     ${kubeops:+--build-arg UseKubeOpsPackage="$kubeops"} --tag "$1" --file "$repository/$2/Dockerfile" "$repository"
 }
 

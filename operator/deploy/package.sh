@@ -1,0 +1,41 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: Apache-2.0
+
+# Builds the packages and their checksums in artifacts/packages: the server for this machine's architecture, the .NET tool and the charts.
+#   package.sh [VERSION]   default: the version in Directory.Build.props
+# The charts name the images that `make images TAG=VERSION` builds with the same RAFT_REGISTRY.
+set -euo pipefail
+
+CDPATH='' cd "$(dirname "$0")/../.."
+# shellcheck source=operator/deploy/prerequisites.sh
+source operator/deploy/prerequisites.sh
+
+version=${1:-$(sed -n 's|.*<Version>\(.*\)</Version>.*|\1|p' Directory.Build.props)}
+version=${version#v}
+[[ $version =~ ^[0-9]+\.[0-9]+\.[0-9]+(-[0-9A-Za-z.-]+)?$ ]] || { echo "VERSION must be like 1.2.3 or 1.2.3-rc.1; got '$version'" >&2; exit 2; }
+case $(uname -sm) in
+  'Linux x86_64') name=raft-$version-linux-amd64 ;;
+  'Linux aarch64') name=raft-$version-linux-arm64 ;;
+  *) echo 'packages are built on Linux, with an amd64 or arm64 CPU' >&2; exit 2 ;;
+esac
+export ReleaseVersion=$version
+packages=$PWD/artifacts/packages
+work=$(mktemp -d)
+trap 'rm -rf "$work"' EXIT
+need_linker
+rm -rf "$packages"
+mkdir -p "$packages"
+
+charts/package.sh "$version" > /dev/null
+cp artifacts/charts/*.tgz "$packages"
+
+with_progress 'compiling the server' dotnet publish datastore/Server -c Release -p:ForImage=true --output "$work/$name" --nologo -v quiet
+ln -s Raft.Server "$work/$name/raft-server"
+cp LICENSE NOTICE docs/examples/raft.service "$work/$name"
+tar -C "$work" --owner=0 --group=0 --mode=u+w,go-w,a+rX --sort=name -czf "$packages/$name.tar.gz" "$name"
+
+with_progress 'packing the .NET tool' dotnet pack datastore/Server -c Release -p:ForTool=true --output "$packages" --nologo -v quiet
+
+(cd "$packages" && sha256sum -- *) > "$work/SHA256SUMS"
+cp "$work/SHA256SUMS" "$packages"
+ls -d artifacts/packages/*
