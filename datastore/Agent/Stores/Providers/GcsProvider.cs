@@ -73,9 +73,14 @@ internal sealed class GcsProvider(GcsSettings settings, CredentialFiles? secret,
 
     public async Task<ListingPage<StoredObject>> ListAsync(ListingQuery query, CancellationToken cancellationToken)
     {
-        var options = new ListObjectsOptions { PageToken = query.PageToken, Fields = "nextPageToken,items(name,size,updated)" };
-        var page = await _client.ListObjectsAsync(settings.Bucket, query.Prefix, options).ReadPageAsync(query.PageSize, cancellationToken);
-        var objects = page.Select(static item =>
+        var options = new ListObjectsOptions
+        {
+            PageSize = query.PageSize,
+            PageToken = query.PageToken,
+            Fields = "nextPageToken,items(name,size,updated)",
+        };
+        var page = await _client.ListObjectsAsync(settings.Bucket, query.Prefix, options).AsRawResponses().FirstAsync(cancellationToken);
+        var objects = (page.Items ?? []).Select(static item =>
             new StoredObject(item.Name ?? "", (long)(item.Size ?? 0), item.UpdatedDateTimeOffset ?? DateTimeOffset.UtcNow));
         return new([.. objects], page.NextPageToken);
     }
