@@ -107,7 +107,7 @@ public sealed class FakeGcsServer : IAsyncDisposable
             case ("PUT", "resumable", []) when _sessions.TryGetValue($"{query["upload_id"]}", out var session):
                 return Append(context, bucket, session, body);
             case ("GET", null, []):
-                return List(bucket, $"{query["prefix"]}", $"{query["pageToken"]}", int.Parse($"{query["maxResults"]}", provider: null));
+                return List(bucket, $"{query["prefix"]}", $"{query["pageToken"]}", int.Parse((string?)query["maxResults"] ?? "1000", provider: null));
             case ("GET", null, [var name]) when query["alt"] == "media" && bucket.TryGetValue(name, out var blob):
                 context.Response.Headers["x-goog-generation"] = $"{blob.Generation}";
                 return Results.Bytes(blob.Content, enableRangeProcessing: true);

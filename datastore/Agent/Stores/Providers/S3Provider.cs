@@ -61,6 +61,12 @@ internal sealed class S3Provider(S3Settings settings, CredentialFiles? secret, H
             _rejectsConditions = true;
             return await PutAsync(key, body, overwrite: true, cancellationToken);
         }
+        catch (IOException)
+        {
+            // MinIO can reject an upload by closing the connection. A listing reveals a missing bucket.
+            await ListAsync(new ListingQuery(key, PageSize: 1, PageToken: null), cancellationToken);
+            throw;
+        }
     }
 
     public async Task<IMultipartUpload> StartUploadAsync(string key, CancellationToken cancellationToken)

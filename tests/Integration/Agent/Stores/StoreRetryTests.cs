@@ -189,7 +189,7 @@ public sealed class StoreRetryTests
 
         var exception = await StoreAssert.FailsAsync(StoreFailure.Unavailable, () => store.PutAsync("a", TwoParts, default));
 
-        Assert.Equal($"cannot write {store.GetUri("a")}: the store did not respond for 0.2 s", exception.Message);
+        Assert.Equal($"cannot write {store.GetUri("a")} at {proxy.Endpoint}: the store did not respond for 0.2 s", exception.Message);
     }
 
     [Theory]
