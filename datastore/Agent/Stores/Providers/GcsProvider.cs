@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using System.Buffers.Binary;
+using System.Globalization;
 using System.Net;
 using Google;
 using Google.Apis.Auth.OAuth2.Responses;
@@ -81,7 +82,7 @@ internal sealed class GcsProvider(GcsSettings settings, CredentialFiles? secret,
         };
         var page = await _client.ListObjectsAsync(settings.Bucket, query.Prefix, options).AsRawResponses().FirstAsync(cancellationToken);
         var objects = (page.Items ?? []).Select(static item =>
-            new StoredObject(item.Name ?? "", (long)(item.Size ?? 0), item.UpdatedDateTimeOffset ?? DateTimeOffset.UtcNow));
+            new StoredObject(item.Name ?? "", (long)(item.Size ?? 0), ParseTime(item.UpdatedRaw)));
         return new([.. objects], page.NextPageToken);
     }
 
@@ -129,6 +130,10 @@ internal sealed class GcsProvider(GcsSettings settings, CredentialFiles? secret,
         BinaryPrimitives.WriteUInt32BigEndian(bytes, checksum);
         return Convert.ToBase64String(bytes);
     }
+
+    /// <summary>The library's parser rejects some precisions that RFC 3339 allows.</summary>
+    private static DateTimeOffset ParseTime(string? text) =>
+        text is null ? DateTimeOffset.UtcNow : DateTimeOffset.Parse(text, CultureInfo.InvariantCulture);
 
     /// <summary>Disables the library's retries and timeout, because <see cref="StoreRequests"/> owns both.</summary>
     private static StorageClientImpl CreateClient(string endpoint, CredentialFiles? secret, HttpMessageHandler http)
