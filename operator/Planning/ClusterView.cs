@@ -97,7 +97,7 @@ internal sealed class ClusterView
     public string? DesiredHash => TemplateHash.Of(Template);
 
     /// <summary>Whether the StatefulSet keeps its template. Other changes wait with an upgrade, as they may need its image.</summary>
-    public bool HoldsTemplate => Desired.Cluster.Spec.Updates.Hold || Upgrade.Record?.State == UpgradeStates.BackingUp;
+    public bool HoldsTemplate => Desired.Cluster.Spec.Updates.Hold || Upgrade.HoldsTemplate;
 
     /// <summary>Whether all members are healthy with the desired template.</summary>
     public bool IsRolledOut =>

@@ -25,12 +25,19 @@ internal sealed class UpgradeView
             && (wanted == CurrentImage || cluster.GetAnnotation(Labels.ApproveUpgrade) != cluster.Spec.Version);
 
         var recorded = status.Upgrade;
+        if (recorded?.State == UpgradeStates.BackingUp && cluster.Spec.Updates.BackupStoreRef is { } store
+            && observation.Backups.Backups.Any(backup => backup.Name() == recorded.Backup && backup.Spec.StoreRef.Name != store.Name))
+            recorded = null; // begin again with the corrected store
         IsRollbackRefused = recorded?.From == wanted && !CanRollBack(recorded);
         Record = recorded?.To == wanted || IsRollbackRefused ? recorded
             : wanted == CurrentImage || cluster.Spec.Updates.Hold || AwaitsApproval ? null
             : Begin(cluster, wanted);
         Image = Record is { State: UpgradeStates.RolledBack or UpgradeStates.BackingUp } ? Record.From : Record?.To ?? wanted;
+        HoldsTemplate = Record?.State == UpgradeStates.BackingUp && container?.Image == Image;
     }
+
+    /// <summary>Whether the template waits for the backup. That of a failed upgrade does not, as its pods may be needed for it.</summary>
+    public bool HoldsTemplate { get; }
 
     /// <summary>The image that all members ran most recently.</summary>
     public string CurrentImage { get; }

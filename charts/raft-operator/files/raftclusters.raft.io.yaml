@@ -542,8 +542,8 @@ spec:
                   properties:
                     retention:
                       type: string
-                      description: How long to keep history, in hours, minutes and seconds, for example 72h or 1h30m.
-                      pattern: ^[1-9][0-9]{0,4}[hms]([0-9]{1,2}[ms]){0,2}$
+                      description: How long to keep history, for example 7d, 72h or 1h30m.
+                      pattern: ^([1-9][0-9]{0,3}d|[1-9][0-9]{0,4}[hms]([0-9]{1,2}[ms]){0,2})$
                     revisions:
                       type: integer
                       format: int64

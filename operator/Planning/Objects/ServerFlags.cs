@@ -51,9 +51,12 @@ internal static class ServerFlags
         if (cluster.Spec.Compaction is { } compaction)
         {
             yield return $"--auto-compaction-mode={(compaction.Revisions is null ? "periodic" : "revision")}";
-            yield return compaction.Revisions is { } revisions
-                ? Flag("auto-compaction-retention", revisions)
-                : $"--auto-compaction-retention={compaction.Retention}";
+            yield return compaction switch
+            {
+                { Revisions: { } revisions } => Flag("auto-compaction-retention", revisions),
+                { Retention: [.. var days, 'd'] } => $"--auto-compaction-retention={24 * int.Parse(days, CultureInfo.InvariantCulture)}h",
+                _ => $"--auto-compaction-retention={compaction.Retention}",
+            };
         }
     }
 

@@ -25,6 +25,8 @@ internal static class PodTrouble
                 $"{problem ?? "restarting"} after exit code {exit.ExitCode} ({Shorten(LastError(exit.Message) ?? exit.Reason)}); see "
                 + $"kubectl logs --previous -n {pod.Namespace()} {pod.Name()}",
             (null, _) => null,
+            _ when unscheduled?.Message?.Contains("PersistentVolumeClaim", StringComparison.Ordinal) == true =>
+                $"{problem} ({Shorten(unscheduled.Message)}); check spec.storage.storageClassName and its provisioner",
             _ when unscheduled is not null =>
                 $"{problem} ({Shorten(unscheduled.Message)}); add a node, or correct spec.placement or spec.resources.requests",
             _ => $"{problem} ({Shorten(waiting?.Message ?? pod.Status?.Message)})",

@@ -30,6 +30,9 @@ internal static class UpgradeReport
             UpgradeStates.BackingUp when UpgradeRule.FindBackup(view)?.FinishedAt() is not null => new Finding(
                 true, "BackupFailed",
                 $"RaftBackup {upgrade.Backup} has failed; delete it to try again, or remove spec.updates.backupStoreRef"),
+            UpgradeStates.BackingUp when UpgradeRule.FindBackup(view)?.Status.Conditions?
+                .FirstOrDefault(condition => condition.Reason is "StoreNotFound" or "StoreInvalid") is { } problem =>
+                new Finding(true, "BackupFailed", $"{problem.Message}; correct the store or spec.updates.backupStoreRef"),
             UpgradeStates.BackingUp => new Finding(
                 false, upgrade.State, $"waiting for RaftBackup {upgrade.Backup}; to skip it, remove spec.updates.backupStoreRef"),
             UpgradeStates.Verifying when UpgradeRule.FindUnhealthyCanary(view) is { } canary && IsFailing(view, canary) =>

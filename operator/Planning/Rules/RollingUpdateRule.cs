@@ -19,7 +19,7 @@ internal static class RollingUpdateRule
     public static Step? Decide(ClusterView view)
     {
         var outdated = view.Slots.Where(view.IsOutdated).ToList();
-        if (outdated.Count == 0 || !view.CanUpdatePods)
+        if (outdated.Count == 0 || !view.CanUpdatePods || view.Desired.Cluster.Spec.Updates.Hold)
             return null;
         if (FindUnhealthyMember(view) is { } unhealthy)
             return WaitFor(view, unhealthy);

@@ -31,7 +31,7 @@ internal static class UpgradeRule
     };
 
     public static Step? RaiseClusterVersion(ClusterView view) =>
-        view.Desired.Cluster.Spec.Updates.HoldClusterVersion != true && view.IsRolledOut
+        view.Desired.Cluster.Spec.Updates is { Hold: false, HoldClusterVersion: not true } && view.IsRolledOut
         && Advance(view) is null or { State: UpgradeStates.Completed }
         && view.Upgrade.MaxClusterVersion is var version && version > view.Upgrade.ClusterVersion
             ? new UpgradeStep.RaiseClusterVersion($"all members support cluster version {version}", view.Leader!.Pod!, version)

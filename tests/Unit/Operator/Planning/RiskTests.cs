@@ -64,6 +64,7 @@ public sealed class RiskTests
     public void Members_discard_history_only_on_request()
     {
         Assert.Empty(Flags(null));
+        Assert.Contains("--auto-compaction-retention=168h", Flags(new() { Retention = "7d" }));
         Assert.Equal(["--auto-compaction-mode=periodic", "--auto-compaction-retention=1h"], Flags(new() { Retention = "1h" }));
         Assert.Equal(["--auto-compaction-mode=revision", "--auto-compaction-retention=500"], Flags(new() { Revisions = 500 }));
 

@@ -162,6 +162,34 @@ public sealed class UpgradeTests
         Assert.Equal((image, version), (desired.Template.Spec.Containers[0].Image, ImageName.VersionOf(image)));
     }
 
+    [Fact]
+    public void A_hold_stops_a_running_upgrade()
+    {
+        _simulation.ChangeSpec(spec => spec.Version = "new");
+        _simulation.RunUntil(() => Versions == "1 1 new");
+
+        Change(spec => spec.Updates.Hold = true);
+        Assert.Equal(("1 1 new", 2), (Versions, Status.ClusterVersion));
+
+        Change(spec => spec.Updates.Hold = false);
+        Assert.Equal(("new new new", 3), (Versions, Status.ClusterVersion));
+    }
+
+    [Fact]
+    public void A_failed_canary_returns_for_the_backup_of_the_next_attempt_and_a_wrong_store_can_be_corrected()
+    {
+        _simulation = Settled(replicas: 1);
+        Change(spec => spec.Version = "bad");
+        Change(spec => (spec.Version, spec.Updates.BackupStoreRef) = ("new", new() { Name = "tpyo" }));
+        Assert.Single(_simulation.Agent.Backups).Status = new() { Conditions = [new() { Reason = "StoreNotFound" }] };
+        _simulation.Run(1);
+        AssertBlocked("BackupFailed", "1");
+
+        Change(spec => spec.Updates.BackupStoreRef = new() { Name = "bucket" });
+
+        Assert.Equal(["tpyo", "bucket"], _simulation.Agent.Backups.Select(backup => backup.Spec.StoreRef.Name));
+    }
+
     private static ObservationBuilder Incompatible(string version, string? approval)
     {
         var builder = new ObservationBuilder(TestResources.Cluster(3, version, spec => spec.DisruptionBudget.Enabled = false));
