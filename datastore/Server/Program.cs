@@ -88,10 +88,7 @@ try
 {
     ListenCheck.Ensure(options);
     await host.StartAsync(CancellationToken.None);
-    if (options.ForceNewCluster)
-    {
-        await app.Services.GetRequiredService<ForcedCluster>().RunAtStartAsync();
-    }
+    await app.Services.GetRequiredService<ForcedCluster>().RunAtStartAsync();
 
     await app.RunAsync();
 }

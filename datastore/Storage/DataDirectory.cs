@@ -18,6 +18,7 @@ namespace Raft.Storage;
 /// peers         the peers' data directory IDs
 /// log/          the write-ahead log
 /// store/        the RocksDB database
+/// forced        exists while --force-new-cluster has acted and is still set
 /// fixtures/     self-signed certificates, if any
 /// staging/      snapshots that are being sent or received; emptied at each start
 /// restoring/    exists while a replacement for the identity, the log and the store is prepared
@@ -42,6 +43,7 @@ public sealed class DataDirectory : IDisposable
 {
     public const string StoreName = "store";
     public const string StagingName = "staging";
+    public const string ForcedName = "forced";
     public const string CertificatesName = "fixtures";
     internal const string InitializingName = "initializing";
     internal const string LogName = "log";
@@ -54,7 +56,7 @@ public sealed class DataDirectory : IDisposable
     [
         "lost+found", LockName, DirectoryReplacement.Name, IdentityFile.Name + AtomicFile.TemporarySuffix,
         InitializingName + AtomicFile.TemporarySuffix, CertificatesName,
-        "config", "name", // written by k3s and RKE2 before they start the server
+        "config", "name", "member_id", // written by launchers of etcd before they start the server
     ];
 
     private readonly SafeFileHandle _lock;

@@ -24,8 +24,8 @@ internal static class ExistingData
 
         if (IsOfEtcd(directory))
             throw Explain(options, directory, $"{directory}.raft");
-        if (options.DataDirectory == $"{options.Name}.raft" && IsOfEtcd($"{options.Name}.etcd"))
-            throw Explain(options, Path.GetFullPath($"{options.Name}.etcd"), directory);
+        if (options.EtcdDataDirectory is { } ofEtcd && IsOfEtcd(ofEtcd))
+            throw Explain(options, Path.GetFullPath(ofEtcd), directory);
         if (options.ForceNewCluster)
             throw new CannotStartException($"--force-new-cluster: '{directory}' has no data. Correct --data-dir, or remove the flag.");
     }

@@ -44,7 +44,11 @@ internal sealed class ConfigurationFile(string path, List<string> problems)
         }
         catch (Exception error) when (error is YamlException or InvalidOperationException or ArgumentException)
         {
-            problems.Add($"{path}:{((error as YamlException)?.Start ?? parser?.Current?.End)?.Line}: invalid YAML: {error.Message}");
+            // The scanner reports a misplaced tab at the start of the file.
+            var line = error.Message.Contains(" tab ", StringComparison.Ordinal)
+                ? File.ReadLines(path).TakeWhile(text => !text.TrimStart(' ').StartsWith('\t')).Count() + 1
+                : ((error as YamlException)?.Start ?? parser?.Current?.End)?.Line;
+            problems.Add($"{path}:{line}: invalid YAML: {error.Message}");
         }
 
         return _values;

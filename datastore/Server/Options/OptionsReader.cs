@@ -41,7 +41,15 @@ internal static partial class OptionsReader
             string? Released(string name) => flags.Values.GetValueOrDefault(name) is { Text: "" }
                 ? "true"
                 : Find(name, flags.Values, own, path == ownFile ? file : [])?.Text;
-            return (options with { FormerDataDirectory = Released("data-dir") ?? $"{Released("name") ?? "default"}.raft" }, 0);
+
+            // With a file, etcd ignores its flags and variables.
+            string? OfEtcd(string name) => (path is [_, ..] ? Find(name, file) : Find(name, flags.Values, etcd))?.Text;
+            options = options with
+            {
+                FormerDataDirectory = Released("data-dir") ?? $"{Released("name") ?? "default"}.raft",
+                EtcdDataDirectory = OfEtcd("data-dir") ?? $"{OfEtcd("name") ?? "default"}.etcd",
+            };
+            return (options, 0);
         }
 
         error.WriteLine("Invalid settings:");
@@ -59,7 +67,8 @@ internal static partial class OptionsReader
             var given = find(setting);
             try
             {
-                options = setting.Apply(options, given?.Text ?? setting.Default);
+                var text = given is null || (setting.ZeroIsDefault && given.Text == "0") ? setting.Default : given.Text;
+                options = setting.Apply(options, text);
             }
             catch (SettingException problem)
             {

@@ -27,6 +27,9 @@ internal sealed record ServerOptions
     /// <summary>The directory that a released version would use with the same flags and variables.</summary>
     public string? FormerDataDirectory { get; init; }
 
+    /// <summary>The directory that etcd would use with the same settings.</summary>
+    public string? EtcdDataDirectory { get; init; }
+
     public bool UsesPortableFiles { get; init; }
 
     /// <summary>Messages about settings that have no effect, or not the one that users may expect.</summary>

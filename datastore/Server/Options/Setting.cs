@@ -20,6 +20,9 @@ internal sealed record Setting(string Name, string Default, string Description, 
     /// <summary>Whether a number in the configuration file means nanoseconds.</summary>
     public bool IsDuration => Default != "0" && GoDuration.TryParse(Default) is not null;
 
+    /// <summary>Whether 0 selects the default, as in etcd.</summary>
+    public bool ZeroIsDefault { get; init; }
+
     /// <summary>False for the settings in <see cref="EtcdOnlySettings"/>.</summary>
     public bool IsImplemented { get; init; } = true;
 

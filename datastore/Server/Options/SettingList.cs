@@ -63,8 +63,8 @@ internal static class SettingList
             (o, v) => o with { InitialClusterToken = v }),
         new(
             "force-new-cluster", "false",
-            "Make this member the only member of a new cluster, with its data. Writes that it has not received are lost. Remove the "
-            + "flag before you add members.",
+            "Make this member the only member of a new cluster, with its data. Writes that it has not received are lost. It acts "
+            + "again only after a start without it.",
             (o, v) => o with { ForceNewCluster = Flag(v) }),
         new(
             "max-learners", "1", "Maximum number of learners in the cluster.",
@@ -90,7 +90,10 @@ internal static class SettingList
         new(
             "snapshot-count", "100000",
             "Number of applied entries after which the store is flushed and the log compacted. Large entries trigger this sooner.",
-            (o, v) => o with { SnapshotCount = (int)Number(v, 1, int.MaxValue) }),
+            (o, v) => o with { SnapshotCount = (int)Number(v, 1, int.MaxValue) })
+        {
+            ZeroIsDefault = true,
+        },
         new(
             "quota-backend-bytes", "0",
             "Store size in bytes above which the NOSPACE alarm is raised. 0 means 2 GiB; a negative value disables the quota.",
@@ -121,7 +124,10 @@ internal static class SettingList
             (o, v) => o with { MaxRequestKeys = (int)Number(v, 0, int.MaxValue - 1) }),
         new(
             "max-concurrent-streams", "4294967295", "Maximum number of concurrent calls on one client connection.",
-            (o, v) => o with { MaxConcurrentStreams = (int)Math.Min(Number(v, 1, uint.MaxValue), int.MaxValue) }),
+            (o, v) => o with { MaxConcurrentStreams = (int)Math.Min(Number(v, 1, uint.MaxValue), int.MaxValue) })
+        {
+            ZeroIsDefault = true,
+        },
         new(
             "max-open-calls", "0",
             "Maximum number of concurrent calls across all clients, including open streams. 0 derives the limit from the available memory.",
@@ -257,10 +263,16 @@ internal static class SettingList
             (o, v) => o with { AuthToken = TokenSettings.Parse(v) }),
         new(
             "auth-token-ttl", "300", "Idle time after which a simple token expires, in seconds or as a duration such as 5m.",
-            (o, v) => o with { AuthTokenTtl = NumberOrDuration(v, TimeSpan.FromSeconds(1)) }),
+            (o, v) => o with { AuthTokenTtl = NumberOrDuration(v, TimeSpan.FromSeconds(1)) })
+        {
+            ZeroIsDefault = true,
+        },
         new(
             "bcrypt-cost", "10", "The bcrypt cost for hashing passwords, from 4 to 31. Each increment doubles the login time.",
-            (o, v) => o with { BcryptCost = (int)Number(v, 4, 31) }),
+            (o, v) => o with { BcryptCost = (int)Number(v, 4, 31) })
+        {
+            ZeroIsDefault = true,
+        },
         new(
             "shutdown-timeout", "10000", "Maximum time for a graceful shutdown, in milliseconds or as a duration such as 10s.",
             (o, v) => o with { ShutdownTimeout = Milliseconds(v) }),

@@ -40,10 +40,28 @@ internal sealed class ForcedCluster(MemberHost host, ServerOptions options, ILog
         }
     }
 
-    /// <summary>
-    /// Implements <c>--force-new-cluster</c>. Unlike in etcd, the cluster gets a new ID, so that it refuses the former members.
-    /// </summary>
+    /// <summary>Implements <c>--force-new-cluster</c>. It acts once, or a forgotten flag would split the cluster at a restart.</summary>
     public async Task RunAtStartAsync()
+    {
+        var marker = Path.Combine(options.DataDirectory, DataDirectory.ForcedName);
+        if (!options.ForceNewCluster)
+        {
+            File.Delete(marker);
+        }
+        else if (File.Exists(marker))
+        {
+            logger.SettingNotice("--force-new-cluster has already acted; to use it again, start the member once without it");
+        }
+        else
+        {
+            await LeaveClusterAsync();
+            await File.WriteAllBytesAsync(marker, []);
+            new Storage.Disk.RealDisk(options.DataDirectory).SyncDirectory();
+        }
+    }
+
+    /// <summary>Unlike in etcd, the cluster gets a new ID, so that it refuses the former members.</summary>
+    private async Task LeaveClusterAsync()
     {
         var status = host.Running?.Node.Status.Consensus;
         if (status is null || status.Last == EntryId.Zero)

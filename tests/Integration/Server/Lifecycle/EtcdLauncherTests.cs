@@ -89,6 +89,18 @@ public sealed class EtcdLauncherTests : IDisposable
         Assert.All(flags, line => Assert.NotNull(SettingList.Find(line[4..].Split(' ')[0])));
     }
 
+    [Theory]
+    [InlineData("data-dir: old", "old")]
+    [InlineData("name: old", "old.etcd")]
+    public async Task Finds_the_data_that_etcd_would_use_with_the_same_file(string setting, string directory)
+    {
+        Directory.CreateDirectory($"{_folder}/{directory}/member");
+        await using var server = Shell($"echo {setting} > file && exec \"$0\" {AnyPorts} --config-file file --data-dir new");
+
+        Assert.Equal(ServerCommand.Failed, await server.WaitForExitAsync());
+        Assert.Contains($"{directory}' contains data of etcd", server.Output);
+    }
+
     [Fact]
     public async Task A_survivor_forms_a_new_cluster_that_can_grow_again()
     {
@@ -100,6 +112,9 @@ public sealed class EtcdLauncherTests : IDisposable
 
         await AssertHasKeyAsync(cluster);
         await cluster.AddLearnerAsync();
+        await cluster.Members[0].Process!.TerminateAsync();
+        cluster.Restart(cluster.Members[0]); // with the flag
+        await AssertHasKeyAsync(cluster);
         Assert.Equal(2, (await new Cluster.ClusterClient(cluster.GetChannel(cluster.Members[0])).MemberListAsync(new())).Members.Count);
     }
 

@@ -42,7 +42,7 @@ public sealed class StartTests : IDisposable
     [Fact]
     public async Task Reports_all_invalid_settings_together()
     {
-        var (exitCode, output) = await ServerCommand.RunAsync("--snapshot-count=0", "--log-level=loud");
+        var (exitCode, output) = await ServerCommand.RunAsync("--snapshot-count=-1", "--log-level=loud");
 
         Assert.Equal(ServerCommand.InvalidSettings, exitCode);
         Assert.Contains("--snapshot-count", output, StringComparison.Ordinal);
