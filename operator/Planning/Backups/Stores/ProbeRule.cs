@@ -22,18 +22,19 @@ internal sealed class ProbeRule() : JobRule<BackupStoreView, RaftBackupStoreStat
 
     public override IEnumerable<DueJob> FindDue(BackupStoreView view)
     {
-        var isCurrent = view.Status.ProbeTrigger == view.Trigger && view.Now < NextProbe(view, view.Status);
+        var isCurrent = view.Status.ProbeTrigger == view.Trigger && view.Now < NextProbe(view.Owner.Name(), view.Backups, view.Status);
         if (isCurrent || view.FindStore(view.Owner.Name()) is not { } store)
             yield break;
         var task = new ProbeTask(AgentMounts.Store(store), store.Namespace());
         yield return new DueJob(store.Name(), view.Trigger, name => new AgentWorkload(store, name, task) { Store = store });
     }
 
-    public static DateTime? NextProbe(BackupStoreView view, RaftBackupStoreStatus status)
+    public static DateTime? NextProbe(string store, IEnumerable<RaftBackup> backups, RaftBackupStoreStatus status)
     {
-        var unlisted = view.Backups.Where(backup => backup.Status.Store == view.Owner.Name() && backup.Status.CompletedAt > status.ProbedAt)
+        var unlisted = backups.Where(backup => backup.Status.Store == store && backup.Status.CompletedAt > status.ProbedAt)
             .Select(backup => BackupLocation.TryParse(backup.Status.Path)?.Cluster.ClusterId).ToList();
-        var hasNewCluster = status.OmittedClusters is null && unlisted.Except(status.Clusters?.Select(each => each.ClusterId) ?? []).Any();
+        var hasNewCluster = status is { Clusters: { } listed, OmittedClusters: null }
+            && unlisted.Except(listed.Select(each => each.ClusterId)).Any();
         return status.ProbedAt + (hasNewCluster ? TimeSpan.Zero : unlisted.Count > 0 ? ListingInterval : Interval);
     }
 

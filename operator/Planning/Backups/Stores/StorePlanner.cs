@@ -16,7 +16,8 @@ internal static class StorePlanner
     {
         var plan = Sequence.Decide(view) ?? view.Status.ToPlan();
         return (plan with { Status = view.WithConditions(plan.Status, (BackupConditionTypes.Reachable, Reachable(view, plan.Status))) })
-            .RequeueAtEarliest(view.Now, Sequence.NextCheck(view), ProbeRule.NextProbe(view, plan.Status));
+            .RequeueAtEarliest(
+                view.Now, Sequence.NextCheck(view), ProbeRule.NextProbe(view.Owner.Metadata.Name, view.Backups, plan.Status));
     }
 
     private static Finding Reachable(BackupStoreView view, RaftBackupStoreStatus status)

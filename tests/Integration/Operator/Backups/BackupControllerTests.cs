@@ -53,10 +53,7 @@ public sealed class BackupControllerTests(ApiServer server) : IAsyncLifetime
         await _space.DeleteAsync<RaftBackup>(LongName);
         await _space.UntilAsync<RaftBackup>("the finalizer is removed", all => all is []);
 
-        // The store is listed again if the backup completed after its first probe had started.
-        var tasks = _space.Tasks.Select(task => task.GetType().Name).Order().ToList();
-        Assert.InRange(tasks.RemoveAll(name => name == "ProbeTask"), 1, 2);
-        Assert.Equal(["BackupTask", "DeleteTask", "VerifyTask"], tasks);
+        Assert.Equal(["BackupTask", "DeleteTask", "ProbeTask", "VerifyTask"], _space.Tasks.Select(task => task.GetType().Name).Order());
         var events = await server.Admin.CoreV1.ListNamespacedEventAsync(_namespace);
         if (!losesResponses)
             Assert.Contains(events.Items, each => each.Reason == "BackupVerified");

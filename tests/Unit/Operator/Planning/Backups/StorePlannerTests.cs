@@ -51,6 +51,19 @@ public sealed class StorePlannerTests
         Assert.Equal((false, reason.ToString()), Reachable);
     }
 
+    [Theory]
+    [InlineData(true, 0)]
+    [InlineData(false, 1)]
+    public void The_first_backup_of_a_cluster_is_listed_at_once_if_the_agent_can_list(bool hasList, int hours)
+    {
+        _world.Run(minutes: 1);
+        var backup = _world.AddBackup();
+        _world.Run(minutes: 1);
+        var status = _world.Store.Status with { Clusters = hasList ? [] : null };
+
+        Assert.Equal(status.ProbedAt!.Value.AddHours(hours), Planning.Backups.Stores.ProbeRule.NextProbe(_world.Store.Metadata.Name, [backup], status));
+    }
+
     [Fact]
     public void A_corrected_spec_replaces_a_probe_that_cannot_start()
     {
