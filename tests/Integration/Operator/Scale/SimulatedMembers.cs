@@ -173,6 +173,12 @@ internal sealed class SimulatedMembers(IKubernetes kubernetes) : IAsyncDisposabl
 
     private sealed class MaintenanceService(SimulatedMembers members) : Maintenance.MaintenanceBase
     {
+        // Simulated members store no keys, so all of them have the same revision and hash.
+        public override Task<StatusResponse> Status(StatusRequest request, ServerCallContext context) =>
+            Task.FromResult(new StatusResponse { Header = new() { Revision = 1 } });
+
+        public override Task<HashKVResponse> HashKV(HashKVRequest request, ServerCallContext context) => Task.FromResult(new HashKVResponse());
+
         public override Task<MoveLeaderResponse> MoveLeader(MoveLeaderRequest request, ServerCallContext context)
         {
             members.Find(context).Cluster.MoveLeader(request.TargetID);
