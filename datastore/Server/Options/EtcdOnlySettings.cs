@@ -14,8 +14,8 @@ internal static class EtcdOnlySettings
         .. Rejected(
             "members are not discovered; list them in --initial-cluster", off: "",
             "discovery", "discovery-srv", "discovery-token", "discovery-endpoints"),
-        .. Rejected("there is no v2 proxy; connect to the members, or use etcd's grpc-proxy", off: "off", "proxy"),
-        .. Rejected("there is no v2 API; use the v3 API or its JSON gateway", off: "", "enable-v2v3"),
+        .. Rejected("the v2 proxy is not served; connect to the members, or use etcd's grpc-proxy", off: "off", "proxy"),
+        .. Rejected("the v2 API is not served; use the v3 API or its JSON gateway", off: "", "enable-v2v3"),
         .. Rejected("use logrotate or the journal; a renamed log file is created again", off: "false", "enable-log-rotation"),
         .. Rejected("etcd has removed it; use --trusted-ca-file and --peer-trusted-ca-file", off: "", "ca-file", "peer-ca-file"),
         .. Ignored(
@@ -27,7 +27,7 @@ internal static class EtcdOnlySettings
             ],
             switches: ["discovery-insecure-transport", "discovery-insecure-skip-tls-verify"]),
         .. Ignored(
-            "there is no v2 API",
+            "the v2 API is not served",
             [
                 "v2-deprecation", "proxy-failure-wait", "proxy-refresh-interval", "proxy-dial-timeout", "proxy-write-timeout",
                 "proxy-read-timeout",

@@ -13,7 +13,7 @@ internal sealed class RefusalLog(ILogger logger)
     private readonly HashSet<(string, string)> _logged = [];
     private long _windowEnd;
 
-    /// <summary>Returns true if there is no reason to refuse the certificate.</summary>
+    /// <summary>Returns true if the refusal is null.</summary>
     public bool Accepts(X509Certificate? certificate, string? refusal)
     {
         if (refusal is null)
