@@ -18,7 +18,7 @@ case $(uname -sm) in
   'Linux aarch64') name=raft-$version-linux-arm64 ;;
   *) echo 'packages are built on Linux, with an amd64 or arm64 CPU' >&2; exit 2 ;;
 esac
-export ReleaseVersion=$version
+export ReleaseVersion=$version UseSharedCompilation=false
 packages=$PWD/artifacts/packages
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
