@@ -62,10 +62,10 @@ public sealed class KeyValueStore
     public bool HasCompactionWork => State.HasCompactionWork;
 
     /// <summary>
-    /// The progress of the compaction steps: all changes before this revision have been deleted. It lags behind
+    /// The progress of the compaction steps: the compaction to this revision is complete. It lags behind
     /// <see cref="CompactedRevision"/> while <see cref="HasCompactionWork"/> is true.
     /// </summary>
-    public long CompactionProgress => State.NextCompaction.Main;
+    public long CompactionProgress => HasCompactionWork ? State.NextCompaction.Main - 1 : CompactedRevision;
 
     /// <summary>The current users and roles.</summary>
     public AuthState Auth { get; private set; }
@@ -86,7 +86,10 @@ public sealed class KeyValueStore
             return false;
 
         // Update the cache first, so that a concurrent reader that already sees the new data cannot find a stale version in the cache.
-        _cache?.Update(batch, state.Revision);
+        if (transaction.HasMovedVersions)
+            _cache?.Reset(state.Revision);
+        else
+            _cache?.Update(batch, state.Revision);
         _ordered.Write(batch);
         (State, Auth) = (state, transaction.Auth);
         _overlay.Begin(Reader); // releases the batch, which can be large

@@ -78,8 +78,8 @@ public sealed class RangePages(RangeRequest request, int pageBytesMax)
                 return page;
             }
 
-            bytes += request.KeysOnly ? pair.Key.Length : scan.Pair.Length;
-            page.Kvs.Add(pair.ToMessage(request.KeysOnly));
+            bytes += request.KeysOnly ? pair.Key.Length : pair.CompleteLength;
+            page.Kvs.Add(LargeValues.ToMessage(view.Reader, pair, request.KeysOnly));
         }
 
         IsComplete = true;

@@ -24,7 +24,7 @@ public sealed class StoreImport
     private const int RecordBytes = 256;
 
     private readonly IOrderedStore _ordered;
-    private readonly long _compacted;
+    private readonly StoreState _state;
     private readonly Overlay _overlay = new();
     private readonly ByteArena _arena = new();
     private ChangePosition _last = ChangePosition.EndOf(StoreState.Initial.Revision);
@@ -37,7 +37,7 @@ public sealed class StoreImport
     {
         if (compactedRevision is < -1 or > StoreState.RevisionJumpMax)
             throw new InvalidDataException($"The compacted revision {compactedRevision} is out of range.");
-        (_ordered, _compacted) = (ordered, compactedRevision);
+        (_ordered, _state) = (ordered, StoreState.Initial.CompactedTo(compactedRevision) with { Format = StoreState.LatestFormat });
         BeginBatch();
     }
 
@@ -48,14 +48,11 @@ public sealed class StoreImport
         if (!position.IsAfter(_last) || version.Sub < 0 || version.Revision > StoreState.RevisionJumpMax)
             throw new InvalidDataException($"Change {version.Sub} of revision {version.Revision} is out of order or out of range.");
         var pair = new StoredPair(version.Pair.Span);
-        if (pair.Key.IsEmpty || !(version.IsTombstone || IsPutAt(pair, version.Revision)))
+        if (pair.Key.IsEmpty || pair.IsReference || !(version.IsTombstone || IsPutAt(pair, version.Revision)))
             throw new InvalidDataException($"Change {version.Sub} of revision {version.Revision} contains an invalid key-value pair.");
-        new RevisionWriter(_overlay, _arena, [], version.Revision, _compacted).Import(pair, version.Sub, version.IsTombstone);
+        new RevisionWriter(_overlay, _arena, [], version.Revision, _state).Import(pair, version.Sub, version.IsTombstone);
         _last = position;
-
-        // The batch also contains the replaced version, which can be much larger than the new one.
-        _overlay.TryGet(KeyLayout.ChangeKey(position), out var change);
-        EndRecord(version.Pair.Length + change.Length);
+        EndRecord(version.Pair.Length);
     }
 
     public void Add(GrantedLease lease)
@@ -82,10 +79,9 @@ public sealed class StoreImport
 
         // Advance the auth revision if there are users or roles, because the store does not load them at the initial auth revision.
         var authMin = _hasAuthRecords ? AuthVersion.Initial.Next : AuthVersion.Initial;
-        var state = StoreState.Initial with
+        var state = _state with
         {
-            Revision = Math.Max(_last.Main, _compacted),
-            CompactedRevision = _compacted,
+            Revision = Math.Max(_last.Main, _state.CompactedRevision),
             Auth = new(isAuthEnabled, Math.Max(authRevision, authMin.Revision)),
         };
         _overlay.Put(KeyLayout.State, state.Encode());

@@ -65,8 +65,16 @@ public sealed class StoreTransaction
     /// <summary>The total size of the keys that <see cref="CompactStep"/> has deleted from the ordered store, in bytes.</summary>
     public long CompactedKeyBytes { get; private set; }
 
-    /// <summary>The size of the uncommitted changes, in bytes.</summary>
-    public long PendingBytes => _arena.AllocatedBytes;
+    /// <summary>The total size of the large values that <see cref="CompactStep"/> has deleted, in bytes.</summary>
+    public long CompactedValueBytes { get; private set; }
+
+    /// <summary>The size of the uncommitted changes and of the values that responses hold, in bytes.</summary>
+    public long PendingBytes => _arena.AllocatedBytes + _overlay.LoadedValueBytes;
+
+    /// <summary>The lowest cluster version whose members can read the store.</summary>
+    public uint ClusterVersionMin => _state.SeparatesValues ? Protocol.ClusterVersion.SeparateValues : Protocol.ClusterVersion.Initial;
+
+    internal bool HasMovedVersions { get; private set; }
 
     internal AuthState Auth => _auth.State;
 
@@ -120,7 +128,7 @@ public sealed class StoreTransaction
     /// Deletes compacted versions from disk. This step is not replicated: members perform it independently, and its progress does not
     /// affect responses.
     /// </summary>
-    /// <param name="maxChanges">Maximum number of changes to process. Each one costs at most one read and three deletes.</param>
+    /// <param name="maxChanges">Maximum number of changes to process. Each one costs at most two reads and four deletes.</param>
     /// <param name="shouldStop">Called between changes. If it returns true, the step ends early.</param>
     /// <returns>Whether there is more to delete.</returns>
     public bool CompactStep(int maxChanges, Func<bool>? shouldStop = null)
@@ -128,10 +136,31 @@ public sealed class StoreTransaction
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(maxChanges);
         if (!_state.HasCompactionWork)
             return false;
-        var (next, keyBytes) = Compaction.Step(_overlay, _state, maxChanges, shouldStop);
+        var (next, keyBytes, valueBytes) = Compaction.Step(_overlay, _state, maxChanges, shouldStop);
         _state = _state with { NextCompaction = next };
         CompactedKeyBytes += keyBytes;
+        CompactedValueBytes += valueBytes;
         return _state.HasCompactionWork;
+    }
+
+    /// <summary>Switches to the latest format that all members of a cluster version can read. No response depends on the format.</summary>
+    public void UpgradeFormat(uint clusterVersion)
+    {
+        if (_state.SeparatesValues || clusterVersion < Protocol.ClusterVersion.SeparateValues)
+            return;
+
+        _state = _state with { Format = StoreState.LatestFormat };
+        if (_state.Revision > StoreState.Initial.Revision)
+            Conversion.Begin(_overlay);
+    }
+
+    /// <summary>Converts keys that were written before <see cref="UpgradeFormat"/>. Members perform this step independently.</summary>
+    /// <returns>Null if nothing was left to convert.</returns>
+    public ConversionStep? ConvertStep(int keysMax)
+    {
+        var step = Conversion.Step(_overlay, _arena, keysMax);
+        HasMovedVersions |= step?.MovedBytes > 0;
+        return step;
     }
 
     /// <summary>
@@ -150,7 +179,7 @@ public sealed class StoreTransaction
             _overlay.Delete(AlarmRecords.Key(alarm.Alarm, alarm.MemberID));
         _state = _state with { Alarms = ActiveAlarms.None, Revision = checked(_state.Revision + revisionBump) };
         if (revisionBump > 0)
-            _state = _state with { CompactedRevision = _state.Revision };
+            _state = _state.CompactedTo(_state.Revision);
     }
 
     /// <summary>Lets a user administer restored data that enables authentication. A new user has no password.</summary>
@@ -249,7 +278,7 @@ public sealed class StoreTransaction
             return StoreError.Compacted;
         if (request.Revision > _state.Revision)
             return StoreError.FutureRevision;
-        _state = _state with { CompactedRevision = request.Revision };
+        _state = _state.CompactedTo(request.Revision);
         return new CompactionResponse { Header = Header() };
     }
 
@@ -258,7 +287,7 @@ public sealed class StoreTransaction
         if (CheckWrite(revision > StoreState.RevisionJumpMax ? StoreError.RevisionTooLarge : null) is { } error)
             return error;
         if (revision > _state.Revision)
-            _state = _state with { Revision = revision, CompactedRevision = revision };
+            _state = _state.CompactedTo(revision) with { Revision = revision };
         return new CompactionResponse { Header = Header() };
     }
 
@@ -326,7 +355,7 @@ public sealed class StoreTransaction
             : needsSpace && _state.Alarms.HasFlag(ActiveAlarms.NoSpace) ? StoreError.NoSpace
             : null);
 
-    private RevisionWriter BeginRevision() => new(_overlay, _arena, _events, _state.Revision + 1, _state.CompactedRevision);
+    private RevisionWriter BeginRevision() => new(_overlay, _arena, _events, _state.Revision + 1, _state);
 
     private void EndRevision(RevisionWriter writer)
     {

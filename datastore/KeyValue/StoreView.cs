@@ -40,6 +40,9 @@ public sealed class StoreView : IDisposable
     /// <summary>Whether a CORRUPT alarm is active. The store then rejects all writes.</summary>
     public bool IsCorrupt => State.Alarms.HasFlag(ActiveAlarms.Corrupt);
 
+    /// <summary>Whether <see cref="StoreTransaction.ConvertStep"/> has work to do.</summary>
+    public bool IsConverting => Reader.TryGet(KeyLayout.Conversion.Span, out _);
+
     public DowngradeInfo Downgrade => DowngradeRecord.Read(Reader);
 
     internal CommittedReader Reader

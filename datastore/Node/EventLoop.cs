@@ -72,6 +72,7 @@ internal sealed class EventLoop
         Leases = new LeaseRequests(options, ports.Forwarder, Inbox, Reads, _leaseExpiry, () => Status.Consensus.Leader);
         CommitBatching = new CommitBatching(Consensus, ports.Wake);
         HistoryCompaction = new HistoryCompaction(options, Store, Inbox);
+        Conversion = new ConversionSteps(options, Store, Inbox, _applyQueue);
         Snapshots = new SnapshotSender(Consensus, ports, Inbox, _applyQueue, _applier);
         _logCompactor = new LogCompactor(options, Consensus, ports, Inbox, Snapshots);
         _snapshotInstaller = new SnapshotInstaller(ports.State, _applier, _leaseExpiry, _proposalQueue, _logCompactor, Membership);
@@ -112,6 +113,8 @@ internal sealed class EventLoop
     public SnapshotSender Snapshots { get; }
 
     public HistoryCompaction HistoryCompaction { get; }
+
+    public ConversionSteps Conversion { get; }
 
     public CommitBatching CommitBatching { get; }
 

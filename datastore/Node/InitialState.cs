@@ -67,7 +67,8 @@ public static class InitialState
         var directory = new MemberDirectory();
         directory.Set(members);
         directory.Write(transaction);
-        new AppliedRecord(Origin, new Configuration([.. members.Select(member => new MemberId(member.ID))], [])).Write(transaction);
+        var configuration = new Configuration([.. members.Select(member => new MemberId(member.ID))], []);
+        new AppliedRecord(Origin, configuration) { ClusterVersion = transaction.ClusterVersionMin }.Write(transaction);
         store.Commit(transaction);
         await state.FlushAsync().ConfigureAwait(false);
     }

@@ -214,6 +214,9 @@ public sealed class Node
     /// </summary>
     public Task WaitForCompactionAsync() => _loop.HistoryCompaction.WaitAsync();
 
+    /// <inheritdoc cref="StoreTransaction.ConvertStep"/>
+    public Task<KeyValue.Writing.ConversionStep?> ConvertStoreAsync() => _loop.Conversion.RunAsync();
+
     private async Task<T> ChangeAsync<T>(ForwardRequest request)
         where T : class => (T)(await _loop.Proposals.ProposeChangeAsync(request).ConfigureAwait(false)).Response!;
 }

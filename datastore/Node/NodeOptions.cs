@@ -60,7 +60,7 @@ public sealed record NodeOptions
     /// </summary>
     public int KeysPerIterationMax { get; init; } = 1_000;
 
-    /// <summary>Maximum number of compacted changes that one iteration of the event loop removes from the store.</summary>
+    /// <summary>Maximum number of changes that one step of a compaction removes, and of keys that one step converts.</summary>
     public int CompactionBatchSize { get; init; } = 1_000;
 
     /// <summary>Maximum number of expired leases revoked per tick. The rest are revoked in later ticks.</summary>

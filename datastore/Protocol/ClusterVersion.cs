@@ -15,6 +15,9 @@ public static class ClusterVersion
     /// <summary>Release d45b4d55, and any cluster that has not raised its version.</summary>
     public const uint Initial = 2;
 
+    /// <summary>The first version with store format 5.</summary>
+    public const uint SeparateValues = 3;
+
     /// <summary>The highest version that this software supports.</summary>
     public const uint Latest = 3;
 

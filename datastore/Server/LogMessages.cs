@@ -149,6 +149,18 @@ internal static partial class LogMessages
     [LoggerMessage(92, LogLevel.Information, "The cluster version is {Version}; this member supports versions up to {Supported}")]
     public static partial void ClusterVersionApplied(this ILogger logger, uint version, uint supported);
 
+    [LoggerMessage(93, LogLevel.Information, "Converting the store to format 5: examined {Keys} keys and moved {Bytes} bytes")]
+    public static partial void ConvertingStore(this ILogger logger, long keys, long bytes);
+
+    [LoggerMessage(94, LogLevel.Information, "Converted the store to format 5")]
+    public static partial void ConvertedStore(this ILogger logger);
+
+    [LoggerMessage(
+        95, LogLevel.Warning,
+        "The conversion of the store waits for {Bytes} more bytes of free space {Place}. The member keeps serving. Compact and defragment "
+        + "the store, or give it more space")]
+    public static partial void ConversionNeedsSpace(this ILogger logger, long bytes, string place);
+
     [LoggerMessage(100, LogLevel.Warning, "{Notice}")]
     public static partial void SettingNotice(this ILogger logger, string notice);
 

@@ -27,14 +27,15 @@ public sealed class GrowthCounters
     public long PutBytes => Volatile.Read(ref _putBytes);
 
     /// <summary>
-    /// The bytes that deletes and history compactions have added. A delete copies the value to the history, and both write tombstones. The
-    /// old entries occupy disk space until the ordered store merges its files.
+    /// The bytes that deletes and history compactions have added. Both write tombstones, and the old entries, including the
+    /// large values of compacted revisions, occupy disk space until the ordered store merges its files.
     /// </summary>
     public long DeleteBytes => Volatile.Read(ref _deleteBytes);
 
     internal void Add(StoreTransaction transaction)
     {
-        var (put, delete) = (_putBytes, _deleteBytes + (CopiesOfCompactedKey * transaction.CompactedKeyBytes));
+        var compacted = (CopiesOfCompactedKey * transaction.CompactedKeyBytes) + transaction.CompactedValueBytes;
+        var (put, delete) = (_putBytes, _deleteBytes + compacted);
         for (var i = 0; i < transaction.Events.Count; i++)
         {
             var change = transaction.Events[i];

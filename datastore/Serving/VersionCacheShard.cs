@@ -75,7 +75,7 @@ internal sealed class VersionCacheShard(int bytes)
     {
         lock (_lock)
         {
-            _lastCommit = revision;
+            _lastCommit = Math.Max(_lastCommit, revision);
             Set(hash, key, revision, version);
         }
     }
@@ -84,7 +84,7 @@ internal sealed class VersionCacheShard(int bytes)
     {
         lock (_lock)
         {
-            _lastCommit = revision;
+            _lastCommit = Math.Max(_lastCommit, revision);
             if (Find(hash, key, out var position, out var previous))
                 Unlink(hash, position, previous);
         }
@@ -94,7 +94,8 @@ internal sealed class VersionCacheShard(int bytes)
     {
         lock (_lock)
         {
-            (_end, _lastCommit) = (0, revision);
+            // Views from before and after the reset can have this same revision, but store a version differently.
+            (_end, _lastCommit) = (0, revision + 1);
             Array.Fill(_buckets, None);
         }
     }

@@ -11,7 +11,7 @@ namespace Raft.Benchmarks;
 /// <summary>The load generator's command-line options. <c>run.sh</c> sets the paths.</summary>
 internal sealed class LoadCommand
 {
-    private readonly Option<Part> _part = new("--part") { Description = "The part of the benchmark to run (default: workloads)." };
+    private readonly Option<Part?> _part = new("--part") { Description = "The part of the benchmark to run (default: workloads)." };
     private readonly Option<bool> _quick = new("--quick") { Description = "Run a single short round with a small data set." };
     private readonly Option<int?> _rounds = new("--rounds") { Description = "Number of rounds. The report contains medians." };
     private readonly Option<double?> _seconds = new("--seconds") { Description = "Measured duration of each workload, in seconds." };
@@ -42,14 +42,16 @@ internal sealed class LoadCommand
 
     private async Task<int> MeasureAsync(ParseResult options, CancellationToken stop)
     {
-        var (part, plan, commit) = (options.GetValue(_part), CreatePlan(options), options.GetValue(_commit) ?? "unknown");
+        var part = options.GetValue(_part) ?? Part.Workloads;
+        var (plan, commit) = (CreatePlan(options), options.GetValue(_commit) ?? "unknown");
         plan.Data.Create();
-        var setup = await MachineDescription.DescribeAsync(plan, commit);
+        var setup = await MachineDescription.DescribeAsync(plan, commit, hasOwnLoad: part is Part.Store or Part.Disk);
         var report = await (part switch
         {
             Part.Large => new LargePart(plan, stop).RunAsync(),
             Part.Pause => new PausePart(plan, stop).RunAsync(),
-            Part.Tool => new ToolPart(plan, GetPath(options, _tool), stop).RunAsync(),
+            Part.Store => new StorePart(plan, GetPath(options, _tool), options.GetValue(_only)?.Split(','), stop).RunAsync(),
+            Part.Disk => new DiskPart(plan, stop).RunAsync(),
             _ => new WorkloadsPart(plan, stop).RunAsync(),
         });
         Console.WriteLine(ReportPage.Update("", part, report, setup));
@@ -68,12 +70,12 @@ internal sealed class LoadCommand
 
     private BenchmarkPlan CreatePlan(ParseResult options)
     {
-        var (part, isQuick) = (options.GetValue(_part), options.GetValue(_quick));
+        var (part, isQuick) = (options.GetValue(_part) ?? Part.Workloads, options.GetValue(_quick));
         var servers = options.GetValue(_servers)?.Split(',').ToList() ?? part switch
         {
             Part.Workloads when options.GetValue(_newerEtcd) is null => [ServerKind.Raft, ServerKind.Etcd, ServerKind.Ceiling],
             Part.Workloads => [ServerKind.Raft, ServerKind.Etcd, ServerKind.NewerEtcd, ServerKind.Ceiling],
-            Part.Tool => [ServerKind.Raft, ServerKind.Etcd],
+            Part.Store => [ServerKind.Raft, ServerKind.Etcd],
             _ => [ServerKind.Raft],
         };
         if (options.GetValue(_baseline) is not null)
@@ -83,7 +85,13 @@ internal sealed class LoadCommand
         {
             Servers = [.. servers.Distinct().Select(name => CreateServer(options, name))],
             Loads = LoadList.Matching(options.GetValue(_only)),
-            Keys = options.GetValue(_keys) ?? (part == Part.Large && !isQuick ? LargePart.DefaultKeys : KeySpace.DefaultKeys),
+            Keys = options.GetValue(_keys) ?? part switch
+            {
+                Part.Large when !isQuick => LargePart.DefaultKeys,
+                Part.Store => StorePart.DefaultKeys,
+                Part.Disk => DiskPart.DefaultKeys,
+                _ => KeySpace.DefaultKeys,
+            },
             Rounds = options.GetValue(_rounds) ?? (isQuick ? 1 : null),
             Seconds = options.GetValue(_seconds) ?? (isQuick ? 1.5 : null),
             LeaderKills = options.GetValue(_noFaults) ? 0 : isQuick ? 1 : 3,

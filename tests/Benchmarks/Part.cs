@@ -5,8 +5,9 @@ namespace Raft.Benchmarks;
 /// <summary>The parts of the benchmark, in the order of the report. Each part runs separately.</summary>
 internal enum Part
 {
+    Store,
     Workloads,
+    Disk,
     Large,
     Pause,
-    Tool,
 }

@@ -3,10 +3,11 @@
 
 # Runs the same workloads against this server, etcd and a no-op server. Each runs as three local processes that sync their writes.
 # Prints the results. Without options other than --part, also replaces that part's results in docs/benchmarks.md.
-#   run.sh                     runs the workloads, which takes about 32 minutes, or 46 with NEWER_ETCD
+#   run.sh                     runs the workloads, which takes about 22 minutes
 #   run.sh --part large        measures the memory usage and the restart time with 10 million keys
 #   run.sh --part pause        measures the longest pause of writes under full load for 10 minutes
-#   run.sh --part tool         compares this server and etcd with etcd's own benchmark tool, which takes about 15 minutes
+#   run.sh --part store        compares this server and etcd with large values, in about 8 minutes; another name is tool
+#   run.sh --part disk         measures the disk usage during 30 minutes of a workload shaped like Kubernetes
 #   run.sh --quick             runs one short round, which takes about three minutes
 #   run.sh --baseline PATH     also runs another build of this server
 #   run.sh --only put-,get-64  selects workloads; --servers raft,etcd selects servers; --help lists all options
@@ -61,8 +62,9 @@ if [ "${1:-}" = backup ]; then
 fi
 
 options=()
+if [[ $* =~ --part[\ =]tool ]]; then set -- "${@/%tool/store}"; fi
 if [[ $* =~ ^(--part[\ =][a-z]+)?$ ]]; then options+=(--report "$repository/docs/benchmarks.md"); fi
-if [[ $* =~ --part[\ =]tool ]]; then options+=(--tool "$("$project/etcd-benchmark.sh")"); fi
+if [[ $* =~ --part[\ =]store ]]; then options+=(--tool "$("$project/etcd-benchmark.sh")"); fi
 if [ -n "${NEWER_ETCD:-}" ]; then options+=(--newer-etcd "$NEWER_ETCD"); fi
 etcd=$("$repository/operator/deploy/etcd.sh")
 exec "$program" --data "$data" --raft "$server" --etcd "$etcd" --commit "$(commit | paste -sd ' ')" "${options[@]}" "$@"

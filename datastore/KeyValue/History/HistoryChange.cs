@@ -33,7 +33,7 @@ internal readonly record struct HistoryChange(ChangePosition Position, ReadOnlyM
 
     private StoreEvent ToPutEvent(IStateReader reader, long compacted)
     {
-        var pair = StoredVersion.PairOf(Version.IsEmpty ? HistoryVersions.LookUp(reader, this) : Version);
+        var pair = LargeValues.Complete(reader, StoredVersion.PairOf(Version.IsEmpty ? HistoryVersions.LookUp(reader, this) : Version));
         var isCreated = new StoredPair(pair.Span).CreateRevision == Position.Main;
         return new(Event.Types.EventType.Put, Position.Main, Position.Sub, pair, isCreated ? default : GetPrevious(reader, compacted));
     }

@@ -24,7 +24,7 @@ internal sealed class HistoryVersions
     /// </summary>
     private const int ChangesPerLookup = 64;
 
-    /// <summary>The size of the versions at which the search stops. A small record can belong to a large value.</summary>
+    /// <summary>The size of the versions at which the search stops. In format 4, a small record can belong to a large value.</summary>
     private const int FoundBytesMax = 8 * 1024 * 1024;
 
     private long _foundBytes;

@@ -106,10 +106,10 @@ internal sealed class VersionExport(IStateReader reader, long compacted, long by
         }
     }
 
-    private static KeyVersion ToPut(ReadOnlyMemory<byte> version)
+    private KeyVersion ToPut(ReadOnlyMemory<byte> version)
     {
         var (revision, sub) = StoredVersion.PositionOf(version.Span);
-        return new(revision, sub, IsTombstone: false, StoredVersion.PairOf(version));
+        return new(revision, sub, IsTombstone: false, LargeValues.Complete(reader, StoredVersion.PairOf(version)));
     }
 
     private static KeyVersion ToTombstone(HistoryChange change)

@@ -11,7 +11,10 @@ namespace Raft.KeyValue.Layout;
 /// <remarks>
 /// <code>
 ///   H  main revision, sub revision               history: each change to a key, with the version that it replaced
-///   k  user key                                  the current version of each key
+///   k  user key                                  the current version of each live key
+///   d  user key                                  the tombstone of each deleted key, until the deletion is compacted
+///   V  main revision, sub revision               each key-value pair with a large value
+///   c                                            the progress of the conversion from format 4
 ///   i  escaped user key, main and sub revision   history index: every 16th change to a key
 ///   m  name                                      the state record, alarms, the enabled downgrade
 ///   n  name                                      node metadata: applied index, configuration, members
@@ -25,7 +28,7 @@ namespace Raft.KeyValue.Layout;
 /// <para>
 /// Current versions are separate from the history. Reading a key is therefore a single lookup, which a Bloom filter answers for missing
 /// keys, and a range scan visits each key once, however many versions it has. The trade-off is that a replaced version is written a
-/// second time, to the history.
+/// second time, to the history. Versions only refer to large values, so those are written once, and read only on request.
 /// </para>
 /// <para>
 /// The history is an undo log: a version contains the position of the change that created it, and that change contains the previous
@@ -38,12 +41,15 @@ namespace Raft.KeyValue.Layout;
 /// part of the history does not overlap with new files, and RocksDB compactions do not rewrite it.
 /// </para>
 /// <para>
-/// A deleted key has a tombstone in <c>k</c>, as the head of its linked list, until the deletion is compacted.
+/// Format 4 lacks <c>d</c> and <c>V</c>: its tombstones are in <c>k</c>, and its versions contain all values. Such records remain
+/// valid in format 5, so a store works at every stage of its conversion.
 /// </para>
 /// </remarks>
 internal static class KeyLayout
 {
     public const byte Current = (byte)'k';
+    public const byte Deleted = (byte)'d';
+    public const byte Values = Ports.IOrderedStore.ValueKeyspace;
     public const byte Changes = (byte)'H';
     public const byte Index = (byte)'i';
     public const byte Meta = (byte)'m';
@@ -65,6 +71,9 @@ internal static class KeyLayout
     /// <summary>The key of <see cref="StoreState"/>.</summary>
     public static readonly ReadOnlyMemory<byte> State = "mstate"u8.ToArray();
 
+    /// <summary>The key under which an incomplete conversion stores the next key that it has to examine.</summary>
+    public static readonly ReadOnlyMemory<byte> Conversion = "c"u8.ToArray();
+
     /// <summary>The key prefix for active alarms. It is followed by the alarm type and the member ID.</summary>
     public static readonly ReadOnlyMemory<byte> AlarmPrefix = "malarm/"u8.ToArray();
 
@@ -79,10 +88,6 @@ internal static class KeyLayout
 
     /// <summary>Returns the exclusive end of a keyspace.</summary>
     public static byte[] EndOf(byte keyspace) => [(byte)(keyspace + 1)];
-
-    public static int CurrentLength(ReadOnlySpan<byte> userKey) => 1 + userKey.Length;
-
-    public static void WriteCurrent(Span<byte> target, ReadOnlySpan<byte> userKey) => WritePrefixed(target, Current, userKey);
 
     public static byte[] CurrentKey(ReadOnlySpan<byte> userKey) => Prefixed(Current, userKey);
 
@@ -118,18 +123,20 @@ internal static class KeyLayout
         return key;
     }
 
-    public static void WriteChange(Span<byte> target, ChangePosition position)
+    public static void WriteChange(Span<byte> target, ChangePosition position, byte keyspace = Changes)
     {
-        target[0] = Changes;
+        target[0] = keyspace;
         WritePosition(target[1..], position);
     }
 
-    public static byte[] ChangeKey(ChangePosition position)
+    public static byte[] ChangeKey(ChangePosition position, byte keyspace = Changes)
     {
         var key = new byte[ChangeLength];
-        WriteChange(key, position);
+        WriteChange(key, position, keyspace);
         return key;
     }
+
+    public static byte[] ValueKey(ChangePosition position) => ChangeKey(position, Values);
 
     /// <summary>Decodes the position at the end of a history key or history index key.</summary>
     public static ChangePosition PositionOf(ReadOnlySpan<byte> key)
@@ -175,14 +182,14 @@ internal static class KeyLayout
         BinaryPrimitives.WriteInt32BigEndian(target[sizeof(long)..], position.Sub);
     }
 
-    private static byte[] Prefixed(byte keyspace, ReadOnlySpan<byte> rest)
+    public static byte[] Prefixed(byte keyspace, ReadOnlySpan<byte> rest)
     {
         var key = new byte[1 + rest.Length];
         WritePrefixed(key, keyspace, rest);
         return key;
     }
 
-    private static void WritePrefixed(Span<byte> target, byte keyspace, ReadOnlySpan<byte> rest)
+    public static void WritePrefixed(Span<byte> target, byte keyspace, ReadOnlySpan<byte> rest)
     {
         target[0] = keyspace;
         rest.CopyTo(target[1..]);

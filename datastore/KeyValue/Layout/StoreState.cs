@@ -30,7 +30,10 @@ internal readonly record struct StoreState(
     public const long RevisionJumpMax = 1L << 61;
 
     /// <summary>The format version of <see cref="KeyLayout"/> and all records. Increment it with each incompatible change.</summary>
-    private const byte Format = 4;
+    public const byte LatestFormat = 5;
+
+    /// <summary>The format of an empty store. Members of cluster version 2 can read it.</summary>
+    public const byte InitialFormat = 4;
 
     /// <summary>Every record of format 3 is also valid in format 4, so the next write of this record completes the migration.</summary>
     private const byte OldestFormat = 3;
@@ -43,12 +46,24 @@ internal readonly record struct StoreState(
     public static readonly StoreState Initial = new(1, -1, default, ActiveAlarms.None, SessionState.Initial, AuthVersion.Initial);
 
     /// <summary>Whether the store contains compacted versions that have not been deleted yet.</summary>
-    public bool HasCompactionWork => NextCompaction.Main < CompactedRevision;
+    public bool HasCompactionWork => CompactionEnd.IsAfter(NextCompaction);
+
+    /// <summary>The position at which a compaction ends. It releases the large values that the compacted revision replaced.</summary>
+    public ChangePosition CompactionEnd => SeparatesValues ? ChangePosition.EndOf(CompactedRevision) : new(CompactedRevision, 0);
+
+    public byte Format { get; init; } = InitialFormat;
+
+    /// <summary>Whether large values and tombstones are written to their own keyspaces.</summary>
+    public bool SeparatesValues => Format > InitialFormat;
+
+    /// <summary>Returns the state after a compaction request. The changes of the previous compacted revision are now obsolete.</summary>
+    public StoreState CompactedTo(long revision) =>
+        this with { CompactedRevision = revision, NextCompaction = NextCompaction with { Sub = 0 } };
 
     public static StoreState Read(IOrderedReader reader)
     {
         var record = reader.Get(KeyLayout.State.Span);
-        Protocol.NewerDataException.ThrowIfAbove(Format, record is [var format, ..] ? format : 0, "The store has format");
+        Protocol.NewerDataException.ThrowIfAbove(LatestFormat, record is [var format, ..] ? format : 0, "The store has format");
         return record is null ? Initial : Decode(record);
     }
 
@@ -74,8 +89,11 @@ internal readonly record struct StoreState(
             (ActiveAlarms)record[29],
             SessionState.Decode(record[SessionsOffset..]),
             AuthVersion.Decode(record[AuthOffset..]))
+        {
+            Format = Math.Max(record[0], InitialFormat),
+        }
         : throw new InvalidDataException(
-            $"Unsupported data format: expected version {Format} with {EncodedLength} bytes, got version "
+            $"Unsupported data format: expected version {LatestFormat} with {EncodedLength} bytes, got version "
             + $"{(record.IsEmpty ? 0 : record[0])} with {record.Length} bytes. Start the software version that wrote the data, or remove "
             + "the member from the cluster and add it again with an empty data directory.");
 }

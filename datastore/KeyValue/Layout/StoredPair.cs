@@ -9,14 +9,27 @@ namespace Raft.KeyValue.Layout;
 /// Reads an encoded key-value pair without copying it. The pair is encoded as an <c>mvccpb.KeyValue</c> protobuf message, with the fields
 /// in field-number order and default values omitted.
 /// </summary>
+/// <remarks>
+/// A <i>reference</i> has two further fields in place of the value: the length of the value, and the sub revision under which the complete
+/// pair is stored (see <see cref="KeyLayout.Values"/>).
+/// </remarks>
 internal readonly ref struct StoredPair
 {
+    /// <summary>The size of the largest value that is stored with its key. Up to here, copying it costs less than a lookup.</summary>
+    public const int InlineBytesMax = 512;
+
     private const byte KeyTag = 0x0A;
     private const byte CreateRevisionTag = 0x10;
     private const byte ModRevisionTag = 0x18;
     private const byte VersionTag = 0x20;
     private const byte ValueTag = 0x2A;
     private const byte LeaseTag = 0x30;
+    private const byte ValueLengthTag = 0x38;
+    private const byte SubTag = 0x40;
+
+    private readonly ReadOnlySpan<byte> _value;
+    private readonly int _referencedLength;
+    private readonly int _sub;
 
     public StoredPair(ReadOnlySpan<byte> encoded)
     {
@@ -28,11 +41,13 @@ internal readonly ref struct StoredPair
             switch (tag)
             {
                 case KeyTag: Key = Take(ref encoded, number); break;
-                case ValueTag: Value = Take(ref encoded, number); break;
+                case ValueTag: _value = Take(ref encoded, number); break;
                 case CreateRevisionTag: CreateRevision = (long)number; break;
                 case ModRevisionTag: ModRevision = (long)number; break;
                 case VersionTag: Version = (long)number; break;
                 case LeaseTag: Lease = (long)number; break;
+                case ValueLengthTag: _referencedLength = (int)number; break;
+                case SubTag: _sub = (int)number; break;
                 default: throw new InvalidDataException($"A stored key-value pair contains an unknown field with tag {tag}.");
             }
         }
@@ -46,9 +61,31 @@ internal readonly ref struct StoredPair
 
     public long Version { get; }
 
-    public ReadOnlySpan<byte> Value { get; }
+    public ReadOnlySpan<byte> Value => IsReference ? throw new InvalidOperationException("The value has not been loaded.") : _value;
 
     public long Lease { get; }
+
+    public bool IsReference => _referencedLength != 0;
+
+    public int ValueLength => _value.Length + _referencedLength;
+
+    /// <summary>The position of the complete pair, if this is a reference.</summary>
+    public ChangePosition ValuePosition => new(ModRevision, _sub);
+
+    /// <summary>The encoded length of the pair with its value.</summary>
+    public int CompleteLength => LengthWithoutValue + BytesLength(ValueLength);
+
+    private int LengthWithoutValue => EncodedLength(Key, CreateRevision, ModRevision, Version, default, Lease);
+
+    public int GetReferenceLength(int sub) => LengthWithoutValue + NumberLength(ValueLength) + NumberLength(sub);
+
+    public void EncodeReference(Span<byte> target, int sub)
+    {
+        Encode(target, Key, CreateRevision, ModRevision, Version, default, Lease);
+        target = target[LengthWithoutValue..];
+        WriteNumber(ref target, ValueLengthTag, ValueLength);
+        WriteNumber(ref target, SubTag, sub);
+    }
 
     /// <summary>Converts the key-value pair to an etcd API message.</summary>
     public PairMessage ToMessage(bool keyOnly = false) => new()
@@ -63,8 +100,8 @@ internal readonly ref struct StoredPair
 
     public static int EncodedLength(
         ReadOnlySpan<byte> key, long createRevision, long modRevision, long version, ReadOnlySpan<byte> value, long lease) =>
-        BytesLength(key) + NumberLength(createRevision) + NumberLength(modRevision) + NumberLength(version) + BytesLength(value)
-        + NumberLength(lease);
+        BytesLength(key.Length) + NumberLength(createRevision) + NumberLength(modRevision) + NumberLength(version)
+        + BytesLength(value.Length) + NumberLength(lease);
 
     /// <summary>Writes the key-value pair to a span whose length must equal <see cref="EncodedLength"/>.</summary>
     public static void Encode(
@@ -79,8 +116,7 @@ internal readonly ref struct StoredPair
         WriteNumber(ref target, LeaseTag, lease);
     }
 
-    private static int BytesLength(ReadOnlySpan<byte> bytes) =>
-        bytes.IsEmpty ? 0 : 1 + CodedOutputStream.ComputeUInt64Size((ulong)bytes.Length) + bytes.Length;
+    private static int BytesLength(int bytes) => bytes == 0 ? 0 : 1 + CodedOutputStream.ComputeLengthSize(bytes) + bytes;
 
     private static int NumberLength(long number) => number == 0 ? 0 : 1 + CodedOutputStream.ComputeInt64Size(number);
 

@@ -41,6 +41,10 @@ internal static class StoredVersion
     public static bool IsCompactedTombstone(ReadOnlySpan<byte> version, long compacted) =>
         !version.IsEmpty && IsTombstone(version) && PositionOf(version).Main < compacted;
 
+    /// <summary>Returns the length that the version has in format 4, where it contains its value.</summary>
+    public static int CompleteLengthOf(ReadOnlySpan<byte> version) =>
+        version.IsEmpty ? 0 : new StoredPair(PairOf(version)).CompleteLength + TrailerLength;
+
     public static int AgeOf(ReadOnlySpan<byte> version) => version[^1] & ~TombstoneFlag;
 
     public static ChangePosition PositionOf(ReadOnlySpan<byte> version) =>

@@ -23,7 +23,8 @@ internal static class CompleteStateHash
     {
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
         Append(hash, historyHash);
-        Append(hash, (state with { NextCompaction = default }).Encode()); // compaction progress differs between members
+        // The hash must not depend on the compaction progress or on the format.
+        Append(hash, (state with { NextCompaction = default, Format = StoreState.InitialFormat }).Encode());
         using var cursor = reader.OpenCursor();
         foreach (var keyspace in Keyspaces)
         {

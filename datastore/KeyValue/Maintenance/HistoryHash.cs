@@ -28,7 +28,7 @@ internal static class HistoryHash
             hasCurrent = cursor.MoveNext())
         {
             read?.Invoke(cursor.Value.Length);
-            sum += HashOf(cursor.Value, long.MaxValue, revision, ref keys);
+            sum += HashOf(reader, read, cursor.Value, long.MaxValue, revision, ref keys);
         }
 
         var first = KeyLayout.ChangeKey(new(Math.Max(0, compacted + 1), 0));
@@ -37,7 +37,7 @@ internal static class HistoryHash
             hasCurrent = cursor.MoveNext())
         {
             read?.Invoke(cursor.Value.Length);
-            sum += HashOf(new StoredChange(cursor.Value).Replaced, KeyLayout.PositionOf(cursor.Key).Main, revision, ref keys);
+            sum += HashOf(reader, read, new StoredChange(cursor.Value).Replaced, KeyLayout.PositionOf(cursor.Key).Main, revision, ref keys);
         }
 
         return ((uint)(sum ^ (sum >> 32)), keys);
@@ -47,16 +47,23 @@ internal static class HistoryHash
     /// Hashes one version. Returns 0 for tombstones and for versions that no reader could see, because they were created after the
     /// requested revision or were created and replaced within the same revision.
     /// </summary>
-    private static ulong HashOf(ReadOnlySpan<byte> version, long replacedAt, long revision, ref long keys)
+    private static ulong HashOf(
+        IStateReader reader, Action<int>? read, ReadOnlySpan<byte> version, long replacedAt, long revision, ref long keys)
     {
         if (!StoredVersion.Exists(version))
             return 0;
         var pair = StoredVersion.PairOf(version);
-        var created = new StoredPair(pair).ModRevision;
+        var stored = new StoredPair(pair);
+        var created = stored.ModRevision;
         if (created > revision || created == replacedAt)
             return 0;
         if (replacedAt > revision)
             keys++;
+        if (stored.IsReference)
+        {
+            read?.Invoke(stored.ValueLength);
+            pair = LargeValues.Load(reader, stored.ValuePosition).Span;
+        }
         Span<byte> end = stackalloc byte[sizeof(long)];
         BinaryPrimitives.WriteInt64LittleEndian(end, replacedAt <= revision ? replacedAt : long.MaxValue);
         return Mix(Crc32C.Append(Crc32C.Compute(pair), end));

@@ -8,6 +8,11 @@ namespace Raft.KeyValue.Ports;
 /// </summary>
 public interface IOrderedStore : IOrderedReader
 {
+    /// <summary>
+    /// The first byte of the keys of large values. They are only looked up, so a store can keep them apart and omit them from cursors.
+    /// </summary>
+    const byte ValueKeyspace = (byte)'V';
+
     /// <summary>Opens a view of the current contents. It can be used from any thread.</summary>
     IOrderedReader OpenView();
 
@@ -17,12 +22,6 @@ public interface IOrderedStore : IOrderedReader
 
 public interface IOrderedReader : IDisposable
 {
-    /// <summary>
-    /// A running total of the bytes that reads on the calling thread have loaded from files. A read loads whole blocks, so this includes
-    /// entries next to the requested keys.
-    /// </summary>
-    long LoadedBytes => 0;
-
     /// <summary>Returns a copy of the value, or null if the key does not exist.</summary>
     byte[]? Get(ReadOnlySpan<byte> key);
 

@@ -19,6 +19,6 @@ internal interface IVersionCache
     /// <param name="revision">The revision after the batch.</param>
     void Update(OrderedBatch batch, long revision);
 
-    /// <summary>Clears the cache after the contents of the ordered store have been replaced.</summary>
+    /// <summary>Clears the cache until the next revision, because versions have been rewritten or replaced without one.</summary>
     void Reset(long revision);
 }

@@ -11,8 +11,6 @@ namespace Raft.KeyValue.Reading;
 /// <param name="revision">The current revision of <paramref name="ordered"/>.</param>
 internal sealed class CommittedReader(IOrderedReader ordered, IVersionCache? cache, long revision) : IStateReader
 {
-    public long LoadedBytes => ordered.LoadedBytes;
-
     public bool TryGet(ReadOnlySpan<byte> key, out ReadOnlyMemory<byte> value)
     {
         var found = cache is not null && key[0] == KeyLayout.Current ? GetCached(cache, key) : ordered.Get(key);

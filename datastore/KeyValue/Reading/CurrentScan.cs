@@ -4,10 +4,10 @@ using Raft.KeyValue.Layout;
 
 namespace Raft.KeyValue.Reading;
 
-/// <summary>Scans a range at the current revision, skipping tombstones.</summary>
+/// <summary>Scans a range at the current revision, skipping the tombstones of format 4.</summary>
 internal sealed class CurrentScan(IStateReader reader, KeyRange range) : IPairScan
 {
-    private readonly VersionScan _versions = new(reader, range);
+    private readonly KeyspaceScan _versions = new(reader, range, KeyLayout.Current);
 
     public ReadOnlySpan<byte> Pair => StoredVersion.PairOf(_versions.Version);
 

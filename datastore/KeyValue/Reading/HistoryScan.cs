@@ -15,7 +15,17 @@ internal sealed class HistoryScan(IStateReader reader, KeyRange range, long revi
     /// <summary>The version at the requested revision, or empty if the key has not changed since then.</summary>
     private ReadOnlyMemory<byte> _historical;
 
-    public ReadOnlySpan<byte> Pair => StoredVersion.PairOf(_historical.IsEmpty ? _current.Version : _historical.Span);
+    private bool _needsLookup;
+
+    public ReadOnlySpan<byte> Pair
+    {
+        get
+        {
+            if (_needsLookup && !LookUp())
+                throw new InvalidDataException($"The history lacks a version at revision {revision}.");
+            return StoredVersion.PairOf(_historical.IsEmpty ? _current.Version : _historical.Span);
+        }
+    }
 
     public bool MoveNext()
     {
@@ -32,11 +42,18 @@ internal sealed class HistoryScan(IStateReader reader, KeyRange range, long revi
 
     private bool FindVersion()
     {
-        _historical = default;
-        var position = ChangePosition.EndOf(revision);
-        if (!StoredVersion.PositionOf(_current.Version).IsAfter(position))
-            return StoredVersion.Exists(_current.Version);
-        return PairLookup.TryGetAsOf(reader, _current.Version.ToArray(), position, out _historical)
+        var pair = new StoredPair(StoredVersion.PairOf(_current.Version));
+        var exists = StoredVersion.Exists(_current.Version);
+        (_historical, _needsLookup) = (default, pair.ModRevision > revision);
+
+        // A live key has existed since its create revision, so counting it needs no lookup.
+        return _needsLookup ? (exists && pair.CreateRevision <= revision) || LookUp() : exists;
+    }
+
+    private bool LookUp()
+    {
+        _needsLookup = false;
+        return PairLookup.TryGetAsOf(reader, _current.Version.ToArray(), ChangePosition.EndOf(revision), out _historical)
             && StoredVersion.Exists(_historical.Span);
     }
 }

@@ -31,6 +31,6 @@ internal readonly ref struct KeyRange
 
     public bool IsEmpty => !IsSingleKey && !IsOpen && First.SequenceCompareTo(_end.Span) >= 0;
 
-    /// <summary>Returns the exclusive end of the range in the keyspace of current versions.</summary>
-    public byte[] CurrentEnd() => IsOpen ? KeyLayout.EndOf(KeyLayout.Current) : KeyLayout.CurrentKey(_end.Span);
+    /// <summary>Returns the exclusive end of the range in a keyspace of user keys.</summary>
+    public byte[] EndIn(byte keyspace) => IsOpen ? KeyLayout.EndOf(keyspace) : KeyLayout.Prefixed(keyspace, _end.Span);
 }

@@ -13,6 +13,9 @@ internal sealed class MeteredReader(IStateReader reader, Action<int>? report) : 
     private const int BytesPerRecord = 2_048;
     private const int SkippedEntriesPerRecord = 4;
 
+    /// <summary>A large value costs less per byte, because it is copied only once and fills a block of its own.</summary>
+    private const int LargeValueDiscount = 4;
+
     private long _nextReport = ReportInterval;
 
     /// <summary>The cost so far. Visiting a small record costs 1.</summary>
@@ -21,7 +24,7 @@ internal sealed class MeteredReader(IStateReader reader, Action<int>? report) : 
     public bool TryGet(ReadOnlySpan<byte> key, out ReadOnlyMemory<byte> value)
     {
         var exists = reader.TryGet(key, out value);
-        Charge(value.Length, skippedEntries: 0);
+        Charge(key[0] == Layout.KeyLayout.Values ? value.Length / LargeValueDiscount : value.Length, skippedEntries: 0);
         return exists;
     }
 

@@ -11,22 +11,28 @@ internal static class PairLookup
 
     /// <summary>Finds the current key-value pair for a key with a single lookup. Returns false if the key does not exist.</summary>
     public static bool TryGetCurrent(IStateReader reader, ReadOnlySpan<byte> userKey, out ReadOnlyMemory<byte> pair) =>
-        TryGetCurrentVersion(reader, userKey, out var version) & TryGetPair(version, out pair);
+        TryGetIn(reader, KeyLayout.Current, userKey, out var version) & TryGetPair(version, out pair);
 
     /// <summary>Finds the current version of a key, which can be a tombstone. Returns false if there is none.</summary>
-    public static bool TryGetCurrentVersion(IStateReader reader, ReadOnlySpan<byte> userKey, out ReadOnlyMemory<byte> version)
+    public static bool TryGetCurrentVersion(IStateReader reader, ReadOnlySpan<byte> userKey, out ReadOnlyMemory<byte> version) =>
+        TryGetIn(reader, KeyLayout.Current, userKey, out version) || TryGetIn(reader, KeyLayout.Deleted, userKey, out version);
+
+    public static bool TryGetIn(IStateReader reader, byte keyspace, ReadOnlySpan<byte> userKey, out ReadOnlyMemory<byte> version)
     {
-        var length = KeyLayout.CurrentLength(userKey);
+        var length = 1 + userKey.Length;
         var key = length <= StackLimit ? stackalloc byte[length] : new byte[length];
-        KeyLayout.WriteCurrent(key, userKey);
+        KeyLayout.WritePrefixed(key, keyspace, userKey);
         return reader.TryGet(key, out version);
     }
 
     /// <summary>
     /// Finds a key-value pair as of a revision that has not been compacted. Returns false if the key did not exist at that revision.
     /// </summary>
-    public static bool TryGetAt(IStateReader reader, ReadOnlySpan<byte> userKey, long revision, out ReadOnlyMemory<byte> pair)
+    public static bool TryGetAt(IStateReader reader, ReadOnlySpan<byte> userKey, long revision, long latest, out ReadOnlyMemory<byte> pair)
     {
+        if (revision == latest)
+            return TryGetCurrent(reader, userKey, out pair);
+
         pair = default;
         return TryGetCurrentVersion(reader, userKey, out var current)
             && TryGetAsOf(reader, current, ChangePosition.EndOf(revision), out var version)
@@ -80,7 +86,7 @@ internal static class PairLookup
         var userKey = new StoredPair(StoredVersion.PairOf(current.Span)).Key;
         var start = KeyLayout.IndexKey(userKey, change.Next);
         var end = KeyLayout.IndexKey(userKey, ChangePosition.EndOf(long.MaxValue));
-        using var cursor = reader.OpenCursor();
+        using var cursor = reader.OpenCursor(end);
         return cursor.SeekAtOrAfter(start) && cursor.Key.SequenceCompareTo(end) < 0 ? KeyLayout.PositionOf(cursor.Key) : null;
     }
 }

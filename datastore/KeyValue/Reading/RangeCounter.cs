@@ -8,7 +8,7 @@ namespace Raft.KeyValue.Reading;
 
 /// <summary>
 /// Counts the keys in a range by correcting the cached count of a similar range. The corrections cover the changes since that count, and
-/// the keys between the starts of the two ranges. For a paginating client, those keys are the previous page.
+/// the keys between the starts of the two ranges.
 /// </summary>
 internal sealed class RangeCounter(MeteredReader reader, IRangeCountCache cache, long current, long compacted)
 {
@@ -23,6 +23,9 @@ internal sealed class RangeCounter(MeteredReader reader, IRangeCountCache cache,
         cache.Add(new RangeCount(first, end, revision, count));
         return count;
     }
+
+    /// <summary>Caches the count for the next page of a paginating client.</summary>
+    public void Remember(RangeCount next) => cache.Add(next);
 
     private static long CountRemaining(IPairScan scan)
     {

@@ -101,8 +101,8 @@ internal sealed class RangeQuery
         var range = new KeyRange(_request.Key, _request.RangeEnd);
         if (range.IsSingleKey)
         {
-            if (PairLookup.TryGetAt(reader, range.First, revision, out var pair))
-                Add(pair.Span);
+            if (PairLookup.TryGetAt(reader, range.First, revision, current, out var pair))
+                Add(reader, pair.Span);
             return;
         }
 
@@ -111,16 +111,18 @@ internal sealed class RangeQuery
         using var scan = Scan(reader, range, revision, current);
         while (scan.MoveNext())
         {
-            Add(scan.Pair);
+            Add(reader, _pairs.Count < _pairsMax ? scan.Pair : default);
             if (counter is not null && _count - UncachedKeysMax >= _pairsMax)
             {
                 _count = counter.Count(_request.Key, _request.RangeEnd, revision, scan, _count);
+                if (_pairs is [.., var last, _])
+                    counter.Remember(new(ByteString.CopyFrom([.. last.Key.Span, 0]), _request.RangeEnd, revision, _count - _request.Limit));
                 return;
             }
         }
     }
 
-    private void Add(ReadOnlySpan<byte> encoded)
+    private void Add(IStateReader reader, ReadOnlySpan<byte> encoded)
     {
         _count++;
         if (_pairs.Count >= _pairsMax)
@@ -137,8 +139,8 @@ internal sealed class RangeQuery
         }
 
         var withoutValue = !NeedsValues(_request);
-        _read?.Invoke(withoutValue ? pair.Key.Length : encoded.Length);
-        _pairs.Add(pair.ToMessage(withoutValue));
+        _read?.Invoke(withoutValue ? pair.Key.Length : pair.IsReference ? pair.CompleteLength : encoded.Length);
+        _pairs.Add(LargeValues.ToMessage(reader, pair, withoutValue));
     }
 
     private bool SortsBefore(StoredPair pair, PairMessage other) =>

@@ -12,7 +12,7 @@ namespace Raft.KeyValue.ReleasedLogs;
 
 /// <summary>
 /// Enforces <see cref="Command.CostLimit"/>, which only release d45b4d55 proposes. The formula decides whether the entries in that
-/// release's logs and archives take effect, so it must never change. Costs are measured in keys.
+/// release's logs and archives take effect, so it must never change. Costs are measured in keys, and sizes are those of format 4.
 /// </summary>
 internal sealed class CostLimitReplay(IStateReader reader, long compacted, CostLimit limit) : IStateReader
 {
@@ -51,9 +51,10 @@ internal sealed class CostLimitReplay(IStateReader reader, long compacted, CostL
     public bool TryGet(ReadOnlySpan<byte> key, out ReadOnlyMemory<byte> value)
     {
         var exists = reader.TryGet(key, out value);
-        if (exists && key[0] == KeyLayout.Current && StoredVersion.IsCompactedTombstone(value.Span, compacted))
+        if (exists && key[0] != KeyLayout.Changes && StoredVersion.IsCompactedTombstone(value.Span, compacted))
             (exists, value) = (false, default);
-        _readBytes += value.Length;
+        var version = exists && key[0] == KeyLayout.Changes ? new StoredChange(value.Span).Replaced : value.Span;
+        _readBytes += value.Length - version.Length + StoredVersion.CompleteLengthOf(version);
         return exists;
     }
 
@@ -118,12 +119,12 @@ internal sealed class CostLimitReplay(IStateReader reader, long compacted, CostL
         if (range.IsSingleKey)
         {
             if (_puts is not null && PairLookup.TryGetCurrentVersion(this, range.First, out var version))
-                _remaining -= CostOf(version.Length);
+                _remaining -= CostOf(StoredVersion.CompleteLengthOf(version.Span));
             return;
         }
         using var scan = new VersionScan(reader, range);
         while (MoveNext(scan))
-            _remaining -= 1 + CostOf(scan.Version.Length);
+            _remaining -= 1 + CostOf(StoredVersion.CompleteLengthOf(scan.Version));
 
         long CostOf(long bytes) => ((copies * bytes) + (BytesPerKey / 2)) / BytesPerKey;
     }
@@ -135,14 +136,14 @@ internal sealed class CostLimitReplay(IStateReader reader, long compacted, CostL
         if (range.IsSingleKey)
         {
             _readBytes = 0;
-            PairLookup.TryGetAt(this, range.First, revision, out _);
+            PairLookup.TryGetAt(this, range.First, revision, latest: 0, out _);
             _remaining -= KeysPerHistoricalRead + (_readBytes / BytesPerKey);
             return;
         }
         using var scan = new VersionScan(reader, range);
         while (MoveNext(scan))
         {
-            _readBytes = scan.Version.Length;
+            _readBytes = StoredVersion.CompleteLengthOf(scan.Version);
             if (StoredVersion.PositionOf(scan.Version).Main > revision)
                 PairLookup.TryGetAsOf(this, scan.Version.ToArray(), ChangePosition.EndOf(revision), out _);
             _remaining -= KeysPerHistoricalRead + (_readBytes / BytesPerKey);
@@ -164,7 +165,7 @@ internal sealed class CostLimitReplay(IStateReader reader, long compacted, CostL
                 if (position.Main <= limit.CheckedRevision)
                     break;
                 version = PairLookup.GetReplaced(reader, position).Span;
-                _remaining -= version.IsEmpty ? 0 : 1 + (version.Length / OverwrittenBytesPerKey);
+                _remaining -= version.IsEmpty ? 0 : 1 + (StoredVersion.CompleteLengthOf(version) / OverwrittenBytesPerKey);
             }
             return true;
         }

@@ -54,6 +54,6 @@ internal static class RevocationBatches
     public static int CostOf(IStateReader reader, byte[] key)
     {
         PairLookup.TryGetCurrentVersion(reader, key, out var version);
-        return 1 + (key.Length / KeyBytesPerKey) + (version.Length / BytesPerKey);
+        return 1 + (key.Length / KeyBytesPerKey) + (StoredVersion.CompleteLengthOf(version.Span) / BytesPerKey);
     }
 }

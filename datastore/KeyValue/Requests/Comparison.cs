@@ -30,35 +30,36 @@ internal static class Comparison
         if (range.IsSingleKey)
         {
             return PairLookup.TryGetCurrent(reader, range.First, out var pair)
-                ? Holds(compare, new StoredPair(pair.Span))
-                : HoldsForMissingKey(compare);
+                ? Holds(reader, compare, new StoredPair(pair.Span))
+                : HoldsForMissingKey(reader, compare);
         }
 
         if (range.IsEmpty)
-            return HoldsForMissingKey(compare);
+            return HoldsForMissingKey(reader, compare);
 
         using var scan = new CurrentScan(reader, range);
         if (!scan.MoveNext())
-            return HoldsForMissingKey(compare);
+            return HoldsForMissingKey(reader, compare);
         do
         {
-            if (!Holds(compare, new StoredPair(scan.Pair)))
+            if (!Holds(reader, compare, new StoredPair(scan.Pair)))
                 return false;
         }
         while (scan.MoveNext());
         return true;
     }
 
-    private static bool HoldsForMissingKey(Compare compare) => compare.Target != CompareTarget.Value && Holds(compare, default);
+    private static bool HoldsForMissingKey(IStateReader reader, Compare compare) =>
+        compare.Target != CompareTarget.Value && Holds(reader, compare, default);
 
-    private static bool Holds(Compare compare, StoredPair pair)
+    private static bool Holds(IStateReader reader, Compare compare, StoredPair pair)
     {
         var order = compare.Target switch
         {
             CompareTarget.Version => pair.Version.CompareTo(compare.Version),
             CompareTarget.Create => pair.CreateRevision.CompareTo(compare.CreateRevision),
             CompareTarget.Mod => pair.ModRevision.CompareTo(compare.ModRevision),
-            CompareTarget.Value => pair.Value.SequenceCompareTo(compare.Value.Span),
+            CompareTarget.Value => LargeValues.ValueOf(reader, pair).SequenceCompareTo(compare.Value.Span),
             CompareTarget.Lease => pair.Lease.CompareTo(compare.Lease),
             _ => 0,
         };

@@ -42,7 +42,7 @@ internal sealed class OperationExecutor(IStateReader reader, StoreState state, R
             PairLookup.TryGetCurrent(reader, request.Key.Span, out var pair);
             var old = new StoredPair(pair.Span);
             if (request.IgnoreValue)
-                value = old.Value;
+                value = LargeValues.ValueOf(reader, old);
             if (request.IgnoreLease)
                 lease = old.Lease;
         }
@@ -50,7 +50,7 @@ internal sealed class OperationExecutor(IStateReader reader, StoreState state, R
         var previous = Writer.Put(request.Key.Span, value, lease);
         var response = new PutResponse { Header = Header() };
         if (request.PrevKv && !previous.IsEmpty)
-            response.PrevKv = new StoredPair(previous.Span).ToMessage();
+            response.PrevKv = LargeValues.ToMessage(reader, new StoredPair(previous.Span));
         return response;
     }
 
@@ -61,7 +61,7 @@ internal sealed class OperationExecutor(IStateReader reader, StoreState state, R
         if (request.PrevKv)
         {
             foreach (var pair in deleted)
-                response.PrevKvs.Add(new StoredPair(pair.Span).ToMessage());
+                response.PrevKvs.Add(LargeValues.ToMessage(reader, new StoredPair(pair.Span)));
         }
 
         return response;

@@ -10,8 +10,9 @@ using Raft.Protocol.V1;
 namespace Raft.KeyValue.Requests;
 
 /// <summary>
-/// Measures the footprint of a write: the memory for the live key-value pairs that it replaces, deletes or returns. Deleted keys and the
-/// state of caches and files do not count. The measurement stops at the limit.
+/// Measures the footprint of a write: the memory for the live key-value pairs that it replaces, deletes or returns. A large value counts
+/// only if it is returned or written again. Deleted keys and the state of caches and files do not count.
+/// The measurement stops at the limit.
 /// </summary>
 public sealed class WriteFootprint
 {
@@ -98,7 +99,15 @@ public sealed class WriteFootprint
     private void Add(TxnRequest request)
     {
         foreach (var compare in request.Compare)
-            AddPairs(compare.Key, compare.RangeEnd, _state.Revision, pairsMax: 0, static _ => 0);
+        {
+            // A compared value does not stay in memory, but loading it takes time, which the meter of IsExpensive has to see.
+            var isTimed = compare.Target == Compare.Types.CompareTarget.Value && _reader is MeteredReader;
+            AddPairs(compare.Key, compare.RangeEnd, _state.Revision, isTimed ? long.MaxValue : 0, pair =>
+            {
+                LargeValues.ValueOf(_reader, pair);
+                return 0;
+            });
+        }
         var before = _total;
         Add(request.Success);
         (var success, _total) = (_total, IsExceeded ? _total : before);
@@ -111,7 +120,7 @@ public sealed class WriteFootprint
         foreach (var operation in operations)
         {
             if (operation.RequestPut is { } put)
-                AddReplaced(put.Key, ByteString.Empty, put.PrevKv, writes: put.IgnoreValue ? 2 : 1);
+                AddReplaced(put.Key, ByteString.Empty, put.PrevKv, isRewritten: put.IgnoreValue);
             else if (operation.RequestDeleteRange is { } delete)
                 AddReplaced(delete.Key, delete.RangeEnd, delete.PrevKv);
             else if (operation.RequestRange is { } range)
@@ -121,10 +130,10 @@ public sealed class WriteFootprint
         }
     }
 
-    private void AddReplaced(ByteString key, ByteString end, bool isReturned, int writes = 1) =>
+    private void AddReplaced(ByteString key, ByteString end, bool isReturned, bool isRewritten = false) =>
         AddPairs(key, end, _state.Revision, long.MaxValue, pair =>
-            (writes * SizeOf(pair, withValue: true)) + ((long)Copies * KeyRepetitions * pair.Key.Length)
-            + (isReturned ? _limits.ResponseFactor * SizeOf(pair, withValue: true) : 0));
+            SizeOf(pair, withValue: !pair.IsReference) + ((long)Copies * KeyRepetitions * pair.Key.Length)
+            + (((isReturned ? _limits.ResponseFactor : 0) + (isRewritten ? 1 : 0)) * SizeOf(pair, withValue: true)));
 
     private void AddReturned(RangeRequest request)
     {
@@ -152,7 +161,7 @@ public sealed class WriteFootprint
             return;
         if (range.IsSingleKey)
         {
-            if (PairLookup.TryGetAt(_reader, range.First, revision, out var pair))
+            if (PairLookup.TryGetAt(_reader, range.First, revision, _state.Revision, out var pair))
                 AddPair(pair.Span);
             return;
         }
@@ -166,5 +175,5 @@ public sealed class WriteFootprint
     }
 
     private static long SizeOf(StoredPair pair, bool withValue) =>
-        OverheadBytes + ((long)Copies * (pair.Key.Length + (withValue ? pair.Value.Length : 0)));
+        OverheadBytes + ((long)Copies * (pair.Key.Length + (withValue ? pair.ValueLength : 0)));
 }

@@ -24,15 +24,23 @@ internal sealed class ByteArena
 
     public long AllocatedBytes { get; private set; }
 
+    public Memory<byte> CreateKey(byte keyspace, ReadOnlySpan<byte> userKey)
+    {
+        var key = Allocate(1 + userKey.Length);
+        Layout.KeyLayout.WritePrefixed(key.Span, keyspace, userKey);
+        return key;
+    }
+
+    /// <summary>Returns a buffer with undefined contents.</summary>
     public Memory<byte> Allocate(int length)
     {
         AllocatedBytes += length;
         if (length > LargestChunk / 4)
-            return new byte[length];
+            return GC.AllocateUninitializedArray<byte>(length);
         if (length > _free.Length)
         {
             _chunk = AllocatedBytes > LargeTransaction ? LargeTransactionChunk : Math.Min(Math.Max(_chunk * 2, length), LargestChunk);
-            _free = new byte[_chunk];
+            _free = GC.AllocateUninitializedArray<byte>(_chunk);
         }
 
         var buffer = _free[..length];

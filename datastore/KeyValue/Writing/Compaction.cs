@@ -6,62 +6,76 @@ using Raft.KeyValue.Reading;
 namespace Raft.KeyValue.Writing;
 
 /// <summary>
-/// Deletes compacted changes from the history, a limited number at a time. With each change, it deletes the replaced version, the index
-/// entry and, if the key is still deleted, its tombstone. Current versions of existing keys are not affected.
+/// Deletes compacted changes from the history, a limited number at a time. With each change, it deletes the replaced version and its value,
+/// the index entry and, if the key is still deleted, its tombstone. Current versions of existing keys are not affected.
 /// </summary>
 /// <remarks>
 /// The changes at the compacted revision itself remain until the next compaction, because a watch can start at this revision. Their
-/// tombstones remain too, because the same revision may have put the key and then deleted it.
+/// tombstones remain too, because the same revision may have put the key and then deleted it. Only the large values of
+/// earlier revisions that they replaced are deleted at once.
 /// </remarks>
 internal static class Compaction
 {
     /// <summary>A step ends once it has read this many bytes of changes. Other writes wait while a step reads the changes.</summary>
     private const int StepBytes = 4 * 1024 * 1024;
 
-    /// <summary>The number of loaded bytes after which a step ends. The lookup of a small key also loads the adjacent entries.</summary>
-    private const int StepLoadedBytes = 16 * 1024 * 1024;
-
     /// <summary>
-    /// Processes up to the given number of changes. Returns the position of the next unprocessed change and the size of the deleted keys.
+    /// Processes up to the given number of changes. Returns the position of the next unprocessed change and the size of the deleted
+    /// keys and large values.
     /// </summary>
-    public static (ChangePosition Next, long KeyBytes) Step(Overlay overlay, StoreState state, int maxChanges, Func<bool>? shouldStop)
+    public static (ChangePosition Next, long KeyBytes, long ValueBytes) Step(
+        Overlay overlay, StoreState state, int maxChanges, Func<bool>? shouldStop)
     {
-        var obsolete = new List<byte[]>();
+        var obsolete = new List<(byte[] Key, long ValueBytes)>();
         var next = FindObsolete(overlay, state, maxChanges, shouldStop, obsolete);
-        foreach (var key in obsolete)
+        foreach (var (key, _) in obsolete)
             overlay.Delete(key);
-        return (next, obsolete.Sum(static key => (long)key.Length));
+        return (next, obsolete.Sum(static one => (long)one.Key.Length), obsolete.Sum(static one => one.ValueBytes));
     }
 
     private static ChangePosition FindObsolete(
-        Overlay overlay, StoreState state, int maxChanges, Func<bool>? shouldStop, List<byte[]> obsolete)
+        Overlay overlay, StoreState state, int maxChanges, Func<bool>? shouldStop, List<(byte[] Key, long ValueBytes)> obsolete)
     {
-        using var cursor = overlay.OpenCursor();
-        var (processed, bytes, loadedBefore) = (0, 0L, overlay.LoadedBytes);
+        using var cursor = overlay.OpenCursor(KeyLayout.ChangeKey(state.CompactionEnd));
+        var (processed, bytes) = (0, 0L);
         for (var hasCurrent = cursor.SeekAtOrAfter(KeyLayout.ChangeKey(state.NextCompaction));
             hasCurrent && cursor.Key[0] == KeyLayout.Changes;
             hasCurrent = cursor.MoveNext())
         {
             var position = KeyLayout.PositionOf(cursor.Key);
-            if (position.Main >= state.CompactedRevision)
+            if (!state.CompactionEnd.IsAfter(position))
                 break;
-            var hasReadEnough = bytes >= StepBytes || overlay.LoadedBytes - loadedBefore >= StepLoadedBytes;
-            if (processed > 0 && (processed == maxChanges || hasReadEnough || shouldStop?.Invoke() == true))
+            if (processed > 0 && (processed == maxChanges || bytes >= StepBytes || shouldStop?.Invoke() == true))
                 return position;
 
             processed++;
             bytes += cursor.Value.Length;
             var change = new StoredChange(cursor.Value);
-            if (change.IsDelete && IsCurrent(overlay, change.Key, position))
-                obsolete.Add(KeyLayout.CurrentKey(change.Key));
+            var replaced = change.Replaced.IsEmpty ? default : new StoredPair(StoredVersion.PairOf(change.Replaced));
+            if (replaced.IsReference && replaced.ModRevision < state.CompactedRevision)
+                obsolete.Add((KeyLayout.ValueKey(replaced.ValuePosition), replaced.ValueLength));
+            if (position.Main == state.CompactedRevision)
+                continue;
+
+            if (change.IsDelete && FindTombstone(overlay, change.Key, position) is { } tombstone)
+                obsolete.Add((tombstone, 0));
             if (change.IsIndexed)
-                obsolete.Add(KeyLayout.IndexKey(change.Key, position));
-            obsolete.Add(cursor.Key.ToArray());
+                obsolete.Add((KeyLayout.IndexKey(change.Key, position), 0));
+            obsolete.Add((cursor.Key.ToArray(), 0));
         }
 
-        return new ChangePosition(state.CompactedRevision, 0);
+        return state.CompactionEnd;
     }
 
-    private static bool IsCurrent(Overlay overlay, ReadOnlySpan<byte> key, ChangePosition position) =>
-        PairLookup.TryGetCurrentVersion(overlay, key, out var current) && StoredVersion.PositionOf(current.Span) == position;
+    /// <summary>Returns the store key of the tombstone that a change has created, or null if the key has changed since.</summary>
+    private static byte[]? FindTombstone(Overlay overlay, ReadOnlySpan<byte> key, ChangePosition position)
+    {
+        foreach (var keyspace in (ReadOnlySpan<byte>)[KeyLayout.Deleted, KeyLayout.Current])
+        {
+            if (PairLookup.TryGetIn(overlay, keyspace, key, out var current))
+                return StoredVersion.PositionOf(current.Span) == position ? KeyLayout.Prefixed(keyspace, key) : null;
+        }
+
+        return null;
+    }
 }

@@ -42,7 +42,8 @@ internal sealed class Overlay : IStateReader
 
     public bool IsEmpty => _writes.Count == 0;
 
-    public long LoadedBytes => _committed.LoadedBytes;
+    /// <summary>The total size of the large values that this transaction has loaded. Its responses can hold them.</summary>
+    public long LoadedValueBytes { get; private set; }
 
     /// <summary>
     /// The total number of lookups, key comparisons and cursor moves. Tests use this count to verify that the cost is O(n log n).
@@ -72,7 +73,7 @@ internal sealed class Overlay : IStateReader
         _writes.Clear();
         _indices.Clear();
         _runs.Clear();
-        (_committed, _sorted) = (committed, 0);
+        (_committed, _sorted, LoadedValueBytes) = (committed, 0, 0);
     }
 
     /// <summary>Sets a key. The caller must not modify the key and value buffers afterwards.</summary>
@@ -98,7 +99,10 @@ internal sealed class Overlay : IStateReader
         }
 
         if (_committed.TryGet(key, out value))
+        {
+            LoadedValueBytes += key[0] == IOrderedStore.ValueKeyspace ? value.Length : 0;
             return true;
+        }
         indices[key] = Absent;
         return false;
     }

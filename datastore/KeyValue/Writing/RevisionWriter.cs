@@ -11,13 +11,13 @@ namespace Raft.KeyValue.Writing;
 /// Writes the changes of one command. The changes share one revision and have consecutive sub revisions. A command without changes does not
 /// create a revision.
 /// </summary>
-internal sealed class RevisionWriter(Overlay overlay, ByteArena arena, List<StoreEvent> events, long revision, long compacted)
+internal sealed class RevisionWriter(Overlay overlay, ByteArena arena, List<StoreEvent> events, long revision, StoreState state)
 {
     /// <summary>The number of deletes above which overlay capacity is reserved in advance.</summary>
     private const int ManyDeletes = 1_000;
 
-    /// <summary>The number of writes per deleted key: the tombstone and the history record.</summary>
-    private const int WritesPerDelete = 2;
+    /// <summary>The number of writes per deleted key: the removal, the tombstone and the history record.</summary>
+    private const int WritesPerDelete = 3;
 
     private int _changes;
 
@@ -29,10 +29,9 @@ internal sealed class RevisionWriter(Overlay overlay, ByteArena arena, List<Stor
     /// <summary>Puts a key. Returns the previous key-value pair, or an empty buffer if the key did not exist.</summary>
     public ReadOnlyMemory<byte> Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long lease)
     {
-        var storeKey = CurrentKey(key);
-        overlay.TryGet(storeKey.Span, out var replaced);
+        var replaced = TakeCurrent(key);
         var exists = StoredVersion.Exists(replaced.Span);
-        if (StoredVersion.IsCompactedTombstone(replaced.Span, compacted))
+        if (StoredVersion.IsCompactedTombstone(replaced.Span, state.CompactedRevision))
             replaced = default;
         var change = CreateChange(key, replaced.Span);
         var previous = exists ? StoredVersion.PairOf(StoredChange.ReplacedBy(change)) : default;
@@ -42,7 +41,7 @@ internal sealed class RevisionWriter(Overlay overlay, ByteArena arena, List<Stor
         var version = CreateVersion(key, created, old.Version + 1, value, lease);
         if (old.Lease != lease)
             MoveToLease(key, old.Lease, lease);
-        Write(Event.Types.EventType.Put, key, storeKey, version, change, previous);
+        Write(Event.Types.EventType.Put, key, version, change, previous);
         return previous;
     }
 
@@ -62,7 +61,7 @@ internal sealed class RevisionWriter(Overlay overlay, ByteArena arena, List<Stor
     /// <summary>Deletes a key. Has no effect if the key does not exist.</summary>
     public void Delete(ReadOnlySpan<byte> key)
     {
-        if (PairLookup.TryGetCurrentVersion(overlay, key, out var version) && StoredVersion.Exists(version.Span))
+        if (PairLookup.TryGetIn(overlay, KeyLayout.Current, key, out var version) && StoredVersion.Exists(version.Span))
             WriteTombstone(CreateChange(key, version.Span));
     }
 
@@ -72,15 +71,15 @@ internal sealed class RevisionWriter(Overlay overlay, ByteArena arena, List<Stor
     /// </summary>
     public void Import(StoredPair pair, int sub, bool isTombstone)
     {
-        var storeKey = CurrentKey(pair.Key);
-        var oldLease = overlay.TryGet(storeKey.Span, out var replaced) ? new StoredPair(StoredVersion.PairOf(replaced.Span)).Lease : 0;
+        var replaced = TakeCurrent(pair.Key);
+        var oldLease = replaced.IsEmpty ? 0 : new StoredPair(StoredVersion.PairOf(replaced.Span)).Lease;
         var content = isTombstone ? default : pair;
         var version = CreateVersion(pair.Key, content.CreateRevision, content.Version, content.Value, content.Lease);
         if (oldLease != content.Lease)
             MoveToLease(pair.Key, oldLease, content.Lease);
         _changes = sub;
         var change = CreateChange(pair.Key, replaced.Span);
-        Write(isTombstone ? Event.Types.EventType.Delete : Event.Types.EventType.Put, pair.Key, storeKey, version, change, default);
+        Write(isTombstone ? Event.Types.EventType.Delete : Event.Types.EventType.Put, pair.Key, version, change, default);
     }
 
     /// <summary>Replaces the version in a history record with a tombstone. Returns the deleted key-value pair.</summary>
@@ -93,7 +92,7 @@ internal sealed class RevisionWriter(Overlay overlay, ByteArena arena, List<Stor
         if (old.Lease != 0)
             MoveToLease(old.Key, old.Lease, lease: 0);
         var previous = old.ModRevision == revision ? GetAtPreviousRevision(version) : pair;
-        Write(Event.Types.EventType.Delete, old.Key, CurrentKey(old.Key), tombstone, change, previous);
+        Write(Event.Types.EventType.Delete, old.Key, tombstone, change, previous);
         return pair;
     }
 
@@ -117,14 +116,14 @@ internal sealed class RevisionWriter(Overlay overlay, ByteArena arena, List<Stor
         var changes = new List<Memory<byte>>();
         if (range.IsSingleKey)
         {
-            if (PairLookup.TryGetCurrentVersion(overlay, range.First, out var version) && StoredVersion.Exists(version.Span))
+            if (PairLookup.TryGetIn(overlay, KeyLayout.Current, range.First, out var version) && StoredVersion.Exists(version.Span))
                 changes.Add(CreateChange(range.First, version.Span));
             return changes;
         }
 
         if (range.IsEmpty)
             return changes;
-        using var scan = new VersionScan(overlay, range);
+        using var scan = new KeyspaceScan(overlay, range, KeyLayout.Current);
         while (scan.MoveNext())
         {
             if (StoredVersion.Exists(scan.Version))
@@ -144,17 +143,11 @@ internal sealed class RevisionWriter(Overlay overlay, ByteArena arena, List<Stor
 
     /// <summary>Writes the new current version of a key, and moves the replaced version to the history.</summary>
     /// <param name="key">The user key.</param>
-    /// <param name="storeKey">The key of the current version in the ordered store.</param>
     /// <param name="version">The new version.</param>
     /// <param name="change">The history record, from <see cref="CreateChange"/>.</param>
     /// <param name="previous">The previous key-value pair for watchers.</param>
     private void Write(
-        Event.Types.EventType type,
-        ReadOnlySpan<byte> key,
-        Memory<byte> storeKey,
-        Memory<byte> version,
-        Memory<byte> change,
-        ReadOnlyMemory<byte> previous)
+        Event.Types.EventType type, ReadOnlySpan<byte> key, Memory<byte> version, Memory<byte> change, ReadOnlyMemory<byte> previous)
     {
         var position = new ChangePosition(revision, _changes);
         var replaced = StoredChange.ReplacedBy(change);
@@ -164,7 +157,11 @@ internal sealed class RevisionWriter(Overlay overlay, ByteArena arena, List<Stor
             overlay.Put(KeyLayout.IndexKey(key, position), ReadOnlyMemory<byte>.Empty);
         var isDelete = type == Event.Types.EventType.Delete;
         StoredVersion.WriteTrailer(version.Span, position.Sub, isIndexed ? 0 : age, isTombstone: isDelete);
-        overlay.Put(storeKey, version);
+        var storeKey = arena.CreateKey(KeyLayout.Current, key);
+        if (state.SeparatesValues)
+            VersionPlacement.Write(overlay, arena, storeKey, version);
+        else
+            overlay.Put(storeKey, version);
 
         var changeKey = arena.Allocate(KeyLayout.ChangeLength);
         KeyLayout.WriteChange(changeKey.Span, position);
@@ -184,11 +181,16 @@ internal sealed class RevisionWriter(Overlay overlay, ByteArena arena, List<Stor
             overlay.Put(KeyLayout.AttachedKey(lease, key), ReadOnlyMemory<byte>.Empty);
     }
 
-    private Memory<byte> CurrentKey(ReadOnlySpan<byte> key)
+    /// <summary>Returns the version that a put replaces, if any, and removes the key from the deleted keys.</summary>
+    private ReadOnlyMemory<byte> TakeCurrent(ReadOnlySpan<byte> key)
     {
-        var storeKey = arena.Allocate(KeyLayout.CurrentLength(key));
-        KeyLayout.WriteCurrent(storeKey.Span, key);
-        return storeKey;
+        if (!PairLookup.TryGetIn(overlay, KeyLayout.Current, key, out var version)
+            && PairLookup.TryGetIn(overlay, KeyLayout.Deleted, key, out version))
+        {
+            overlay.Delete(arena.CreateKey(KeyLayout.Deleted, key));
+        }
+
+        return version;
     }
 
     /// <summary>Creates a history record. Events and responses refer to it, so that a replaced value is in memory only once.</summary>

@@ -23,7 +23,7 @@ internal sealed record AppliedRecord(EntryId Last, Configuration Configuration)
     /// <summary>The record of an empty store.</summary>
     public static AppliedRecord None { get; } = new(EntryId.Zero, Configuration.Empty);
 
-    /// <summary>The cluster version as of this entry. A restore replaces the record, and thereby resets the version.</summary>
+    /// <summary>The cluster version as of this entry. A restore resets it to the lowest version that can read the store.</summary>
     public uint ClusterVersion { get; init; } = Protocol.ClusterVersion.Initial;
 
     private static ReadOnlySpan<byte> Key => "applied"u8;
@@ -36,7 +36,11 @@ internal sealed record AppliedRecord(EntryId Last, Configuration Configuration)
 
     public static AppliedRecord Read(StoreView view) => view.GetNodeValue(Key) is { } bytes ? Decode(bytes) : None;
 
-    public void Write(StoreTransaction transaction) => transaction.PutNodeValue(Key, Encode());
+    public void Write(StoreTransaction transaction)
+    {
+        transaction.UpgradeFormat(ClusterVersion);
+        transaction.PutNodeValue(Key, Encode());
+    }
 
     /// <summary>Returns a copy of the record, advanced to the next entry.</summary>
     public AppliedRecord Advance(EntryId entry)

@@ -75,6 +75,7 @@ internal static class MemberConfiguration
             ChannelWatchersMax = options.MaxWatchersPerStream,
             QueuedBytesMax = options.Memory.UnsentEventBytes,
             PublishedBytesMax = options.Memory.UnsentEventBytes / 2,
+            PreviousBytesMax = options.Memory.WriteBytes / 3,
             QueuedEventsMax = options.Memory.UnsentEvents,
         },
     };

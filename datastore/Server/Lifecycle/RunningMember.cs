@@ -196,6 +196,9 @@ internal sealed class RunningMember : IAsyncDisposable
         _tasks.StartPeriodic("Removing expired tokens", tokens.RemoveExpired);
         _tasks.StartPeriodic("Publishing the name and client URLs", () => HasLeader ? attributes.PublishAsync() : Task.CompletedTask);
         _tasks.StartPeriodic("Checking the quota", () => HasLeader ? quota.CheckAsync() : Task.CompletedTask);
+        var conversion = new StoreConversion(Node.Store, Store, Node.ConvertStoreAsync, options.QuotaBackendBytes, time, _logger);
+        _tasks.StartPeriodic("Converting the store", conversion.RunAsync);
+        _tasks.StartPeriodic("Merging small files", stop => Store.MergeSmallFilesAsync().WaitAsync(stop));
         _tasks.Start("Counting the keys", stop => KeyCounting.RunAsync(Node.Store, time, stop));
         _tasks.Start(
             "Automatic compaction",

@@ -33,6 +33,7 @@ internal sealed class WatchLoop : IDisposable
         (_hub.WakeDispatch, _hub.WakeCatchUp) = (static () => { }, static () => { });
         _events.Dispose();
         _history.Dispose();
+        _hub.Dispatch(); // pending events can hold views, which would keep the store open
     }
 
     /// <summary>A thread that processes all pending work and then sleeps until it is woken.</summary>

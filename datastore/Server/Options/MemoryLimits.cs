@@ -34,7 +34,7 @@ internal sealed record MemoryLimits(long TotalBytes, bool IsDedicated = true)
     /// <summary>The size of one of the store's write buffers. Larger ones would only lengthen the flushes.</summary>
     public long WriteBufferBytes => Math.Min(128L << 20, Cacheable / 24);
 
-    /// <summary>The number of new files at which the store merges them. A scan holds one block, and so one value, of each.</summary>
+    /// <summary>The number of new files at which the store merges them. A scan holds one block of each.</summary>
     public int UnmergedFiles => (int)Math.Clamp(Available / (32 << 20), 4, 16);
 
     /// <summary>The number of concurrent long scans (see <see cref="UnmergedFiles"/>).</summary>

@@ -3,6 +3,7 @@
 using Google.Protobuf;
 using Raft.KeyValue;
 using Raft.KeyValue.Layout;
+using Raft.KeyValue.Reading;
 using Raft.Protocol.Etcd;
 
 namespace Raft.Serving.Watching;
@@ -11,7 +12,8 @@ namespace Raft.Serving.Watching;
 /// An event encoded as a <c>WatchResponse.events</c> field. All watchers share the encoded bytes; there is one variant with the previous
 /// key-value pair and one without it.
 /// </summary>
-internal sealed class EncodedEvent(StoreEvent source)
+/// <param name="view">Provides a large previous value. Null if the event has none.</param>
+internal sealed class EncodedEvent(StoreEvent source, StoreView? view)
 {
     private const byte EventsTag = (11 << 3) | 2;
     private const byte TypeTag = 1 << 3;
@@ -25,14 +27,14 @@ internal sealed class EncodedEvent(StoreEvent source)
 
     /// <summary>Returns the encoded field, including its tag.</summary>
     public ReadOnlyMemory<byte> GetField(bool withPrevious) => withPrevious && !source.Previous.IsEmpty
-        ? _withPrevious ??= Encode(source.Previous.Span)
+        ? _withPrevious ??= Encode((view is null ? source.Previous : LargeValues.Complete(view.Reader, source.Previous)).Span)
         : _withoutPrevious ??= Encode(previous: default);
 
     private byte[] Encode(ReadOnlySpan<byte> previous)
     {
         var isDelete = source.Type == Event.Types.EventType.Delete;
         var length = (isDelete ? 2 : 0) + FieldLength(source.Pair.Length) + (previous.IsEmpty ? 0 : FieldLength(previous.Length));
-        var field = new byte[FieldLength(length)];
+        var field = GC.AllocateUninitializedArray<byte>(FieldLength(length));
         var target = field.AsSpan();
         WriteTagAndLength(ref target, EventsTag, length);
         if (isDelete)

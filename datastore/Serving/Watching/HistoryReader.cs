@@ -38,7 +38,7 @@ internal sealed class HistoryReader(WatchLimits limits)
     /// <param name="until">The last revision to read.</param>
     /// <param name="bytesMax">The approximate maximum size of the staged events, in bytes.</param>
     /// <param name="last">The last revision for which all watchers in the group, except those that overflowed, have all events.</param>
-    /// <returns>False if the group is too large to stage one of the revisions. No events have been staged in that case.</returns>
+    /// <returns>False if the revision after <paramref name="last"/> is too large for the group. Nothing has been staged then.</returns>
     public bool TryRead(UnsyncedGroup group, StoreView view, long until, long bytesMax, out long last)
     {
         _receivers.Clear();
@@ -49,8 +49,11 @@ internal sealed class HistoryReader(WatchLimits limits)
             last = group.Next - 1;
             if (group.IsEmpty)
                 return true;
-            if (Collect(group, scan, view.Revision, until, bytesMax) is not { } collected)
+            if (Collect(group, scan, view, until, bytesMax) is not { } collected)
+            {
+                last = scan.Position.Main - 1;
                 return false;
+            }
             _versions.Find(CollectionsMarshal.AsSpan(_changes), scan, view.Reader);
             last = Stage(view, collected, bytesMax);
             return true;
@@ -63,9 +66,9 @@ internal sealed class HistoryReader(WatchLimits limits)
         }
     }
 
-    private long? Collect(UnsyncedGroup group, ChangeScan scan, long current, long until, long bytesMax)
+    private long? Collect(UnsyncedGroup group, ChangeScan scan, StoreView view, long until, long bytesMax)
     {
-        var (changes, readBytes, collectedBytes, revision) = (0, 0L, 0L, long.MinValue);
+        var (changes, readBytes, collectedBytes, previousBytes, revision) = (0, 0L, 0L, 0L, long.MinValue);
         for (scan.Seek(group.Next); scan.HasCurrent; scan.MoveNext(), changes++)
         {
             var position = scan.Position;
@@ -75,7 +78,7 @@ internal sealed class HistoryReader(WatchLimits limits)
                     return until;
                 if (changes >= limits.CatchUpChangesMax || readBytes > limits.ChannelBytesMax || collectedBytes > bytesMax)
                     return position.Main - 1;
-                revision = position.Main;
+                (revision, previousBytes) = (position.Main, 0);
             }
 
             var record = scan.Record;
@@ -85,14 +88,16 @@ internal sealed class HistoryReader(WatchLimits limits)
             group.Find(change.Key, revision, change.IsDelete, _watchers);
             if (_watchers.Count == first)
                 continue;
-            if (_watchers.Count > limits.MatchesMax && group.Count > 1)
+            if (revision > view.CompactedRevision && _watchers.FindIndex(first, static watcher => watcher.WithPrevious) >= 0)
+                previousBytes += StoredVersion.CompleteLengthOf(change.Replaced) - change.Replaced.Length;
+            if ((_watchers.Count > limits.MatchesMax && group.Count > 1) || previousBytes > limits.PreviousBytesMax)
                 return null;
             _changes.Add(new HistoryChange(position, record.ToArray()));
             _watcherRanges.Add(first.._watchers.Count);
             collectedBytes += (long)(record.Length + ChangeBytes) * (_watchers.Count - first);
         }
 
-        return Math.Min(until, current);
+        return Math.Min(until, view.Revision);
     }
 
     private long Stage(StoreView view, long last, long bytesMax)
@@ -108,7 +113,7 @@ internal sealed class HistoryReader(WatchLimits limits)
             foreach (var watcher in CollectionsMarshal.AsSpan(_watchers)[_watcherRanges[i]])
             {
                 if (!watcher.HasOverflowed && !watcher.IsCanceled)
-                    bytes += Stage(watcher, encoded ??= new(change.ToEvent(view.Reader, view.CompactedRevision)));
+                    bytes += Stage(watcher, encoded ??= new(change.ToEvent(view.Reader, view.CompactedRevision), view));
             }
         }
 

@@ -49,28 +49,29 @@ internal sealed class SyncedWatchers(WatchLimits limits, long revision)
     /// <summary>Queues each event for all matching watchers.</summary>
     public void Dispatch(IReadOnlyList<PublishedBatch> batches)
     {
-        foreach (var (events, revision) in batches)
+        foreach (var (events, revision, view) in batches)
         {
             for (var i = 0; i < events.Count; i++)
             {
-                Match(events[i]);
+                Match(events[i], view);
                 if (i + 1 == events.Count || events[i + 1].Revision != events[i].Revision)
                     StageRevision();
             }
 
+            view?.Dispose();
             Revision = Math.Max(Revision, revision);
         }
 
         Flush();
     }
 
-    private void Match(StoreEvent change)
+    private void Match(StoreEvent change, StoreView? view)
     {
         var first = _found.Count;
         _index.Find(change.Key, change.Revision, change.Type == Event.Types.EventType.Delete, _found);
         if (_found.Count == first)
             return;
-        _matches.Add((new EncodedEvent(change), first.._found.Count));
+        _matches.Add((new EncodedEvent(change, view), first.._found.Count));
         if (_found.Count <= limits.MatchesMax)
             return;
 

@@ -108,10 +108,17 @@ internal sealed class UnsyncedWatchers(WatchLimits limits, SyncedWatchers synced
         group.Next = compacted;
     }
 
-    /// <summary>Postpones three quarters of the current group's watchers to later steps.</summary>
-    public void ShrinkGroup()
+    /// <summary>
+    /// Postpones three quarters of the current group's watchers to later steps. A single watcher can never receive the revision, so it is
+    /// canceled as if the revision were compacted, which makes its client reload the data.
+    /// </summary>
+    /// <param name="revision">The revision that is too large for the group.</param>
+    public void ShrinkGroup(long revision)
     {
         var group = _reading!;
+        if (group.Count == 1)
+            CancelCompacted(revision + 1);
+
         foreach (var watcher in group.Watchers.Skip(Math.Max(1, group.Count / 4)).ToList())
         {
             group.Remove(watcher);

@@ -62,7 +62,7 @@ public sealed class WatchHub
     {
         _store = store;
         _budget = new WatchBudget(limits);
-        _published = new PublishedEvents(_budget);
+        _published = new PublishedEvents(_budget, store);
         _synced = new SyncedWatchers(limits, store.Revision);
         _unsynced = new UnsyncedWatchers(limits, _synced, () => WakeCatchUp());
         _reader = new HistoryReader(limits);
@@ -106,8 +106,7 @@ public sealed class WatchHub
     /// <param name="revision">The revision of the store after the commit.</param>
     public void Publish(IReadOnlyList<StoreEvent> events, long revision)
     {
-        _published.Add(events, revision);
-        if (WatcherCount > 0)
+        if (_published.Add(events, revision) || WatcherCount > 0)
             WakeDispatch();
     }
 
@@ -163,7 +162,7 @@ public sealed class WatchHub
             while (!_reader.TryRead(group, view, until, _budget.ChannelBytesMax, out last))
             {
                 lock (_lock)
-                    _unsynced.ShrinkGroup();
+                    _unsynced.ShrinkGroup(last + 1);
             }
 
             lock (_lock)

@@ -45,6 +45,12 @@ public sealed record WatchLimits
     /// </summary>
     public int MatchesMax { get; init; } = 1_000_000;
 
+    /// <summary>
+    /// The maximum size of the large previous values that a watcher receives for one revision, in bytes. A delete does not load them, so
+    /// they can exceed the memory.
+    /// </summary>
+    public long PreviousBytesMax { get; init; } = 1L << 30;
+
     /// <summary>The maximum size of a queued message, in bytes. Further events go into the next message.</summary>
     public int MessageBytesMax { get; init; } = 512 * 1024;
 

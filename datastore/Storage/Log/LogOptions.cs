@@ -19,7 +19,8 @@ public sealed record LogOptions
 
     /// <summary>
     /// Whether to zero-fill the next segment in the background. Syncing previously written blocks requires no journal commit, which on ext4
-    /// halves the median sync latency and cuts the 99th percentile to a tenth. The cost is that every log block is written twice.
+    /// halves the median sync latency and cuts the 99th percentile to a tenth. The cost is that every log block is written twice, so
+    /// the filling is skipped while frames are large.
     /// </summary>
     public bool ZeroAhead { get; init; } = true;
 }

@@ -21,6 +21,11 @@ public sealed class SegmentedLog : IDisposable
     /// </summary>
     private const int ZeroFillBytes = 512 * 1024;
 
+    /// <summary>
+    /// The average frame size up to which segments are zero-filled. The filling saves a fixed time per sync, but doubles the bytes written.
+    /// </summary>
+    private const int ZeroFilledFrameBytesMax = 12 * 1024;
+
     private static readonly byte[] Zeros = new byte[ZeroFillBytes];
 
     private readonly IDisk _disk;
@@ -33,6 +38,7 @@ public sealed class SegmentedLog : IDisposable
     private SegmentFile? _file;
     private SegmentFile? _prepared;
     private long _position;
+    private (long Frames, long Bytes) _writtenToSegment;
     private uint _salt;
     private FrameChain _chain;
 
@@ -47,10 +53,11 @@ public sealed class SegmentedLog : IDisposable
     public int SegmentCount => _segments.Count;
 
     /// <summary>
-    /// Whether <see cref="PrepareNextSegment"/> should be called, which is the case once the current segment is half full.
+    /// Whether <see cref="PrepareNextSegment"/> should be called, which is the case once the current segment is half full of small frames.
     /// </summary>
     public bool NeedsNextSegment =>
-        _options.ZeroAhead && _position > _options.SegmentBytes / 2 && Volatile.Read(ref _prepared) is null;
+        _options.ZeroAhead && _position > _options.SegmentBytes / 2 && Volatile.Read(ref _prepared) is null
+        && _writtenToSegment.Bytes <= _writtenToSegment.Frames * ZeroFilledFrameBytesMax;
 
     /// <summary>Creates an empty log in an empty directory.</summary>
     public static void Create(IDisk disk, LogOptions options, LogIdentity identity)
@@ -235,6 +242,7 @@ public sealed class SegmentedLog : IDisposable
         var bytes = frame.Complete(_chain.Number + 1, _chain.Checksum, _salt, out var checksum);
         _file!.File.Write(_position, bytes);
         _position += bytes.Length;
+        _writtenToSegment = (_writtenToSegment.Frames + 1, _writtenToSegment.Bytes + bytes.Length);
         _chain = new(_chain.Number + 1, checksum);
     }
 
@@ -249,7 +257,7 @@ public sealed class SegmentedLog : IDisposable
             ?? new(_disk.Create(LogFormat.UnpreparedName, _options.SegmentBytes), LogFormat.UnpreparedName);
         var number = _segments.Count == 0 ? 1 : _segments[^1].Number + 1;
         var salt = CreateSalt(number);
-        (_position, _salt) = (0, 0);
+        (_position, _salt, _writtenToSegment) = (0, 0, default);
 
         var header = new FrameWriter();
         header.Begin();

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using Raft.KeyValue.Ports;
 using Raft.Storage.Rocks;
 
 namespace Raft.Storage.Ordered;
@@ -17,19 +18,22 @@ internal sealed class Generation
     {
         Database = database;
         Path = path;
+        Purge = new(database);
     }
 
     public RocksDatabase Database { get; }
 
     public string Path { get; }
 
+    public DeletionPurge Purge { get; }
+
     /// <exception cref="StoreException">RocksDB cannot open the files.</exception>
-    public static Generation Open(string path, StoreOptions options, BlockCache cache, bool create)
+    public static Generation Open(string path, RocksSettings settings, bool create)
     {
         try
         {
-            using var settings = new RocksSettings(options, cache, create);
-            return new(RocksDatabase.Open(path, settings.Options), path);
+            settings.SetCreate(create);
+            return new(RocksDatabase.Open(path, settings.Keys, settings.Values), path);
         }
         catch (RocksException error) when (error.IsInUse)
         {
@@ -87,9 +91,9 @@ internal sealed class Generation
     /// </summary>
     public StoreBytes Measure()
     {
-        var buffers = Database.GetProperty("rocksdb.cur-size-all-mem-tables");
-        var files = Database.GetProperty("rocksdb.live-sst-files-size");
-        var live = Database.GetProperty("rocksdb.estimate-live-data-size");
+        var buffers = Database.Sum("rocksdb.cur-size-all-mem-tables");
+        var files = Database.Sum("rocksdb.live-sst-files-size");
+        var live = Database.Sum("rocksdb.estimate-live-data-size");
         return new(files + buffers, Math.Min(files, live) + buffers);
     }
 
@@ -99,13 +103,17 @@ internal sealed class Generation
     {
         try
         {
-            return Database.Get(snapshot, key);
+            return FindFamily(key) is { } family ? Database.Get(snapshot, family, key) : null;
         }
         catch (RocksException error)
         {
             throw ReadError(error);
         }
     }
+
+    /// <summary>Returns the column family of a key, or null if the family does not exist yet.</summary>
+    public nint? FindFamily(ReadOnlySpan<byte> key) =>
+        key is [IOrderedStore.ValueKeyspace, ..] ? Database.ValueFamily : Database.DefaultFamily;
 
     /// <summary>Creates the exception for a failed read.</summary>
     public StoreException ReadError(RocksException error) => new($"Cannot read the store in '{Path}': {error.Message}", error);

@@ -19,8 +19,6 @@ internal sealed class RocksView : IOrderedReader
         _snapshot = generation.Database.CreateSnapshot();
     }
 
-    public long LoadedBytes => PerformanceCounters.LoadedBytes;
-
     public byte[]? Get(ReadOnlySpan<byte> key)
     {
         ObjectDisposedException.ThrowIf(_disposed != 0, this);
@@ -56,6 +54,7 @@ internal sealed unsafe class RocksCursor : IOrderedCursor
     private readonly BoundedReadOptions? _bound;
     private nint _handle;
     private readonly long _skippedBefore = PerformanceCounters.SkippedEntries;
+    private readonly int _thread = Environment.CurrentManagedThreadId;
     private bool _isValid;
 
     // A scan reads each value more than once, so the cursor caches its address until the next move.
@@ -121,6 +120,7 @@ internal sealed unsafe class RocksCursor : IOrderedCursor
             NativeRocks.DestroyIterator(_handle);
             _handle = 0;
             _bound?.Dispose();
+            _generation.Purge.AddSkipped(_thread == Environment.CurrentManagedThreadId ? SkippedEntries : 0);
             _generation.Release();
         }
     }

@@ -4,101 +4,106 @@ using Raft.Storage.Rocks;
 
 namespace Raft.Storage.Ordered;
 
-/// <summary>The RocksDB options for the store.</summary>
+/// <summary>
+/// The RocksDB options for the store. All generations share them and their cache, so that installing a snapshot does not double memory
+/// usage.
+/// </summary>
 internal sealed class RocksSettings : IDisposable
 {
-    private const byte On = 1;
-    private const int Warnings = 2;
-    private const int BinaryAndHash = 1; // a hash index in each block speeds up point lookups
-    private const int Uncompressed = 0;
-    private const int PartitionedIndex = 2;
-    private const double FilterBitsPerKey = 10; // gives a Bloom filter false-positive rate of about 1%
-    private const int TableFormat = 5;
+    // A file is merged early if most of some consecutive entries are deletions, because each scan of their range has to skip them.
+    private const int DeletionWindow = 500;
+    private const int DeletionsMax = 400;
 
-    private const int BlockBytes = 8 * 1024;
+    private static readonly string[] Common =
+    [
+        "paranoid_checks=true",
+        "atomic_flush=true",
+        "max_manifest_file_size=16M",
+        "info_log_level=WARN_LEVEL;keep_log_file_num=2;max_log_file_size=1M;stats_dump_period_sec=0",
+        // Syncs of the Raft log queue behind the data of flushes and merges, so only a little of that may be in flight.
+        "bytes_per_sync=256K;strict_bytes_per_sync=true",
+        // Otherwise, the thread that closes the last iterator on obsolete files deletes them. That thread can be the event loop.
+        "avoid_unnecessary_blocking_io=true",
+        "max_write_buffer_number=3",
+        // RocksDB throttles and stops writes at these numbers of unmerged files.
+        "level0_slowdown_writes_trigger=40;level0_stop_writes_trigger=60",
+        "level_compaction_dynamic_level_bytes=true",
+        // The quota has to count the bytes that the member processes. A compressed value can be 250 times larger in memory.
+        "compression=kNoCompression",
+        // Without this filter, each lookup of an absent key would search the write buffer.
+        "memtable_prefix_bloom_size_ratio=0.01;memtable_whole_key_filtering=true",
+    ];
 
-    // With long keys, the index of a file can be half as large as the file. A lookup loads only one partition of the index. With short
-    // keys, the whole index fits into one or two partitions.
-    private const int IndexPartitionBytes = 128 * 1024;
-    private const int MaxWriteBuffers = 3;
-    private const int TargetFileBytes = 64 * 1024 * 1024;
+    private static readonly string[] KeyTables =
+    [
+        "block_size=8K;data_block_index_type=kDataBlockBinaryAndHash",
+        // With long keys, the index of a file can be half as large as the file. A lookup loads only one partition of it.
+        "index_type=kTwoLevelIndexSearch;metadata_block_size=128K",
+        "cache_index_and_filter_blocks=true;pin_l0_filter_and_index_blocks_in_cache=true",
+    ];
 
-    // The fraction of a write buffer that its Bloom filter occupies. The version cache does not store absent keys, so without the filter,
-    // each lookup of a new key would search the buffer.
-    private const double MemtableFilterRatio = 0.01;
+    /// <summary>
+    /// Only the operating system caches large values, so a list cannot evict the keys. Their indexes stay in memory, and take about 0.5% of
+    /// their size.
+    /// </summary>
+    private static readonly string[] ValueTables = ["block_size=4K", "no_block_cache=true", "index_block_restart_interval=8"];
 
-    // Level-0 file counts at which RocksDB throttles and stops writes, respectively, until compaction catches up.
-    private const int Level0SlowdownFiles = 40;
-    private const int Level0StopFiles = 60;
-
-    // A file is compacted early if more than half of any 10,000 consecutive entries are tombstones, because every scan has to iterate over
-    // them.
-    private const int DeletionWindow = 10_000;
-    private const int DeletionsMax = 5_000;
-    private const int LevelBaseBytes = 256 * 1024 * 1024;
-    private const int InfoLogBytes = 1024 * 1024;
-    private const int ManifestBytes = 16 * 1024 * 1024;
-
-    // Sync files incrementally as they are written, because one large sync at the end would delay Raft log syncs.
-    private const int BytesPerSync = 1024 * 1024;
-
-    /// <param name="cache">The block cache. All generations share it, so that installing a snapshot does not double memory usage.</param>
-    /// <param name="create">Whether to create the database if it does not exist.</param>
-    public RocksSettings(StoreOptions options, BlockCache cache, bool create)
+    public RocksSettings(StoreOptions options)
     {
-        Options = NativeRocks.CreateOptions();
-        NativeRocks.SetCreateIfMissing(Options, create ? On : (byte)0);
-        NativeRocks.SetParanoidChecks(Options, On);
-        NativeRocks.SetMaxBackgroundJobs(Options, options.BackgroundThreads);
-        NativeRocks.SetBytesPerSync(Options, BytesPerSync);
-        NativeRocks.SetMaxManifestFileSize(Options, ManifestBytes);
-        NativeRocks.SetKeptLogFiles(Options, 2);
-        NativeRocks.SetMaxLogFileSize(Options, InfoLogBytes);
-        NativeRocks.SetStatsDumpPeriod(Options, 0);
-        NativeRocks.SetInfoLogLevel(Options, Warnings);
-        NativeRocks.SetWriteBufferSize(Options, (nuint)options.WriteBufferBytes);
-        NativeRocks.SetMaxWriteBuffers(Options, MaxWriteBuffers);
-        NativeRocks.SetMemtableFilterRatio(Options, MemtableFilterRatio);
-        NativeRocks.SetMemtableWholeKeyFiltering(Options, On);
-        NativeRocks.SetTargetFileSize(Options, TargetFileBytes);
-        NativeRocks.SetLevel0FilesMin(Options, options.Level0FilesMin);
-        NativeRocks.SetLevel0SlowdownFiles(Options, Level0SlowdownFiles);
-        NativeRocks.SetLevel0StopFiles(Options, Level0StopFiles);
-        NativeRocks.SetLevelBaseBytes(Options, LevelBaseBytes);
-        NativeRocks.SetDynamicLevelBytes(Options, On); // limits space amplification to about 10%
-        NativeRocks.CompactOnDeletion(Options, DeletionWindow, DeletionsMax);
-
-        // By default, the thread that closes the last iterator on compacted files also deletes them. That thread can be the event loop, and
-        // deleting large files is slow while the disk is busy.
-        NativeRocks.SetAvoidBlockingIo(Options, On);
-
-        // Without compression, the quota counts the bytes that the member has to process. With it, a client could store
-        // values that are 250 times larger in memory than on disk.
-        NativeRocks.SetCompression(Options, Uncompressed);
-        SetTables(cache);
+        SetCache(Keys, options.BlockCacheBytes);
+        Configure(
+            Keys,
+            KeyTables,
+            $"max_background_jobs={options.BackgroundThreads}",
+            $"write_buffer_size={options.WriteBufferBytes}",
+            $"level0_file_num_compaction_trigger={options.Level0FilesMin}");
+        NativeRocks.CompactOnDeletion(Keys, DeletionWindow, DeletionsMax);
+        Configure(
+            Values,
+            ValueTables,
+            $"write_buffer_size={options.WriteBufferBytes / 2}",
+            // RocksDB rewrites each file of the last level once. Most values have been replaced and compacted by this time.
+            "bottommost_file_compaction_delay=900",
+            // Small levels and merges limit the space of deleted values, and the space that a merge needs.
+            "max_bytes_for_level_base=64M;target_file_size_base=32M;max_compaction_bytes=256M");
     }
 
-    /// <summary>The native options handle.</summary>
-    public nint Options { get; }
+    /// <summary>The options of the database and of its default column family.</summary>
+    public nint Keys { get; } = NativeRocks.CreateOptions();
+
+    /// <summary>The options of the column family of large values.</summary>
+    public nint Values { get; } = NativeRocks.CreateOptions();
+
+    /// <summary>Sets whether opening a missing database creates it.</summary>
+    public void SetCreate(bool creates) => Parse(Keys, creates ? "create_if_missing=true" : "create_if_missing=false");
 
     /// <summary>Frees the options. A database that was opened with them has its own copy.</summary>
-    public void Dispose() => NativeRocks.DestroyOptions(Options);
+    public void Dispose()
+    {
+        NativeRocks.DestroyOptions(Keys);
+        NativeRocks.DestroyOptions(Values);
+    }
 
-    private void SetTables(BlockCache cache)
+    private static void SetCache(nint options, long bytes)
     {
         var tables = NativeRocks.CreateTableOptions();
-        NativeRocks.SetBlockCache(tables, cache.DangerousGetHandle());
-        NativeRocks.SetBlockSize(tables, BlockBytes);
-        NativeRocks.SetDataBlockIndex(tables, BinaryAndHash);
-        NativeRocks.SetIndexType(tables, PartitionedIndex);
-        NativeRocks.SetMetadataBlockSize(tables, IndexPartitionBytes);
-        NativeRocks.SetFormatVersion(tables, TableFormat);
-        NativeRocks.SetFilterPolicy(tables, NativeRocks.CreateBloomFilter(FilterBitsPerKey));
-        NativeRocks.SetWholeKeyFiltering(tables, On);
-        NativeRocks.SetCacheIndexAndFilter(tables, On); // counts index and filter blocks towards the cache size
-        NativeRocks.SetPinLevel0IndexAndFilter(tables, On);
-        NativeRocks.SetBlockBasedTables(Options, tables);
+        var cache = NativeRocks.CreateCache((nuint)bytes, expectedEntryBytes: 0);
+        NativeRocks.SetBlockCache(tables, cache);
+        NativeRocks.SetBlockBasedTables(options, tables);
         NativeRocks.DestroyTableOptions(tables);
-        GC.KeepAlive(cache);
+        NativeRocks.DestroyCache(cache); // the options hold their own reference
+    }
+
+    private static void Configure(nint options, string[] tables, params string[] settings)
+    {
+        var factory = $"block_based_table_factory={{format_version=5;filter_policy=bloomfilter:10;{string.Join(';', tables)}}}";
+        Parse(options, string.Join(';', [.. Common, factory, .. settings]));
+    }
+
+    private static void Parse(nint options, string text)
+    {
+        var error = nint.Zero;
+        NativeRocks.ParseOptions(options, text, options, ref error);
+        RocksException.ThrowIf(error);
     }
 }

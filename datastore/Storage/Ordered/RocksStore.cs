@@ -22,26 +22,24 @@ public sealed class RocksStore : IStateStore, ISnapshotReceiver
     private const string CurrentName = "CURRENT";
     private const string GenerationPrefix = "generation-";
 
-    /// <summary>
-    /// Number of deletions that triggers an early flush. Scans have to iterate over deleted entries until they are flushed and compacted.
-    /// </summary>
-    private const int UnflushedDeletionsMax = 50_000;
+    // Files count as small if the store has more than a few, with less than this size on average.
+    private const int FewFiles = 256;
+    private const int SmallFileBytes = 4 << 20;
 
     private readonly string _path;
     private readonly string _staging;
     private readonly StoreOptions _options;
-    private readonly BlockCache _cache;
+    private readonly RocksSettings _settings;
     private WriteBatch _batch = new();
     private readonly StoreSize _size = new();
     private Generation _current;
     private ulong _number;
     private int _snapshots;
-    private int _unflushedDeletions;
     private bool _disposed;
 
-    private RocksStore(string path, string staging, StoreOptions options, BlockCache cache, Generation current, ulong number)
+    private RocksStore(string path, string staging, StoreOptions options, RocksSettings settings, Generation current, ulong number)
     {
-        (_path, _staging, _options, _cache, _current, _number) = (path, staging, options, cache, current, number);
+        (_path, _staging, _options, _settings, _current, _number) = (path, staging, options, settings, current, number);
     }
 
     public (long Total, long InUse) SizeBytes
@@ -61,7 +59,7 @@ public sealed class RocksStore : IStateStore, ISnapshotReceiver
         }
     }
 
-    public long LoadedBytes => PerformanceCounters.LoadedBytes;
+    public long FreeDiskBytes => new DriveInfo(_path).AvailableFreeSpace;
 
     /// <summary>
     /// Opens the store, or creates it if the directory is empty. Deletes files left by interrupted snapshot installations.
@@ -96,14 +94,14 @@ public sealed class RocksStore : IStateStore, ISnapshotReceiver
             Directory.Delete(Path.Combine(path, stale), recursive: true);
         }
 
-        var cache = new BlockCache(options.BlockCacheBytes);
-        var current = Generation.Open(Path.Combine(path, name), options, cache, create: isNew);
+        var settings = new RocksSettings(options);
+        var current = Generation.Open(Path.Combine(path, name), settings, create: isNew);
         if (isNew)
         {
             SetCurrent(disk, name);
         }
 
-        return new(path, staging, options, cache, current, number);
+        return new(path, staging, options, settings, current, number);
     }
 
     public byte[]? Get(ReadOnlySpan<byte> key)
@@ -129,15 +127,15 @@ public sealed class RocksStore : IStateStore, ISnapshotReceiver
     {
         ObjectDisposedException.ThrowIf(_disposed, this);
         _batch.Clear();
-        var bytes = 0L;
-        foreach (var (kind, key, value) in batch.Span)
-        {
-            Add(kind, key.Span, value.Span);
-            bytes += key.Length + value.Length;
-        }
-
         try
         {
+            var bytes = 0L;
+            foreach (var (kind, key, value) in batch.Span)
+            {
+                Add(kind, key.Span, value.Span);
+                bytes += key.Length + value.Length;
+            }
+
             // A write buffer accepts a batch of any size. Only one oversized buffer may be in memory at a time.
             var isOversized = bytes > _options.WriteBufferBytes;
             if (isOversized)
@@ -150,11 +148,6 @@ public sealed class RocksStore : IStateStore, ISnapshotReceiver
             {
                 _batch.Dispose(); // Clear would keep the memory
                 _batch = new();
-            }
-
-            if (isOversized || _unflushedDeletions > UnflushedDeletionsMax)
-            {
-                _unflushedDeletions = 0;
                 _current.Database.StartFlush();
             }
         }
@@ -169,14 +162,32 @@ public sealed class RocksStore : IStateStore, ISnapshotReceiver
     /// <summary>Rewrites the store to reclaim the disk space of deleted data. Reads and writes continue in the meantime.</summary>
     /// <returns>False if a view outlasted <see cref="StoreOptions.OldViewTimeout"/> and may have retained deleted data.</returns>
     /// <exception cref="StoreException">The disk is full or has failed.</exception>
-    public async Task<bool> DefragmentAsync()
+    public Task<bool> DefragmentAsync() =>
+        RewriteAsync(static database => database.TryCompact(database.DefaultFamily) && TryCompactValues(database));
+
+    /// <summary>Like <see cref="DefragmentAsync()"/>, but only for a range of keys other than those of large values.</summary>
+    public Task<bool> DefragmentAsync(ReadOnlyMemory<byte> first, ReadOnlyMemory<byte> last) =>
+        RewriteAsync(database => database.TryCompact(database.DefaultFamily, first.Span, last.Span));
+
+    /// <summary>
+    /// Merges the files of large values if they are many and small. Each flush adds one, and as they do not overlap, RocksDB merges them
+    /// only after values have been deleted.
+    /// </summary>
+    public Task MergeSmallFilesAsync() =>
+        Directory.EnumerateFiles(Volatile.Read(ref _current).Path, "*.sst").Count() > FewFiles + (SizeBytes.Total / SmallFileBytes)
+            ? DefragmentAsync()
+            : Task.CompletedTask;
+
+    private static bool TryCompactValues(RocksDatabase database) => database.ValueFamily is not { } values || database.TryCompact(values);
+
+    private async Task<bool> RewriteAsync(Func<RocksDatabase, bool> tryCompact)
     {
         var isComplete = false;
         await RunInBackground(generation =>
         {
             isComplete = generation.Database.WaitForOldSnapshots(_options.OldViewTimeout);
             Flush(generation);
-            var isCompacted = generation.Database.TryCompactAll();
+            var isCompacted = tryCompact(generation.Database);
             _size.Invalidate();
             if (!isCompacted)
             {
@@ -227,7 +238,7 @@ public sealed class RocksStore : IStateStore, ISnapshotReceiver
         Generation next;
         try
         {
-            next = Generation.Open(path, _options, _cache, create: false);
+            next = Generation.Open(path, _settings, create: false);
         }
         catch (StoreException)
         {
@@ -252,20 +263,20 @@ public sealed class RocksStore : IStateStore, ISnapshotReceiver
             _disposed = true;
             _current.Release();
             _batch.Dispose();
-            _cache.Dispose();
+            _settings.Dispose();
         }
     }
 
     private void Add(OrderedWriteKind kind, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
     {
+        var family = _current.FindFamily(key) ?? _current.Database.CreateValueFamily(_settings.Values);
         switch (kind)
         {
             case OrderedWriteKind.Put:
-                _batch.Put(key, value);
+                _batch.Put(family, key, value);
                 break;
             case OrderedWriteKind.Delete:
-                _batch.Delete(key);
-                _unflushedDeletions++;
+                _batch.Delete(family, key);
                 break;
             case OrderedWriteKind.DeleteRange when key.SequenceCompareTo(value) < 0:
                 _batch.DeleteRange(key, value);

@@ -26,74 +26,14 @@ internal static unsafe partial class NativeRocks
     [LibraryImport(Library, EntryPoint = "rocksdb_options_destroy")]
     internal static partial void DestroyOptions(nint options);
 
-    [LibraryImport(Library, EntryPoint = "rocksdb_options_set_create_if_missing")]
-    internal static partial void SetCreateIfMissing(nint options, byte value);
-
-    [LibraryImport(Library, EntryPoint = "rocksdb_options_set_paranoid_checks")]
-    internal static partial void SetParanoidChecks(nint options, byte value);
-
-    [LibraryImport(Library, EntryPoint = "rocksdb_options_set_max_background_jobs")]
-    internal static partial void SetMaxBackgroundJobs(nint options, int threads);
-
-    [LibraryImport(Library, EntryPoint = "rocksdb_options_set_bytes_per_sync")]
-    internal static partial void SetBytesPerSync(nint options, ulong bytes);
-
-    [LibraryImport(Library, EntryPoint = "rocksdb_options_set_max_manifest_file_size")]
-    internal static partial void SetMaxManifestFileSize(nint options, nuint bytes);
-
-    [LibraryImport(Library, EntryPoint = "rocksdb_options_set_keep_log_file_num")]
-    internal static partial void SetKeptLogFiles(nint options, nuint files);
-
-    [LibraryImport(Library, EntryPoint = "rocksdb_options_set_max_log_file_size")]
-    internal static partial void SetMaxLogFileSize(nint options, nuint bytes);
-
-    [LibraryImport(Library, EntryPoint = "rocksdb_options_set_stats_dump_period_sec")]
-    internal static partial void SetStatsDumpPeriod(nint options, uint seconds);
-
-    [LibraryImport(Library, EntryPoint = "rocksdb_options_set_info_log_level")]
-    internal static partial void SetInfoLogLevel(nint options, int level);
+    [LibraryImport(Library, EntryPoint = "rocksdb_get_options_from_string", StringMarshalling = StringMarshalling.Utf8)]
+    internal static partial void ParseOptions(nint defaults, string text, nint options, ref nint error);
 
     [LibraryImport(Library, EntryPoint = "rocksdb_options_set_block_based_table_factory")]
     internal static partial void SetBlockBasedTables(nint options, nint tables);
 
-    [LibraryImport(Library, EntryPoint = "rocksdb_options_set_write_buffer_size")]
-    internal static partial void SetWriteBufferSize(nint options, nuint bytes);
-
-    [LibraryImport(Library, EntryPoint = "rocksdb_options_set_max_write_buffer_number")]
-    internal static partial void SetMaxWriteBuffers(nint options, int buffers);
-
-    [LibraryImport(Library, EntryPoint = "rocksdb_options_set_memtable_prefix_bloom_size_ratio")]
-    internal static partial void SetMemtableFilterRatio(nint options, double ratio);
-
-    [LibraryImport(Library, EntryPoint = "rocksdb_options_set_memtable_whole_key_filtering")]
-    internal static partial void SetMemtableWholeKeyFiltering(nint options, byte value);
-
-    [LibraryImport(Library, EntryPoint = "rocksdb_options_set_avoid_unnecessary_blocking_io")]
-    internal static partial void SetAvoidBlockingIo(nint options, byte value);
-
-    [LibraryImport(Library, EntryPoint = "rocksdb_options_set_target_file_size_base")]
-    internal static partial void SetTargetFileSize(nint options, ulong bytes);
-
-    [LibraryImport(Library, EntryPoint = "rocksdb_options_set_level0_file_num_compaction_trigger")]
-    internal static partial void SetLevel0FilesMin(nint options, int files);
-
-    [LibraryImport(Library, EntryPoint = "rocksdb_options_set_level0_slowdown_writes_trigger")]
-    internal static partial void SetLevel0SlowdownFiles(nint options, int files);
-
-    [LibraryImport(Library, EntryPoint = "rocksdb_options_set_level0_stop_writes_trigger")]
-    internal static partial void SetLevel0StopFiles(nint options, int files);
-
-    [LibraryImport(Library, EntryPoint = "rocksdb_options_set_max_bytes_for_level_base")]
-    internal static partial void SetLevelBaseBytes(nint options, ulong bytes);
-
-    [LibraryImport(Library, EntryPoint = "rocksdb_options_set_level_compaction_dynamic_level_bytes")]
-    internal static partial void SetDynamicLevelBytes(nint options, byte value);
-
     [LibraryImport(Library, EntryPoint = "rocksdb_options_add_compact_on_deletion_collector_factory")]
     internal static partial void CompactOnDeletion(nint options, nuint window, nuint deletions);
-
-    [LibraryImport(Library, EntryPoint = "rocksdb_options_set_compression")]
-    internal static partial void SetCompression(nint options, int kind);
 
     // Table options
     [LibraryImport(Library, EntryPoint = "rocksdb_block_based_options_create")]
@@ -105,36 +45,6 @@ internal static unsafe partial class NativeRocks
     [LibraryImport(Library, EntryPoint = "rocksdb_block_based_options_set_block_cache")]
     internal static partial void SetBlockCache(nint tables, nint cache);
 
-    [LibraryImport(Library, EntryPoint = "rocksdb_block_based_options_set_block_size")]
-    internal static partial void SetBlockSize(nint tables, nuint bytes);
-
-    [LibraryImport(Library, EntryPoint = "rocksdb_block_based_options_set_data_block_index_type")]
-    internal static partial void SetDataBlockIndex(nint tables, int kind);
-
-    [LibraryImport(Library, EntryPoint = "rocksdb_block_based_options_set_index_type")]
-    internal static partial void SetIndexType(nint tables, int kind);
-
-    [LibraryImport(Library, EntryPoint = "rocksdb_block_based_options_set_metadata_block_size")]
-    internal static partial void SetMetadataBlockSize(nint tables, ulong bytes);
-
-    [LibraryImport(Library, EntryPoint = "rocksdb_block_based_options_set_format_version")]
-    internal static partial void SetFormatVersion(nint tables, int version);
-
-    [LibraryImport(Library, EntryPoint = "rocksdb_block_based_options_set_filter_policy")]
-    internal static partial void SetFilterPolicy(nint tables, nint filter);
-
-    [LibraryImport(Library, EntryPoint = "rocksdb_block_based_options_set_whole_key_filtering")]
-    internal static partial void SetWholeKeyFiltering(nint tables, byte value);
-
-    [LibraryImport(Library, EntryPoint = "rocksdb_block_based_options_set_cache_index_and_filter_blocks")]
-    internal static partial void SetCacheIndexAndFilter(nint tables, byte value);
-
-    [LibraryImport(Library, EntryPoint = "rocksdb_block_based_options_set_pin_l0_filter_and_index_blocks_in_cache")]
-    internal static partial void SetPinLevel0IndexAndFilter(nint tables, byte value);
-
-    [LibraryImport(Library, EntryPoint = "rocksdb_filterpolicy_create_bloom_full")]
-    internal static partial nint CreateBloomFilter(double bitsPerKey);
-
     [LibraryImport(Library, EntryPoint = "rocksdb_cache_create_hyper_clock")]
     internal static partial nint CreateCache(nuint bytes, nuint expectedEntryBytes);
 
@@ -142,17 +52,30 @@ internal static unsafe partial class NativeRocks
     internal static partial void DestroyCache(nint cache);
 
     // Databases
-    [LibraryImport(Library, EntryPoint = "rocksdb_open", StringMarshalling = StringMarshalling.Utf8)]
-    internal static partial nint Open(nint options, string path, ref nint error);
+    [LibraryImport(Library, EntryPoint = "rocksdb_open_column_families", StringMarshalling = StringMarshalling.Utf8)]
+    internal static partial nint Open(
+        nint options, string path, int count, string[] names, nint* familyOptions, nint* families, ref nint error);
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_list_column_families", StringMarshalling = StringMarshalling.Utf8)]
+    internal static partial nint* ListFamilies(nint options, string path, out nuint count, ref nint error);
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_list_column_families_destroy")]
+    internal static partial void DestroyFamilyList(nint* names, nuint count);
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_create_column_family", StringMarshalling = StringMarshalling.Utf8)]
+    internal static partial nint CreateFamily(nint database, nint options, string name, ref nint error);
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_column_family_handle_destroy")]
+    internal static partial void DestroyFamily(nint family);
 
     [LibraryImport(Library, EntryPoint = "rocksdb_close")]
     internal static partial void Close(nint database);
 
-    [LibraryImport(Library, EntryPoint = "rocksdb_property_int", StringMarshalling = StringMarshalling.Utf8)]
-    internal static partial int GetProperty(nint database, string name, out ulong value);
+    [LibraryImport(Library, EntryPoint = "rocksdb_property_int_cf", StringMarshalling = StringMarshalling.Utf8)]
+    internal static partial int GetProperty(nint database, nint family, string name, out ulong value);
 
-    [LibraryImport(Library, EntryPoint = "rocksdb_flush")]
-    internal static partial void Flush(nint database, nint options, ref nint error);
+    [LibraryImport(Library, EntryPoint = "rocksdb_flush_cfs")]
+    internal static partial void Flush(nint database, nint options, nint* families, int count, ref nint error);
 
     [LibraryImport(Library, EntryPoint = "rocksdb_flushoptions_create")]
     internal static partial nint CreateFlushOptions();
@@ -163,8 +86,9 @@ internal static unsafe partial class NativeRocks
     [LibraryImport(Library, EntryPoint = "rocksdb_flushoptions_set_allow_write_stall")]
     internal static partial void SetAllowWriteStall(nint options, byte value);
 
-    [LibraryImport(Library, EntryPoint = "rocksdb_compact_range_opt")]
-    internal static partial void CompactRange(nint database, nint options, byte* from, nuint fromBytes, byte* until, nuint untilBytes);
+    [LibraryImport(Library, EntryPoint = "rocksdb_compact_range_cf_opt")]
+    internal static partial void CompactRange(
+        nint database, nint family, nint options, byte* from, nuint fromBytes, byte* until, nuint untilBytes);
 
     [LibraryImport(Library, EntryPoint = "rocksdb_compactoptions_create")]
     internal static partial nint CreateCompactOptions();
@@ -203,13 +127,13 @@ internal static unsafe partial class NativeRocks
     [LibraryImport(Library, EntryPoint = "rocksdb_writebatch_clear")]
     internal static partial void ClearBatch(nint batch);
 
-    [LibraryImport(Library, EntryPoint = "rocksdb_writebatch_put")]
+    [LibraryImport(Library, EntryPoint = "rocksdb_writebatch_put_cf")]
     [SuppressGCTransition]
-    internal static partial void BatchPut(nint batch, byte* key, nuint keyBytes, byte* value, nuint valueBytes);
+    internal static partial void BatchPut(nint batch, nint family, byte* key, nuint keyBytes, byte* value, nuint valueBytes);
 
-    [LibraryImport(Library, EntryPoint = "rocksdb_writebatch_delete")]
+    [LibraryImport(Library, EntryPoint = "rocksdb_writebatch_delete_cf")]
     [SuppressGCTransition]
-    internal static partial void BatchDelete(nint batch, byte* key, nuint keyBytes);
+    internal static partial void BatchDelete(nint batch, nint family, byte* key, nuint keyBytes);
 
     [LibraryImport(Library, EntryPoint = "rocksdb_writebatch_delete_range")]
     [SuppressGCTransition]
@@ -246,8 +170,8 @@ internal static unsafe partial class NativeRocks
     [LibraryImport(Library, EntryPoint = "rocksdb_release_snapshot")]
     internal static partial void ReleaseSnapshot(nint database, nint snapshot);
 
-    [LibraryImport(Library, EntryPoint = "rocksdb_get_pinned")]
-    internal static partial nint Get(nint database, nint options, byte* key, nuint keyBytes, ref nint error);
+    [LibraryImport(Library, EntryPoint = "rocksdb_get_pinned_cf")]
+    internal static partial nint Get(nint database, nint options, nint family, byte* key, nuint keyBytes, ref nint error);
 
     [LibraryImport(Library, EntryPoint = "rocksdb_pinnableslice_value")]
     [SuppressGCTransition]

@@ -5,7 +5,6 @@ namespace Raft.Storage.Rocks;
 /// <summary>Counters that RocksDB keeps for each thread.</summary>
 internal static class PerformanceCounters
 {
-    private const int BlockBytesRead = 3; // rocksdb_block_read_byte in rocksdb/c.h
     private const int DeletedEntriesSkipped = 11; // rocksdb_internal_delete_skipped_count in rocksdb/c.h
 
     /// <summary>A handle to the current thread's counters. Its finalizer frees it after the thread has exited.</summary>
@@ -14,9 +13,6 @@ internal static class PerformanceCounters
 
     /// <summary>The number of deleted entries that iterators on the current thread have skipped.</summary>
     public static long SkippedEntries => Read(DeletedEntriesSkipped);
-
-    /// <summary>The size of the blocks that the current thread has read from files, in bytes. Cached blocks do not count.</summary>
-    public static long LoadedBytes => Read(BlockBytesRead);
 
     private static long Read(int metric)
     {

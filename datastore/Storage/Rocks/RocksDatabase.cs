@@ -3,8 +3,14 @@
 namespace Raft.Storage.Rocks;
 
 /// <summary>An open RocksDB database. The owner must dispose all snapshots and iterators before disposing the database.</summary>
+/// <remarks>
+/// Besides the default column family, it can have one for large values. That family is created on first use, because software that does
+/// not know it cannot open the database.
+/// </remarks>
 internal sealed unsafe class RocksDatabase : IDisposable
 {
+    private static readonly string[] FamilyNames = ["default", "values"];
+
     // These options never change, so all threads can share them.
     private static readonly nint WriteOptions = CreateWriteOptions();
     private static readonly nint FlushOptions = CreateFlushOptions(waits: true);
@@ -14,20 +20,47 @@ internal sealed unsafe class RocksDatabase : IDisposable
 
     private readonly nint _handle;
 
-    private RocksDatabase(nint handle) => _handle = handle;
+    /// <summary>Keeps a flush from missing a family that is created meanwhile, which would make half of a batch durable.</summary>
+    private readonly ReaderWriterLockSlim _familyLock = new();
+
+    private volatile nint[] _families;
+
+    private RocksDatabase(nint handle, nint[] families) => (_handle, _families) = (handle, families);
+
+    public nint DefaultFamily => _families[0];
+
+    /// <summary>The family of large values, or null if it has not been created.</summary>
+    public nint? ValueFamily => _families is [_, var values] ? values : null;
 
     /// <exception cref="RocksException">The files are damaged, locked or missing.</exception>
-    public static RocksDatabase Open(string path, nint options)
+    public static RocksDatabase Open(string path, nint options, nint valueOptions)
     {
         var error = nint.Zero;
-        var handle = NativeRocks.Open(options, path, ref error);
+        var families = new nint[File.Exists(Path.Combine(path, "CURRENT")) ? CountFamilies(path, options) : 1];
+        var familyOptions = stackalloc nint[] { options, valueOptions };
+        fixed (nint* handles = families)
+        {
+            var handle = NativeRocks.Open(options, path, families.Length, FamilyNames, familyOptions, handles, ref error);
+            RocksException.ThrowIf(error);
+            return new(handle, families);
+        }
+    }
+
+    /// <exception cref="RocksException">The disk is full or has failed.</exception>
+    public nint CreateValueFamily(nint options)
+    {
+        var error = nint.Zero;
+        _familyLock.EnterWriteLock();
+        var family = NativeRocks.CreateFamily(_handle, options, FamilyNames[1], ref error);
+        _families = error == 0 ? [DefaultFamily, family] : _families;
+        _familyLock.ExitWriteLock();
         RocksException.ThrowIf(error);
-        return new(handle);
+        return family;
     }
 
     /// <summary>
     /// Writes a batch to the memtable. RocksDB's own write-ahead log is disabled, because the writes can be replayed from the Raft log.
-    /// RocksDB flushes whole memtables in order and does not split a batch, so after a crash, the database contains a prefix of the
+    /// RocksDB flushes the memtables of all families atomically and in order, so after a crash, the database contains a prefix of the
     /// batches.
     /// </summary>
     /// <exception cref="RocksException">The disk is full or has failed.</exception>
@@ -40,30 +73,24 @@ internal sealed unsafe class RocksDatabase : IDisposable
 
     /// <summary>Makes all previous writes durable.</summary>
     /// <exception cref="RocksException">The disk is full or has failed.</exception>
-    public void Flush()
-    {
-        var error = nint.Zero;
-        NativeRocks.Flush(_handle, FlushOptions, ref error);
-        RocksException.ThrowIf(error);
-    }
+    public void Flush() => Flush(FlushOptions);
 
     /// <summary>Starts flushing all previous writes, and returns immediately.</summary>
     /// <exception cref="RocksException">The disk is full or has failed.</exception>
-    public void StartFlush()
-    {
-        var error = nint.Zero;
-        NativeRocks.Flush(_handle, BackgroundFlushOptions, ref error);
-        RocksException.ThrowIf(error);
-    }
+    public void StartFlush() => Flush(BackgroundFlushOptions);
 
-    /// <summary>Rewrites all files, dropping overwritten and deleted data.</summary>
+    /// <summary>Rewrites the files of a range, dropping overwritten and deleted data. Empty keys select all files.</summary>
     /// <returns>False if a file could not be read or written.</returns>
-    public bool TryCompactAll()
+    public bool TryCompact(nint family, ReadOnlySpan<byte> first = default, ReadOnlySpan<byte> last = default)
     {
         // The C API discards the status of a compaction, so only this counter reveals a failure.
         const string Errors = "rocksdb.background-errors";
         var before = GetProperty(Errors);
-        NativeRocks.CompactRange(_handle, CompactOptions, null, 0, null, 0);
+        fixed (byte* from = first, until = last)
+        {
+            NativeRocks.CompactRange(_handle, family, CompactOptions, from, (nuint)first.Length, until, (nuint)last.Length);
+        }
+
         return GetProperty(Errors) == before;
     }
 
@@ -89,18 +116,22 @@ internal sealed unsafe class RocksDatabase : IDisposable
         RocksException.ThrowIf(error);
     }
 
-    /// <summary>Returns a numeric property of the database, or 0 if it does not exist.</summary>
-    public long GetProperty(string name) => NativeRocks.GetProperty(_handle, name, out var value) == 0 ? (long)value : 0;
+    /// <summary>Returns a numeric property of the database or of a family, or 0 if it does not exist.</summary>
+    public long GetProperty(string name, nint? family = null) =>
+        NativeRocks.GetProperty(_handle, family ?? DefaultFamily, name, out var value) == 0 ? (long)value : 0;
+
+    /// <summary>Returns the sum of a numeric property over all families.</summary>
+    public long Sum(string property) => _families.Sum(family => GetProperty(property, family));
 
     /// <summary>Reads a key from a snapshot or from the latest state. Returns null if the key does not exist.</summary>
     /// <exception cref="RocksException">A file is damaged or cannot be read.</exception>
-    public byte[]? Get(RocksSnapshot? snapshot, ReadOnlySpan<byte> key)
+    public byte[]? Get(RocksSnapshot? snapshot, nint family, ReadOnlySpan<byte> key)
     {
         nint pinned;
         var error = nint.Zero;
         fixed (byte* pointer = key)
         {
-            pinned = NativeRocks.Get(_handle, snapshot?.Options ?? ReadOptions, pointer, (nuint)key.Length, ref error);
+            pinned = NativeRocks.Get(_handle, snapshot?.Options ?? ReadOptions, family, pointer, (nuint)key.Length, ref error);
         }
 
         RocksException.ThrowIf(error);
@@ -110,7 +141,8 @@ internal sealed unsafe class RocksDatabase : IDisposable
         }
 
         var data = NativeRocks.PinnedValue(pinned, out var bytes);
-        var value = new ReadOnlySpan<byte>(data, checked((int)bytes)).ToArray();
+        var value = GC.AllocateUninitializedArray<byte>(checked((int)bytes));
+        new ReadOnlySpan<byte>(data, value.Length).CopyTo(value);
         NativeRocks.Unpin(pinned);
         return value;
     }
@@ -125,7 +157,36 @@ internal sealed unsafe class RocksDatabase : IDisposable
 
     public RocksSnapshot CreateSnapshot() => new(_handle);
 
-    public void Dispose() => NativeRocks.Close(_handle);
+    public void Dispose()
+    {
+        Array.ForEach(_families, NativeRocks.DestroyFamily);
+        NativeRocks.Close(_handle);
+        _familyLock.Dispose();
+    }
+
+    private static int CountFamilies(string path, nint options)
+    {
+        var error = nint.Zero;
+        var names = NativeRocks.ListFamilies(options, path, out var count, ref error);
+        NativeRocks.DestroyFamilyList(names, count);
+        RocksException.ThrowIf(error);
+        return (int)count <= FamilyNames.Length
+            ? (int)count
+            : throw new Protocol.NewerDataException("The store has column families that this version does not support.");
+    }
+
+    private void Flush(nint options)
+    {
+        var error = nint.Zero;
+        _familyLock.EnterReadLock();
+        fixed (nint* families = _families)
+        {
+            NativeRocks.Flush(_handle, options, families, _families.Length, ref error);
+        }
+
+        _familyLock.ExitReadLock();
+        RocksException.ThrowIf(error);
+    }
 
     private bool HasSnapshotBefore(long sequence) =>
         GetProperty("rocksdb.num-snapshots") > 0 && GetProperty("rocksdb.oldest-snapshot-sequence") < sequence;

@@ -9,19 +9,19 @@ internal sealed unsafe class WriteBatch : IDisposable
 
     public void Clear() => NativeRocks.ClearBatch(Handle);
 
-    public void Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
+    public void Put(nint family, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
     {
         fixed (byte* keyPointer = key, valuePointer = value)
         {
-            NativeRocks.BatchPut(Handle, keyPointer, (nuint)key.Length, valuePointer, (nuint)value.Length);
+            NativeRocks.BatchPut(Handle, family, keyPointer, (nuint)key.Length, valuePointer, (nuint)value.Length);
         }
     }
 
-    public void Delete(ReadOnlySpan<byte> key)
+    public void Delete(nint family, ReadOnlySpan<byte> key)
     {
         fixed (byte* pointer = key)
         {
-            NativeRocks.BatchDelete(Handle, pointer, (nuint)key.Length);
+            NativeRocks.BatchDelete(Handle, family, pointer, (nuint)key.Length);
         }
     }
 

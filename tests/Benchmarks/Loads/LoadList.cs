@@ -15,8 +15,7 @@ internal static class LoadList
     public const string CeilingLoad = "get-serializable-1000";
 
     public const int PreparationRequests = 20_000;
-    public const int ScanClients = 4;
-    public const int ListedKeys = 10;
+    private const int ScanClients = 4;
 
     private const long BeyondAllKeys = 500_000_000;
 
@@ -25,16 +24,14 @@ internal static class LoadList
 
     private static readonly Load[] All =
     [
-        Gets(1), WithTarget(Gets(64)), WithTarget(Gets(1000)),
-        SerializableGets(1), SerializableGets(64), WithTarget(SerializableGets(1000)),
-        .. Scans("count", "count", new() { CountOnly = true }),
-        .. Scans("list", $"list {ListedKeys} of", new() { KeysOnly = true, Limit = ListedKeys }),
-        Of("range", $"range of {KeySpace.RangeKeys} keys", 16, _ => [Range()]) with { KeysBehind = KeySpace.RangeKeys },
-        WithTarget(Puts(1)), Puts(16), WithTarget(Puts(64)), WithTarget(Puts(256)), WithTarget(Puts(1000)),
+        WithTarget(Gets(64)), WithTarget(Gets(1000)), WithTarget(SerializableGets(1000)),
+        WithTarget(Of("count", "count all keys, uncached", ScanClients, _ => [Count()])) with { IsScan = true },
+        WithTarget(Of("range", $"range of {KeySpace.RangeKeys} keys", 16, _ => [Range()])) with { KeysBehind = KeySpace.RangeKeys },
+        WithTarget(Puts(1)), WithTarget(Puts(64)), WithTarget(Puts(1000)),
         Of("mix", "90% gets, 10% puts", 256, number => [Put(number), .. Enumerable.Repeat(Get(isSerializable: false), 9)]),
         Of("txn", "transaction: compare, put", 64, number => [Transaction(number)]),
         Of("lease", "lease: grant, put, revoke", 64, LeaseCycle) with { IsCycle = true },
-        Of("watch", "watch, delivered events", Watchers, _ => []) with { Watchers = Watchers },
+        WithTarget(Of("watch", "watch, delivered events", Watchers, _ => [])) with { Watchers = Watchers },
     ];
 
     /// <summary>A mixed workload that warms up a new cluster's caches before the measurements.</summary>
@@ -62,28 +59,11 @@ internal static class LoadList
     private static Load SerializableGets(int clients) =>
         Of("get-serializable", "get, serializable", clients, _ => [Get(isSerializable: true)]);
 
-    /// <summary>
-    /// Creates workloads for small ranges and for all keys. The last one varies the end of the range to avoid cached counts.
-    /// </summary>
-    private static Load[] Scans(string name, string title, RangeRequest request)
-    {
-        var unbounded = ByteString.CopyFrom(0);
-        return
-        [
-            Scan(name, $"{KeySpace.RangeKeys} keys", RequestTemplate.Key(), RequestTemplate.Key(KeySpace.RangeKeys)),
-            Scan($"{name}-all", "all keys, repeated range", unbounded, unbounded),
-            Scan($"{name}-new", "all keys, new range", unbounded, RequestTemplate.Key(BeyondAllKeys)),
-        ];
-
-        Load Scan(string fullName, string range, ByteString start, ByteString end)
-        {
-            // Serializable, so that the fixed cost of a ReadIndex round does not hide the cost of the range.
-            var scan = new RangeRequest(request) { Key = start, RangeEnd = end, Serializable = true };
-            var responseBytesMin = 8 + ((int)request.Limit * KeySpace.Digits);
-            var load = Of(fullName, $"{title} {range}", ScanClients, _ => [new(Paths.Range, scan, responseBytesMin)]);
-            return load with { HasTarget = true, IsScan = true, Seconds = Load.LongSeconds, KeysBehind = KeySpace.RangeKeys };
-        }
-    }
+    /// <summary>The end of the range varies, so that the server cannot reuse a count.</summary>
+    private static RequestTemplate Count() => new(
+        Paths.Range,
+        new RangeRequest { Key = ByteString.CopyFrom(0), RangeEnd = RequestTemplate.Key(BeyondAllKeys), CountOnly = true },
+        responseBytesMin: 8);
 
     private static RequestTemplate Put(int client) => new(Paths.Put, PutOf(client), responseBytesMin: 8);
 

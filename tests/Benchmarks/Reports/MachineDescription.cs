@@ -13,7 +13,7 @@ internal static class MachineDescription
 {
     private const int Syncs = 300;
 
-    public static async Task<IReadOnlyList<string>> DescribeAsync(BenchmarkPlan plan, string commit)
+    public static async Task<IReadOnlyList<string>> DescribeAsync(BenchmarkPlan plan, string commit, bool hasOwnLoad)
     {
         var lines = new List<string>
         {
@@ -32,6 +32,9 @@ internal static class MachineDescription
                 _ => $"{kind.Name}: ASP.NET Core gRPC with this server's settings, but without storage or replication",
             });
         }
+
+        if (hasOwnLoad)
+            return lines;
 
         var called = plan.Target == Target.All ? "all members round-robin (single-client workloads call the leader)" : "the leader";
         lines.Add($"{plan.Keys:N0} keys with values of {KeySpace.ValueBytes} bytes");

@@ -9,10 +9,11 @@ internal static class ReportPage
 
     private static readonly (Part Part, string Title)[] Sections =
     [
+        (Part.Store, "Large values"),
         (Part.Workloads, "Workloads"),
+        (Part.Disk, "Disk usage"),
         (Part.Large, "Large data set"),
         (Part.Pause, "Write pauses"),
-        (Part.Tool, "The etcd benchmark tool"),
     ];
 
     /// <summary>Replaces the results and the setup of one part, and keeps those of the other parts.</summary>
@@ -32,7 +33,7 @@ internal static class ReportPage
             <!-- `make bench` generates this file. Do not edit it. -->
 
             Each ratio divides the result of this server (raft) by that of etcd. Higher is better for throughput, and lower is better for
-            latency (p99, p99.9) and server CPU. See [method and hardware](#method-and-hardware), and
+            everything else. See [method and hardware](#method-and-hardware), and
             [Performance](explanation/performance.md) for the reasons behind the results.
 
             {string.Join("\n\n", texts)}
@@ -44,7 +45,7 @@ internal static class ReportPage
             are medians across rounds, with the minimum and maximum in parentheses. Server CPU is the CPU time per request, summed over all
             members.
 
-            `make bench PART=NAME` measures one part of this page: `workloads`, `large`, `pause` or `tool`.
+            `make bench PART=NAME` measures one part of this page: `store`, `workloads`, `disk`, `large` or `pause`.
 
             {UpdateSetup(FindSection(page, MethodTitle), part.ToString().ToLowerInvariant(), setup)}
 

@@ -21,13 +21,10 @@ internal sealed class WorkloadTables(BenchmarkPlan plan, Results results)
         ("requests/s", static one => one.PerSecond, "N0"),
         ("p50 (ms)", static one => one.MedianMs, "0.00"),
         ("p99 (ms)", static one => one.P99Ms, "0.00"),
-        ("p99.9 (ms)", static one => one.P999Ms, "0.00"),
         ("server CPU (µs/request)", static one => one.ServerCpuUs, "0.0"),
-        ("load generator CPU (µs/request)", static one => one.GeneratorCpuUs, "0.0"),
         ("resident memory (MiB)", static one => one.ResidentMiB, "0"),
         ("anonymous memory (MiB)", static one => one.AnonymousMiB, "0"),
         ("disk writes (bytes/request)", static one => one.WrittenBytes, "0"),
-        ("duration (s)", static one => one.Resources.Time.TotalSeconds, "0.#"),
     ];
 
     private IEnumerable<string> ComparedServers =>
@@ -57,9 +54,6 @@ internal sealed class WorkloadTables(BenchmarkPlan plan, Results results)
         Read workloads run before write workloads, so that all servers read the same amount of data. The history is not compacted, so a
         faster server accumulates more of it. Each workload also runs for up to 1 s before its measurement starts. The long workloads, the
         short workloads and the failure tests use separate clusters.
-
-        With a *repeated range*, the server can reuse a cached count. With a *new range*, the end of the range varies between requests,
-        which bypasses the cache.
         """;
 
     private string Compare(string other) => $"### Ratios: raft / {other}\n\n" + Markdown.Table(

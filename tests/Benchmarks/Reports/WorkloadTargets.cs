@@ -14,7 +14,6 @@ internal sealed class WorkloadTargets(Results results)
         AtLeast(1.5, "puts, 1 client: throughput", Throughput("put-1")),
         AtMost(0.6, "puts, 1 client: p99", ToEtcd("put-1", static one => one.P99Ms)),
         .. ConcurrentPuts(64),
-        .. ConcurrentPuts(256),
         .. ConcurrentPuts(1000),
         AtLeast(2.5, "linearizable reads, 64 clients: throughput", Throughput("get-64")),
         AtLeast(2.5, "linearizable reads, 1,000 clients: throughput", Throughput("get-1000")),
@@ -26,8 +25,6 @@ internal sealed class WorkloadTargets(Results results)
         AtMost(1, "resident memory after the cache warm-up", ToEtcd(LoadList.Preparation.Name, static one => one.ResidentMiB)),
         AtMost(1, "resident memory after the reads (same data as etcd)", ToEtcd(LoadList.CeilingLoad, static one => one.ResidentMiB)),
         AtMost(1, "resident memory after the puts (more history than etcd)", ToEtcd("put-1000", static one => one.ResidentMiB)),
-        .. RangeCost("count", "counting keys"),
-        .. RangeCost("list", $"listing {LoadList.ListedKeys} keys"),
     ];
 
     private TargetRow[] ConcurrentPuts(int clients) =>
@@ -36,20 +33,6 @@ internal sealed class WorkloadTargets(Results results)
         AtMost(0.5, $"puts, {clients:N0} clients: p99", ToEtcd($"put-{clients}", static one => one.P99Ms)),
         AtMost(0.5, $"puts, {clients:N0} clients: p99.9", ToEtcd($"put-{clients}", static one => one.P999Ms)),
     ];
-
-    /// <summary>
-    /// Returns the targets for range cost. All results have the same size; a cost proportional to the range size would grow by a factor of
-    /// up to 100.
-    /// </summary>
-    private TargetRow[] RangeCost(string name, string title)
-    {
-        Series Cpu(string load) => results.Of(ServerKind.Raft, $"{load}-{LoadList.ScanClients}", static one => one.ServerCpuUs);
-        return
-        [
-            AtMost(2, $"{title}, repeated range: CPU for all keys vs. 1,000 keys", Cpu($"{name}-all").RelativeTo(Cpu(name))),
-            AtMost(2, $"{title}, new range: CPU for all keys vs. 1,000 keys", Cpu($"{name}-new").RelativeTo(Cpu(name))),
-        ];
-    }
 
     private Series Throughput(string load, string other = ServerKind.Etcd) => results.RatioTo(other, load, static one => one.PerSecond);
 

@@ -22,6 +22,14 @@ internal sealed class MeasuredCluster(ServerKind kind, DirectoryInfo data, int s
 
     public IReadOnlyList<LocalMember> Members => _cluster.Members;
 
+    /// <summary>The highest anonymous memory of any member.</summary>
+    public long AnonymousBytes => Members.Max(static member => Usage.Of(member.Process!).AnonymousBytes);
+
+    /// <summary>The size of the largest data directory. Files can disappear during the measurement.</summary>
+    public long DirectoryBytes => Members.Max(static member =>
+        Directory.EnumerateFiles(member.DataDirectory, "*", SearchOption.AllDirectories)
+            .Sum(static path => new FileInfo(path) is { Exists: true } file ? file.Length : 0));
+
     public void StartUninitialized(LocalMember member) => _cluster.Start(member, "await");
 
     public void Restart(LocalMember member) => _cluster.Restart(member);

@@ -7,12 +7,12 @@ using Raft.World.Checks;
 namespace Raft.Simulation.Tests.Checks;
 
 /// <summary>
-/// A hash of the replicated state: the data that clients can read, the configuration and the client sessions. Compaction progress is
-/// excluded, because it differs between members.
+/// A hash of the replicated state: the data that clients can read, the configuration and the client sessions. The progress of
+/// compaction and conversion is excluded, because it differs between members.
 /// </summary>
 internal static class StateHash
 {
-    private static ReadOnlySpan<byte> LocalProgressOrVersions => "kHim"u8;
+    private static ReadOnlySpan<byte> LocalProgressOrVersions => "kHimdVc"u8;
 
     public static ulong Of(InMemoryOrderedStore content)
     {

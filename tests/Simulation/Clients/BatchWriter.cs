@@ -13,6 +13,7 @@ namespace Raft.Simulation.Tests.Clients;
 internal sealed class BatchWriter(ClusterUnderTest cluster, SeededRandom random)
 {
     private const int Keys = 6;
+    private const int LargeValueBytes = 520;
     private const int RequestsAfterRecovery = 3;
 
     private readonly ClientConnection _connection = new(cluster, random, isSticky: false);
@@ -63,7 +64,8 @@ internal sealed class BatchWriter(ClusterUnderTest cluster, SeededRandom random)
         var first = random.Below(Keys);
         for (var count = random.Between(1, 4); count > 0; count--)
         {
-            var put = new PutRequest { Key = Key((first + count) % Keys), Value = ByteString.CopyFromUtf8($"w.{++_lastValue}") };
+            var value = $"w.{++_lastValue}".PadRight(_lastValue % 3 == 0 ? LargeValueBytes : 0);
+            var put = new PutRequest { Key = Key((first + count) % Keys), Value = ByteString.CopyFromUtf8(value) };
             txn.Success.Add(new RequestOp { RequestPut = put });
         }
 

@@ -19,6 +19,8 @@ internal sealed class UpgradeClient(ClusterUnderTest cluster, SeededRandom rando
             cluster.Scheduler.OnCompleted(leader.Node!.RaiseClusterVersionAsync(CancellationToken.None), static _ => { });
         if (!cluster.IsHealing && cluster.Members.ElementAt(random.Below(cluster.Members.Count)).Node is { } node)
             cluster.Scheduler.OnCompleted(node.ProposeAsync(MemberSoftware.NewCommand), static _ => { });
+        foreach (var running in cluster.Members.Select(static member => member.Node).OfType<Node.Node>())
+            cluster.Scheduler.OnCompleted(running.ConvertStoreAsync(), static _ => { });
         Begin();
     });
 }

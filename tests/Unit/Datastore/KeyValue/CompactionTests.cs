@@ -73,7 +73,7 @@ public sealed class CompactionTests
 
         var reopened = new KeyValueStore(_store.Disk);
         var rest = reopened.Begin();
-        Assert.False(rest.CompactStep(3));
+        Assert.False(rest.CompactStep(4));
         reopened.Commit(rest);
         Assert.Equal(1, CountOf('H'));
     }
@@ -87,10 +87,10 @@ public sealed class CompactionTests
         _store.Put("after", "x");
         _store.Compact(_store.Revision - 1);
         _store.DeleteCompacted(7);
-        Assert.Equal((52, 51), (CountOf('k'), CountOf('H')));
+        Assert.Equal((2, 50, 51), (CountOf('k'), CountOf('d'), CountOf('H')));
         _store.Compact(_store.Revision);
         _store.DeleteCompacted(7);
-        Assert.Equal((2, 1), (CountOf('k'), CountOf('H')));
+        Assert.Equal((2, 0, 1), (CountOf('k'), CountOf('d'), CountOf('H')));
     }
 
     [Fact]

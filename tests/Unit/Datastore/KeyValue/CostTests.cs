@@ -168,7 +168,7 @@ public sealed class CostTests
     [Fact]
     public void Entries_that_a_scan_must_skip_make_a_write_expensive_but_not_too_large()
     {
-        using var view = new KeyValueStore(new StoreWithDeletedEntries(1_000_000) { BlockBytes = 1 << 20 }).OpenView();
+        using var view = new KeyValueStore(new StoreWithDeletedEntries(1_000_000)).OpenView();
         var command = Command(new TxnRequest { Success = { Put("x"), Delete("a", "b") } });
 
         Assert.True(view.IsExpensive(command));
@@ -179,40 +179,21 @@ public sealed class CostTests
     public void The_measurement_and_the_puts_of_a_transaction_read_each_new_key_only_once()
     {
         const int Keys = 50;
-        var disk = new StoreWithDeletedEntries(0) { BlockBytes = 1 };
+        var disk = new StoreWithDeletedEntries(0);
         var transaction = new KeyValueStore(disk).Begin();
         var command = Command(Siblings(Keys, static i => new() { RequestPut = new() { Key = Bytes($"{i}") } }));
-        var readsBefore = disk.LoadedBytes;
+        var readsBefore = disk.Lookups;
 
         Assert.False(transaction.IsExpensive(command, 100));
         Assert.Null(transaction.Apply(command).Error);
 
-        Assert.Equal(Keys, disk.LoadedBytes - readsBefore);
+        Assert.Equal(2 * Keys, disk.Lookups - readsBefore); // among the live and the deleted keys
     }
 
     [Fact]
-    public void Compacts_deletions_in_several_steps_if_their_lookups_load_large_blocks()
+    public void Compacts_the_large_changes_of_format_4_in_several_steps()
     {
-        var (store, disk) = CreateStoreWithLeasedKeys(100);
-        Commit(store, new LeaseRevokeRequest { ID = 7 }, new PutRequest { Key = Bytes("a") });
-        Commit(store, new CompactionRequest { Revision = store.Revision });
-        disk.BlockBytes = 1 << 20;
-
-        var steps = 0;
-        for (; store.HasCompactionWork; steps++)
-        {
-            var transaction = store.Begin();
-            transaction.CompactStep(1000);
-            store.Commit(transaction);
-        }
-
-        Assert.Equal(7, steps);
-    }
-
-    [Fact]
-    public void Compacts_large_changes_in_several_steps()
-    {
-        var store = new TestStore();
+        var store = new TestStore(version: Protocol.ClusterVersion.Initial);
         var large = new string('v', 1 << 20);
         for (var i = 0; i < 20; i++)
             store.Put("large", large);
@@ -241,22 +222,6 @@ public sealed class CostTests
         }
 
         return fixture;
-    }
-
-    private static (KeyValueStore Store, StoreWithDeletedEntries Disk) CreateStoreWithLeasedKeys(int count)
-    {
-        var disk = new StoreWithDeletedEntries(0);
-        var store = new KeyValueStore(disk);
-        var puts = Enumerable.Range(0, count).Select(static i => new PutRequest { Key = Bytes($"{i:d3}"), Lease = 7 });
-        Commit(store, [new LeaseGrantRequest { ID = 7, TTL = 60 }, .. puts]);
-        return (store, disk);
-    }
-
-    private static void Commit(KeyValueStore store, params IMessage[] requests)
-    {
-        var transaction = store.Begin();
-        Assert.All(requests, request => Assert.Null(transaction.Apply(Command(request)).Error));
-        store.Commit(transaction);
     }
 
     private static long StepsToApply(TxnRequest request)
@@ -312,14 +277,11 @@ public sealed class CostTests
     {
         private readonly InMemoryOrderedStore _store = new();
 
-        /// <summary>The number of bytes that each lookup loads.</summary>
-        public int BlockBytes { get; set; }
-
-        public long LoadedBytes { get; private set; }
+        public long Lookups { get; private set; }
 
         public byte[]? Get(ReadOnlySpan<byte> key)
         {
-            LoadedBytes += BlockBytes;
+            Lookups++;
             return _store.Get(key);
         }
 

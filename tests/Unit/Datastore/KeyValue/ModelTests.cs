@@ -84,7 +84,9 @@ public sealed class ModelTests
                 var state = earlier.ToDictionary();
                 foreach (var (change, sub) in store.LastEvents.Select((change, sub) => (change, sub)))
                 {
-                    var message = change.ToMessage(withPrevious: true);
+                    using var view = store.Store.OpenView();
+                    var previous = Reading.LargeValues.Complete(view.Reader, change.Previous);
+                    var message = (change with { Previous = previous }).ToMessage(withPrevious: true);
                     Assert.Equal((store.Revision, sub), (message.Kv.ModRevision, change.Sub));
                     // A create event has no previous key-value pair, even if the key was deleted earlier in the same revision (etcd:
                     // IsCreateEvent).

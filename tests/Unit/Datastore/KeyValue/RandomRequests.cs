@@ -34,7 +34,8 @@ internal static class RandomRequests
     private static readonly Gen<ByteString> End = Gen.Frequency(
         (4, Gen.Const("")), (3, Gen.OneOf(Keys)), (2, Gen.Const("\0")), (1, Gen.OneOf("aa", "d", "b\0"))).Select(Bytes);
 
-    private static readonly Gen<ByteString> Value = Gen.OneOf("", "x", "y", "zz").Select(Bytes);
+    private static readonly Gen<ByteString> Value =
+        Gen.OneOf("", "x", "y", "zz", new string('x', 513), new string('y', 3_000)).Select(Bytes);
 
     /// <summary>An offset back from the current revision; -1 is a future revision, and null omits the revision.</summary>
     private static readonly Gen<int?> Ago =

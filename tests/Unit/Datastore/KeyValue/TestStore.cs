@@ -12,7 +12,11 @@ namespace Raft.KeyValue.Tests;
 /// <summary>An in-memory store that commits each command separately.</summary>
 internal sealed class TestStore
 {
-    public TestStore(SessionLimits? limits = null) => Store = new KeyValueStore(Disk, limits ?? SessionLimits.Default);
+    public TestStore(SessionLimits? limits = null, uint version = Protocol.ClusterVersion.Latest)
+    {
+        Store = new KeyValueStore(Disk, limits ?? SessionLimits.Default);
+        Commit(transaction => transaction.UpgradeFormat(version));
+    }
 
     public InMemoryOrderedStore Disk { get; } = new();
 
@@ -22,6 +26,13 @@ internal sealed class TestStore
 
     /// <summary>The events of the last command.</summary>
     public IReadOnlyList<StoreEvent> LastEvents { get; private set; } = [];
+
+    public void Commit(Action<StoreTransaction> change)
+    {
+        var transaction = Store.Begin();
+        change(transaction);
+        Store.Commit(transaction);
+    }
 
     public CommandResult Apply(Command command)
     {
@@ -85,11 +96,7 @@ internal sealed class TestStore
     public void DeleteCompacted(int maxChanges = 1000)
     {
         while (Store.HasCompactionWork)
-        {
-            var transaction = Store.Begin();
-            transaction.CompactStep(maxChanges);
-            Store.Commit(transaction);
-        }
+            Commit(transaction => transaction.CompactStep(maxChanges));
     }
 
     public HashKVResponse Hash(long revision = 0)

@@ -17,13 +17,13 @@ public sealed class WriteFootprintTests
 
     private static readonly Dictionary<string, (bool Fits, RequestOp[] Operations)> Branches = new()
     {
-        ["delete ten values"] = (true, [Delete("a", "a10")]),
-        ["delete eleven values"] = (false, [Delete("a", "a11")]),
-        ["delete and return ten values"] = (false, [Delete("a", "a10", prevKv: true)]),
+        ["delete eleven values"] = (true, [Delete("a", "a11")]),
+        ["delete and return ten values"] = (true, [Delete("a", "a10", prevKv: true)]),
+        ["delete and return eleven values"] = (false, [Delete("a", "a11", prevKv: true)]),
         ["delete deleted keys"] = (true, [Delete("d", "e")]),
-        ["delete single keys"] = (false, Times(20, static i => Delete($"a{i:d2}", ""))),
-        ["replace values"] = (false, Times(20, static i => new() { RequestPut = new() { Key = Bytes($"a{i:d2}") } })),
-        ["keep values"] = (false, Times(6, static i => new() { RequestPut = new() { Key = Bytes($"a{i:d2}"), IgnoreValue = true } })),
+        ["delete single keys"] = (true, Times(20, static i => Delete($"a{i:d2}", ""))),
+        ["replace values"] = (true, Times(20, static i => new() { RequestPut = new() { Key = Bytes($"a{i:d2}") } })),
+        ["keep values"] = (false, Times(11, static i => new() { RequestPut = new() { Key = Bytes($"a{i:d2}"), IgnoreValue = true } })),
         ["read all values"] = (false, [Range(new())]),
         ["read one value repeatedly"] = (false, Times(20, static _ => Range(new(), "a00", ""))),
         ["count"] = (true, [Range(new() { CountOnly = true })]),

@@ -45,6 +45,8 @@ public sealed class CrashTests : IDisposable
             }
 
             Assert.Equal(model, Content(store));
+            Assert.Equal(applied > 0, store.Get(Bytes($"V{applied}")) is not null); // both column families end with the same batch
+            Assert.Null(store.Get(Bytes($"V{applied + 1}")));
             before = applied;
         }
 
@@ -105,6 +107,7 @@ public sealed class CrashTests : IDisposable
             }
 
             batch.Put(Bytes("applied"), Bytes(number.ToString(CultureInfo.InvariantCulture)));
+            batch.Put(Bytes($"V{number}"), new byte[1000]);
             store.Write(batch);
             if (number % 97 == 0)
             {

@@ -224,24 +224,6 @@ public sealed class RocksStoreTests : OrderedStoreContract, IDisposable
     }
 
     [Fact]
-    public async Task The_loaded_bytes_of_a_lookup_include_a_large_adjacent_value()
-    {
-        using var store = Open("s");
-        Write(store, batch =>
-        {
-            batch.Put(B("a"), B("small"));
-            batch.Put(B("b"), System.Security.Cryptography.RandomNumberGenerator.GetBytes(1 << 20));
-        });
-        await store.FlushAsync();
-        using var view = store.OpenView();
-        var before = view.LoadedBytes;
-
-        view.Get(B("a"));
-
-        Assert.InRange(view.LoadedBytes - before, 1 << 20, 2 << 20);
-    }
-
-    [Fact]
     public async Task Compressible_values_count_towards_the_size_in_full()
     {
         using var store = Open("s");
@@ -273,11 +255,29 @@ public sealed class RocksStoreTests : OrderedStoreContract, IDisposable
         }
 
         await store.DefragmentAsync();
-        var before = store.LoadedBytes;
+        var before = BytesRead();
 
         Assert.NotNull(store.Get(Key(500)));
 
-        Assert.InRange(store.LoadedBytes - before, 1, 1 << 20);
+        Assert.InRange(BytesRead() - before, 8192, 1 << 20);
+
+        static long BytesRead() => long.Parse(File.ReadLines("/proc/thread-self/io").First().Split(' ')[1], null);
+    }
+
+    [Fact]
+    public async Task Merges_the_many_small_files_of_rare_large_values()
+    {
+        using var store = Open("s");
+        for (var i = 0; i < 300; i++)
+        {
+            Write(store, batch => batch.Put(B($"V{i:d3}"), new byte[1000]));
+            await store.FlushAsync();
+        }
+
+        await store.MergeSmallFilesAsync();
+
+        Assert.True(SpinWait.SpinUntil(() => Directory.GetFiles(_folder.Path, "*.sst", SearchOption.AllDirectories).Length < 10, 30_000));
+        Assert.All(Enumerable.Range(0, 300), i => Assert.NotNull(store.Get(B($"V{i:d3}"))));
     }
 
     [Fact]

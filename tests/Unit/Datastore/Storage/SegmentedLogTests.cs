@@ -13,6 +13,18 @@ public sealed class SegmentedLogTests
     private static readonly LogIdentity Identity = new(0xC0FFEE, new(7));
     private static readonly LogOptions Small = new() { SegmentBytes = 4096, FrameBytesMax = 2000, ZeroAhead = false };
 
+    [Theory]
+    [InlineData(1_000, true)]
+    [InlineData(50_000, false)]
+    public void Fills_the_next_segment_with_zeros_only_if_frames_are_small(int entryBytes, bool fills)
+    {
+        using var log = SegmentedLog.Open(NewDisk(), new() { SegmentBytes = 200_000 }, Identity).Log;
+        for (var index = 1UL; index <= (ulong)(150_000 / entryBytes); index++)
+            log.Append([new(index, null, [new(new(new(1), new(index)), EntryKind.Command, new byte[entryBytes])], null)]);
+
+        Assert.Equal(fills, log.NeedsNextSegment);
+    }
+
     [Fact]
     public void Recovers_an_empty_log()
     {

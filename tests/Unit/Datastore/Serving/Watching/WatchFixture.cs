@@ -24,6 +24,8 @@ internal sealed class WatchFixture : IDisposable
 
     public WatchHub Hub { get; }
 
+    public bool Dispatches { get; set; } = true;
+
     public long Revision => _store.Revision;
 
     public void Put(string key, string value) => Do(new PutRequest { Key = Bytes(key), Value = Bytes(value) });
@@ -102,10 +104,12 @@ internal sealed class WatchFixture : IDisposable
     private void Do(Google.Protobuf.IMessage request)
     {
         var transaction = _store.Begin();
+        transaction.UpgradeFormat(Protocol.ClusterVersion.Latest);
         Assert.Null(transaction.Apply(Command(request)).Error);
         _store.Commit(transaction);
         Hub.Publish(transaction.Events, _store.Revision);
-        Hub.Dispatch();
+        if (Dispatches)
+            Hub.Dispatch();
     }
 
     internal sealed class Client

@@ -68,8 +68,13 @@ internal sealed class WatchRun : IDisposable
         var transaction = _store.Begin();
         for (var commands = _random.Next(1, 4); commands > 0; commands--)
             transaction.Apply(CreateCommand());
+        if (_random.Next(10) == 0)
+            transaction.UpgradeFormat(Protocol.ClusterVersion.Latest);
+        transaction.ConvertStep(keysMax: 1);
         _store.Commit(transaction);
-        _history.AddRange(transaction.Events);
+        using var view = _store.OpenView();
+        foreach (var change in transaction.Events)
+            _history.Add(change with { Previous = KeyValue.Reading.LargeValues.Complete(view.Reader, change.Previous) });
         if (_random.Next(15) == 0)
             _hub.HandleReload();
         else
@@ -100,7 +105,8 @@ internal sealed class WatchRun : IDisposable
 
     private static RequestOp Nested(RequestOp operation) => new() { RequestTxn = new() { Success = { operation } } };
 
-    private PutRequest Put(ByteString key) => new() { Key = key, Value = Bytes(new string('v', _random.Next(40))) };
+    private PutRequest Put(ByteString key) =>
+        new() { Key = key, Value = Bytes(new string('v', _random.Next(40) + (_random.Next(5) == 0 ? 520 : 0))) };
 
     private void Compact()
     {

@@ -1,0 +1,27 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using Raft.KeyValue.Writing;
+using Raft.Node.Inputs;
+using Raft.Serving;
+
+namespace Raft.Node.Applying;
+
+/// <summary>Runs the steps that convert the store to its latest format. They need the event loop, which is the only writer.</summary>
+internal sealed class ConversionSteps(NodeOptions options, ConcurrentStore store, Inbox inbox, ApplyQueue queue)
+{
+    public Task<ConversionStep?> RunAsync() => inbox.CallAsync<ConversionStep?>(Run);
+
+    private void Run(PendingCall<ConversionStep?> call)
+    {
+        if (queue.HasExpensiveCommand)
+        {
+            queue.PostponeUntilCompleted(() => inbox.Post(() => Run(call)));
+            return;
+        }
+
+        var transaction = store.Begin();
+        var step = transaction.ConvertStep(options.CompactionBatchSize);
+        store.Commit(transaction);
+        call.Complete(step);
+    }
+}

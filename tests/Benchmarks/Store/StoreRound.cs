@@ -1,0 +1,107 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using System.Diagnostics;
+using Google.Protobuf;
+using Raft.Benchmarks.Reports;
+using Raft.Benchmarks.Servers;
+using Raft.Protocol.Etcd;
+using static Raft.Benchmarks.Store.StoreClient;
+
+namespace Raft.Benchmarks.Store;
+
+/// <summary>One result of a round.</summary>
+/// <param name="Target">The ratio to etcd that this server aims at, if any.</param>
+internal sealed record StoreResult(string Title, double Value, double? Target = null, bool IsHigherBetter = false);
+
+/// <summary>Runs the workloads that depend on the layout of the store, one after the other on one cluster.</summary>
+internal sealed class StoreRound(MeasuredCluster cluster, StoreClient client, int keys, Action<StoreResult> record, CancellationToken stop)
+{
+    public const string LockTitle = "take a lock after 100,000 earlier holders, relative to a new lock";
+
+    private const string Prefix = "large/";
+    private const int ValueBytes = 4096;
+
+    public async Task PutAsync(EtcdTool tool, DataDisk disk)
+    {
+        const int Requests = 60_000;
+        var before = disk.WrittenBytes;
+        var large = await tool.PutAsync(Requests, keys, ValueBytes, clients: 64);
+        record(new("put 4 KiB, 64 clients: requests/s", large.PerSecond, 2.5, IsHigherBetter: true));
+        record(new("the same: p99 (ms)", large.P99Ms, 0.6));
+        record(new("the same: KiB written to disk per put", (disk.WrittenBytes - before) / 1024.0 / Requests ?? double.NaN, 1));
+        var small = await tool.PutAsync(Requests, keys, KeySpace.ValueBytes, clients: 256);
+        record(new("put 256 B, 256 clients: requests/s", small.PerSecond, 3, IsHigherBetter: true));
+    }
+
+    public async Task UseRangeAsync()
+    {
+        await client.PutAsync(Prefix, keys, ValueBytes);
+        var old = (await cluster.GetHeaderAsync()).Revision;
+        await MeasureAsync($"overwrite {keys:N0} x 4 KiB in transactions", 0.6, 1, _ => client.PutAsync(Prefix, keys, ValueBytes));
+        await MeasureAsync("count these keys, uncached", 1, 9, async repetition =>
+        {
+            var request = new RangeRequest(All(Prefix)) { CountOnly = true, RangeEnd = Key(Prefix, keys + repetition) };
+            Expect(keys, (await client.Kv.RangeAsync(request, cancellationToken: stop)).Count);
+        });
+        await MeasureAsync("list only their keys", 0.25, 5, async _ =>
+            Expect(keys, (await client.Kv.RangeAsync(new(All(Prefix)) { KeysOnly = true }, cancellationToken: stop)).Kvs.Count));
+        await MeasureAsync($"list them in pages of {PageKeys}", 0.7, 3, async _ => Expect(keys, (await client.ListAsync(Prefix)).Count));
+        await MeasureAsync("the same at an old revision", 0.7, 3, async _ => Expect(keys, (await client.ListAsync(Prefix, old)).Count));
+        await MeasureAsync("delete them", 1, 1, async _ => Expect(keys, await client.DeleteAsync(Prefix)));
+
+        var lease = await GrantAsync();
+        await client.PutAsync("leased/", keys / 4, 1024, lease);
+        await MeasureAsync($"revoke a lease with {keys / 4:N0} x 1 KiB", 1, 1, async _ =>
+            await client.Leases.LeaseRevokeAsync(new() { ID = lease }, cancellationToken: stop));
+        Expect(0, (await client.ListAsync("leased/")).Count);
+    }
+
+    public async Task LockAsync()
+    {
+        for (var group = 0; group < 100_000 / KeysPerTransaction; group++)
+        {
+            await client.PutAsync($"used/{group}/", KeysPerTransaction, 0);
+            await client.DeleteAsync("used/"); // scans the whole lock, as each real holder does
+        }
+
+        var locks = new Protocol.Etcd.Locks.Lock.LockClient(client.Channel);
+        var times = new List<(double Used, double New)>();
+        for (var holder = 0; holder < 1_000; holder++)
+            times.Add((await TakeAsync("used"), await TakeAsync($"new{holder}")));
+        record(new(LockTitle, times.Sum(static time => time.Used) / times.Sum(static time => time.New)));
+
+        async Task<double> TakeAsync(string name)
+        {
+            var (lease, started) = (await GrantAsync(), Stopwatch.GetTimestamp());
+            await locks.LockAsync(new() { Name = ByteString.CopyFromUtf8(name), Lease = lease }, cancellationToken: stop);
+            var time = Stopwatch.GetElapsedTime(started);
+            await client.Leases.LeaseRevokeAsync(new() { ID = lease }, cancellationToken: stop);
+            return time.TotalMilliseconds;
+        }
+    }
+
+    public async Task MixAsync(TimeSpan duration, TimeSpan interval)
+    {
+        var load = new KubernetesLoad(client, keys / 4, interval, stop);
+        await load.PrepareAsync();
+        var latencies = await load.RunAsync(duration, pause: TimeSpan.Zero);
+        record(new($"mixed workload, {KubernetesLoad.Clients} clients: writes/s", latencies.Count / duration.TotalSeconds));
+        record(new("mixed workload: p99 (ms)", latencies.Percentile(0.99).TotalMilliseconds));
+    }
+
+    private async Task<long> GrantAsync() => (await client.Leases.LeaseGrantAsync(new() { TTL = 3600 }, cancellationToken: stop)).ID;
+
+    private async Task MeasureAsync(string title, double target, int repetitions, Func<int, Task> run)
+    {
+        await Task.WhenAll(cluster.Members.Select(cluster.WaitUntilCaughtUpAsync));
+        var times = new List<double>();
+        for (var repetition = 0; repetition < repetitions; repetition++)
+        {
+            var started = Stopwatch.GetTimestamp();
+            await run(repetition);
+            times.Add(Stopwatch.GetElapsedTime(started).TotalMilliseconds);
+        }
+
+        record(new($"{title} (ms)", new Series(times).Median!.Value, target));
+    }
+}
