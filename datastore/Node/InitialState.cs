@@ -34,7 +34,7 @@ public static class InitialState
     /// </summary>
     public static async Task WriteAsync(IStateStore state, IReadOnlyList<Member> members)
     {
-        var store = new ConcurrentStore(state);
+        using var store = new ConcurrentStore(state);
         if (AppliedRecord.Read(store) == AppliedRecord.None)
             await WriteAsync(state, store, store.Begin(), members).ConfigureAwait(false);
     }

@@ -23,7 +23,7 @@ public sealed class GrowthCounters
     private long _putBytes;
     private long _deleteBytes;
 
-    /// <summary>The bytes that puts have added.</summary>
+    /// <summary>The bytes that puts have added, without the large values that have been compacted since.</summary>
     public long PutBytes => Volatile.Read(ref _putBytes);
 
     /// <summary>
@@ -35,7 +35,7 @@ public sealed class GrowthCounters
     internal void Add(StoreTransaction transaction)
     {
         var compacted = (CopiesOfCompactedKey * transaction.CompactedKeyBytes) + transaction.CompactedValueBytes;
-        var (put, delete) = (_putBytes, _deleteBytes + compacted);
+        var (put, delete) = (_putBytes - transaction.CompactedValueBytes, _deleteBytes + compacted);
         for (var i = 0; i < transaction.Events.Count; i++)
         {
             var change = transaction.Events[i];

@@ -28,7 +28,9 @@ internal sealed class LocalCall : IHttpResponseTrailersFeature, IHttpRequestLife
     private readonly CancellationTokenSource _aborted;
     private readonly DefaultHttpContext _context;
     private StrongBox<CallMetrics>? _metrics;
-    private readonly Task _running;
+
+    /// <summary>Starts on first use, after which only the endpoint may use the context, which is not thread-safe.</summary>
+    private readonly Lazy<Task> _running;
 
     /// <param name="outer">The originating HTTP request.</param>
     /// <param name="endpoint">The endpoint of the method.</param>
@@ -55,7 +57,7 @@ internal sealed class LocalCall : IHttpResponseTrailersFeature, IHttpRequestLife
         features.Set<IHttpRequestLifetimeFeature>(this);
         _context = new DefaultHttpContext(features) { RequestServices = outer.RequestServices };
         _context.SetEndpoint(endpoint);
-        _running = RunAsync(endpoint.RequestDelegate!);
+        _running = new(() => RunAsync(endpoint.RequestDelegate!));
     }
 
     public IHeaderDictionary Trailers { get; set; } = new HeaderDictionary();
@@ -71,6 +73,7 @@ internal sealed class LocalCall : IHttpResponseTrailersFeature, IHttpRequestLife
             // Start recording metrics lazily so that, as in etcd, a request with invalid JSON is not counted as a call.
             _metrics = new(_context.RequestServices.GetRequiredService<GrpcMetrics>().Start(_context));
             _metrics.Value.ReceivedRequest(message.CalculateSize());
+            _ = _running.Value;
         }
 
         MessageFrame.Write(_request.Writer, message);
@@ -78,7 +81,11 @@ internal sealed class LocalCall : IHttpResponseTrailersFeature, IHttpRequestLife
     }
 
     /// <summary>Completes the request stream.</summary>
-    public void EndSending() => _request.Writer.Complete();
+    public void EndSending()
+    {
+        _ = _running.Value;
+        _request.Writer.Complete();
+    }
 
     /// <summary>Waits for the next response message and returns its size without consuming it. Returns 0 if the call has ended.</summary>
     public async ValueTask<long> PeekSizeAsync()
@@ -111,7 +118,7 @@ internal sealed class LocalCall : IHttpResponseTrailersFeature, IHttpRequestLife
             _response.Reader.AdvanceTo(buffer.Start, buffer.End);
             if (read.IsCompleted)
             {
-                await _running;
+                await _running.Value;
                 ThrowIfFailed();
                 return null;
             }
@@ -123,7 +130,7 @@ internal sealed class LocalCall : IHttpResponseTrailersFeature, IHttpRequestLife
         await _aborted.CancelAsync();
         await _request.Writer.CompleteAsync();
         await _response.Reader.CompleteAsync();
-        await _running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await (_running.IsValueCreated ? _running.Value : Task.CompletedTask).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         _aborted.Dispose();
     }
 

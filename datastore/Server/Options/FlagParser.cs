@@ -10,7 +10,8 @@ internal sealed class FlagParser
 {
     public FlagParser(IEnumerable<string> arguments, List<string> problems)
     {
-        var rest = new Queue<string>(arguments);
+        var rest = new Queue<string>(arguments.SelectMany(argument =>
+            argument is ['@', _, ..] ? ReadResponseFile(argument[1..], problems) : [argument]));
         while (rest.TryDequeue(out var argument) && argument != "--")
         {
             if (Read(argument, rest) is { } problem)
@@ -28,6 +29,21 @@ internal sealed class FlagParser
     public bool WantsHelp { get; private set; }
 
     public bool WantsVersion { get; private set; }
+
+    /// <summary>Returns the arguments in a file that was given as <c>@FILE</c>.</summary>
+    private static IEnumerable<string> ReadResponseFile(string path, List<string> problems)
+    {
+        try
+        {
+            return File.ReadAllLines(path).Where(static line => !line.TrimStart().StartsWith('#'))
+                .SelectMany(System.CommandLine.Parsing.CommandLineParser.SplitCommandLine);
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        {
+            problems.Add($"cannot read the flags in '{path}': {error.Message}");
+            return [];
+        }
+    }
 
     private string? Read(string argument, Queue<string> rest)
     {
@@ -50,13 +66,15 @@ internal sealed class FlagParser
             value = rest.Dequeue();
         if (setting is null && name != "config-file")
             return $"unknown flag --{name}";
-        if (isBoolean ? value is "" : value is null)
+
+        // As in the releases, an empty switch is on. An unset shell variable must not start a recovery, though.
+        if (isBoolean ? value is "" && name == "force-new-cluster" : value is null)
             return $"--{name} needs a value";
 
         if (setting is null)
             ConfigFile = value;
         else
-            Values[setting.Name] = new GivenValue(value ?? "true", $"--{name}");
+            Values[setting.Name] = new GivenValue(isBoolean && string.IsNullOrEmpty(value) ? "true" : value!, $"--{name}");
         return null;
     }
 }

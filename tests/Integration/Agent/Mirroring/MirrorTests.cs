@@ -94,7 +94,10 @@ public sealed class MirrorTests
         await clusters.StartAsync();
         await using var mirror = new RunningMirror(clusters.Follow);
         foreach (var number in Enumerable.Range(0, 20))
-            await mirror.WaitForRevisionAsync(await clusters.PutAsync([$"large/{number}"], new string('x', 1_000_000)));
+        {
+            var keys = Enumerable.Range(0, 50).Select(key => $"large/{number}/{key}".PadRight(4_000));
+            await mirror.WaitForRevisionAsync(await clusters.PutAsync([.. keys]));
+        }
 
         await clusters.SourceKeys.DeleteRangeAsync(new() { Key = Bytes("large/"), RangeEnd = Bytes("large0") });
 

@@ -61,12 +61,12 @@ public sealed class LargeWriteTests
         var session = (await new Sessions.SessionsClient(channel).OpenAsync(new(), cancellationToken: Stop)).Session;
         await client.FillAsync("a/", 3, 1);
         var first = await client.DeleteAsync("a/", Stamp(1));
-        await client.FillAsync("a/", 10, 1_000_000);
+        await client.FillAsync("a/", 12_000, 500);
 
         Assert.Equal(first, await client.DeleteAsync("a/", Stamp(1)));
         var error = await Assert.ThrowsAsync<RpcException>(() => client.DeleteAsync("a/", Stamp(2)));
         Assert.Equal(StatusCode.ResourceExhausted, error.StatusCode);
-        Assert.Equal(10, await client.CountAsync("a/"));
+        Assert.Equal(12_000, await client.CountAsync("a/"));
 
         Metadata Stamp(int sequence) => new() { { "raft-session", $"{session}" }, { "raft-sequence", $"{sequence}" } };
     }

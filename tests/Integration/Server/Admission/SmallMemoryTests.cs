@@ -39,9 +39,10 @@ public sealed class SmallMemoryTests
             }
         }
 
-        var error = await Assert.ThrowsAsync<RpcException>(() => client.DeleteAsync("a/"));
+        var error = await Assert.ThrowsAsync<RpcException>(async () =>
+            await client.Kv.DeleteRangeAsync(new() { Key = Bytes("a"), RangeEnd = Bytes("b"), PrevKv = true }, cancellationToken: Stop));
         Assert.Matches("72 MiB of memory; use smaller ranges.* or give all members more memory", error.Status.Detail);
-        Assert.Equal(10, (await client.DeleteAsync("a/0000000")).Deleted);
+        Assert.Equal(100, (await client.DeleteAsync("a/000000")).Deleted);
         await client.RevokeAsync(lease);
         Assert.Equal(0, await client.CountAsync("a/"));
     }

@@ -72,7 +72,7 @@ public sealed class OptionsTests : IDisposable
     [InlineData("--watch-progress-notify-interval=5", "invalid duration '5'")]
     [InlineData("--wal-dir=/fast", "put --data-dir on the faster disk")]
     [InlineData("--discovery-srv=example.com", "list them in --initial-cluster")]
-    [InlineData("--client-cert-auth=", "needs a value")]
+    [InlineData("@missing.txt", "cannot read the flags in 'missing.txt'")]
     [InlineData("--data-dir", "needs a value")]
     [InlineData("--tls-min-version=TLS1.1", "expected TLS1.2 or TLS1.3")]
     [InlineData("--cipher-suites=5", "unknown suite")]
@@ -91,6 +91,19 @@ public sealed class OptionsTests : IDisposable
 
         Assert.Null(OptionsReader.Read([flag], _ => null, error).Options);
         Assert.Contains(expected, error.ToString(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Reads_flags_from_a_file_and_treats_an_empty_switch_as_true()
+    {
+        var path = Path.GetTempFileName();
+        File.WriteAllText(path, "# comment\r\n--data-dir \"a b\"\r\n\r\n--hold-cluster-version=\r\n");
+
+        var options = Read([$"@{path}"]);
+
+        File.Delete(path);
+        Assert.EndsWith("a b", options.DataDirectory, StringComparison.Ordinal);
+        Assert.True(options.HoldClusterVersion);
     }
 
     [Fact]
