@@ -27,6 +27,7 @@ jobs:
       - uses: mamba-org/setup-micromamba@v2
       - run: make images TAG="${GITHUB_REF_NAME#v}-${{ matrix.architecture }}"
       - run: make package VERSION="$GITHUB_REF_NAME"
+        env: {PLUGIN_PLATFORMS: linux/amd64 linux/arm64 darwin/amd64 darwin/arm64}
       - uses: actions/upload-artifact@v4
         with: {name: "${{ matrix.architecture }}", path: artifacts/packages}
   publish:
@@ -53,5 +54,5 @@ jobs:
           for chart in amd64/*.tgz; do helm push "$chart" "oci://$RAFT_REGISTRY/charts"; done
       - name: Create the release
         run: |
-          grep linux-arm64 arm64/SHA256SUMS >> amd64/SHA256SUMS
-          gh release create "$GITHUB_REF_NAME" --verify-tag --generate-notes amd64/* arm64/*.tar.gz
+          grep ' raft-.*linux-arm64' arm64/SHA256SUMS >> amd64/SHA256SUMS
+          gh release create "$GITHUB_REF_NAME" --verify-tag --generate-notes amd64/* arm64/raft-*.tar.gz

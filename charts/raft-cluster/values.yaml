@@ -90,6 +90,12 @@ securityContext:
 # Time at which to perform a rolling restart, for example "2026-12-31T02:00:00Z".
 restartAt: ""
 
+# Authentication of users, for example {enabled: true}. RaftUsers declare who has access.
+auth: {}
+
+# Limits on which pods can connect, for example {enabled: true, clients: [{podSelector: {matchLabels: {app: shop}}}]}.
+networkPolicy: {}
+
 podLabels: {}
 podAnnotations: {}
 priorityClassName: ""

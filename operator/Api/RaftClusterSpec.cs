@@ -54,6 +54,12 @@ public sealed class RaftClusterSpec
     [Description("Encryption and authentication with TLS certificates.")]
     public TlsSpec Tls { get; set; } = new();
 
+    [Description("Authentication of users. RaftUsers and RaftRoles declare who has access.")]
+    public AuthSpec? Auth { get; set; }
+
+    [Description("Limits on which pods can connect to the members.")]
+    public NetworkPolicySpec? NetworkPolicy { get; set; }
+
     [Description("Limit on voluntary evictions, for example during node drains.")]
     public DisruptionBudgetSpec DisruptionBudget { get; set; } = new();
 

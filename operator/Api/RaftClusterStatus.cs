@@ -86,6 +86,9 @@ public sealed class RaftClusterStatus
     [Description("Time at which the cluster lost quorum. Unset while it has a quorum.")]
     public DateTime? QuorumMissingSince { get; set; }
 
+    [Description("State of authentication and of the NetworkPolicy.")]
+    public AccessStatus? Access { get; set; }
+
     [Description("Conditions of the cluster, such as Available, Progressing, Degraded, QuorumLost, QuorumAtRisk and SpecValid.")]
     [XListType(XListType.Map)]
     [XListMapKeys("type")]

@@ -16,6 +16,7 @@ using Raft.Operator.Extensions.Caching;
 using Raft.Operator.Extensions.Events;
 using Raft.Operator.Extensions.LeaderElection;
 using Raft.Operator.Extensions.Reconciliation;
+using Raft.Operator.Host.Access;
 using Raft.Operator.Host.Backups;
 using Raft.Operator.Host.Controllers;
 using Raft.Operator.Host.Endpoints;
@@ -117,6 +118,7 @@ internal static class OperatorHost
             .AddOwnedCache<RaftCluster, V1ServiceAccount>(Labels.Cluster)
             .AddOwnedCache<RaftCluster, V1Secret>(Labels.Cluster, metadataOnly: true, trim: SecretStore.Trim)
             .AddOwnedCache<RaftCluster, V1PodDisruptionBudget>(Labels.Cluster, fallbackVersions: "v1beta1");
+        services.AddSingleton<AccessReconciler>().AddHostedService<AccessService>();
         if (options.AgentImage is not null)
             builder.AddBackups();
     }

@@ -51,6 +51,9 @@ internal static class Labels
     /// <summary>Pod annotation: set by a user to request replacement of the member and its volume.</summary>
     public const string Replace = "raft.io/replace";
 
+    /// <summary>RaftCluster annotation: set to <c>status.quorumMissingSince</c> by a user to get a proposal without the delay.</summary>
+    public const string ProposeRecovery = "raft.io/propose-recovery";
+
     /// <summary>RaftCluster annotation: set by a user to approve <c>status.recovery.proposal</c>. The operator removes it.</summary>
     public const string ApproveRecovery = "raft.io/approve-recovery";
 

@@ -1,8 +1,10 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 
-# Builds the packages and their checksums in artifacts/packages: the server for this machine's architecture, the .NET tool and the charts.
+# Builds the packages and their checksums in artifacts/packages: the server for this machine's architecture, the kubectl plugin, the .NET
+# tools and the charts.
 #   package.sh [VERSION]   default: the version in Directory.Build.props
+#   PLUGIN_PLATFORMS       the platforms of the plugin, such as 'linux/amd64 darwin/arm64'; default: this machine
 # The charts name the images that `make images TAG=VERSION` builds with the same RAFT_REGISTRY.
 set -euo pipefail
 
@@ -35,6 +37,31 @@ cp LICENSE NOTICE docs/examples/raft.service "$work/$name"
 tar -C "$work" --owner=0 --group=0 --mode=u+w,go-w,a+rX --sort=name -czf "$packages/$name.tar.gz" "$name"
 
 with_progress 'packing the .NET tool' dotnet pack datastore/Server -c Release -p:ForTool=true --output "$packages" --nologo -v quiet
+
+with_progress 'packing the plugin' dotnet pack operator/Plugin -c Release -p:ForTool=true --output "$packages" --nologo -v quiet
+
+downloads=file://$packages
+[ -z "${GITHUB_REPOSITORY:-}" ] || downloads=$GITHUB_SERVER_URL/$GITHUB_REPOSITORY/releases/download/v$version
+cat > "$packages/raft.yaml" <<KREW
+apiVersion: krew.googlecontainertools.github.com/v1alpha2
+kind: Plugin
+metadata:
+  name: raft
+spec:
+  version: v$version
+  shortDescription: Inspect and operate RaftClusters
+  description: Shows the status of RaftClusters, previews changes, reads and writes keys, and runs backups, restores and recoveries.
+  platforms:
+KREW
+for platform in ${PLUGIN_PLATFORMS:-linux/${name##*-}}; do
+  archive=$(operator/deploy/plugin.sh "$packages" "${platform%/*}" "${platform#*/}")
+  cat >> "$packages/raft.yaml" <<KREW
+  - selector: {matchLabels: {os: ${platform%/*}, arch: ${platform#*/}}}
+    uri: $downloads/${archive##*/}
+    sha256: "$(sha256sum "$archive" | cut -d ' ' -f 1)"
+    bin: kubectl-raft
+KREW
+done
 
 (cd "$packages" && sha256sum -- *) > "$work/SHA256SUMS"
 cp "$work/SHA256SUMS" "$packages"

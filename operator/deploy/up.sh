@@ -74,10 +74,13 @@ export KUBECONFIG='$KUBECONFIG'
 export RAFT_IMAGE='${datastore%:*}' RAFT_VERSION='${datastore##*:}'
 export ETCDCTL_API=3 ETCDCTL_ENDPOINTS=https://localhost:$local_port
 export ETCDCTL_CACERT='$access/ca.crt' ETCDCTL_CERT='$access/tls.crt' ETCDCTL_KEY='$access/tls.key'
+export PATH='$access/bin':\$PATH
 ENV
   # Add the cached kubectl to PATH only if the user has no working kubectl.
   [[ $(command -v kubectl) != "$raft_cache"/* ]] || echo "export PATH='$raft_cache/conda-forge/kubectl':\$PATH" >> "$access/env"
 }
+
+install_plugin() { tar -C "$access/bin" -xzf "$("$here/plugin.sh" "$access/bin")"; }
 
 # The JSON gateway expects keys and values in Base64.
 request() {
@@ -130,6 +133,11 @@ apply_sample "$datastore"
 await_available "${datastore##*:}"
 require_same_target
 save_access
+if [[ $(dotnet --version 2> /dev/null) == 10.* ]]; then
+  with_progress 'building kubectl raft' install_plugin
+else
+  progress 'the .NET 10 SDK is not installed, so kubectl raft is not built'
+fi
 if command -v curl > /dev/null; then
   with_progress 'writing and reading a value' write_value
 else
@@ -140,9 +148,14 @@ await_available "${datastore##*:}"
 kubectl get raftclusters
 cat <<READY
 
-The datastore is available. To use it with etcdctl (Debian: etcd-client, Homebrew: etcd):
+The datastore is available. To use it:
 
   . ${access#"$PWD"/}/env
+  kubectl raft put $sample greeting hello
+  kubectl raft status $sample
+
+Or with etcdctl (Debian: etcd-client, Homebrew: etcd):
+
   kubectl port-forward service/$sample-client $local_port:2379 &
   etcdctl put greeting hello
   etcdctl get greeting

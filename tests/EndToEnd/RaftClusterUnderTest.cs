@@ -69,6 +69,9 @@ internal sealed class RaftClusterUnderTest(EndToEndEnvironment environment, stri
 
     public Task<string> KubectlAsync(params string[] arguments) => _kubernetes.KubectlAsync(["--namespace", Namespace, .. arguments]);
 
+    public Task<string> PluginAsync(string command, params string[] arguments) =>
+        _kubernetes.KubectlAsync(["raft", command, name, "--namespace", Namespace, .. arguments]);
+
     public Task ScaleAsync(int replicas) => KubectlAsync("scale", "raftcluster", name, $"--replicas={replicas}");
 
     public Task PatchAsync(string spec) => KubectlAsync("patch", "raftcluster", name, "--type=merge", "--patch", $$"""{"spec":{{spec}}}""");

@@ -43,6 +43,9 @@ try_servers() {
   try_server archive "$work"/raft-"$version"-linux-*/raft-server
   (cd "$work" && "${as_user[@]}" env -u NUGET_PACKAGES dotnet tool install Raft.Server --version "$version" --tool-path tools --source .)
   try_server tool "$work/tools/raft-server"
+  (cd "$work" && "${as_user[@]}" env -u NUGET_PACKAGES dotnet tool install Raft.Operator.Plugin --version "$version" --tool-path tools --source .)
+  [ "$("${as_user[@]}" "$work/tools/kubectl-raft" --version)" = "$version" ]
+  echo 'ok: the plugin runs as a .NET tool'
 }
 
 try_charts() {

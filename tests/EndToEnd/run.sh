@@ -54,6 +54,19 @@ export KUBECONFIG
 # shellcheck disable=SC2086
 "$cluster" load "$operator" "$agent" "$datastore" "$datastore-next" $releases
 
+# The application in the scenarios with users is etcdctl.
+context=$(mktemp -d)
+cp "$(command -v etcdctl)" "$context"
+printf 'FROM %s\nCOPY etcdctl /\n' "$datastore" > "$context/Dockerfile"
+if [ "$RAFT_CLUSTER" = plain ]; then builder=(buildah bud --isolation chroot --timestamp 0); else builder=(docker build); fi
+"${builder[@]}" --quiet --tag "$datastore-etcdctl" "$context" > /dev/null
+rm -r "$context"
+"$cluster" load "$datastore-etcdctl"
+
+plugin=$repository/artifacts/plugin
+tar -C "$plugin" -xzf "$("$repository/operator/deploy/plugin.sh" "$plugin")"
+export PATH=$plugin:$PATH
+
 rm -rf "$results"
 mkdir -p "$results"
 dotnet build "$here/Raft.EndToEnd.Tests.csproj" -c Release --nologo -v quiet

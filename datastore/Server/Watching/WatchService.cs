@@ -24,11 +24,12 @@ internal sealed class WatchService(MemberHost host, ServerOptions options, Calle
         var stopping = host.Stopping;
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, stopping);
         using var leaderless = LeaderMonitor.Start(member, context, options, ended);
+        var user = new DeclaredUser(member.Node.Store);
         try
         {
             await using var session = new WatchSession(
                 member, options, requestStream, new WatchWriter(responseStream, context, scheduler), scheduler,
-                request => GetRejectionAsync(member, context, request));
+                request => GetRejectionAsync(member, context, request, user), user);
             await session.RunAsync(ended.Token);
         }
         catch (Exception error) when (error is OperationCanceledException or IOException)
@@ -45,7 +46,8 @@ internal sealed class WatchService(MemberHost host, ServerOptions options, Calle
     /// Returns the reason for rejecting a watcher, formatted as in etcd, or null if the watcher is allowed. Permissions are checked only
     /// when the watcher is created.
     /// </summary>
-    private async ValueTask<string?> GetRejectionAsync(RunningMember member, ServerCallContext context, WatchCreateRequest request)
+    private async ValueTask<string?> GetRejectionAsync(
+        RunningMember member, ServerCallContext context, WatchCreateRequest request, DeclaredUser user)
     {
         if (!member.Node.Store.Auth.IsEnabled)
         {
@@ -60,6 +62,7 @@ internal sealed class WatchService(MemberHost host, ServerOptions options, Calle
             var key = request.Key.IsEmpty ? ByteString.CopyFrom(0) : request.Key;
             using var view = member.Node.Store.OpenView();
             RpcErrors.ThrowIfError(view.Auth.CheckRead(identity, key, request.RangeEnd));
+            user.Set(view.Auth.FindUser(identity?.User ?? ""));
             return null;
         }
         catch (RpcException rejection)

@@ -26,6 +26,7 @@ internal sealed class WatchSession : IAsyncDisposable
     private readonly WatchWriter _responses;
     private readonly WatchScheduler _scheduler;
     private readonly Func<WatchCreateRequest, ValueTask<string?>> _getRejection;
+    private readonly DeclaredUser _user;
     private readonly WatchChannel _stream;
     private readonly WakeUpQueue.Signal _work;
 
@@ -42,10 +43,11 @@ internal sealed class WatchSession : IAsyncDisposable
         IAsyncStreamReader<WatchRequest> requests,
         WatchWriter responses,
         WatchScheduler scheduler,
-        Func<WatchCreateRequest, ValueTask<string?>> getRejection)
+        Func<WatchCreateRequest, ValueTask<string?>> getRejection,
+        DeclaredUser user)
     {
         (_member, _options, _requests, _responses, _getRejection) = (member, options, requests, responses, getRejection);
-        (_scheduler, _work) = (scheduler, scheduler.CreateSignal());
+        (_scheduler, _work, _user) = (scheduler, scheduler.CreateSignal(), user);
         _stream = member.Node.Watches.OpenChannel(_work.Set);
     }
 
@@ -124,6 +126,7 @@ internal sealed class WatchSession : IAsyncDisposable
 
     private async Task WriteAsync(WatchMessage message, bool moreFollows, CancellationToken cancellation)
     {
+        _user.ThrowIfDeleted();
         var from = 0;
         do
         {

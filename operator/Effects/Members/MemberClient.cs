@@ -13,9 +13,11 @@ namespace Raft.Operator.Effects.Members;
 /// </param>
 /// <param name="port">The client port or the peer port.</param>
 /// <param name="credentials">Credentials for this port, or null if the cluster does not use TLS.</param>
-internal sealed class MemberClient(string host, string address, int port, TlsCredentials? credentials) : IDisposable
+/// <param name="responseBytesMax">The size limit for a response, or null for none.</param>
+internal sealed class MemberClient(string host, string address, int port, TlsCredentials? credentials, int? responseBytesMax = 4 << 20)
+    : IDisposable
 {
-    private readonly GrpcChannel _channel = CreateChannel(host, address, port, credentials);
+    private readonly GrpcChannel _channel = CreateChannel(host, address, port, credentials, responseBytesMax);
 
     public string Address { get; } = address;
 
@@ -30,9 +32,15 @@ internal sealed class MemberClient(string host, string address, int port, TlsCre
 
     public Protocol.Etcd.Maintenance.MaintenanceClient Maintenance => new(_channel);
 
+    public Protocol.Etcd.Auth.AuthClient Auth => new(_channel);
+
+    public Protocol.Etcd.KV.KVClient Keys => new(_channel);
+
+    public Protocol.Etcd.Watch.WatchClient Watches => new(_channel);
+
     public void Dispose() => _channel.Dispose();
 
-    private static GrpcChannel CreateChannel(string host, string address, int port, TlsCredentials? credentials)
+    private static GrpcChannel CreateChannel(string host, string address, int port, TlsCredentials? credentials, int? responseBytesMax)
     {
         var handler = new SocketsHttpHandler
         {
@@ -53,7 +61,7 @@ internal sealed class MemberClient(string host, string address, int port, TlsCre
             };
         return GrpcChannel.ForAddress(
             $"{(credentials is null ? "http" : "https")}://{host}:{port}",
-            new GrpcChannelOptions { HttpHandler = handler, DisposeHttpClient = true });
+            new GrpcChannelOptions { HttpHandler = handler, DisposeHttpClient = true, MaxReceiveMessageSize = responseBytesMax });
     }
 
     private static async ValueTask<Stream> ConnectAsync(string address, int port, CancellationToken cancellationToken)

@@ -10,7 +10,7 @@ namespace Raft.Operator.Host.Generation;
 internal static class GeneratedFiles
 {
     public static readonly Type[] Resources =
-        [typeof(RaftCluster), typeof(RaftBackupStore), typeof(RaftBackup), typeof(RaftBackupSchedule)];
+        [typeof(RaftCluster), typeof(RaftBackupStore), typeof(RaftBackup), typeof(RaftBackupSchedule), typeof(RaftUser), typeof(RaftRole)];
 
     private const string Heading = "# Generated from operator/Api by `make crds`; do not edit.\n";
 

@@ -81,6 +81,7 @@ internal static class CommandLine
         Namespace = result.GetValue(Namespace) is { Length: > 0 } name ? name : null,
         LeaderElection = result.GetValue(LeaderElection),
         LeaseNamespace = result.GetValue(LeaseNamespace)!,
+        OwnNamespace = PodNamespace(),
         Identity = result.GetValue(Identity)!,
         Resync = result.GetValue(Resync),
         Parallel = result.GetValue(Parallel),

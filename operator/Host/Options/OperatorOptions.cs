@@ -14,6 +14,9 @@ internal sealed record OperatorOptions
 
     public string LeaseNamespace { get; init; } = "default";
 
+    /// <summary>The namespace of the operator's pods, which NetworkPolicies admit.</summary>
+    public string OwnNamespace { get; init; } = "default";
+
     public string Identity { get; init; } = Environment.MachineName;
 
     public TimeSpan Resync { get; init; } = TimeSpan.FromMinutes(10);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using System.Globalization;
+using k8s.Models;
 using Raft.Operator.Api;
 using Raft.Operator.Planning.Observation;
 
@@ -43,7 +44,9 @@ internal sealed class QuorumAssessment(ClusterView view)
 
     /// <summary>Whether the quorum has been missing for at least <c>spec.recovery.proposeAfterSeconds</c>.</summary>
     public static bool IsDue(RaftCluster cluster, DateTimeOffset now) =>
-        now.UtcDateTime - cluster.Status?.QuorumMissingSince >= TimeSpan.FromSeconds(cluster.Spec.Recovery.ProposeAfterSeconds);
+        now.UtcDateTime - cluster.Status?.QuorumMissingSince >= TimeSpan.FromSeconds(cluster.Spec.Recovery.ProposeAfterSeconds)
+        || (DateTimeOffset.TryParse(cluster.GetAnnotation(Labels.ProposeRecovery), CultureInfo.InvariantCulture, out var outage)
+            && (outage.UtcDateTime - cluster.Status?.QuorumMissingSince)?.Duration() < TimeSpan.FromSeconds(1));
 
     /// <summary>Returns the recovery that the current evidence justifies, or null if there is none.</summary>
     public RecoveryStatus? Propose()

@@ -23,8 +23,7 @@ internal sealed partial class Guide(EndToEndEnvironment environment, string name
     /// <summary>Runs the sections with these headings in one shell, and returns their output. Stops at the first error.</summary>
     public Task<string> RunAsync(params string[] headings)
     {
-        Directory.CreateDirectory(Path.Combine(Folder, "docs/examples"));
-        File.Copy(Path.Combine(Documents, "examples/etcdctl.sh"), Path.Combine(Folder, "docs/examples/etcdctl.sh"), overwrite: true);
+        Directory.CreateDirectory(Folder);
         var script =
             $"""
             config=$(mktemp)
@@ -35,7 +34,8 @@ internal sealed partial class Guide(EndToEndEnvironment environment, string name
             cd "$1"
             {string.Concat(headings.Select(GetCommands))}
             """;
-        return Command.RunAsync("env", [.. Variables.Select(pair => $"{pair.Key}={pair.Value}"), "bash", "-euc", script, name, Folder]);
+        return Command.RunAsync(
+            "env", [.. Variables.Select(pair => $"{pair.Key}={pair.Value}"), "bash", "-euc", script, name, Folder], input: "yes\n");
     }
 
     private string GetCommands(string heading)

@@ -626,6 +626,130 @@ spec:
                     certificateDays: 90
                     authorityDays: 3650
                   description: Encryption and authentication with TLS certificates.
+                auth:
+                  type: object
+                  properties:
+                    enabled:
+                      type: boolean
+                      description: Whether users and roles limit access. It requires TLS. If unset, the operator neither enables nor disables this.
+                  description: Authentication of users. RaftUsers and RaftRoles declare who has access.
+                networkPolicy:
+                  type: object
+                  properties:
+                    enabled:
+                      type: boolean
+                      description: Whether a NetworkPolicy limits the peer port to the members, the operator and its agents.
+                    clients:
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          ipBlock:
+                            type: object
+                            properties:
+                              cidr:
+                                type: string
+                              except:
+                                type: array
+                                items:
+                                  type: string
+                          namespaceSelector:
+                            type: object
+                            properties:
+                              matchExpressions:
+                                type: array
+                                items:
+                                  type: object
+                                  properties:
+                                    key:
+                                      type: string
+                                    operator:
+                                      type: string
+                                    values:
+                                      type: array
+                                      items:
+                                        type: string
+                              matchLabels:
+                                type: object
+                                additionalProperties:
+                                  type: string
+                          podSelector:
+                            type: object
+                            properties:
+                              matchExpressions:
+                                type: array
+                                items:
+                                  type: object
+                                  properties:
+                                    key:
+                                      type: string
+                                    operator:
+                                      type: string
+                                    values:
+                                      type: array
+                                      items:
+                                        type: string
+                              matchLabels:
+                                type: object
+                                additionalProperties:
+                                  type: string
+                      description: Further sources that can reach the client port, as in a NetworkPolicy. If unset, all sources can.
+                    metrics:
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          ipBlock:
+                            type: object
+                            properties:
+                              cidr:
+                                type: string
+                              except:
+                                type: array
+                                items:
+                                  type: string
+                          namespaceSelector:
+                            type: object
+                            properties:
+                              matchExpressions:
+                                type: array
+                                items:
+                                  type: object
+                                  properties:
+                                    key:
+                                      type: string
+                                    operator:
+                                      type: string
+                                    values:
+                                      type: array
+                                      items:
+                                        type: string
+                              matchLabels:
+                                type: object
+                                additionalProperties:
+                                  type: string
+                          podSelector:
+                            type: object
+                            properties:
+                              matchExpressions:
+                                type: array
+                                items:
+                                  type: object
+                                  properties:
+                                    key:
+                                      type: string
+                                    operator:
+                                      type: string
+                                    values:
+                                      type: array
+                                      items:
+                                        type: string
+                              matchLabels:
+                                type: object
+                                additionalProperties:
+                                  type: string
+                      description: Further sources that can reach the metrics port. If unset, all sources can.
+                  description: Limits on which pods can connect to the members.
                 disruptionBudget:
                   type: object
                   properties:
@@ -1222,6 +1346,19 @@ spec:
                   type: string
                   format: date-time
                   description: Time at which the cluster lost quorum. Unset while it has a quorum.
+                access:
+                  type: object
+                  properties:
+                    authEnabled:
+                      type: boolean
+                      description: Whether authentication is enabled.
+                    networkPolicy:
+                      type: boolean
+                      description: Whether the operator has created the NetworkPolicy.
+                    problem:
+                      type: string
+                      description: Why spec.auth, spec.networkPolicy or the users have not been applied.
+                  description: State of authentication and of the NetworkPolicy.
                 conditions:
                   type: array
                   items:

@@ -45,7 +45,6 @@ public sealed class FollowingGuides(SampleCluster shared) : RecoveryScenario(sha
     });
 
     [Fact]
-    [Trait("Duration", "long")]
     public async Task The_point_in_time_guide_undoes_the_deletion_of_all_keys()
     {
         var guide = new Guide(Environment, "restore-to-a-point-in-time");
@@ -57,7 +56,7 @@ public sealed class FollowingGuides(SampleCluster shared) : RecoveryScenario(sha
         await guide.RunAsync("Enable log archiving");
         await UnderLoadAsync("guide: write before the accident", client => client.WaitForWritesAsync(500, Timeout));
 
-        var output = await guide.RunAsync("Simulate the accident", "Choose the target", "Restore into a new cluster");
+        var output = await guide.RunAsync("Simulate the accident", "Restore into a new cluster");
 
         Assert.EndsWith("balance\n100\n", output);
         await AssertContainsAsync("guide: use the state before the accident", restored, 3, Sample.Acknowledged);

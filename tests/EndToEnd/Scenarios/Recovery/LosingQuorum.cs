@@ -242,13 +242,15 @@ public sealed class LosingQuorum(SampleCluster shared) : RecoveryScenario(shared
         return [.. pods.Select(pod => $"{status["clusterId"]} {members[pod]["id"]} {members[pod]["volumeUid"]}")];
     }
 
-    private Task<string> FollowGuideAsync() => QuorumGuide.RunAsync("Read the proposal", "Approve it", "Check the result");
+    private Task<string> FollowGuideAsync() => QuorumGuide.RunAsync("Recover");
 
     private async Task<string> GetClusterIdAsync() => (string)(await Cluster.GetStatusAsync())["clusterId"]!;
 
     private async Task<string> ReadProposalAsync()
     {
-        await QuorumGuide.RunAsync("Read the proposal");
+        await Cluster.WaitAsync("the loss of quorum", status => status["quorumMissingSince"] is not null);
+        var refusal = await Assert.ThrowsAsync<CommandFailedException>(() => Sample.PluginAsync("recover"));
+        Assert.Matches("(?s)will be lost.*not confirmed", refusal.Message);
         return (string)(await Cluster.GetStatusAsync())["recovery"]!["proposal"]!;
     }
 

@@ -35,7 +35,7 @@ internal static class Tool
     }
 
     // Prefer the tested versions in the cache. PATH may have kubectl 1.20, which cannot discover custom resources on a current server.
-    private static string Find(string name) =>
+    public static string Find(string name) =>
         (Environment.GetEnvironmentVariable("PATH") ?? string.Empty).Split(':').Prepend(Path.Combine(Cache, "conda-forge", name))
             .Select(folder => Path.Combine(folder, name)).FirstOrDefault(File.Exists)
         ?? throw new FileNotFoundException($"{name} is not installed: run `make test-all`, which downloads it");

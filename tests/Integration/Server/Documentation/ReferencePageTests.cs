@@ -26,6 +26,8 @@ public sealed partial class ReferencePageTests
     [InlineData("raftbackupstore")]
     [InlineData("raftbackup")]
     [InlineData("raftbackupschedule")]
+    [InlineData("raftuser")]
+    [InlineData("raftrole")]
     public void The_reference_page_for_each_resource_matches_its_CRD(string resource)
     {
         var yaml = new YamlStream();

@@ -28,6 +28,7 @@ public sealed class ProjectDependencyTests
         ["Raft.Operator.Api"] = ["Raft.Operator.KubeOps"],
         ["Raft.Operator.Planning"] = ["Raft.Operator.Api", "Raft.AgentApi", "Raft.Consensus"],
         ["Raft.Operator.Effects"] = ["Raft.Operator.Planning", "Raft.Operator.Extensions", "Raft.Protocol"],
+        ["Raft.Operator.Plugin"] = ["Raft.Operator.Effects"],
         ["Raft.Operator.Host"] = ["Raft.Operator.Effects", "Raft.Operator.Planning", "Raft.Operator.Api", "Raft.Operator.Extensions"],
     };
 

@@ -1,0 +1,55 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using k8s.Models;
+using KubeOps.Abstractions.Entities;
+using KubeOps.Abstractions.Entities.Attributes;
+
+namespace Raft.Operator.Api;
+
+[KubernetesEntity(Group = RaftCluster.Group, ApiVersion = RaftCluster.Version, Kind = KindName, PluralName = Plural)]
+[Description("A RaftUser gives an application access to a RaftCluster, through a Secret that the operator renews.")]
+[GenericAdditionalPrinterColumn(".spec.clusterRef.name", "Cluster", "string")]
+[GenericAdditionalPrinterColumn(".status.binding.name", "Secret", "string")]
+[GenericAdditionalPrinterColumn(".status.conditions[?(@.type==\"Ready\")].status", "Ready", "string")]
+[GenericAdditionalPrinterColumn(".status.conditions[?(@.type==\"Ready\")].message", "Message", "string")]
+public sealed class RaftUser : CustomKubernetesEntity<RaftUserSpec, RaftUserStatus>
+{
+    public const string KindName = "RaftUser";
+    public const string Plural = "raftusers";
+
+    public RaftUser()
+    {
+        ApiVersion = $"{RaftCluster.Group}/{RaftCluster.Version}";
+        Kind = KindName;
+    }
+}
+
+[Description("Desired credentials and permissions.")]
+public sealed class RaftUserSpec : RaftRoleSpec
+{
+    public const string Certificate = "Certificate";
+    public const string Password = "Password";
+
+    [Description("Roles of the user, in addition to its own permissions. The role root permits everything.")]
+    [Items(maxItems: 100)]
+    public IList<string>? Roles { get; set; }
+
+    [Description("How the user proves its identity: Certificate or Password. Default: Password with passwordSecretRef, else Certificate.")]
+    [EnumValues(Certificate, Password)]
+    public string? Authentication { get; set; }
+
+    [Description("Password of the user. If unset, the operator generates one.")]
+    public SecretKeyReference? PasswordSecretRef { get; set; }
+
+    [Description("Secret that receives the endpoints and credentials. Default: the name of this resource, followed by -credentials.")]
+    [Length(maxLength: 253)]
+    [Pattern(LocalReference.NamePattern)]
+    public string? SecretName { get; set; }
+}
+
+[Description("Observed state.")]
+public sealed class RaftUserStatus : RaftRoleStatus
+{
+    [Description("Secret with the credentials, as the Service Binding specification defines it.")]
+    public LocalReference? Binding { get; set; }
+}

@@ -1,0 +1,73 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using static Raft.Operator.Planning.Access.AccessStep;
+
+namespace Raft.Operator.Planning.Access;
+
+/// <summary>
+/// Plans the requests that give a cluster its declared users and roles. The operator can stop after any of them: it gets its own access
+/// first, and enables authentication last.
+/// </summary>
+/// <remarks>
+/// The cluster itself records which users and roles were declared, so they are also removed if a restore brings them back after their
+/// resource was deleted. The markers contain a colon, which the names in resources cannot.
+/// </remarks>
+internal static class AccessPlanner
+{
+    public const string Root = "root";
+
+    // Empty roles that mark the declared users. The API does not reveal whether a user can have a password.
+    public const string CertificateMarker = "raft.io:certificate";
+    public const string PasswordMarker = "raft.io:password";
+
+    /// <summary>A user without credentials, whose roles are the declared ones.</summary>
+    public const string RoleMarker = "raft.io:roles";
+
+    /// <param name="desired">The declared users, each with its marker as the first role, and the declared roles.</param>
+    /// <param name="self">The operator's user.</param>
+    public static List<AccessStep> Plan(AccessState desired, AccessState actual, string self)
+    {
+        var obsoleteRoles = actual.Users.GetValueOrDefault(RoleMarker, []).Except(desired.Roles.Keys).Except([Root]).ToList();
+        var roles = actual.Roles.Keys.Except(obsoleteRoles).Union(desired.Roles.Keys).Union([Root, CertificateMarker, PasswordMarker]);
+        var obsoleteUsers = actual.Users.Where(user => user.Value.Any(role => role is CertificateMarker or PasswordMarker))
+            .Select(user => user.Key).Except(desired.Users.Keys).Except([self, Root]);
+        List<AccessStep> steps =
+        [
+            .. Grant(self, [Root], actual.Users.GetValueOrDefault(self)),
+            .. obsoleteUsers.Select(user => new DeleteUser(user)),
+            .. obsoleteRoles.Select(role => new DeleteRole(role)),
+            .. roles.Except(actual.Roles.Keys).Select(role => new AddRole(role)),
+            .. Grant(RoleMarker, desired.Roles.Keys, actual.Users.GetValueOrDefault(RoleMarker)),
+            .. desired.Roles.SelectMany(role => ChangeRole(role.Key, role.Value, actual.Roles.GetValueOrDefault(role.Key, []))),
+            .. desired.Users.SelectMany(user => ChangeUser(
+                user.Key, [.. user.Value.Intersect(roles)], actual.Users.GetValueOrDefault(user.Key)?.Except(obsoleteRoles).ToList())),
+        ];
+        if (desired.IsEnabled == true && self != Root)
+            steps.AddRange(Grant(Root, [Root], actual.Users.GetValueOrDefault(Root)));
+        if (desired.IsEnabled is { } isEnabled && isEnabled != actual.IsEnabled)
+            steps.Add(new SetAuthentication(isEnabled));
+        return steps;
+    }
+
+    private static IEnumerable<AccessStep> Grant(string user, IEnumerable<string> roles, IReadOnlyList<string>? existing)
+    {
+        if (existing is null)
+            yield return new AddUser(user);
+        foreach (var role in roles.Except(existing ?? []))
+            yield return new GrantRole(user, role);
+    }
+
+    /// <summary>Grants before it revokes, so that a client keeps the access that both versions of the role permit.</summary>
+    private static AccessStep[] ChangeRole(string role, IReadOnlyList<KeyGrant> desired, IReadOnlyList<KeyGrant> actual) =>
+    [
+        .. desired.Except(actual).Select(keys => new GrantKeys(role, keys)),
+        .. actual.ExceptBy(desired.Select(keys => (keys.Key, keys.End)), keys => (keys.Key, keys.End))
+            .Select(keys => new RevokeKeys(role, keys)),
+    ];
+
+    /// <summary>Creates the user again if its marker is missing, which discards any other password.</summary>
+    private static AccessStep[] ChangeUser(string user, List<string> desired, List<string>? actual) =>
+        actual?.Contains(desired[0]) == false
+            ? [new DeleteUser(user), .. Grant(user, desired, existing: null)]
+            : [.. Grant(user, desired, actual), .. (actual ?? []).Except(desired).Select(role => new RevokeRole(user, role))];
+}

@@ -1,0 +1,74 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using k8s;
+using k8s.Models;
+using Raft.Operator.Api;
+using Raft.Operator.Planning.Reporting;
+
+namespace Raft.Operator.Planning.Access;
+
+/// <summary>Combines the RaftUsers and RaftRoles of a cluster into its desired users and roles.</summary>
+internal sealed class DeclaredAccess
+{
+    /// <summary>The limit for the common name of a certificate.</summary>
+    private const int NameLengthMax = 64;
+
+    /// <param name="self">The operator's user.</param>
+    public DeclaredAccess(RaftCluster cluster, IEnumerable<RaftUser> users, IEnumerable<RaftRole> roles, string self)
+    {
+        State = new(cluster.Spec.Auth?.Enabled, [], []);
+        foreach (var (name, role) in Accept(roles, role => role.Spec, [AccessPlanner.Root]))
+            State.Roles[name] = ReadPermissions(role, role.Spec);
+        foreach (var (name, user) in Users = [.. Accept(users, user => user.Spec, [AccessPlanner.Root, self])])
+        {
+            var own = $"raft.io:user:{name}";
+            var marker = UsesPassword(user) ? AccessPlanner.PasswordMarker : AccessPlanner.CertificateMarker;
+            State.Roles[own] = ReadPermissions(user, user.Spec);
+            State.Users[name] = [marker, own, .. user.Spec.Roles ?? []];
+        }
+    }
+
+    public AccessState State { get; }
+
+    /// <summary>The resources that apply, with their user names.</summary>
+    public IReadOnlyList<(string Name, RaftUser Resource)> Users { get; }
+
+    /// <summary>The problems of resources, by UID.</summary>
+    public Dictionary<string, Finding> Problems { get; } = [];
+
+    public static bool UsesPassword(RaftUser user) =>
+        user.Spec is { Authentication: RaftUserSpec.Password } or { Authentication: null, PasswordSecretRef: not null };
+
+    private IEnumerable<(string Name, T Resource)> Accept<T>(IEnumerable<T> resources, Func<T, RaftRoleSpec> getSpec, string[] reserved)
+        where T : IKubernetesObject<V1ObjectMeta>
+    {
+        var owners = new Dictionary<string, string>();
+        foreach (var resource in resources.OrderBy(one => one.CreationTimestamp()).ThenBy(one => one.Name(), StringComparer.Ordinal))
+        {
+            var name = getSpec(resource).Name ?? resource.Name();
+            if (reserved.Contains(name) || name.Length > NameLengthMax)
+                Problems[resource.Uid()] = new(false, "InvalidName", $"'{name}' is reserved or too long; set spec.name to another name");
+            else if (!owners.TryAdd(name, resource.Name()))
+                Problems[resource.Uid()] = new(false, "Conflict", $"the older {resource.Kind} {owners[name]} declares the name '{name}'");
+            else
+                yield return (name, resource);
+        }
+    }
+
+    private List<KeyGrant> ReadPermissions(IKubernetesObject<V1ObjectMeta> resource, RaftRoleSpec spec)
+    {
+        var grants = (spec.Permissions ?? []).Select(KeyGrant.From).ToList();
+        if (grants.IndexOf(null) is >= 0 and var index)
+        {
+            Problems[resource.Uid()] = new(
+                false, "InvalidPermission", $"spec.permissions[{index}] needs a prefix, a key, or a key and a greater rangeEnd");
+        }
+
+        // A role has only one permission per range.
+        return
+        [
+            .. grants.OfType<KeyGrant>().Distinct().GroupBy(grant => (grant.Key, grant.End))
+                .Select(same => same.Count() == 1 ? same.First() : same.First() with { Access = PermissionSpec.ReadWrite }),
+        ];
+    }
+}

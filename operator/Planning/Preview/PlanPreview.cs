@@ -1,0 +1,52 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using System.Collections.Immutable;
+using k8s;
+using Raft.Operator.Api;
+using Raft.Operator.Planning.Observation;
+
+namespace Raft.Operator.Planning.Preview;
+
+/// <param name="Action">The reason of the event that the operator publishes for the step.</param>
+/// <param name="Tolerance">The number of further failures that the cluster survives during the step. Negative without a quorum.</param>
+internal sealed record PreviewedStep(string Action, string Description, int Tolerance);
+
+/// <summary>The steps that the planner takes if each of them succeeds.</summary>
+/// <param name="Obstacle">Why the steps end before the cluster matches its spec, or null if they do not.</param>
+internal sealed record PlanPreview(IReadOnlyList<PreviewedStep> Steps, int LowestTolerance, string? Obstacle)
+{
+    private const int StepsMax = 500;
+
+    /// <summary>The rules that need no access to Secrets.</summary>
+    private static readonly ImmutableArray<Rule> KnownRules = [.. Planner.Rules.Where(rule => rule.Name != "certificates")];
+
+    public int Restarts => Steps.Count(step => step.Action == nameof(Step.DeletePod));
+
+    public int LeadershipTransfers => Steps.Count(step => step.Action == nameof(Step.MoveLeader));
+
+    /// <param name="cluster">The resource with its new spec and its current status. The status is overwritten.</param>
+    /// <param name="objects">The Kubernetes objects. The members are taken from the status.</param>
+    public static PlanPreview Create(RaftCluster cluster, ClusterObservation objects, DateTimeOffset now)
+    {
+        var (desired, predicted) = (new DesiredState(cluster), new PredictedCluster(cluster, objects, now));
+        var (steps, lowest) = (new List<PreviewedStep>(), predicted.GetTolerance());
+        for (var round = 0; round < StepsMax; round++)
+        {
+            var plan = Planner.Plan(desired, predicted.Observe(), now, KnownRules);
+            var isStatusNew = KubernetesJson.Serialize(cluster.Status) != KubernetesJson.Serialize(plan.Status);
+            cluster.Status = plan.Status;
+            if (!plan.Step.Changes && isStatusNew)
+                continue;
+            if (!plan.Step.Changes)
+                return new(steps, lowest, plan.Step is Step.Nothing && plan.Rule == KnownRules[^1].Name ? null : plan.Step.Reason);
+
+            var isPredictable = predicted.TryApply(plan.Step);
+            steps.Add(new(plan.Step.EventReason, plan.Step.Reason, predicted.GetTolerance()));
+            lowest = Math.Min(lowest, steps[^1].Tolerance);
+            if (!isPredictable)
+                break;
+        }
+
+        return new(steps, lowest, "further steps depend on the result of the last one");
+    }
+}

@@ -1,0 +1,69 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using System.CommandLine;
+using k8s.Models;
+using Raft.Operator.Api;
+using Raft.Operator.Planning.Reporting;
+using Raft.Operator.Plugin.Runtime;
+
+namespace Raft.Operator.Plugin.Commands;
+
+internal static class BackupCommands
+{
+    private static readonly Option<string> Name = new("--name") { Description = "The name of the RaftBackup. Default: CLUSTER-TIME." };
+
+    public static Command Backup() =>
+        new Command("backup", "Take a backup, and verify it.") { Flags.Cluster, Flags.Store, Name }.Changing(BackUpAsync);
+
+    public static Command Backups() =>
+        new Command("backups", "List the backups of a cluster or namespace.") { Flags.Cluster, Flags.Output }.Running(ListAsync);
+
+    /// <summary>Returns the store in the flag, that of the cluster's schedule, or the only one.</summary>
+    public static async Task<LocalReference> SelectStoreAsync(Invocation call, RaftCluster cluster)
+    {
+        var name = call.Get(Flags.Store) ?? (await call.Api.ListAsync<RaftBackupSchedule>())
+            .Where(schedule => schedule.Spec.ClusterRef.Name == cluster.Name())
+            .MaxBy(schedule => schedule.Spec.Archiving.Enabled)?.Spec.StoreRef.Name;
+        return new() { Name = (await call.Api.SelectAsync<RaftBackupStore>(name, "select one of these with --store")).Name() };
+    }
+
+    private static async Task BackUpAsync(Invocation call)
+    {
+        var cluster = await call.GetClusterAsync();
+        var name = call.Get(Name) ?? $"{cluster.Name()}-{DateTime.UtcNow:yyyyMMdd-HHmmss}";
+        var spec = new { ClusterRef = new LocalReference { Name = cluster.Name() }, StoreRef = await SelectStoreAsync(call, cluster) };
+        if (!await call.CreateAsync<RaftBackup>(name, spec))
+            return;
+
+        var done = (await call.WaitAsync<RaftBackup>(name, backup => backup.Status switch
+        {
+            { Verification.Result: BackupVerificationStatus.Verified } => null,
+            { Verification: { } check } => throw new PluginException($"the verification result is {check.Result}: {check.Message}"),
+            { Phase: BackupPhases.Failed } => throw new PluginException($"the backup failed: {Describe(backup)}"),
+            { Phase: BackupPhases.Completed } => "verifying the backup",
+            _ => Describe(backup) ?? "waiting for the operator",
+        })).Status;
+        call.Say($"The backup is verified. Keys: {done.Content?.Keys}. Revision: {done.Position?.Revision}.");
+    }
+
+    private static async Task ListAsync(Invocation call)
+    {
+        var name = call.Get(Flags.Cluster);
+        var backups = (await call.Api.ListAsync<RaftBackup>()).Where(backup => name is null || backup.Spec.ClusterRef.Name == name)
+            .OrderBy(backup => backup.CreationTimestamp()).ToList();
+        if (backups.Count == 0 && name is not null)
+            await call.GetClusterAsync(); // reports a wrong name
+        if (call.TryPrint(new { ApiVersion = "v1", Kind = "List", Items = backups }))
+            return;
+
+        Terminal.Table(["NAME", "CLUSTER", "STORE", "COMPLETED", "REVISION", "KEYS", "SIZE", "STATE"], backups.Select(one => new object?[]
+        {
+            one.Name(), one.Spec.ClusterRef.Name, one.Spec.StoreRef.Name, TimeText.Format(one.Status.CompletedAt),
+            one.Status.Position?.Revision, one.Status.Content?.Keys,
+            one.Status.Content is { } data ? Terminal.Bytes(data.StoredBytes) : null,
+            one.Status.Verification?.Result ?? (one.Status.CompletedAt is null ? $"{one.Status.Phase}: {Describe(one)}" : one.Status.Phase),
+        }));
+    }
+
+    private static string? Describe(RaftBackup backup) => Finding.Read(backup.Status.Conditions, BackupConditionTypes.Completed)?.Message;
+}

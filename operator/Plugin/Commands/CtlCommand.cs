@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using System.CommandLine;
+using System.Diagnostics;
+using Raft.Operator.Plugin.Runtime;
+
+namespace Raft.Operator.Plugin.Commands;
+
+internal static class CtlCommand
+{
+    private static readonly (string Variable, string File)[] Files = [("CACERT", "ca.crt"), ("CERT", "tls.crt"), ("KEY", "tls.key")];
+
+    public static Command Create(string[] arguments) =>
+        new Command("ctl", "Run etcdctl with the arguments after --, connected to the leader.") { Flags.Cluster, MemberTunnel.SecretFlag }
+            .Running(call => RunAsync(call, arguments));
+
+    private static async Task RunAsync(Invocation call, string[] arguments)
+    {
+        if (arguments is [])
+            throw new PluginException("give the arguments for etcdctl after --, as in: kubectl raft ctl -- member list");
+
+        using var tunnel = await MemberTunnel.OpenAsync(call, await call.GetClusterAsync());
+        var start = new ProcessStartInfo("etcdctl", arguments);
+        start.Environment["ETCDCTL_ENDPOINTS"] = $"{(tunnel.Secret is null ? "http" : "https")}://127.0.0.1:{tunnel.Forward.Port}";
+        if (tunnel.Login is var (user, password))
+            start.Environment["ETCDCTL_USER"] = $"{user}:{password}";
+
+        var folder = Directory.CreateTempSubdirectory("kubectl-raft-"); // only the caller can read it
+        try
+        {
+            foreach (var (variable, file) in Files)
+            {
+                start.Environment.Remove($"ETCDCTL_{variable}");
+                if (tunnel.Secret?.Data[file] is not { } content)
+                    continue;
+                var path = start.Environment[$"ETCDCTL_{variable}"] = Path.Combine(folder.FullName, file);
+                await File.WriteAllBytesAsync(path, content, call.Stop);
+            }
+
+            using var process = ResourceApi.Start(start);
+            await using var interruption = call.Stop.Register(process.Kill);
+            await process.WaitForExitAsync(CancellationToken.None);
+            call.ExitCode = process.ExitCode;
+        }
+        finally
+        {
+            folder.Delete(recursive: true);
+        }
+    }
+}

@@ -1,0 +1,145 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using System.CommandLine;
+using System.Net;
+using System.Text.Json.Nodes;
+using k8s;
+using k8s.Autorest;
+using k8s.Models;
+using Raft.Operator.Api;
+using Raft.Operator.Planning;
+using Raft.Operator.Planning.Observation;
+using Raft.Operator.Planning.Preview;
+using Raft.Operator.Plugin.Runtime;
+using YamlDotNet.Core;
+using YamlDotNet.Core.Events;
+using YamlDotNet.Serialization;
+
+namespace Raft.Operator.Plugin.Commands;
+
+internal static class PlanCommand
+{
+    private static readonly Option<string> Manifest = new("--filename", "-f") { Description = "A manifest, or - for standard input." };
+    private static readonly Option<string[]> Settings = new("--set") { Description = "A change, such as spec.replicas=5." };
+
+    private static readonly IDeserializer Yaml = new DeserializerBuilder().WithAttemptingUnquotedStringTypeDeserialization().Build();
+
+    public static Command Create() =>
+        new Command("plan", "Show what the operator would do. Changes nothing.") { Flags.Cluster, Manifest, Settings, Flags.Output }
+            .Running(RunAsync);
+
+    private static async Task RunAsync(Invocation call)
+    {
+        var manifest = call.Get(Manifest) is { } path ? ReadManifest(path, call.Get(Flags.Cluster)) : null;
+        if ((string?)manifest?["metadata"]?["namespace"] is { } other && other != call.Api.Namespace)
+            throw new PluginException($"the manifest is for namespace {other}; add -n {other}");
+
+        var current = await call.GetClusterAsync((string?)manifest?["metadata"]?["name"]);
+        var spec = manifest?["spec"]?.DeepClone().AsObject() ?? [];
+        if (manifest is not null && current.GetAnnotation("kubectl.kubernetes.io/last-applied-configuration") is { } applied)
+            MergePatch.AddRemovals(spec, JsonNode.Parse(applied)?["spec"] as JsonObject ?? []);
+        foreach (var setting in call.Get(Settings) ?? [])
+            Set(spec, ResourceApi.ToJson(current.Spec), setting);
+
+        var changed = spec.Count == 0 ? current : await ValidateAsync(call, current, new JsonObject { ["spec"] = spec });
+        if (SpecValidator.Validate(changed) is [var problem, ..])
+            throw new PluginException(problem);
+        var preview = PlanPreview.Create(changed, await ObserveAsync(call, changed), DateTimeOffset.UtcNow);
+        if (!call.TryPrint(preview))
+            Print(preview);
+    }
+
+    private static JsonNode ReadManifest(string path, string? name)
+    {
+        using var reader = path == "-" ? new StreamReader(Console.OpenStandardInput()) : new StreamReader(path);
+        var (parser, found) = (new Parser(reader), new List<JsonNode>());
+        try
+        {
+            for (parser.Consume<StreamStart>(); parser.Accept<DocumentStart>(out _);)
+            {
+                if (Convert(Yaml.Deserialize(parser)) is JsonObject document && (string?)document["kind"] == RaftCluster.KindName
+                    && (name is null || (string?)document["metadata"]?["name"] == name))
+                {
+                    found.Add(document);
+                }
+            }
+        }
+        catch (YamlException error)
+        {
+            throw new PluginException($"{path}, line {error.Start.Line}: {error.Message}");
+        }
+
+        return found is [var only] ? only : throw new PluginException($"{path} has {found.Count} matching RaftClusters; expected one");
+    }
+
+    private static JsonNode? Convert(object? yaml) => System.Text.Json.JsonSerializer.SerializeToNode(yaml);
+
+    private static void Set(JsonObject patch, JsonNode? current, string setting)
+    {
+        if (setting.Split('=', 2) is not [var field, var value] || field.Split('.') is not ["spec", .. var parents, var last])
+            throw new PluginException($"'{setting}' is not a change of the spec; write it as in spec.replicas=5");
+
+        foreach (var parent in parents)
+            (patch, current) = ((patch[parent] ??= new JsonObject()).AsObject(), (current as JsonObject)?[parent]);
+
+        // A version such as 1.10 must not become a number.
+        var isText = (current as JsonObject)?[last]?.GetValueKind() == System.Text.Json.JsonValueKind.String && value != "null";
+        patch[last] = isText ? value : Convert(Yaml.Deserialize(value));
+    }
+
+    /// <summary>Lets the API server add defaults and check the change, if the caller may make it.</summary>
+    private static async Task<RaftCluster> ValidateAsync(Invocation call, RaftCluster current, JsonObject patch)
+    {
+        try
+        {
+            return await call.Api.PatchAsync<RaftCluster>(current.Name(), patch, isDryRun: true);
+        }
+        catch (HttpOperationException error) when (error.Response.StatusCode == HttpStatusCode.Forbidden)
+        {
+            await Console.Error.WriteLineAsync($"warning: the change is not validated: {Terminal.Clean(PluginException.Describe(error))}");
+            return KubernetesJson.Deserialize<RaftCluster>(MergePatch.Apply(ResourceApi.ToJson(current), patch).ToJsonString());
+        }
+        catch (HttpOperationException error) when (PluginException.Describe(error).Split("strict decoding error: ") is [_, var cause])
+        {
+            throw new PluginException($"{cause}; see `kubectl explain raftcluster.spec`"); // the full message repeats the resource
+        }
+    }
+
+    private static async Task<ClusterObservation> ObserveAsync(Invocation call, RaftCluster cluster)
+    {
+        var (api, names) = (call.Api, ClusterNames.Of(cluster));
+        var budget = await api.FindAsync<V1PodDisruptionBudget>(names.Cluster);
+        IKubernetesObject<V1ObjectMeta>?[] objects =
+        [
+            budget, await api.FindAsync<V1ServiceAccount>(names.Cluster), await api.FindAsync<V1Service>(names.PeerService),
+            await api.FindAsync<V1Service>(names.ClientService),
+        ];
+        var pods = await api.ListAsync<V1Pod>(Labels.SelectorText(names));
+        var claims = await api.ListAsync<V1PersistentVolumeClaim>(Labels.SelectorText(names));
+        return new()
+        {
+            StatefulSet = await api.FindAsync<V1StatefulSet>(names.StatefulSet),
+            Objects = [.. objects.OfType<IKubernetesObject<V1ObjectMeta>>()],
+            Pods = [.. pods.Select(pod => PodView.From(pod, names, nodeLost: null)).OfType<PodView>()],
+            Volumes = [.. claims.Select(claim => VolumeView.From(claim, names)).OfType<VolumeView>()],
+            Features = new(PolicyV1: true, UnhealthyPodEvictionPolicy: budget?.Spec.UnhealthyPodEvictionPolicy is not null),
+        };
+    }
+
+    private static void Print(PlanPreview preview)
+    {
+        if (preview.Steps.Count > 0)
+        {
+            Terminal.Table(["ACTION", "TOLERANCE", "DESCRIPTION"], preview.Steps.Select(
+                step => new object?[] { step.Action, step.Tolerance < 0 ? "no quorum" : step.Tolerance, step.Description }));
+            Console.WriteLine(
+                $"\nRestarts: {preview.Restarts}. Leadership transfers: {preview.LeadershipTransfers}. "
+                + $"Lowest fault tolerance: {StatusCommand.DescribeTolerance(preview.LowestTolerance)}.");
+        }
+
+        if (preview.Obstacle is not null)
+            Console.WriteLine($"The plan ends here: {Terminal.Clean(preview.Obstacle)}");
+        else if (preview.Steps.Count == 0)
+            Console.WriteLine("The members, pods and volumes would not change.");
+    }
+}

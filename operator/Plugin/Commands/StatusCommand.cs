@@ -1,0 +1,65 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using System.CommandLine;
+using k8s;
+using Raft.Operator.Plugin.Runtime;
+using Spectre.Console;
+
+namespace Raft.Operator.Plugin.Commands;
+
+internal static class StatusCommand
+{
+    private static readonly Option<bool> Watch = new("--watch", "-w") { Description = "Print the status again whenever it changes." };
+
+    public static Command Create() =>
+        new Command("status", "Show the members, backups and problems.") { Flags.Cluster, Watch, Flags.Output, MemberTunnel.SecretFlag }
+            .Running(RunAsync);
+
+    public static string DescribeTolerance(int failures) =>
+        failures switch { < 0 => "none; no quorum", 0 => "none", 1 => "1 member", _ => $"{failures} members" };
+
+    private static async Task RunAsync(Invocation call)
+    {
+        using var timer = new PeriodicTimer(TimeSpan.FromSeconds(2));
+        string? name = null, previous = null;
+        do
+        {
+            var summary = await ClusterSummary.ReadAsync(call, await call.GetClusterAsync(name));
+            var json = KubernetesJson.Serialize(summary);
+            if (json != previous && !call.TryPrint(summary))
+            {
+                if (call.Get(Watch) && !Console.IsOutputRedirected)
+                    AnsiConsole.Clear();
+                else if (previous is not null)
+                    Console.WriteLine();
+                Print(summary);
+            }
+
+            (name, previous) = (summary.Name, json);
+        }
+        while (call.Get(Watch) && await timer.WaitForNextTickAsync(call.Stop));
+    }
+
+    private static void Print(ClusterSummary summary)
+    {
+        var range = summary.Recoverable;
+        Console.WriteLine($"""
+            Cluster:           {summary.Namespace}/{summary.Name}
+            Phase:             {Terminal.Clean(summary.Activity is null ? summary.Phase : $"{summary.Phase}: {summary.Activity}")}
+            Fault tolerance:   {DescribeTolerance(summary.Tolerance)}
+            Authentication:    {summary.AuthEnabled switch { true => "enabled", false => "disabled", null => "not managed" }}
+            Verified backup:   {TimeText.Format(summary.LastVerifiedBackup)}
+            Recoverable:       {(range?.From is null ? "-" : $"{TimeText.Format(range.From)} to {TimeText.Format(range.To)}")}
+
+            """);
+        Terminal.Table(["MEMBER", "ROLE", "HEALTH", "NODE", "VERSION", "LAG", "SIZE"], summary.Members.Select(member => new object?[]
+        {
+            member.Name, member.Role, member.Health, member.Node, member.Version, member.Lag,
+            member is { StoreBytes: { } used, QuotaBytes: { } quota } ? $"{Terminal.Bytes(used)} of {Terminal.Bytes(quota)}" : null,
+        }));
+        foreach (var (reason, message, remedy) in summary.Problems)
+            Terminal.Line($"\n{Terminal.Clean(reason)}: {Terminal.Clean(message)}\n  Remedy: {remedy}", new Style(Color.Yellow));
+        if (summary.Notice is not null)
+            Console.Error.WriteLine($"warning: {Terminal.Clean(summary.Notice)}");
+    }
+}

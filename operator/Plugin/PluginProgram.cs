@@ -1,0 +1,44 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using System.CommandLine;
+using System.CommandLine.Help;
+using Raft.Operator.Plugin.Commands;
+using Raft.Operator.Plugin.Runtime;
+
+namespace Raft.Operator.Plugin;
+
+internal static class PluginProgram
+{
+    public static async Task<int> Main(string[] arguments)
+    {
+        arguments = [.. arguments.Select(argument => argument is "--dry-run=client" or "--dry-run=server" ? "--dry-run" : argument)];
+
+        // The arguments after -- belong to etcdctl.
+        var own = arguments.TakeWhile(argument => argument != "--").ToArray();
+        var ctl = CtlCommand.Create([.. arguments.Skip(own.Length + 1)]);
+        var root = new Command("kubectl-raft", "Inspects and operates RaftClusters.")
+        {
+            new HelpOption(), new VersionOption(), Flags.Namespace, Flags.Context, Flags.Kubeconfig,
+            StatusCommand.Create(), PlanCommand.Create(), KeyCommands.Get(), KeyCommands.Put(), KeyCommands.Watch(), ctl,
+            BackupCommands.Backup(), BackupCommands.Backups(), RestoreCommand.Create(), RecoverCommand.Create(),
+            MemberCommands.Restart(), MemberCommands.Replace(), ReportCommand.Create(), CompletionCommand.Create(),
+        };
+        if (arguments is ["__complete", .. var words])
+            return await CompletionCommand.CompleteAsync(root, words);
+
+        // Keys and values can start with @.
+        var syntax = new ParserConfiguration { ResponseFileTokenReplacer = null };
+        var parsed = root.Parse(arguments is [] ? ["--help"] : own, syntax);
+        if (parsed.CommandResult.Command != ctl && own.Length < arguments.Length)
+            parsed = root.Parse(arguments, syntax);
+
+        // The parser would take a misspelled flag for an argument, such as the value of a put.
+        var unknown = parsed.CommandResult.Children.OfType<System.CommandLine.Parsing.ArgumentResult>().SelectMany(one => one.Tokens)
+            .FirstOrDefault(token => token.Value is ['-', _, ..] && own.Contains(token.Value));
+        if ((unknown is null ? parsed.Errors.ElementAtOrDefault(0)?.Message : $"unknown flag {unknown.Value}.") is not { } problem)
+            return await parsed.InvokeAsync();
+
+        await Console.Error.WriteLineAsync($"error: {problem} See --help.");
+        return 1;
+    }
+}

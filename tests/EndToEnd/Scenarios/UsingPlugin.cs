@@ -1,0 +1,81 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using System.IO.Compression;
+using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
+using k8s;
+using Raft.EndToEnd.Tests.Environment;
+
+namespace Raft.EndToEnd.Tests.Scenarios;
+
+/// <summary>Uses <c>kubectl raft</c> from its archive. The scenarios that follow guides cover backup, restore and recover.</summary>
+public sealed class UsingPlugin(EndToEndEnvironment environment) : RunningCluster(environment)
+{
+    private static readonly string[] Compared = ["AddLearner", "PromoteLearner", "RemoveMember", "MoveLeader", "DeletePod"];
+
+    [Fact]
+    [Trait("Duration", "quick")]
+    public async Task The_operator_performs_the_membership_changes_and_restarts_of_a_plan()
+    {
+        var (first, second) = (Environment.FirstTag, Environment.SecondTag);
+        Assert.Contains("would not change", await Cluster.PluginAsync("plan"));
+        await AssertPlanAsync(5, first, lowestTolerance: 1);
+        await AssertPlanAsync(3, first, lowestTolerance: 1);
+        await AssertPlanAsync(3, second, lowestTolerance: 0);
+    }
+
+    [Fact]
+    public async Task Data_survives_a_restart_and_a_replacement_and_is_not_in_a_report()
+    {
+        const string Value = "confidential [value]";
+        Assert.Equal("OK\n", await Cluster.PluginAsync("put", "key", Value));
+        var before = (await Cluster.Membership.PodsAsync()).Select(pod => pod.Metadata.Uid).ToList();
+
+        await Cluster.PluginAsync("restart");
+        Assert.DoesNotContain(await Cluster.Membership.PodsAsync(), pod => before.Contains(pod.Metadata.Uid));
+        await Command.RunAsync("kubectl", ["raft", "replace", $"{Cluster.Name}-2", "--yes", "-n", EndToEndEnvironment.Namespace]);
+
+        Assert.Equal($"key\n{Value}\n", await Cluster.PluginAsync("ctl", "--", "get", "key"));
+        Assert.Matches(@"(?s)Fault tolerance: +1 member.*Leader +Healthy.*MiB of", await Cluster.PluginAsync("status"));
+        var path = Path.Combine(Environment.Artifacts, "report.zip");
+        await Cluster.PluginAsync("report", "--file", path);
+        using var report = ZipFile.OpenRead(path);
+        Assert.NotNull(report.GetEntry($"{Cluster.Name}-0.log"));
+        Assert.All(report.Entries, entry =>
+            Assert.DoesNotMatch("confidential|PRIVATE KEY|LS0tLS1CRUdJTi|not collected", new StreamReader(entry.Open()).ReadToEnd()));
+    }
+
+    private async Task AssertPlanAsync(int replicas, string version, int lowestTolerance)
+    {
+        var before = await ReadEventsAsync();
+        var plan = JsonNode.Parse(
+            await Cluster.PluginAsync("plan", "--set", $"spec.replicas={replicas}", "--set", $"spec.version={version}", "-o", "json"))!;
+        var planned = plan["steps"]!.AsArray().Where(step => Compared.Contains((string?)step!["action"]))
+            .Select(step => (string)step!["description"]!).ToList();
+
+        await Cluster.PatchAsync($$"""{"replicas": {{replicas}}, "version": "{{version}}"}""");
+        await Cluster.WaitUntilStableAsync(replicas, version);
+
+        var performed = (await ReadEventsAsync()).Except(before).Select(one => one.Message).ToList();
+        Assert.Equal((null, lowestTolerance), ((string?)plan["obstacle"], (int)plan["lowestTolerance"]!));
+        Assert.NotEmpty(planned);
+        Assert.Equal(planned.Order(), performed.Order());
+
+        // New pods join in the order in which they happen to start.
+        Assert.Equal(planned.Select(WithoutNewPod), performed.Select(WithoutNewPod));
+
+        string WithoutNewPod(string text) => replicas == 5 ? Regex.Replace(text, "[34]", "N") : text;
+    }
+
+    private async Task<List<(long Version, string Message)>> ReadEventsAsync()
+    {
+        var uid = (string?)(await Cluster.ResourceAsync())["metadata"]!["uid"];
+        var events = await Environment.Kubernetes.Client.CoreV1.ListNamespacedEventAsync(
+            EndToEndEnvironment.Namespace, fieldSelector: $"involvedObject.uid={uid}");
+        return
+        [
+            .. events.Items.Where(one => Compared.Contains(one.Reason))
+                .Select(one => (long.Parse(one.Metadata.ResourceVersion, null), one.Message)).Order(),
+        ];
+    }
+}

@@ -1,0 +1,162 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using Google.Protobuf;
+using Grpc.Core;
+using k8s.Models;
+using Raft.Operator.Api;
+using Raft.Operator.Effects.Access;
+using Raft.Operator.Effects.Certificates;
+using Raft.Operator.Effects.Members;
+using Raft.Operator.Planning;
+using Raft.Operator.Planning.Access;
+using Raft.Processes;
+
+namespace Raft.Operator.Effects.Tests;
+
+/// <summary>Applies users and roles to a real server.</summary>
+public sealed class AccessTests : IAsyncLifetime
+{
+    private const string Self = "store-client-tls";
+
+    private readonly RaftCluster _cluster = new() { Metadata = Named("store"), Spec = { Auth = new() { Enabled = true } } };
+    private readonly CertificateFactory.Pair _authority = IssuedSecrets.NewAuthority("clients");
+    private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("raft-access-");
+    private readonly int _port = FreePort.Take();
+    private readonly Dictionary<string, string> _passwords = [];
+    private readonly RaftUser _user = new() { Metadata = Named("app"), Spec = { Roles = ["writers"] } };
+    private readonly RaftRole _role =
+        new() { Metadata = Named("writers"), Spec = { Permissions = [new() { Prefix = "a/", Access = "ReadWrite" }] } };
+    private IssuedSecrets _secrets = null!;
+    private ChildProcess _server = null!;
+    private MemberClient _operator = null!;
+
+    private static CancellationToken Stop => TestContext.Current.CancellationToken;
+
+    private static CallOptions Options => new(deadline: DateTime.UtcNow.AddSeconds(30), cancellationToken: Stop);
+
+    private AuthSession Session => new(_operator.Auth, _passwords, Stop);
+
+    public async ValueTask InitializeAsync()
+    {
+        _secrets = new IssuedSecrets(_cluster, _authority, _authority);
+        foreach (var (name, content) in _secrets.Server.Data)
+            await File.WriteAllBytesAsync($"{_folder}/{name}", content, Stop);
+        _server = ChildProcess.Start(ServerProgram.Raft.Path,
+        [
+            $"--data-dir={_folder}/data", $"--listen-client-urls=https://127.0.0.1:{_port}", "--listen-peer-urls=http://127.0.0.1:0",
+            $"--cert-file={_folder}/tls.crt", $"--key-file={_folder}/tls.key", $"--trusted-ca-file={_folder}/ca.crt", "--client-cert-auth",
+        ]);
+        await Until.TrueAsync("the member is ready", () => _server.Output.Contains("ready to serve", StringComparison.Ordinal));
+        _operator = Connect(_secrets.Client);
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        _operator.Dispose();
+        await _server.DisposeAsync();
+        _folder.Delete(recursive: true);
+    }
+
+    [Fact]
+    public async Task An_operator_that_stops_after_each_request_enables_authentication_and_keeps_its_access()
+    {
+        await ApplyAsync([_user], [_role]);
+
+        Assert.True((await Session.ReadAsync()).IsEnabled);
+        using var app = Connect(Issue(DateTimeOffset.UtcNow, existing: null)!);
+        await PutAsync(app, "a/1");
+        await AssertDeniedAsync(PutAsync(app, "a0"));
+    }
+
+    [Fact]
+    public async Task Deleting_resources_ends_requests_and_watches_but_keeps_undeclared_users()
+    {
+        await Session.ExecuteAsync(new AccessStep.AddUser("old"));
+        await Session.ExecuteAsync(new AccessStep.AddRole("r"));
+        await Session.ExecuteAsync(new AccessStep.GrantRole("old", "r"));
+        await ApplyAsync([_user], [_role]);
+        using var app = Connect(Issue(DateTimeOffset.UtcNow, existing: null)!);
+        using var watch = app.Watches.Watch(Options);
+        await watch.RequestStream.WriteAsync(new() { CreateRequest = new() { Key = ByteString.CopyFromUtf8("a/1") } }, Stop);
+        await watch.ResponseStream.MoveNext(Stop);
+
+        await ApplyAsync([], []);
+
+        await PutAsync(_operator, "a/1");
+        await AssertDeniedAsync(watch.ResponseStream.MoveNext(Stop));
+        await AssertDeniedAsync(PutAsync(app, "a/1"));
+        var state = await Session.ReadAsync();
+        Assert.Equal(["r"], state.Users["old"]);
+        Assert.DoesNotContain("writers", state.Roles.Keys);
+    }
+
+    [Fact]
+    public async Task A_user_can_switch_to_a_password_and_change_it()
+    {
+        await ApplyAsync([_user], [_role]);
+        (_user.Spec.Authentication, _passwords["app"]) = (RaftUserSpec.Password, "first");
+        await ApplyAsync([_user], [_role]);
+        _passwords["app"] = "second";
+
+        await Session.UpdatePasswordsAsync();
+
+        using var app = Connect(Issue(DateTimeOffset.UtcNow, existing: null)!);
+        await AssertDeniedAsync(PutAsync(app, "a/1"));
+        var token = (await app.Auth.AuthenticateAsync(new() { Name = "app", Password = "second" }, Options)).Token;
+        await Session.UpdatePasswordsAsync(); // must not log the user out
+        await app.Keys.PutAsync(new() { Key = ByteString.CopyFromUtf8("a/1") }, Options.WithHeaders(new() { { "token", token } }));
+    }
+
+    [Fact]
+    public void A_certificate_is_renewed_after_two_thirds_of_its_lifetime()
+    {
+        _cluster.Spec.Tls.CertificateDays = 3;
+        var now = DateTimeOffset.UtcNow;
+        var first = Issue(now, existing: null);
+
+        Assert.Null(Issue(now.AddHours(47), first));
+        Assert.InRange(SecretReader.Read(Issue(now.AddHours(49), first)!).Certificate!.NotAfter, now.AddDays(5), now.AddDays(6));
+    }
+
+    [Theory]
+    [InlineData("app", "Conflict")]
+    [InlineData("root", "InvalidName")]
+    [InlineData(Self, "InvalidName")]
+    public void A_user_cannot_take_a_name_that_is_in_use(string name, string reason)
+    {
+        var declared = new DeclaredAccess(_cluster, [new() { Metadata = Named("other"), Spec = { Name = name } }, _user], [], Self);
+
+        Assert.Equal(reason, declared.Problems["other"].Reason);
+        Assert.Same(_user, Assert.Single(declared.Users).Resource);
+    }
+
+    private static V1ObjectMeta Named(string name) => new() { Name = name, NamespaceProperty = "test", Uid = name };
+
+    private static async Task PutAsync(MemberClient client, string key) =>
+        await client.Keys.PutAsync(new() { Key = ByteString.CopyFromUtf8(key) }, Options);
+
+    private static async Task AssertDeniedAsync(Task request) =>
+        Assert.Equal(StatusCode.PermissionDenied, (await Assert.ThrowsAsync<RpcException>(() => request)).StatusCode);
+
+    /// <summary>Executes only the first step of each plan. Reading the state again needs the root role.</summary>
+    private async Task ApplyAsync(RaftUser[] users, RaftRole[] roles)
+    {
+        var desired = new DeclaredAccess(_cluster, users, roles, Self).State;
+        for (var steps = 0; AccessPlanner.Plan(desired, await Session.ReadAsync(), Self) is [var step, ..]; steps++)
+        {
+            Assert.InRange(steps, 0, 50);
+            await Session.ExecuteAsync(step);
+        }
+    }
+
+    private V1Secret? Issue(DateTimeOffset now, V1Secret? existing)
+    {
+        var authority = new V1Secret { Metadata = Named("store-ca"), Data = new Dictionary<string, byte[]>() };
+        authority.Data["tls.crt"] = System.Text.Encoding.UTF8.GetBytes(_authority.CertificatePem);
+        authority.Data["tls.key"] = System.Text.Encoding.UTF8.GetBytes(_authority.KeyPem);
+        return new UserSecret(_cluster, _secrets.Client, authority, now).Build(_user, "app", _passwords.GetValueOrDefault("app"), existing);
+    }
+
+    private MemberClient Connect(V1Secret secret) =>
+        new(ClusterNames.Of(_cluster).Host("store-0"), "127.0.0.1", _port, TlsCredentials.Parse(secret.Data));
+}

@@ -1,0 +1,102 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using System.Diagnostics;
+using System.Globalization;
+using Raft.Operator.Host.Tests.Kubernetes;
+using Raft.Operator.Plugin.Runtime;
+using Raft.Processes;
+
+namespace Raft.Operator.Host.Tests;
+
+public sealed class PluginTests(ApiServer server) : IAsyncLifetime
+{
+    private string _namespace = "";
+
+    public async ValueTask InitializeAsync() =>
+        await new Clusters(server, _namespace = await server.NewNamespaceAsync()).CreateAsync("sample");
+
+    public async ValueTask DisposeAsync() => await new Clusters(server, _namespace).DeleteAsync("sample");
+
+    [Theory]
+    [InlineData("status sampel", "RaftCluster 'sampel' does not exist")]
+    [InlineData("status --context wrong", "no usable context")]
+    [InlineData("restore --to 10:30", "is ambiguous")]
+    [InlineData("plan --set spec.replica=5", "unknown field \"spec.replica\"")]
+    [InlineData("put sample key --dry-run", "unknown flag --dry-run")]
+    [InlineData("put sample key", "VALUE is missing")]
+    [InlineData("recover --yes", "no loss of quorum")]
+    public Task A_mistake_gives_one_message(string command, string expected) => AssertFailsAsync(server.Kubeconfig, command, expected);
+
+    [Fact]
+    public async Task A_missing_permission_gives_one_message()
+    {
+        await server.KubectlAsync(["create", "serviceaccount", "nobody", "-n", _namespace]);
+        var token = (await server.KubectlAsync(["create", "token", "nobody", "-n", _namespace])).Trim();
+
+        await AssertFailsAsync(server.Port, token, "cannot get resource \"raftclusters\"");
+    }
+
+    [Fact]
+    public Task An_unreachable_API_server_gives_one_message() => AssertFailsAsync(FreePort.Take(), "none", "cannot reach the API server");
+
+    [Fact]
+    public async Task A_dry_run_prints_the_change_without_making_it()
+    {
+        var (code, output, _) = await RunAsync(server.Kubeconfig, "restart --dry-run -o yaml");
+
+        Assert.Equal(0, code);
+        Assert.Matches("(?s)kind: RaftCluster.*name: sample.*restartAt: ", output);
+        Assert.Null((await new Clusters(server, _namespace).GetAsync("sample")).Spec.RestartAt);
+    }
+
+    [Theory]
+    [InlineData("5m ago", "11:55")]
+    [InlineData(" 1 hour 30 minutes ago", "10:30")]
+    [InlineData("2026-12-17 11:00 UTC", "11:00")]
+    [InlineData("2026-12-17T11:00:00+02:00", "09:00")]
+    [InlineData("2026-12-17T11:00:00", null)]
+    [InlineData("2026-12-17T13:00:00Z", null)]
+    [InlineData("1M ago", null)]
+    public void Accepts_only_unambiguous_past_times(string text, string? expected)
+    {
+        var now = new DateTime(2026, 12, 17, 12, 0, 0, DateTimeKind.Utc);
+        if (expected is null)
+            Assert.Throws<PluginException>(() => TimeText.ParseTime(text, now));
+        else
+            Assert.Equal(expected, TimeText.ParseTime(text, now).ToString("HH:mm", CultureInfo.InvariantCulture));
+    }
+
+    private async Task AssertFailsAsync(int port, string token, string expected)
+    {
+        var path = $"{server.Kubeconfig}.{_namespace}";
+        await File.WriteAllTextAsync(path, $$"""
+            current-context: test
+            contexts: [{name: test, context: {cluster: test, user: test} }]
+            clusters: [{name: test, cluster: {server: "https://127.0.0.1:{{port}}", insecure-skip-tls-verify: true} }]
+            users: [{name: test, user: {token: {{token}} } }]
+            """);
+        await AssertFailsAsync(path, "status sample", expected);
+    }
+
+    private async Task AssertFailsAsync(string kubeconfig, string command, string expected)
+    {
+        var (code, output, errors) = await RunAsync(kubeconfig, command);
+
+        Assert.Equal((1, ""), (code, output));
+        Assert.Contains(expected, Assert.Single(errors.TrimEnd().Split('\n')));
+    }
+
+    private async Task<(int Code, string Output, string Errors)> RunAsync(string kubeconfig, string command)
+    {
+        var program = Path.Combine(AppContext.BaseDirectory, "Raft.Operator.Plugin");
+        using var process = Process.Start(new ProcessStartInfo(program, $"{command} -n {_namespace}")
+        {
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+            Environment = { ["KUBECONFIG"] = kubeconfig, ["KUBECTL_PATH"] = Tool.Find("kubectl") },
+        })!;
+        var streams = await Task.WhenAll(process.StandardOutput.ReadToEndAsync(), process.StandardError.ReadToEndAsync());
+        await process.WaitForExitAsync();
+        return (process.ExitCode, streams[0], streams[1]);
+    }
+}
