@@ -30,7 +30,7 @@ public class RaftRoleSpec
     [Required]
     public LocalReference ClusterRef { get; set; } = new();
 
-    [Description("Name in the cluster. Default: the name of this resource.")]
+    [Description("Name in the cluster. Default: the name of this resource, with a unique suffix for an issued certificate.")]
     [Pattern("^[A-Za-z0-9][A-Za-z0-9_.@-]{0,63}$")]
     public string? Name { get; set; }
 

@@ -35,7 +35,11 @@ internal static class PluginProgram
         // The parser would take a misspelled flag for an argument, such as the value of a put.
         var unknown = parsed.CommandResult.Children.OfType<System.CommandLine.Parsing.ArgumentResult>().SelectMany(one => one.Tokens)
             .FirstOrDefault(token => token.Value is ['-', _, ..] && own.Contains(token.Value));
-        if ((unknown is null ? parsed.Errors.ElementAtOrDefault(0)?.Message : $"unknown flag {unknown.Value}.") is not { } problem)
+        var problem = unknown is not null ? $"unknown flag {unknown.Value}; if it is an argument, put -- before it."
+            : parsed.Errors.Count == 0 ? null
+            : parsed.CommandResult.Command == ctl ? "the arguments for etcdctl must follow --."
+            : parsed.Errors[^1].Message;
+        if (problem is null)
             return await parsed.InvokeAsync();
 
         await Console.Error.WriteLineAsync($"error: {problem} See --help.");

@@ -74,7 +74,6 @@ export KUBECONFIG='$KUBECONFIG'
 export RAFT_IMAGE='${datastore%:*}' RAFT_VERSION='${datastore##*:}'
 export ETCDCTL_API=3 ETCDCTL_ENDPOINTS=https://localhost:$local_port
 export ETCDCTL_CACERT='$access/ca.crt' ETCDCTL_CERT='$access/tls.crt' ETCDCTL_KEY='$access/tls.key'
-export PATH='$access/bin':\$PATH
 ENV
   # Add the cached kubectl to PATH only if the user has no working kubectl.
   [[ $(command -v kubectl) != "$raft_cache"/* ]] || echo "export PATH='$raft_cache/conda-forge/kubectl':\$PATH" >> "$access/env"
@@ -135,6 +134,7 @@ require_same_target
 save_access
 if [[ $(dotnet --version 2> /dev/null) == 10.* ]]; then
   with_progress 'building kubectl raft' install_plugin
+  echo "export PATH='$access/bin':\$PATH" >> "$access/env"
 else
   progress 'the .NET 10 SDK is not installed, so kubectl raft is not built'
 fi

@@ -3,7 +3,7 @@
 
 # Runs the same workloads against this server, etcd and a no-op server. Each runs as three local processes that sync their writes.
 # Prints the results. Without options other than --part, also replaces that part's results in docs/benchmarks.md.
-#   run.sh                     runs the workloads, which takes about 22 minutes
+#   run.sh                     runs the workloads, which takes about 25 minutes
 #   run.sh --part large        measures the memory usage and the restart time with 10 million keys
 #   run.sh --part pause        measures the longest pause of writes under full load for 10 minutes
 #   run.sh --part store        compares this server and etcd with large values, in about 8 minutes; another name is tool

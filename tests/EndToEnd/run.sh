@@ -58,7 +58,7 @@ export KUBECONFIG
 context=$(mktemp -d)
 cp "$(command -v etcdctl)" "$context"
 printf 'FROM %s\nCOPY etcdctl /\n' "$datastore" > "$context/Dockerfile"
-if [ "$RAFT_CLUSTER" = plain ]; then builder=(buildah bud --isolation chroot --timestamp 0); else builder=(docker build); fi
+if docker_answers; then builder=(docker build); else builder=(buildah bud --isolation chroot --timestamp 0); fi
 "${builder[@]}" --quiet --tag "$datastore-etcdctl" "$context" > /dev/null
 rm -r "$context"
 "$cluster" load "$datastore-etcdctl"

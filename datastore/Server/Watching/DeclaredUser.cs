@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using Raft.KeyValue.Auth;
 using Raft.Protocol.V1;
 using Raft.Server.Rpc;
 using Raft.Serving;
@@ -7,18 +8,22 @@ using Raft.Serving;
 namespace Raft.Server.Watching;
 
 /// <summary>
-/// Ends a watch stream when its RaftUser is deleted. The operator marks these users with a role. The streams of other users continue, as
-/// in etcd.
+/// Ends a watch stream when its RaftUser is deleted. The operator gives each such user a role of its own, which a later user of the
+/// same name lacks. The streams of other users continue, as in etcd.
 /// </summary>
 internal sealed class DeclaredUser(ConcurrentStore store)
 {
-    private volatile AuthIdentity? _identity;
+    private volatile Tuple<string, string>? _userAndRole;
 
     public void Set(UserRecord? user)
     {
-        if (user?.Roles.Any(static role => role.StartsWith("raft.io:", StringComparison.Ordinal)) == true)
-            _identity = new() { User = user.Name };
+        if (user?.Roles.FirstOrDefault(static role => role.StartsWith("raft.io:user:", StringComparison.Ordinal)) is { } own)
+            _userAndRole ??= new(user.Name, own);
     }
 
-    public void ThrowIfDeleted() => RpcErrors.ThrowIfError(_identity is { } identity ? store.Auth.CheckUser(identity) : null);
+    public void ThrowIfDeleted()
+    {
+        if (_userAndRole is var (user, role) && store.Auth is { IsEnabled: true } auth && auth.FindUser(user)?.Roles.Contains(role) != true)
+            throw RpcErrors.Create(AuthError.PermissionDenied);
+    }
 }

@@ -4,7 +4,7 @@ namespace Raft.Storage.Rocks;
 
 /// <summary>An open RocksDB database. The owner must dispose all snapshots and iterators before disposing the database.</summary>
 /// <remarks>
-/// Besides the default column family, it can have one for large values. That family is created on first use, because software that does
+/// It can have a second column family for large values. That family is created on first use, because software that does
 /// not know it cannot open the database.
 /// </remarks>
 internal sealed unsafe class RocksDatabase : IDisposable

@@ -106,7 +106,7 @@ internal sealed class UserSynchronizer(IKubernetesClient kubernetes, RaftCluster
         {
             var existing = await FindAsync(UserSecret.NameOf(user)).ConfigureAwait(false);
             if (existing is not null && !Owns(user, existing))
-                return new(false, "Conflict", $"secret {existing.Name()} does not belong to this user; delete it, or set spec.secretName");
+                return new(false, "Conflict", $"secret {existing.Name()} does not belong to this user; set another spec.secretName");
             if (secrets.Build(user, name, password, existing) is { } next)
                 await (existing is null ? kubernetes.CreateAsync(next, stop) : kubernetes.UpdateAsync(next, stop)).ConfigureAwait(false);
             return null;

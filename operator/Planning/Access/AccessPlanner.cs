@@ -23,7 +23,7 @@ internal static class AccessPlanner
     /// <summary>A user without credentials, whose roles are the declared ones.</summary>
     public const string RoleMarker = "raft.io:roles";
 
-    /// <param name="desired">The declared users, each with its marker as the first role, and the declared roles.</param>
+    /// <param name="desired">The declared users, whose first roles are their marker and their own role, and the declared roles.</param>
     /// <param name="self">The operator's user.</param>
     public static List<AccessStep> Plan(AccessState desired, AccessState actual, string self)
     {
@@ -65,9 +65,9 @@ internal static class AccessPlanner
             .Select(keys => new RevokeKeys(role, keys)),
     ];
 
-    /// <summary>Creates the user again if its marker is missing, which discards any other password.</summary>
+    /// <summary>Creates the user again if it lacks its marker or its own role, which discards other passwords and tokens.</summary>
     private static AccessStep[] ChangeUser(string user, List<string> desired, List<string>? actual) =>
-        actual?.Contains(desired[0]) == false
+        actual is not null && !desired.Take(2).All(actual.Contains)
             ? [new DeleteUser(user), .. Grant(user, desired, existing: null)]
             : [.. Grant(user, desired, actual), .. (actual ?? []).Except(desired).Select(role => new RevokeRole(user, role))];
 }

@@ -3,6 +3,7 @@
 using k8s;
 using k8s.Models;
 using Raft.Operator.Api;
+using Raft.Operator.Planning.Certificates;
 using Raft.Operator.Planning.Reporting;
 
 namespace Raft.Operator.Planning.Access;
@@ -19,9 +20,16 @@ internal sealed class DeclaredAccess
         State = new(cluster.Spec.Auth?.Enabled, [], []);
         foreach (var (name, role) in Accept(roles, role => role.Spec, [AccessPlanner.Root]))
             State.Roles[name] = ReadPermissions(role, role.Spec);
-        foreach (var (name, user) in Users = [.. Accept(users, user => user.Spec, [AccessPlanner.Root, self])])
+        Users =
+        [
+            .. Accept(users, user => user.Spec, [AccessPlanner.Root, self]).Select(user =>
+                user.Resource.Spec.Name is null && !UsesPassword(user.Resource) && CertificateNames.Of(cluster).IssuedByOperator
+                    ? user with { Name = MakeUnique(user.Name, user.Resource) } // certificates cannot be revoked
+                    : user),
+        ];
+        foreach (var (name, user) in Users)
         {
-            var own = $"raft.io:user:{name}";
+            var own = $"raft.io:user:{MakeUnique(user.Name(), user)}";
             var marker = UsesPassword(user) ? AccessPlanner.PasswordMarker : AccessPlanner.CertificateMarker;
             State.Roles[own] = ReadPermissions(user, user.Spec);
             State.Users[name] = [marker, own, .. user.Spec.Roles ?? []];
@@ -38,6 +46,12 @@ internal sealed class DeclaredAccess
 
     public static bool UsesPassword(RaftUser user) =>
         user.Spec is { Authentication: RaftUserSpec.Password } or { Authentication: null, PasswordSecretRef: not null };
+
+    private static string MakeUnique(string name, RaftUser user)
+    {
+        var suffix = $":{user.Uid().Split('-')[0]}";
+        return name[..Math.Min(name.Length, NameLengthMax - suffix.Length)] + suffix;
+    }
 
     private IEnumerable<(string Name, T Resource)> Accept<T>(IEnumerable<T> resources, Func<T, RaftRoleSpec> getSpec, string[] reserved)
         where T : IKubernetesObject<V1ObjectMeta>

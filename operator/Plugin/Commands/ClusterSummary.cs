@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using k8s;
+using k8s.Autorest;
 using k8s.Models;
 using Raft.Operator.Api;
 using Raft.Operator.Effects.Observation;
@@ -45,17 +47,24 @@ internal sealed record ClusterSummary(
     {
         var status = cluster.Status ?? new();
         var members = status.Members ?? [];
-        var probes = await Task.WhenAll(members.Select(member => ProbeAsync(call, cluster, member.Name)));
+        var probes = await Task.WhenAll(members.Select(async member =>
+            member.Health == "Unknown" ? default : await ProbeAsync(call, cluster, member.Name)));
         var latest = probes.Max(probe => probe.Report?.AppliedIndex);
         var rows = members.Zip(probes, (member, probe) => new MemberSummary(
             member.Name, member.Role, member.Health, member.Node, ImageName.VersionOf(member.Image) ?? member.Version,
             latest - probe.Report?.AppliedIndex, probe.Report?.StoreBytes, probe.Report?.QuotaBytes));
         var voters = members.Count(member => member is { Id: not null, Learner: not true });
+        List<ProblemSummary> problems =
+        [
+            .. FindProblems(cluster, status),
+            .. await FindUnreadyAsync<RaftUser>(call, cluster, user => (user.Spec, user.Status)),
+            .. await FindUnreadyAsync<RaftRole>(call, cluster, role => (role.Spec, role.Status)),
+        ];
         return new(
             cluster.Name(), cluster.Namespace(), status.Phase,
             Invocation.Condition(cluster, ConditionTypes.Progressing) is { Status: true } step ? step.Message : null,
             (status.ReadyReplicas ?? 0) - Consensus.Quorum.Size(voters), status.Access?.AuthEnabled, status.Backup?.LastVerifiedAt,
-            status.Backup?.Recoverable, [.. rows], [.. FindProblems(cluster, status)],
+            status.Backup?.Recoverable, [.. rows], problems,
             probes.Select(probe => probe.Failure).FirstOrDefault(failure => failure is not null));
     }
 
@@ -67,8 +76,28 @@ internal sealed record ClusterSummary(
             yield return new("AccessNotApplied", problem, "remove the cause; the operator then tries again");
         foreach (var condition in status.Conditions ?? [])
         {
-            if (Remedies.TryGetValue((condition.Type, condition.Status), out var remedy))
+            var isStarting = status.Phase == Phases.Creating && condition.Type is ConditionTypes.Available or ConditionTypes.Degraded;
+            if (!isStarting && Remedies.TryGetValue((condition.Type, condition.Status), out var remedy))
                 yield return new(condition.Reason ?? condition.Type, condition.Message, remedy);
+        }
+    }
+
+    private static async Task<IEnumerable<ProblemSummary>> FindUnreadyAsync<T>(
+        Invocation call, RaftCluster cluster, Func<T, (RaftRoleSpec Spec, RaftRoleStatus? Status)> read)
+        where T : IKubernetesObject<V1ObjectMeta>
+    {
+        try
+        {
+            return
+                from resource in cluster.Status?.Access is null ? [] : await call.Api.ListAsync<T>()
+                where read(resource).Spec.ClusterRef.Name == cluster.Name()
+                from ready in read(resource).Status?.Conditions ?? []
+                where ready.Status == "False"
+                select new ProblemSummary(ready.Reason ?? "", ready.Message, $"follow this message for {resource.Kind} {resource.Name()}");
+        }
+        catch (HttpOperationException error) when (error.Response.StatusCode == System.Net.HttpStatusCode.Forbidden)
+        {
+            return []; // the caller may see the cluster, but not its users
         }
     }
 

@@ -5,7 +5,6 @@ using System.Text.Json.Nodes;
 using Google.Protobuf;
 using Grpc.Core;
 using Raft.Operator.Api;
-using Raft.Operator.Effects.Members;
 using Raft.Operator.Planning.Access;
 using Raft.Operator.Plugin.Runtime;
 using Raft.Protocol.Etcd;
@@ -15,12 +14,13 @@ namespace Raft.Operator.Plugin.Commands;
 /// <summary>Reads and writes keys. The plain output equals that of etcdctl.</summary>
 internal static class KeyCommands
 {
+    private const int RetriesMax = 60;
     private const string ClusterHint = "CLUSTER is optional if the namespace has only one.";
 
     private static readonly Option<bool> Prefix = new("--prefix") { Description = "Select all keys that start with KEY." };
     private static readonly Option<long> Revision = new("--revision") { Description = "The revision to read, or to start at." };
 
-    private delegate Task Operation(Invocation call, MemberClient member, CallOptions options, string[] words);
+    private delegate Task Operation(Invocation call, RaftCluster cluster, string[] words);
 
     public static Command Get() => Create(new("get", "Print keys and their values.") { Prefix, Revision }, ["KEY"], GetAsync);
 
@@ -44,39 +44,65 @@ internal static class KeyCommands
             if (words.Length == names.Length && words[0] == cluster.Metadata.Name)
                 throw new PluginException($"'{words[0]}' is the cluster, so {names[^1]} is missing; expected {usage}");
 
-            using var tunnel = await MemberTunnel.OpenAsync(call, cluster);
-            await run(call, tunnel.Client, await tunnel.AuthenticateAsync(call.Stop), words[^names.Length..]);
+            await run(call, cluster, words[^names.Length..]);
         });
     }
 
-    private static async Task GetAsync(Invocation call, MemberClient member, CallOptions options, string[] words)
+    private static async Task GetAsync(Invocation call, RaftCluster cluster, string[] words)
     {
         var (key, end) = SelectKeys(call, words[0]);
-        var response = await member.Keys.RangeAsync(new() { Key = key, RangeEnd = end, Revision = call.Get(Revision) }, options);
+        using var tunnel = await MemberTunnel.OpenAsync(call, cluster);
+        var options = await tunnel.AuthenticateAsync(call.Stop);
+        var response = await tunnel.Client.Keys.RangeAsync(new() { Key = key, RangeEnd = end, Revision = call.Get(Revision) }, options);
         Print(call, response, response.Kvs.SelectMany(pair => new[] { pair.Key, pair.Value }));
     }
 
-    private static async Task PutAsync(Invocation call, MemberClient member, CallOptions options, string[] words)
+    private static async Task PutAsync(Invocation call, RaftCluster cluster, string[] words)
     {
         var value = words[1] == "-" ? await ByteString.FromStreamAsync(Console.OpenStandardInput(), call.Stop) : Text(words[1]);
-        Print(call, await member.Keys.PutAsync(new() { Key = Text(words[0]), Value = value }, options), [Text("OK")]);
+        using var tunnel = await MemberTunnel.OpenAsync(call, cluster);
+        var options = await tunnel.AuthenticateAsync(call.Stop);
+        Print(call, await tunnel.Client.Keys.PutAsync(new() { Key = Text(words[0]), Value = value }, options), [Text("OK")]);
     }
 
-    private static async Task WatchAsync(Invocation call, MemberClient member, CallOptions options, string[] words)
+    /// <summary>After a member has stopped, continues on another one without missing a change.</summary>
+    private static async Task WatchAsync(Invocation call, RaftCluster cluster, string[] words)
     {
         var (key, end) = SelectKeys(call, words[0]);
-        using var stream = member.Watches.Watch(options);
         var create = new WatchCreateRequest { Key = key, RangeEnd = end, StartRevision = call.Get(Revision) };
-        await stream.RequestStream.WriteAsync(new() { CreateRequest = create }, call.Stop);
-        await foreach (var response in stream.ResponseStream.ReadAllAsync(call.Stop))
+        for (var retries = 0; ; cluster = await call.GetClusterAsync(cluster.Metadata.Name))
         {
-            if (response.CompactRevision > 0)
-                throw new PluginException($"the revisions before {response.CompactRevision} have been compacted");
-            if (response.Canceled)
-                throw new PluginException(response.CancelReason);
-            foreach (var change in response.Events)
-                Print(call, change, [Text(change.Type.ToString().ToUpperInvariant()), change.Kv.Key, change.Kv.Value]);
+            try
+            {
+                using var tunnel = await MemberTunnel.OpenAsync(call, cluster);
+                using var stream = tunnel.Client.Watches.Watch(await tunnel.AuthenticateAsync(call.Stop));
+                await stream.RequestStream.WriteAsync(new() { CreateRequest = create }, call.Stop);
+                await foreach (var response in stream.ResponseStream.ReadAllAsync(call.Stop))
+                {
+                    retries = response.Canceled ? 0 : RetriesMax;
+                    create.StartRevision = PrintEvents(call, response, create.StartRevision);
+                }
+            }
+            catch (Exception error) when (error is not RpcException { StatusCode: StatusCode.PermissionDenied } && retries > 0)
+            {
+                retries--;
+            }
+
+            await Task.Delay(TimeSpan.FromSeconds(1), call.Stop);
         }
+    }
+
+    /// <summary>Returns the next revision.</summary>
+    private static long PrintEvents(Invocation call, WatchResponse response, long next)
+    {
+        if (response.CompactRevision > 0)
+            throw new PluginException($"the revisions before {response.CompactRevision} have been compacted");
+        if (response.Canceled)
+            throw new PluginException(response.CancelReason);
+
+        foreach (var change in response.Events)
+            Print(call, change, [Text(change.Type.ToString().ToUpperInvariant()), change.Kv.Key, change.Kv.Value]);
+        return response.Events is [.., var last] ? last.Kv.ModRevision + 1 : next > 0 ? next : response.Header.Revision + 1;
     }
 
     private static (ByteString Key, ByteString End) SelectKeys(Invocation call, string key) =>

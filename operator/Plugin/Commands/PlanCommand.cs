@@ -42,9 +42,9 @@ internal static class PlanCommand
             Set(spec, ResourceApi.ToJson(current.Spec), setting);
 
         var changed = spec.Count == 0 ? current : await ValidateAsync(call, current, new JsonObject { ["spec"] = spec });
-        if (SpecValidator.Validate(changed) is [var problem, ..])
-            throw new PluginException(problem);
         var preview = PlanPreview.Create(changed, await ObserveAsync(call, changed), DateTimeOffset.UtcNow);
+        if (Invocation.Condition(changed, ConditionTypes.SpecValid) is { Status: false } invalid)
+            throw new PluginException(invalid.Message);
         if (!call.TryPrint(preview))
             Print(preview);
     }
@@ -57,11 +57,9 @@ internal static class PlanCommand
         {
             for (parser.Consume<StreamStart>(); parser.Accept<DocumentStart>(out _);)
             {
-                if (Convert(Yaml.Deserialize(parser)) is JsonObject document && (string?)document["kind"] == RaftCluster.KindName
-                    && (name is null || (string?)document["metadata"]?["name"] == name))
-                {
-                    found.Add(document);
-                }
+                var document = Convert(Yaml.Deserialize(parser)) as JsonObject;
+                found.AddRange((document?["items"] as JsonArray ?? [document]).OfType<JsonObject>().Where(one =>
+                    (string?)one["kind"] == RaftCluster.KindName && (name is null || (string?)one["metadata"]?["name"] == name)));
             }
         }
         catch (YamlException error)
@@ -96,13 +94,23 @@ internal static class PlanCommand
         }
         catch (HttpOperationException error) when (error.Response.StatusCode == HttpStatusCode.Forbidden)
         {
-            await Console.Error.WriteLineAsync($"warning: the change is not validated: {Terminal.Clean(PluginException.Describe(error))}");
-            return KubernetesJson.Deserialize<RaftCluster>(MergePatch.Apply(ResourceApi.ToJson(current), patch).ToJsonString());
+            var changed = KubernetesJson.Deserialize<RaftCluster>(MergePatch.Apply(ResourceApi.ToJson(current), patch).ToJsonString());
+            RejectUnknownFields(patch, ResourceApi.ToJson(changed));
+            await Console.Error.WriteLineAsync($"warning: not all rules were checked: {Terminal.Clean(PluginException.Describe(error))}");
+            return changed;
         }
         catch (HttpOperationException error) when (PluginException.Describe(error).Split("strict decoding error: ") is [_, var cause])
         {
             throw new PluginException($"{cause}; see `kubectl explain raftcluster.spec`"); // the full message repeats the resource
         }
+    }
+
+    private static void RejectUnknownFields(JsonNode given, JsonNode? known)
+    {
+        if (known is null)
+            throw new PluginException($"unknown field \"{given.GetPath()[2..]}\"; see `kubectl explain raftcluster.spec`");
+        foreach (var (name, value) in (given as JsonObject ?? []).Where(field => field.Value is not null))
+            RejectUnknownFields(value!, known[name]);
     }
 
     private static async Task<ClusterObservation> ObserveAsync(Invocation call, RaftCluster cluster)

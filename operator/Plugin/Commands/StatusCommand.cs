@@ -29,7 +29,7 @@ internal static class StatusCommand
             if (json != previous && !call.TryPrint(summary))
             {
                 if (call.Get(Watch) && !Console.IsOutputRedirected)
-                    AnsiConsole.Clear();
+                    Console.Write("\e[H\e[2J"); // AnsiConsole.Clear would also erase the scrollback
                 else if (previous is not null)
                     Console.WriteLine();
                 Print(summary);

@@ -108,7 +108,11 @@ internal sealed class Invocation(ParseResult parsed, ResourceApi api, Cancellati
             },
             fields);
         if (Get(Flags.DryRun))
+        {
+            if (verb == "patched")
+                await Console.Error.WriteLineAsync("Add these fields to your manifest, or pass them to `kubectl patch --type merge`.");
             return !TryPrint(manifest, "yaml");
+        }
 
         await send(manifest);
         TryPrint(manifest);

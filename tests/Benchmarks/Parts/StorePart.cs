@@ -14,7 +14,7 @@ internal sealed class StorePart(BenchmarkPlan plan, string tool, string[]? only,
 
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(4);
 
-    private readonly List<(string Server, StoreResult Result)> _results = [];
+    private readonly List<(string Server, RoundResult Result)> _results = [];
     private readonly TimeSpan _duration = TimeSpan.FromSeconds(plan.Seconds ?? 15);
 
     public async Task<PartReport> RunAsync()
@@ -75,7 +75,7 @@ internal sealed class StorePart(BenchmarkPlan plan, string tool, string[]? only,
         await run(cluster, new StoreRound(cluster, client, plan.Keys, result => Record(kind, result), stop));
     }
 
-    private void Record(ServerKind kind, StoreResult result)
+    private void Record(ServerKind kind, RoundResult result)
     {
         _results.Add((kind.Name, result));
         Console.Error.WriteLine($"{kind.Name,-10} {result.Value,10:N1}  {result.Title}");

@@ -11,10 +11,10 @@ namespace Raft.Benchmarks.Store;
 
 /// <summary>One result of a round.</summary>
 /// <param name="Target">The ratio to etcd that this server aims at, if any.</param>
-internal sealed record StoreResult(string Title, double Value, double? Target = null, bool IsHigherBetter = false);
+internal sealed record RoundResult(string Title, double Value, double? Target = null, bool IsHigherBetter = false);
 
 /// <summary>Runs the workloads that depend on the layout of the store, one after the other on one cluster.</summary>
-internal sealed class StoreRound(MeasuredCluster cluster, StoreClient client, int keys, Action<StoreResult> record, CancellationToken stop)
+internal sealed class StoreRound(MeasuredCluster cluster, StoreClient client, int keys, Action<RoundResult> record, CancellationToken stop)
 {
     public const string LockTitle = "take a lock after 100,000 earlier holders, relative to a new lock";
 

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using System.Diagnostics;
 using System.IO.Compression;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
@@ -31,11 +32,24 @@ public sealed class UsingPlugin(EndToEndEnvironment environment) : RunningCluste
         Assert.Equal("OK\n", await Cluster.PluginAsync("put", "key", Value));
         var before = (await Cluster.Membership.PodsAsync()).Select(pod => pod.Metadata.Uid).ToList();
 
-        await Cluster.PluginAsync("restart");
+        string[] arguments = ["raft", "watch", Cluster.Name, "key", "--revision", "1", "-n", EndToEndEnvironment.Namespace];
+        using var watch = Process.Start(new ProcessStartInfo("kubectl", arguments) { RedirectStandardOutput = true })!;
+        try
+        {
+            await Cluster.PluginAsync("restart");
+            await Cluster.PluginAsync("put", "key", "later");
+            foreach (var line in new[] { "PUT", "key", Value, "PUT", "key", "later" })
+                Assert.Equal(line, await watch.StandardOutput.ReadLineAsync().WaitAsync(TimeSpan.FromMinutes(1)));
+        }
+        finally
+        {
+            watch.Kill();
+        }
+
         Assert.DoesNotContain(await Cluster.Membership.PodsAsync(), pod => before.Contains(pod.Metadata.Uid));
         await Command.RunAsync("kubectl", ["raft", "replace", $"{Cluster.Name}-2", "--yes", "-n", EndToEndEnvironment.Namespace]);
 
-        Assert.Equal($"key\n{Value}\n", await Cluster.PluginAsync("ctl", "--", "get", "key"));
+        Assert.Equal("key\nlater\n", await Cluster.PluginAsync("ctl", "--", "get", "key"));
         Assert.Matches(@"(?s)Fault tolerance: +1 member.*Leader +Healthy.*MiB of", await Cluster.PluginAsync("status"));
         var path = Path.Combine(Environment.Artifacts, "report.zip");
         await Cluster.PluginAsync("report", "--file", path);

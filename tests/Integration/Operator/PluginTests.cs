@@ -19,6 +19,7 @@ public sealed class PluginTests(ApiServer server) : IAsyncLifetime
 
     [Theory]
     [InlineData("status sampel", "RaftCluster 'sampel' does not exist")]
+    [InlineData("stauts", "'stauts'")]
     [InlineData("status --context wrong", "no usable context")]
     [InlineData("restore --to 10:30", "is ambiguous")]
     [InlineData("plan --set spec.replica=5", "unknown field \"spec.replica\"")]

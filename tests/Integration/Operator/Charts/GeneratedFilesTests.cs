@@ -35,7 +35,9 @@ public sealed class GeneratedFilesTests
         {
             if (schema["description"] is null && path.Split('.') is not [_, "metadata"])
                 yield return path;
-            if (path.Split('.')[^1] is "affinity" or "tolerations" or "topologySpreadConstraints" or "imagePullSecrets")
+            // These fields have types that Kubernetes defines and documents.
+            if (path.Split('.') is [.., "affinity" or "tolerations" or "topologySpreadConstraints" or "imagePullSecrets"]
+                or [.., "networkPolicy", "clients" or "metrics"])
                 yield break;
             foreach (var (name, field) in (schema["properties"] ?? schema["items"]?["properties"])?.AsObject() ?? [])
                 foreach (var missing in WithoutDescription(field!.AsObject(), $"{path}.{name}"))

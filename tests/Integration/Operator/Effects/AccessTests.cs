@@ -94,6 +94,7 @@ public sealed class AccessTests : IAsyncLifetime
     public async Task A_user_can_switch_to_a_password_and_change_it()
     {
         await ApplyAsync([_user], [_role]);
+        using var earlier = Connect(Issue(DateTimeOffset.UtcNow, existing: null)!);
         (_user.Spec.Authentication, _passwords["app"]) = (RaftUserSpec.Password, "first");
         await ApplyAsync([_user], [_role]);
         _passwords["app"] = "second";
@@ -102,9 +103,22 @@ public sealed class AccessTests : IAsyncLifetime
 
         using var app = Connect(Issue(DateTimeOffset.UtcNow, existing: null)!);
         await AssertDeniedAsync(PutAsync(app, "a/1"));
+        await AssertDeniedAsync(PutAsync(earlier, "a/1"));
         var token = (await app.Auth.AuthenticateAsync(new() { Name = "app", Password = "second" }, Options)).Token;
         await Session.UpdatePasswordsAsync(); // must not log the user out
         await app.Keys.PutAsync(new() { Key = ByteString.CopyFromUtf8("a/1") }, Options.WithHeaders(new() { { "token", token } }));
+    }
+
+    [Fact]
+    public async Task A_certificate_does_not_work_for_a_later_resource_with_the_same_name()
+    {
+        await ApplyAsync([_user], [_role]);
+        using var app = Connect(Issue(DateTimeOffset.UtcNow, existing: null)!);
+        _user.Metadata.Uid = "later";
+
+        await ApplyAsync([_user], [_role]);
+
+        await AssertDeniedAsync(PutAsync(app, "a/1"));
     }
 
     [Fact]
@@ -142,10 +156,13 @@ public sealed class AccessTests : IAsyncLifetime
     private async Task ApplyAsync(RaftUser[] users, RaftRole[] roles)
     {
         var desired = new DeclaredAccess(_cluster, users, roles, Self).State;
-        for (var steps = 0; AccessPlanner.Plan(desired, await Session.ReadAsync(), Self) is [var step, ..]; steps++)
+        for (var steps = 0; AccessPlanner.Plan(desired, await Session.ReadAsync(), Self) is [var first, ..] plan; steps++)
         {
             Assert.InRange(steps, 0, 50);
-            await Session.ExecuteAsync(step);
+
+            // After a stop between adding a user and marking it, the operator starts over with that user.
+            foreach (var step in plan.Take(first is AccessStep.DeleteUser ? 4 : 1))
+                await Session.ExecuteAsync(step);
         }
     }
 
@@ -154,7 +171,8 @@ public sealed class AccessTests : IAsyncLifetime
         var authority = new V1Secret { Metadata = Named("store-ca"), Data = new Dictionary<string, byte[]>() };
         authority.Data["tls.crt"] = System.Text.Encoding.UTF8.GetBytes(_authority.CertificatePem);
         authority.Data["tls.key"] = System.Text.Encoding.UTF8.GetBytes(_authority.KeyPem);
-        return new UserSecret(_cluster, _secrets.Client, authority, now).Build(_user, "app", _passwords.GetValueOrDefault("app"), existing);
+        var name = new DeclaredAccess(_cluster, [_user], [], Self).Users[0].Name;
+        return new UserSecret(_cluster, _secrets.Client, authority, now).Build(_user, name, _passwords.GetValueOrDefault("app"), existing);
     }
 
     private MemberClient Connect(V1Secret secret) =>
