@@ -58,8 +58,8 @@ internal static class PlanCommand
             for (parser.Consume<StreamStart>(); parser.Accept<DocumentStart>(out _);)
             {
                 var document = Convert(Yaml.Deserialize(parser)) as JsonObject;
-                found.AddRange((document?["items"] as JsonArray ?? [document]).OfType<JsonObject>().Where(one =>
-                    (string?)one["kind"] == RaftCluster.KindName && (name is null || (string?)one["metadata"]?["name"] == name)));
+                found.AddRange((document?["items"] as JsonArray ?? [document]).OfType<JsonObject>()
+                    .Where(one => (string?)one["kind"] == RaftCluster.KindName));
             }
         }
         catch (YamlException error)
@@ -67,7 +67,19 @@ internal static class PlanCommand
             throw new PluginException($"{path}, line {error.Start.Line}: {error.Message}");
         }
 
-        return found is [var only] ? only : throw new PluginException($"{path} has {found.Count} matching RaftClusters; expected one");
+        var names = string.Join(", ", found.Select(NameOf));
+        return found.FindAll(one => name is null || NameOf(one) == name) switch
+        {
+            [var only] => only,
+            [] when found.Count == 0 => throw new PluginException($"{path} has no document with `kind: {RaftCluster.KindName}`"),
+            [] => throw new PluginException($"{path} has no RaftCluster '{name}'; name one of these: {names}"),
+            _ => throw new PluginException($"{path} has several RaftClusters; name one that occurs once: {names}"),
+        };
+
+        string NameOf(JsonNode cluster) =>
+            (cluster["metadata"] as JsonObject)?["name"]?.ToString() is { Length: > 0 } text
+                ? text
+                : throw new PluginException($"{path} has a RaftCluster without a name; set metadata.name");
     }
 
     private static JsonNode? Convert(object? yaml) => System.Text.Json.JsonSerializer.SerializeToNode(yaml);

@@ -28,6 +28,20 @@ public sealed class PluginTests(ApiServer server) : IAsyncLifetime
     [InlineData("recover --yes", "no loss of quorum")]
     public Task A_mistake_gives_one_message(string command, string expected) => AssertFailsAsync(server.Kubeconfig, command, expected);
 
+    [Theory]
+    [InlineData("", "", "no document with `kind: RaftCluster`")]
+    [InlineData("{kind: raftcluster, metadata: {name: sample}}", "", "no document with `kind: RaftCluster`")]
+    [InlineData("{kind: RaftCluster, spec: {replicas: 5}}", "", "set metadata.name")]
+    [InlineData("{kind: RaftCluster, metadata: {name: a}}", "sample", "no RaftCluster 'sample'; name one of these: a")]
+    [InlineData("{kind: RaftCluster, metadata: {name: a}}\n---\n{kind: RaftCluster, metadata: {name: b}}", "", "occurs once: a, b")]
+    public async Task A_manifest_that_selects_no_single_cluster_gives_one_message(string manifest, string name, string expected)
+    {
+        var path = $"{server.Kubeconfig}.{_namespace}.yaml";
+        await File.WriteAllTextAsync(path, manifest);
+
+        await AssertFailsAsync(server.Kubeconfig, $"plan {name} -f \"{path}\"", expected);
+    }
+
     [Fact]
     public async Task A_missing_permission_gives_one_message()
     {
