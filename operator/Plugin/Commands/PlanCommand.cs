@@ -30,10 +30,7 @@ internal static class PlanCommand
 
     private static async Task RunAsync(Invocation call)
     {
-        var manifest = call.Get(Manifest) is { } path ? ReadManifest(path, call.Get(Flags.Cluster)) : null;
-        if ((string?)manifest?["metadata"]?["namespace"] is { } other && other != call.Api.Namespace)
-            throw new PluginException($"the manifest is for namespace {other}; add -n {other}");
-
+        var manifest = call.Get(Manifest) is { } path ? ReadManifest(path, call.Api.Namespace, call.Get(Flags.Cluster)) : null;
         var current = await call.GetClusterAsync((string?)manifest?["metadata"]?["name"]);
         var spec = manifest?["spec"]?.DeepClone().AsObject() ?? [];
         if (manifest is not null && current.GetAnnotation("kubectl.kubernetes.io/last-applied-configuration") is { } applied)
@@ -49,7 +46,7 @@ internal static class PlanCommand
             Print(preview);
     }
 
-    private static JsonNode ReadManifest(string path, string? name)
+    private static JsonNode ReadManifest(string path, string @namespace, string? name)
     {
         using var reader = path == "-" ? new StreamReader(Console.OpenStandardInput()) : new StreamReader(path);
         var (parser, found) = (new Parser(reader), new List<JsonNode>());
@@ -68,13 +65,18 @@ internal static class PlanCommand
         }
 
         var names = string.Join(", ", found.Select(NameOf));
-        return found.FindAll(one => name is null || NameOf(one) == name) switch
+        var named = found.FindAll(one => name is null || NameOf(one) == name);
+        return named.FindAll(one => NamespaceOf(one) == @namespace) switch
         {
             [var only] => only,
+            [] when named.Select(NamespaceOf).FirstOrDefault() is { } other =>
+                throw new PluginException($"the manifest is for namespace {other}; add -n {other}"),
             [] when found.Count == 0 => throw new PluginException($"{path} has no document with `kind: {RaftCluster.KindName}`"),
             [] => throw new PluginException($"{path} has no RaftCluster '{name}'; name one of these: {names}"),
             _ => throw new PluginException($"{path} has several RaftClusters; name one that occurs once: {names}"),
         };
+
+        string NamespaceOf(JsonNode cluster) => cluster["metadata"]?["namespace"]?.ToString() is { Length: > 0 } text ? text : @namespace;
 
         string NameOf(JsonNode cluster) =>
             (cluster["metadata"] as JsonObject)?["name"]?.ToString() is { Length: > 0 } text

@@ -32,6 +32,7 @@ public sealed class PluginTests(ApiServer server) : IAsyncLifetime
     [InlineData("", "", "no document with `kind: RaftCluster`")]
     [InlineData("{kind: raftcluster, metadata: {name: sample}}", "", "no document with `kind: RaftCluster`")]
     [InlineData("{kind: RaftCluster, spec: {replicas: 5}}", "", "set metadata.name")]
+    [InlineData("{kind: RaftCluster, metadata: {name: sample, namespace: other}}", "", "add -n other")]
     [InlineData("{kind: RaftCluster, metadata: {name: a}}", "sample", "no RaftCluster 'sample'; name one of these: a")]
     [InlineData("{kind: RaftCluster, metadata: {name: a}}\n---\n{kind: RaftCluster, metadata: {name: b}}", "", "occurs once: a, b")]
     public async Task A_manifest_that_selects_no_single_cluster_gives_one_message(string manifest, string name, string expected)
@@ -40,6 +41,19 @@ public sealed class PluginTests(ApiServer server) : IAsyncLifetime
         await File.WriteAllTextAsync(path, manifest);
 
         await AssertFailsAsync(server.Kubeconfig, $"plan {name} -f \"{path}\"", expected);
+    }
+
+    [Fact]
+    public async Task A_manifest_for_several_namespaces_selects_the_cluster_of_the_current_one()
+    {
+        var path = $"{server.Kubeconfig}.{_namespace}.yaml";
+        await File.WriteAllTextAsync(path, $$"""
+            {kind: RaftCluster, metadata: {name: sample, namespace: other}, spec: {there: 1} }
+            ---
+            {kind: RaftCluster, metadata: {name: sample, namespace: {{_namespace}} }, spec: {here: 1} }
+            """);
+
+        await AssertFailsAsync(server.Kubeconfig, $"plan sample -f \"{path}\"", "unknown field \"spec.here\"");
     }
 
     [Fact]
