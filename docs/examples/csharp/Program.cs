@@ -7,7 +7,9 @@ using Google.Protobuf;
 using Grpc.Core;
 
 var endpoints = args.Length > 0 ? args[0] : "http://localhost:2379,http://localhost:22379,http://localhost:32379";
-using var client = new EtcdClient(endpoints, configureChannelOptions: options => options.Credentials = ChannelCredentials.Insecure);
+
+// Keep one client until the program ends. Disposing it during a watch can make the library print an error.
+var client = new EtcdClient(endpoints, configureChannelOptions: options => options.Credentials = ChannelCredentials.Insecure);
 var key = ByteString.CopyFromUtf8("greeting");
 
 var written = await client.PutAsync("greeting", "hello");
@@ -25,8 +27,7 @@ Console.WriteLine($"replaced: {replaced.Succeeded}");
 // A watch can start at an earlier revision, so a client that reconnects does not miss a change.
 var changes = 0;
 var finished = new TaskCompletionSource();
-using var end = new CancellationTokenSource();
-_ = client.WatchAsync(
+await client.WatchAsync(
     new WatchRequest { CreateRequest = new() { Key = key, StartRevision = revision } },
     response =>
     {
@@ -35,7 +36,5 @@ _ = client.WatchAsync(
             Console.WriteLine($"changed to {change.Kv.Value.ToStringUtf8()}");
             if (++changes == 2) finished.SetResult();
         }
-    },
-    cancellationToken: end.Token);
+    });
 await finished.Task;
-await end.CancelAsync();
