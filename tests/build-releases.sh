@@ -35,17 +35,19 @@ build_programs() {
 has_image() { if docker_answers; then docker image inspect "$1"; else buildah inspect --type image "$1"; fi > /dev/null 2>&1; }
 
 build_images() {
-  local name image names=(datastore operator)
+  local name image names=(datastore operator) script=$folder/source/operator/deploy/images/build.sh
+  [ -f "$script" ] || script=$folder/source/tests/EndToEnd/images/build.sh
   [ ! -d "$folder/source/datastore/Agent" ] || names+=(agent)
   for name in "${names[@]}"; do
     image=${RAFT_REGISTRY:-localhost}/raft-$name:$release
-    has_image "$image" || with_progress "building the images of $release" "$folder/source/tests/EndToEnd/images/build.sh" "$release"
+    has_image "$image" || with_progress "building the images of $release" "$script" "$release"
     echo "$image"
   done
 }
 
 [[ ${1:-} =~ ^(programs|images)$ ]] || { echo "usage: $0 programs|images" >&2; exit 2; }
-for release in d45b4d55 8fdf3c5f; do
+# The table of releases names each commit in its second column.
+for release in $(sed -nE 's/^\| [0-9][^|]*\| ([0-9a-f]{8}) \|.*/\1/p' "$repository/docs/reference/versions.md"); do
   folder=$raft_cache/releases/$release
   extract
   "build_$1"

@@ -9,10 +9,10 @@ namespace Raft.Protocol;
 /// </summary>
 public static class ClusterVersion
 {
-    /// <summary>Release 8fdf3c5f. Its peer protocol is incompatible with all later versions.</summary>
+    /// <summary>Release 0.0.1. Its peer protocol is incompatible with all later versions.</summary>
     public const uint Incompatible = 1;
 
-    /// <summary>Release d45b4d55, and any cluster that has not raised its version.</summary>
+    /// <summary>Release 0.1.0, and any cluster that has not raised its version.</summary>
     public const uint Initial = 2;
 
     /// <summary>The first version with store format 5.</summary>

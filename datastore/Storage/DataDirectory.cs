@@ -78,7 +78,7 @@ public sealed class DataDirectory : IDisposable
     /// <summary>The cluster version that software must support to open this directory.</summary>
     public uint ClusterVersion { get; private set; } = Protocol.ClusterVersion.Initial;
 
-    /// <summary>Whether release 8fdf3c5f wrote the directory, so that <see cref="Migrate"/> is required.</summary>
+    /// <summary>Whether release 0.0.1 wrote the directory, so that <see cref="Migrate"/> is required.</summary>
     public bool NeedsMigration => Identity is { DirectoryId: 0 };
 
     /// <summary>

@@ -43,7 +43,7 @@ public sealed record InitialMember(ulong Id, string Name, IReadOnlyList<string> 
 internal static class IdentityFile
 {
     public const string Name = "identity";
-    /// <summary>Format 2 adds the cluster version. Release d45b4d55 refuses it, so it is used only after a rise.</summary>
+    /// <summary>Format 2 adds the cluster version. Release 0.1.0 refuses it, so it is used only after a rise.</summary>
     private const int Version = 2;
 
     public static void Write(IDisk disk, MemberIdentity identity, uint? clusterVersion = null) => ChecksummedFile.Write(

@@ -11,7 +11,7 @@ using Raft.Protocol.V1;
 namespace Raft.KeyValue.ReleasedLogs;
 
 /// <summary>
-/// Enforces <see cref="Command.CostLimit"/>, which only release d45b4d55 proposes. The formula decides whether the entries in that
+/// Enforces <see cref="Command.CostLimit"/>, which only release 0.1.0 proposes. The formula decides whether the entries in that
 /// release's logs and archives take effect, so it must never change. Costs are measured in keys, and sizes are those of format 4.
 /// </summary>
 internal sealed class CostLimitReplay(IStateReader reader, long compacted, CostLimit limit) : IStateReader

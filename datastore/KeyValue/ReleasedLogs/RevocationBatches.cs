@@ -9,7 +9,7 @@ using Raft.Protocol.V1;
 namespace Raft.KeyValue.ReleasedLogs;
 
 /// <summary>
-/// Applies <see cref="Command.RevocationBatch"/> as release d45b4d55 does. The costs determine which keys an entry deletes, so they must
+/// Applies <see cref="Command.RevocationBatch"/> as release 0.1.0 does. The costs determine which keys an entry deletes, so they must
 /// never change.
 /// </summary>
 internal static class RevocationBatches

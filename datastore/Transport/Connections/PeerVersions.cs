@@ -24,7 +24,7 @@ internal static class PeerVersions
     public static void Check(VersionRange? peer, ulong directoryId, PeerOptions options)
     {
         // Two releases send the same preface and no range. Only the later one sends a directory ID.
-        peer ??= directoryId == 0 ? Only(ClusterVersion.Incompatible, "8fdf3c5f") : Only(ClusterVersion.Initial, "d45b4d55");
+        peer ??= directoryId == 0 ? Only(ClusterVersion.Incompatible, "0.0.1") : Only(ClusterVersion.Initial, "0.1.0");
         var own = Own(options);
         var (older, newer) = peer.Max < own.Min ? (peer, own) : (own, peer);
         if (older.Max < newer.Min)

@@ -24,7 +24,7 @@ internal static class MemberProber
         }
         catch (RpcException error) when (error.StatusCode == StatusCode.Unimplemented)
         {
-            // Only release 8fdf3c5f lacks the service.
+            // Only release 0.0.1 lacks the service.
             var status = await client.Maintenance.StatusAsync(new StatusRequest(), options).ConfigureAwait(false);
             var report = new MemberReport(
                 status.Leader == 0 ? null : new MemberId(status.Leader), status.RaftTerm, status.RaftIndex, status.RaftAppliedIndex,

@@ -35,10 +35,10 @@ internal sealed record MemberReport(
     MemberId? Leader, ulong Term, ulong CommitIndex, ulong AppliedIndex, bool IsLearner = false, ImmutableArray<string> Errors = default,
     long StoreBytes = 0, long QuotaBytes = 0, ulong LastLogTerm = 0, ulong LastLogIndex = 0)
 {
-    /// <summary>The cluster version of release 8fdf3c5f.</summary>
+    /// <summary>The cluster version of release 0.0.1.</summary>
     public const int IncompatibleVersion = 1;
 
-    /// <summary>The cluster version of release d45b4d55, whose members do not report it.</summary>
+    /// <summary>The cluster version of release 0.1.0, whose members do not report it.</summary>
     public const int InitialVersion = 2;
 
     private const string AlarmedMember = "memberID:";

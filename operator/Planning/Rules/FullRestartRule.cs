@@ -5,7 +5,7 @@ using Raft.Operator.Planning.Observation;
 namespace Raft.Operator.Planning.Rules;
 
 /// <summary>
-/// Upgrades members of release 8fdf3c5f, which cannot work with later members. The cluster is unavailable while they restart, so a user
+/// Upgrades members of release 0.0.1, which cannot work with later members. The cluster is unavailable while they restart, so a user
 /// must approve the upgrade.
 /// </summary>
 internal static class FullRestartRule
@@ -17,7 +17,7 @@ internal static class FullRestartRule
     public static string DescribeOffer(ClusterView view)
     {
         var (names, spec) = (view.Desired.Names, view.Desired.Cluster.Spec);
-        return "the members run release 8fdf3c5f, so the operator changes nothing. Their upgrade stops all members and cannot be rolled "
+        return "the members run release 0.0.1, so the operator changes nothing. Their upgrade stops all members and cannot be rolled "
             + (ImageName.Of(spec) == view.Upgrade.CurrentImage
                 ? "back. To prepare it, set spec.version to a current version"
                 : $"back. To approve it: kubectl annotate --overwrite -n {names.Namespace} raftcluster {names.Cluster} "

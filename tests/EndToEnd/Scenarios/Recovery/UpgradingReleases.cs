@@ -17,6 +17,7 @@ public sealed class UpgradingReleases(SampleCluster shared) : RecoveryScenario(s
 {
     private const string First = "8fdf3c5f";
     private const string Second = "d45b4d55";
+    private const string Third = "4570d8fd";
 
     private string Current => Environment.FirstTag;
 
@@ -75,6 +76,21 @@ public sealed class UpgradingReleases(SampleCluster shared) : RecoveryScenario(s
         Assert.Null(await Verification.HashDifferenceAsync([leader, copy], revision));
         Assert.Empty((await copy.KeyValue.RangeAsync(new() { Key = ByteString.CopyFromUtf8("after") })).Kvs);
         await AssertContainsAsync("restore to a point after the upgrade from a backup before it", restored, 1, writes);
+    }
+
+    [Fact]
+    public async Task Upgrades_the_third_release_and_rolls_back_to_it()
+    {
+        await Environment.Operator.InstallReleasedAsync(Third, isFirstRelease: false);
+        await Sample.CreateAsync(3, Third);
+        await Cluster.WaitAsync("the release's cluster version", status => (int?)status["clusterVersion"] == 3);
+        await using var streams = await StreamingClient.StartAsync(Sample.Membership);
+
+        await ChangeAsync($"upgrade the operator from {Third}", Third, () => Environment.Operator.InstallAsync());
+        await ChangeAsync($"upgrade from {Third}", Current, () => UseVersionAsync(Current));
+        await ChangeAsync($"roll back to {Third}", Third, () => UseVersionAsync(Third));
+
+        await streams.VerifyAsync();
     }
 
     [Fact]

@@ -13,10 +13,14 @@ namespace Raft.Agent.Tests.Releases;
 [Trait("Needs", "releases")]
 public sealed class MixedVersionTests
 {
+    /// <summary>Each stopped member misses enough entries to need a snapshot, so that snapshots pass in both directions.</summary>
+    private const string FrequentSnapshots = "--snapshot-count=3";
+
     /// <summary>Writes a missing fixture, which must then be checked in.</summary>
     [Theory]
     [InlineData(Release.First)]
     [InlineData(Release.Second)]
+    [InlineData(Release.Third)]
     public async Task Each_release_has_a_fixture(string commit)
     {
         var release = new Release(commit);
@@ -40,7 +44,7 @@ public sealed class MixedVersionTests
         foreach (var member in new[] { first, leader })
         {
             await Until.TrueAsync($"{member.Name} names both versions", () => member.Process!.Output.Contains(
-                "incompatible versions: 8fdf3c5f supports at most cluster version 1, but 0.", StringComparison.Ordinal));
+                "incompatible versions: 0.0.1 supports at most cluster version 1, but 0.", StringComparison.Ordinal));
         }
 
         var (kv, key) = (new KV.KVClient(cluster.GetChannel(first)), ByteString.CopyFromUtf8("1/once"));
@@ -59,23 +63,9 @@ public sealed class MixedVersionTests
     [Fact]
     public async Task Upgrades_and_rolls_back_with_the_second_release_until_the_version_rises()
     {
-        // Each stopped member misses enough entries to need a snapshot, so that snapshots pass in both directions.
-        var old = new Release(Release.Second).Server.With("--snapshot-count=3");
-        var current = ServerProgram.Raft.With("--snapshot-count=3");
-        await using var cluster = await LocalCluster.StartAsync(old, size: 3);
-        var round = 0;
-        foreach (var program in new[] { current.With("--hold-cluster-version"), old, current })
-        {
-            foreach (var member in cluster.Members)
-            {
-                await member.Process!.TerminateAsync();
-                var other = cluster.Members.First(other => other != member);
-                await cluster.WaitUntilReadyAsync(other);
-                await SampleData.WriteAsync(cluster.GetChannel(other), ++round);
-                await ReplaceAsync(cluster, member, program);
-                await AssertAllHaveAsync(cluster, await SampleData.DescribeAsync(cluster.GetChannel(other)));
-            }
-        }
+        var old = new Release(Release.Second).Server;
+        await using var cluster = await LocalCluster.StartAsync(old.With(FrequentSnapshots), size: 3);
+        await RollAsync(cluster, ServerProgram.Raft.With("--hold-cluster-version"), old, ServerProgram.Raft);
 
         var last = cluster.Members[2];
         await Until.TrueAsync("the version has risen", async () =>
@@ -87,6 +77,33 @@ public sealed class MixedVersionTests
         await ReplaceAsync(cluster, last, old);
         Assert.Equal(65, await last.Process.WaitForExitAsync());
         Assert.Contains("Start the version that wrote the data directory", last.Process.Output, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Upgrades_and_rolls_back_with_the_third_release()
+    {
+        var old = new Release(Release.Third).Server;
+        await using var cluster = await LocalCluster.StartAsync(old.With(FrequentSnapshots), size: 3);
+
+        await RollAsync(cluster, ServerProgram.Raft, old, ServerProgram.Raft);
+    }
+
+    /// <summary>Restarts one member at a time with each program, and checks the data of all members after each restart.</summary>
+    private static async Task RollAsync(LocalCluster cluster, params ServerProgram[] programs)
+    {
+        var round = 0;
+        foreach (var program in programs)
+        {
+            foreach (var member in cluster.Members)
+            {
+                await member.Process!.TerminateAsync();
+                var other = cluster.Members.First(other => other != member);
+                await cluster.WaitUntilReadyAsync(other);
+                await SampleData.WriteAsync(cluster.GetChannel(other), ++round);
+                await ReplaceAsync(cluster, member, program.With(FrequentSnapshots));
+                await AssertAllHaveAsync(cluster, await SampleData.DescribeAsync(cluster.GetChannel(other)));
+            }
+        }
     }
 
     private static async Task ReplaceAsync(LocalCluster cluster, LocalMember member, ServerProgram program)

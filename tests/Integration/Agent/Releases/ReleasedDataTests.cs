@@ -26,6 +26,8 @@ public sealed class ReleasedDataTests : IAsyncDisposable
     [InlineData(Release.First, "killed")]
     [InlineData(Release.Second, "stopped")]
     [InlineData(Release.Second, "killed")]
+    [InlineData(Release.Third, "stopped")]
+    [InlineData(Release.Third, "killed")]
     public async Task Opens_a_data_directory(string release, string directory)
     {
         UseDirectory(release, directory);
@@ -50,6 +52,7 @@ public sealed class ReleasedDataTests : IAsyncDisposable
     [Theory]
     [InlineData(Release.First)]
     [InlineData(Release.Second)]
+    [InlineData(Release.Third)]
     public async Task Restores_a_snapshot(string release)
     {
         new Release(release).ExtractFixture(_cluster.Folder);
@@ -64,11 +67,13 @@ public sealed class ReleasedDataTests : IAsyncDisposable
     }
 
     [Theory]
-    [InlineData("plain")]
-    [InlineData("encrypted")]
-    public async Task Verifies_and_restores_a_backup_with_its_archived_log(string name)
+    [InlineData(Release.Second, "plain")]
+    [InlineData(Release.Second, "encrypted")]
+    [InlineData(Release.Third, "plain")]
+    [InlineData(Release.Third, "encrypted")]
+    public async Task Verifies_and_restores_a_backup_with_its_archived_log(string release, string name)
     {
-        new Release(Release.Second).ExtractFixture(_cluster.Folder);
+        new Release(release).ExtractFixture(_cluster.Folder);
         var (store, runner) = (Release.Store(_cluster.Folder, name), new TaskRunner(new ScenarioLogger()));
         await using var destination = await RestoreDestination.StartAsync();
 

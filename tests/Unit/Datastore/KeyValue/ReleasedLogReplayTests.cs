@@ -11,7 +11,7 @@ namespace Raft.KeyValue.Tests;
 
 /// <summary>
 /// Replays seeded logs with cost limits and revocation batches. The expected digests cover all responses and the final state. They were
-/// computed with release d45b4d55, and must never be updated.
+/// computed with release 0.1.0, and must never be updated.
 /// </summary>
 public sealed class ReleasedLogReplayTests
 {

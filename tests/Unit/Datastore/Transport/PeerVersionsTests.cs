@@ -10,9 +10,9 @@ namespace Raft.Transport.Tests;
 public sealed class PeerVersionsTests
 {
     [Theory]
-    [InlineData(2, 0, 0, 0, "8fdf3c5f supports at most cluster version 1, but ours needs at least 2")]
+    [InlineData(2, 0, 0, 0, "0.0.1 supports at most cluster version 1, but ours needs at least 2")]
     [InlineData(2, 1, 0, 0, null)]
-    [InlineData(3, 1, 0, 0, "d45b4d55 supports at most cluster version 2, but ours needs at least 3")]
+    [InlineData(3, 1, 0, 0, "0.1.0 supports at most cluster version 2, but ours needs at least 3")]
     [InlineData(2, 1, 3, 99, null)]
     [InlineData(3, 1, 98, 99, "but theirs needs at least 98")]
     public async Task Accepts_a_caller_only_if_the_ranges_overlap(uint current, ulong directory, uint min, uint max, string? refusal)
