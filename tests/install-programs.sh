@@ -16,7 +16,7 @@ for group in "$@"; do
     Agent:programs) packages+=(python3-swift) ;;
     Lab:extras) command -v google-chrome > /dev/null || packages+=(chromium fonts-dejavu-core) ;;
     Operator:programs) packages+=(jq openssl prometheus) ;;
-    Robustness:programs) [ "$(id -u)" != 0 ] || packages+=(iproute2 iptables gcc libc6-dev) ;;
+    Robustness:programs) [ "$(id -u)" != 0 ] || packages+=(iproute2 iptables gcc libc6-dev golang-go golang-etcd-server-dev) ;;
     Server:programs) packages+=(etcd-client curl jq openssl procps python3-etcd3 python3-grpcio prometheus) ;;
     Server:extras) packages+=(golang-go golang-etcd-server-dev) ;;
   esac
@@ -35,6 +35,7 @@ for group in "$@"; do
       operator/deploy/cluster/plain/install-kubernetes.sh --binaries
       for tool in kubectl helm kube-apiserver; do cache_tool "$tool"; done
       ;;
+    Robustness:programs) [ "$(id -u)" != 0 ] || tests/Integration/Robustness/Workload/go-client/build.sh ;;
     Server:programs)
       operator/deploy/etcd.sh
       tests/Integration/Server/Clients/python-etcd3.sh

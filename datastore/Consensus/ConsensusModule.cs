@@ -96,6 +96,13 @@ public sealed class ConsensusModule
         set => _raft.DefersCommitUpdates = value;
     }
 
+    /// <summary>Whether heartbeats carry a <see cref="HealthReport"/>. Set it once all members understand these.</summary>
+    public bool ReportsHealth
+    {
+        get => _raft.ReportsHealth;
+        set => _raft.ReportsHealth = value;
+    }
+
     /// <summary>Whether <see cref="TakeOutput"/> would return any work.</summary>
     public bool HasOutput =>
         !_raft.Output.IsEmpty
@@ -111,7 +118,7 @@ public sealed class ConsensusModule
         _raft.Tick();
         if (_raft.LeaderState is { } leader)
             Heartbeats.Tick(_raft, leader);
-        else if (_raft.ElectionElapsed >= _raft.ElectionTimeout)
+        else if (Election.IsDue(_raft))
             Election.Campaign(_raft);
     }
 
@@ -227,6 +234,9 @@ public sealed class ConsensusModule
 
     /// <summary>Reports whether a requested snapshot was delivered.</summary>
     public void SnapshotSent(MemberId to, bool delivered) => Snapshots.HandleSent(_raft, to, delivered);
+
+    /// <summary>Reports that this member's store is damaged. From then on, it leads only if no other member can.</summary>
+    public void StoreDamaged() => _raft.Ailment = Ailment.DamagedStore;
 
     /// <summary>Reports that recent messages to a member were probably lost.</summary>
     public void Unreachable(MemberId member) => Replication.HandleUnreachable(_raft, member);

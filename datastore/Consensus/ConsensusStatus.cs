@@ -22,6 +22,8 @@ public sealed record ConsensusStatus
     /// </summary>
     public long TicksWithoutLeader { get; init; }
 
+    public Ailment Ailment { get; init; }
+
     /// <summary>On a leader, the target of the leadership transfer in progress, or <see cref="MemberId.None"/>.</summary>
     public required MemberId TransferTarget { get; init; }
 
@@ -48,6 +50,7 @@ public sealed record ConsensusStatus
         Term = raft.CurrentTerm,
         Leader = raft.LeaderId,
         TicksWithoutLeader = raft.TicksWithoutLeader,
+        Ailment = raft.Ailment,
         TransferTarget = raft.LeaderState?.TransferTarget ?? MemberId.None,
         Last = raft.Log.Last,
         Base = raft.Log.Base,
@@ -60,7 +63,8 @@ public sealed record ConsensusStatus
                 member.Match,
                 member.Next,
                 member.Id == raft.Id || member.IsActive,
-                member.State == ReplicationState.Snapshot)),
+                member.State == ReplicationState.Snapshot,
+                member.Ailment)),
     };
 }
 
@@ -69,4 +73,6 @@ public sealed record ConsensusStatus
 /// <param name="Next">The index of the next entry to send.</param>
 /// <param name="RecentlyActive">Whether the member has responded within the last one or two election timeouts.</param>
 /// <param name="ReceivingSnapshot">Whether the leader has sent a snapshot that the member has not installed yet.</param>
-public readonly record struct MemberProgress(LogIndex Match, LogIndex Next, bool RecentlyActive, bool ReceivingSnapshot);
+/// <param name="Ailment">What the member has last reported.</param>
+public readonly record struct MemberProgress(
+    LogIndex Match, LogIndex Next, bool RecentlyActive, bool ReceivingSnapshot, Ailment Ailment = Ailment.None);

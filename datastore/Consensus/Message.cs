@@ -74,6 +74,9 @@ public sealed record Message
     /// </summary>
     public ulong Context { get; init; }
 
+    /// <summary>In a heartbeat response, the sender's health, or null if the cluster has members that do not understand it.</summary>
+    public HealthReport? Health { get; init; }
+
     /// <summary>The entries to append. An append request without entries checks whether the logs match.</summary>
     public IReadOnlyList<LogEntry> Entries { get; init; } = [];
 

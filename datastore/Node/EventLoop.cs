@@ -30,6 +30,7 @@ internal sealed class EventLoop
     private readonly TickClock _clock = new();
     private readonly RequestIntake _intake;
     private readonly ProposalQueue _proposalQueue = new();
+    private readonly StoreHalt _halt;
     private readonly Applier _applier;
     private readonly ApplyQueue _applyQueue;
     private readonly LeaseExpiry _leaseExpiry;
@@ -57,7 +58,8 @@ internal sealed class EventLoop
         Watches = new WatchHub(Store, options.Watching);
         Membership = new MembershipView(options, ports);
         _applier = new Applier(Store, Membership.Directory, Watches, _proposalQueue, options.KeysPerIterationMax, options.VersionRules);
-        _applyQueue = new ApplyQueue(options, ports, Inbox, _applier, HandleApplied);
+        _halt = new StoreHalt(ports.IsDamage, HandleHalt);
+        _applyQueue = new ApplyQueue(options, ports, Inbox, _applier, _halt, HandleApplied, Membership.HandleChange);
         var recovery = Recovery.Combine(log, _applier.Record);
         Consensus = new ConsensusModule(options.Consensus, recovery.State);
 
@@ -68,13 +70,13 @@ internal sealed class EventLoop
             () => ClusterVersion);
         Reads = new ReadBarrier(options, Consensus, ports.Forwarder, Inbox, _intake);
         Versions = new VersionAgreement(options, ports.Forwarder, Membership, Reads, Proposals, () => ClusterVersion);
-        _leaseExpiry = new LeaseExpiry(options, Consensus, Store, _clock, ports, Inbox);
-        Leases = new LeaseRequests(options, ports.Forwarder, Inbox, Reads, _leaseExpiry, () => Status.Consensus.Leader);
+        _leaseExpiry = new LeaseExpiry(options, Consensus, Store, _clock, ports, Inbox, _halt);
+        Leases = new LeaseRequests(options, ports.Forwarder, Inbox, Reads, _leaseExpiry, _halt, () => Status.Consensus.Leader);
         CommitBatching = new CommitBatching(Consensus, ports.Wake);
-        HistoryCompaction = new HistoryCompaction(options, Store, Inbox);
-        Conversion = new ConversionSteps(options, Store, Inbox, _applyQueue);
-        Snapshots = new SnapshotSender(Consensus, ports, Inbox, _applyQueue, _applier);
-        _logCompactor = new LogCompactor(options, Consensus, ports, Inbox, Snapshots);
+        HistoryCompaction = new HistoryCompaction(options, Store, Inbox, _halt);
+        Conversion = new ConversionSteps(options, Store, Inbox, _applyQueue, _halt);
+        Snapshots = new SnapshotSender(Consensus, ports, Inbox, _applyQueue, _applier, _halt);
+        _logCompactor = new LogCompactor(options, Consensus, ports, Inbox, Snapshots, _halt);
         _snapshotInstaller = new SnapshotInstaller(ports.State, _applier, _leaseExpiry, _proposalQueue, _logCompactor, Membership);
         _outbox = new Outbox(ports.Peers, Snapshots);
 
@@ -255,6 +257,13 @@ internal sealed class EventLoop
         _intake.RejectAll(NodeError.Stopped);
     }
 
+    private void HandleHalt()
+    {
+        Consensus.StoreDamaged();
+        _intake.Close(NodeError.Damaged);
+        _intake.RejectAll(NodeError.Damaged);
+    }
+
     private void HandleApplied(AppliedBatch batch)
     {
         if (batch.HasForwardedProposal)
@@ -291,13 +300,14 @@ internal sealed class EventLoop
         if (_reportedVersion == ClusterVersion)
             return;
         _reportedVersion = ClusterVersion;
+        Consensus.ReportsHealth = ClusterVersion >= Protocol.ClusterVersion.OriginsAndHealth;
         _ports.ClusterVersionApplied(ClusterVersion);
     }
 
     private void CompleteAppliedRequests()
     {
-        var applied = _applier.Record.Last.Index;
-        Reads.CompleteApplied(applied);
+        var applied = _applier.Record.Last;
+        Reads.CompleteApplied(applied.Index);
         Proposals.CompleteApplied(applied);
     }
 
@@ -305,6 +315,7 @@ internal sealed class EventLoop
     {
         Consensus = Consensus.Status,
         PendingProposals = _proposalQueue.InLog,
+        IsHalted = _halt.IsHalted,
         IsRemoved = Membership.IsSelfRemoved,
         IsLearner = Membership.IsSelfLearner,
         Counters = new NodeCounters

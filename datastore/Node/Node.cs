@@ -184,6 +184,12 @@ public sealed class Node
     /// </summary>
     public void Campaign() => _loop.Inbox.Post(_loop.Consensus.Campaign);
 
+    /// <summary>
+    /// Reports damage that was found outside the event loop. The member then avoids leading and sends no snapshots. It applies entries
+    /// until it meets the damage itself.
+    /// </summary>
+    public void ReportDamage() => _loop.Inbox.Post(_loop.Consensus.StoreDamaged);
+
     /// <summary>Raises the cluster version as far as all members accept, and returns the resulting version.</summary>
     /// <exception cref="RequestRejectedException">This member is not the leader, or the change was rejected or timed out.</exception>
     public Task<uint> RaiseClusterVersionAsync(CancellationToken cancellation) => _loop.Versions.RaiseAsync(cancellation);

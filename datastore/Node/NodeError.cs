@@ -16,6 +16,9 @@ public enum NodeErrorKind
 
     /// <summary>A resource limit has been exceeded.</summary>
     ResourceExhausted,
+
+    /// <summary>This member's store is damaged. The request may have taken effect.</summary>
+    DataLoss,
 }
 
 /// <summary>The reason for a rejection. Clients match on etcd's error messages, so the messages must not change.</summary>
@@ -41,6 +44,14 @@ public sealed record NodeError(NodeErrorKind Kind, string Message)
 
     /// <summary>The member is shutting down or has been removed.</summary>
     public static readonly NodeError Stopped = Unavailable("server stopped");
+
+    /// <summary>The request has had no effect. The status code makes clients try another member.</summary>
+    public static readonly NodeError Damaged = new(
+        NodeErrorKind.Unavailable, "raftserver: the store of this member is damaged; use another member");
+
+    /// <summary>The other members may apply the write, so the status code must not make clients resend it.</summary>
+    public static readonly NodeError DamagedDuringWrite = new(
+        NodeErrorKind.DataLoss, "raftserver: the store of this member is damaged; the write may have taken effect on the other members");
 
     /// <summary>Too few voters are active for a membership change.</summary>
     public static readonly NodeError Unhealthy = Unavailable("unhealthy cluster");

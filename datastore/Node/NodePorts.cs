@@ -29,6 +29,9 @@ public sealed record NodePorts(
     /// </summary>
     public Action Removed { get; init; } = static () => { };
 
+    /// <summary>Whether an error means that the store is damaged. The node then halts the store, but keeps running.</summary>
+    public Func<Exception, bool> IsDamage { get; init; } = static _ => false;
+
     /// <summary>Called with the cluster version by the <see cref="Node"/> constructor, and by the event loop after each rise.</summary>
     public Action<uint> ClusterVersionApplied { get; init; } = static _ => { };
 }

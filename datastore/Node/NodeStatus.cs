@@ -24,6 +24,9 @@ public sealed record NodeStatus
 
     public required bool IsLearner { get; init; }
 
+    /// <summary>Whether this member has stopped applying entries, because its store is damaged.</summary>
+    public bool IsHalted { get; init; }
+
     public bool IsLeader => Consensus.Role == Role.Leader;
 }
 

@@ -161,6 +161,18 @@ internal static partial class LogMessages
         + "the store, or give it more space")]
     public static partial void ConversionNeedsSpace(this ILogger logger, long bytes, string place);
 
+    [LoggerMessage(
+        96, LogLevel.Error,
+        "The store is damaged: {Cause}. This member serves what it can, and exits once the other members have a quorum without it. Start "
+        + "the members that are down. If there are none, save the readable data with etcdctl get --consistency=s, and restore a backup")]
+    public static partial void StoreDamaged(this ILogger logger, string cause);
+
+    [LoggerMessage(
+        97, LogLevel.Warning,
+        "Rejecting {Listener} connections, because {Max} are open. The limit follows the {Descriptors} file descriptors of this process. "
+        + "Find the program that leaks connections, or raise the descriptor limit")]
+    public static partial void RejectingConnections(this ILogger logger, string listener, long max, long descriptors);
+
     [LoggerMessage(100, LogLevel.Warning, "{Notice}")]
     public static partial void SettingNotice(this ILogger logger, string notice);
 

@@ -2,6 +2,8 @@
 
 using Grpc.AspNetCore.Server;
 using Grpc.Reflection;
+using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Raft.Protocol.Etcd;
 using Raft.Server.Admission;
 using Raft.Server.Archiving;
@@ -89,6 +91,9 @@ internal static class ServerApplication
         services.AddSingleton<ServerMetrics>();
         services.AddSingleton<GrpcMetrics>();
         services.AddSingleton<ConnectionMetrics>();
+        services.AddSingleton<SocketTransportFactory>();
+        services.AddSingleton<ConnectionLimiter>();
+        services.AddSingleton<IConnectionListenerFactory>(static provider => provider.GetRequiredService<ConnectionLimiter>());
         services.AddSingleton<ErrorConverter>();
         services.AddSingleton<ErrorInterceptor>();
         services.AddSingleton<KvService>();

@@ -26,11 +26,14 @@ public static class PeerHosting
     /// members or require client certificates. Call this method after <c>UseHttps</c>.
     /// </summary>
     /// <param name="isTls">Whether the port uses TLS.</param>
-    public static ListenOptions UsePeerProtocol(this ListenOptions listen, bool isTls)
+    /// <param name="limit">
+    /// Without TLS, the port has its own listener, which enforces this limit. The caller releases the connections that reach Kestrel.
+    /// </param>
+    public static ListenOptions UsePeerProtocol(this ListenOptions listen, bool isTls, IConnectionLimit? limit = null)
     {
         if (!isTls)
         {
-            listen.ApplicationServices.GetRequiredService<PeerListenerFactory>().Add(listen.EndPoint);
+            listen.ApplicationServices.GetRequiredService<PeerListenerFactory>().Add(listen.EndPoint, limit);
         }
 
         var handler = listen.ApplicationServices.GetRequiredService<PeerConnectionHandler>();

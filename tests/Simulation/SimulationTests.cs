@@ -49,8 +49,8 @@ public class SimulationTests
     /// If you intentionally change the behaviour of the members or the simulator, update the hashes. A refactoring must not change them.
     /// </summary>
     [Theory]
-    [InlineData(1, 0x05187ae894dcb2b8UL)]
-    [InlineData(2, 0x1b7aefa39551997dUL)]
+    [InlineData(1, 0xd8f55740c5828a0cUL)]
+    [InlineData(2, 0x218bea9da573bb95UL)]
     public void A_seed_gives_the_same_run_on_every_machine(ulong seed, ulong hash)
     {
         var simulator = new Simulator(seed);

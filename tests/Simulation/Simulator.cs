@@ -27,7 +27,7 @@ internal sealed class Simulator
     private readonly List<SimulatedWatcher> _watchers = [];
     private readonly List<SimulatedLeaseHolder> _holders = [];
     private readonly BatchWriter? _batches;
-    private readonly UpgradeClient? _upgrade;
+    private readonly UpgradeClient _upgrade;
     private readonly SeededRandom _random;
     private readonly Nemesis _nemesis;
     private readonly MembershipNemesis _membershipNemesis;
@@ -51,8 +51,7 @@ internal sealed class Simulator
             _holders.Add(new SimulatedLeaseHolder(_cluster, holder, _random.Fork()));
         if (settings.Watchers > 0)
             _batches = new BatchWriter(_cluster, _random.Fork());
-        if (settings.MixesVersions)
-            _upgrade = new UpgradeClient(_cluster, _random.Fork());
+        _upgrade = new UpgradeClient(_cluster, _random.Fork());
     }
 
     /// <summary>Returns the settings derived from a seed.</summary>
@@ -90,7 +89,7 @@ internal sealed class Simulator
         _watchers.ForEach(static watcher => watcher.Begin());
         _holders.ForEach(static holder => holder.Begin());
         _batches?.Begin();
-        _upgrade?.Begin();
+        _upgrade.Begin();
         _scheduler.RunUntil(() => Now >= _cluster.Settings.DurationMilliseconds);
         Heal();
         _history.Check();
@@ -130,7 +129,7 @@ internal sealed class Simulator
                 + $"{_cluster.Reference.Leases.Count(IsAbandoned)} abandoned leases have not expired");
             return _clients.TrueForAll(static client => client.IsDone)
                 && _batches?.IsDone != false
-                && _upgrade?.IsDone != false
+                && _upgrade.IsDone
                 && _watchers.TrueForAll(static watcher => watcher.IsDone)
                 && _holders.TrueForAll(static holder => holder.IsDone)
                 && !_cluster.Reference.Leases.Any(IsAbandoned)

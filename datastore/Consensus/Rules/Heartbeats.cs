@@ -23,6 +23,7 @@ internal static class Heartbeats
         }
 
         LeadershipTransfer.Tick(raft, leader);
+        Resignation.Tick(raft, leader);
         Snapshots.Tick(raft, leader);
         if (++leader.HeartbeatElapsed >= raft.Options.HeartbeatTicks)
         {
@@ -66,6 +67,7 @@ internal static class Heartbeats
         if (raft.LeaderState is not { } leader || leader.Find(response.From) is not { } member)
             return;
         member.RecordHeartbeatResponse();
+        member.Ailment = response.Health?.Ailment ?? Ailment.None;
         member.RecordDurableCommit(response.Commit);
         LeadershipTransfer.TryFinish(raft, member);
         ReadIndex.Confirm(raft, member, response.Context);
@@ -79,6 +81,7 @@ internal static class Heartbeats
         Term = raft.CurrentTerm,
         Commit = raft.Writes.DurableCommit,
         Context = readRound,
+        Health = raft.ReportsHealth ? new HealthReport(raft.Ailment) : null,
     });
 
     /// <summary>Whether a quorum, including this member, has been active since the last check.</summary>

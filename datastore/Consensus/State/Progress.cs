@@ -61,6 +61,9 @@ internal sealed class Progress(MemberId id, LogIndex next)
     /// </summary>
     public bool IsActive => RecentlyActive || _wasActive;
 
+    /// <summary>The ailment in the member's latest heartbeat response.</summary>
+    public Ailment Ailment { get; set; }
+
     /// <summary>The latest ReadIndex round that the member has confirmed.</summary>
     public ulong ReadRound { get; set; }
 

@@ -89,6 +89,11 @@ internal sealed class RaftState
     /// </summary>
     public bool IsCampaignRequested { get; set; }
 
+    public Ailment Ailment { get; set; }
+
+    /// <inheritdoc cref="ConsensusModule.ReportsHealth"/>
+    public bool ReportsHealth { get; set; }
+
     // ---- Volatile state on candidates ----
 
     /// <summary>The responses in the current pre-vote or election, by voter. The value is true if the vote was granted.</summary>

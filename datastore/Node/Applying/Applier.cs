@@ -75,13 +75,14 @@ internal sealed class Applier
             {
                 var change = ConfigurationChange.Decode(entry.Data);
                 record = record with { Configuration = record.Configuration.Apply(change) };
-                _directory.Apply(change, MemberChange.Parser.ParseFrom(change.Context.Span).Member ?? new Member());
+                ApplyToDirectory(change);
                 membersChanged = true;
                 AddResult(proposal, new CommandResult(CreateResponse(change), null));
             }
             else if (!entry.Data.IsEmpty)
             {
                 var command = proposal?.Command ?? CommandReader.Read(entry.Data);
+                proposal ??= _proposals.Forwarded.Find(command.Origin);
                 NewerDataException.ThrowIfAbove(_versions.Supported, _versions.RequiredBy(command), "The log needs cluster version");
                 if (transaction.IsExpensive(command, _keysMax))
                 {
@@ -128,9 +129,20 @@ internal sealed class Applier
     public AppliedBatch Complete(ExpensiveCommand expensive, CommandResult result, IReadOnlyList<LeaseChange> leaseChanges)
     {
         Record = Record.Advance(expensive.Entry.Id);
-        expensive.Proposal?.Complete(result);
+        expensive.Proposal?.HandleApplied(result);
         return new AppliedBatch([expensive.Entry], false, expensive.Proposal is { IsFromPeer: true }, leaseChanges);
     }
+
+    /// <summary>Applies only the membership changes among the entries, and only in memory. Returns whether there were any.</summary>
+    public bool TrackMembers(IEnumerable<LogEntry> entries)
+    {
+        var changes = entries.Where(static entry => entry.Kind == EntryKind.ConfigurationChange).ToList();
+        changes.ForEach(entry => ApplyToDirectory(ConfigurationChange.Decode(entry.Data)));
+        return changes.Count > 0;
+    }
+
+    private void ApplyToDirectory(ConfigurationChange change) =>
+        _directory.Apply(change, MemberChange.Parser.ParseFrom(change.Context.Span).Member ?? new Member());
 
     private AppliedRecord ReadRecord()
     {
@@ -159,7 +171,7 @@ internal sealed class Applier
         foreach (var (proposal, result) in _results)
         {
             hasForwarded |= proposal.IsFromPeer;
-            proposal.Complete(result);
+            proposal.HandleApplied(result);
         }
 
         _results.Clear();

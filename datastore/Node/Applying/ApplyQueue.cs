@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-using System.Runtime.ExceptionServices;
 using Raft.Consensus;
 using Raft.Node.Inputs;
 
@@ -14,7 +13,10 @@ namespace Raft.Node.Applying;
 /// </summary>
 /// <param name="ports">Runs the expensive commands.</param>
 /// <param name="onApplied">Called after each batch.</param>
-internal sealed class ApplyQueue(NodeOptions options, NodePorts ports, Inbox inbox, Applier applier, Action<AppliedBatch> onApplied)
+/// <param name="onMembersTracked">Called after a membership change that a halted store could not record.</param>
+internal sealed class ApplyQueue(
+    NodeOptions options, NodePorts ports, Inbox inbox, Applier applier, StoreHalt halt, Action<AppliedBatch> onApplied,
+    Action onMembersTracked)
 {
     private const int SlowApplyMs = 100;
 
@@ -131,7 +133,14 @@ internal sealed class ApplyQueue(NodeOptions options, NodePorts ports, Inbox inb
     {
         var started = Now;
         _deadline ??= started + IterationMs;
-        var batch = applier.Apply(entries, _isPastDeadline ??= IsPastDeadline, out var expensive);
+        if (TryApply(entries, out var expensive) is not { } batch)
+        {
+            // The entries remain in the log. The member must still know its peers, to vote and to find out when it can leave.
+            if (applier.TrackMembers(entries))
+                onMembersTracked();
+            return;
+        }
+
         HasExpensiveCommand = expensive is not null;
         var taken = batch.Entries.Count + (HasExpensiveCommand ? 1 : 0);
         if (taken < entries.Count)
@@ -141,6 +150,21 @@ internal sealed class ApplyQueue(NodeOptions options, NodePorts ports, Inbox inb
             Report(batch, started);
         if (expensive is not null)
             RunInBackground(expensive);
+    }
+
+    /// <summary>Returns null if the store is halted.</summary>
+    private AppliedBatch? TryApply(IReadOnlyList<LogEntry> entries, out ExpensiveCommand? expensive)
+    {
+        expensive = null;
+        try
+        {
+            return halt.IsHalted ? null : applier.Apply(entries, _isPastDeadline ??= IsPastDeadline, out expensive);
+        }
+        catch (IOException error)
+        {
+            halt.Handle(error);
+            return null;
+        }
     }
 
     private void RunInBackground(ExpensiveCommand expensive)
@@ -156,16 +180,25 @@ internal sealed class ApplyQueue(NodeOptions options, NodePorts ports, Inbox inb
                     var batch = applier.Complete(expensive, result, leaseChanges);
                     HasExpensiveCommand = false;
                     Report(batch, started);
-                    _afterExpensive.ForEach(static action => action());
-                    _afterExpensive.Clear();
+                    RunPostponed();
                 });
             }
             catch (Exception error)
             {
-                // Rethrow in the event loop, so that the error stops the member.
-                inbox.Post(ExceptionDispatchInfo.Capture(error).Throw);
+                inbox.Post(() =>
+                {
+                    halt.Handle(error);
+                    HasExpensiveCommand = false;
+                    RunPostponed();
+                });
             }
         });
+    }
+
+    private void RunPostponed()
+    {
+        _afterExpensive.ForEach(static action => action());
+        _afterExpensive.Clear();
     }
 
     private void Report(AppliedBatch batch, long started)

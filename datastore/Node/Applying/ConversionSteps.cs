@@ -7,7 +7,7 @@ using Raft.Serving;
 namespace Raft.Node.Applying;
 
 /// <summary>Runs the steps that convert the store to its latest format. They need the event loop, which is the only writer.</summary>
-internal sealed class ConversionSteps(NodeOptions options, ConcurrentStore store, Inbox inbox, ApplyQueue queue)
+internal sealed class ConversionSteps(NodeOptions options, ConcurrentStore store, Inbox inbox, ApplyQueue queue, StoreHalt halt)
 {
     public Task<ConversionStep?> RunAsync() => inbox.CallAsync<ConversionStep?>(Run);
 
@@ -19,9 +19,14 @@ internal sealed class ConversionSteps(NodeOptions options, ConcurrentStore store
             return;
         }
 
-        var transaction = store.Begin();
-        var step = transaction.ConvertStep(options.CompactionBatchSize);
-        store.Commit(transaction);
-        call.Complete(step);
+        var hasRun = halt.TryRun(() =>
+        {
+            var transaction = store.Begin();
+            var step = transaction.ConvertStep(options.CompactionBatchSize);
+            store.Commit(transaction);
+            call.Complete(step);
+        });
+        if (!hasRun)
+            call.Reject(NodeError.Damaged);
     }
 }

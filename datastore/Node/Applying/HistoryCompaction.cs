@@ -9,7 +9,7 @@ namespace Raft.Node.Applying;
 /// Removes compacted revisions from the store (etcd's <c>Compact</c>). Each iteration of the event loop removes a limited number, so that
 /// writes are not blocked.
 /// </summary>
-internal sealed class HistoryCompaction(NodeOptions options, ConcurrentStore store, Inbox inbox)
+internal sealed class HistoryCompaction(NodeOptions options, ConcurrentStore store, Inbox inbox, StoreHalt halt)
 {
     /// <summary>
     /// The time after which a step ends, in milliseconds. Limits on its size do not bound its duration, because old revisions are rarely
@@ -34,27 +34,31 @@ internal sealed class HistoryCompaction(NodeOptions options, ConcurrentStore sto
     /// <summary>Removes the next batch of compacted revisions. Do not call this while an expensive command is running.</summary>
     public void RunStep()
     {
-        if (store.HasCompactionWork)
-        {
-            // Start the timer after the first change, so that a slow seek does not reduce every step to one change.
-            long? deadline = null;
-            var transaction = store.Begin();
-            transaction.CompactStep(options.CompactionBatchSize, () => Now >= (deadline ??= Now + StepMs));
-            store.Commit(transaction);
-        }
-
-        _isRunning = store.HasCompactionWork;
+        _isRunning = store.HasCompactionWork && halt.TryRun(RemoveBatch) && store.HasCompactionWork;
         if (_isRunning)
             inbox.Post(static () => { }); // continue in the next iteration
 
         for (var i = _waiters.Count - 1; i >= 0; i--)
         {
             var (revision, call) = _waiters[i];
-            if (revision > store.CompactionProgress)
+            var isRemoved = revision <= store.CompactionProgress;
+            if (!isRemoved && !halt.IsHalted)
                 continue;
             _waiters.RemoveAt(i);
-            call.Complete(true);
+            if (isRemoved)
+                call.Complete(true);
+            else
+                call.Reject(NodeError.Damaged);
         }
+    }
+
+    private void RemoveBatch()
+    {
+        // Start the timer after the first change, so that a slow seek does not reduce every step to one change.
+        long? deadline = null;
+        var transaction = store.Begin();
+        transaction.CompactStep(options.CompactionBatchSize, () => Now >= (deadline ??= Now + StepMs));
+        store.Commit(transaction);
     }
 
     private long Now => options.UnixTimeMs?.Invoke() ?? 0;

@@ -49,7 +49,7 @@ internal sealed class LeadershipTransfers(
     /// </summary>
     public Task PrepareShutdownAsync() => inbox.CallAsync<bool>(call => TryTransferLeadership([], () =>
     {
-        intake.Close();
+        intake.Close(NodeError.Stopped);
         call.Complete(true);
     }));
 
@@ -129,7 +129,8 @@ internal sealed class LeadershipTransfers(
     }
 
     /// <summary>
-    /// Returns the active voter with the most complete log, or null if there is none or this member is not the leader.
+    /// Returns the active voter with the most complete log, or null if there is none or this member is not the leader. A sick voter is
+    /// the last choice.
     /// </summary>
     private MemberId? SelectTransferTarget(List<MemberId> tried)
     {
@@ -139,7 +140,8 @@ internal sealed class LeadershipTransfers(
                 && member.Value.RecentlyActive
                 && status.Configuration.Voters.Contains(member.Key)
                 && !tried.Contains(member.Key))
-            .OrderByDescending(member => member.Value.Match)
+            .OrderBy(member => member.Value.Ailment != Ailment.None)
+            .ThenByDescending(member => member.Value.Match)
             .ThenBy(member => member.Key)
             .Select(member => (MemberId?)member.Key)
             .FirstOrDefault();

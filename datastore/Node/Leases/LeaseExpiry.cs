@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
-using System.Runtime.ExceptionServices;
 using Google.Protobuf;
 using Raft.Consensus;
 using Raft.KeyValue;
 using Raft.KeyValue.Auth;
 using Raft.KeyValue.Leases;
+using Raft.Node.Applying;
 using Raft.Node.Inputs;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
@@ -31,6 +31,7 @@ internal sealed class LeaseExpiry
     private readonly LeaseDeadlines _deadlines;
     private readonly NodePorts _ports;
     private readonly Inbox _inbox;
+    private readonly StoreHalt _halt;
 
     /// <summary>The leases that are being revoked in batches, in round-robin order. A new leader continues their revocation.</summary>
     private readonly List<long> _revoking = [];
@@ -38,9 +39,11 @@ internal sealed class LeaseExpiry
     private EntryId _lastProposed;
     private bool _isMeasuring;
 
-    public LeaseExpiry(NodeOptions options, ConsensusModule consensus, ConcurrentStore store, TickClock clock, NodePorts ports, Inbox inbox)
+    public LeaseExpiry(
+        NodeOptions options, ConsensusModule consensus, ConcurrentStore store, TickClock clock, NodePorts ports, Inbox inbox,
+        StoreHalt halt)
     {
-        (_options, _consensus, _store, _clock, _ports, _inbox) = (options, consensus, store, clock, ports, inbox);
+        (_options, _consensus, _store, _clock, _ports, _inbox, _halt) = (options, consensus, store, clock, ports, inbox, halt);
         _deadlines = new LeaseDeadlines(options.TickMs, options.LeaseRules);
         Load();
     }
@@ -93,11 +96,8 @@ internal sealed class LeaseExpiry
             _isMeasuring = true;
             _ports.RunInBackground(() => Measure(expired));
         }
-        if (_revoking.Count == 0)
-            return;
-        using var view = _store.OpenView();
-        if (!view.IsCorrupt)
-            Propose(LeaseRevocation.Continue(_revoking[0], Root));
+        if (_revoking.Count > 0)
+            _halt.TryRun(ContinueRevocation);
     }
 
     /// <summary>Renews a lease. The response contains the TTL in seconds, or 0 if the lease does not exist or has expired.</summary>
@@ -113,6 +113,13 @@ internal sealed class LeaseExpiry
         return view.FindLease(request.ID) is { IsRevoking: true } lease
             ? new() { ID = request.ID, GrantedTTL = lease.TtlSeconds }
             : new() { ID = request.ID, TTL = -1 };
+    }
+
+    private void ContinueRevocation()
+    {
+        using var view = _store.OpenView();
+        if (!view.IsCorrupt)
+            Propose(LeaseRevocation.Continue(_revoking[0], Root));
     }
 
     private void Apply(LeaseChange change)
@@ -134,7 +141,7 @@ internal sealed class LeaseExpiry
         }
         catch (Exception error)
         {
-            _inbox.Post(ExceptionDispatchInfo.Capture(error).Throw);
+            _inbox.Post(() => _halt.Handle(error));
         }
     }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using Raft.Consensus;
+using Raft.Node.Applying;
 using Raft.Node.Inputs;
 using Raft.Node.Ports;
 using Raft.Node.Requests;
@@ -17,7 +18,8 @@ namespace Raft.Node.Leases;
 /// <param name="expiry">Provides the lease deadlines.</param>
 /// <param name="getLeader">Returns the current leader. Thread-safe.</param>
 internal sealed class LeaseRequests(
-    NodeOptions options, IForwarder forwarder, Inbox inbox, ReadBarrier reads, LeaseExpiry expiry, Func<MemberId> getLeader)
+    NodeOptions options, IForwarder forwarder, Inbox inbox, ReadBarrier reads, LeaseExpiry expiry, StoreHalt halt,
+    Func<MemberId> getLeader)
 {
     /// <summary>Maximum number of attempts to reach a leader.</summary>
     private const int AttemptsMax = 5;
@@ -73,8 +75,8 @@ internal sealed class LeaseRequests(
                 call.Reject(NodeError.NotLeader, isDefiniteError: true);
             else if (request.LeaseKeepAlive is { } renewal)
                 call.Complete(new() { LeaseKeepAlive = expiry.Renew(renewal) });
-            else
-                call.Complete(new() { LeaseTimeToLive = expiry.GetTimeToLive(request.LeaseTimeToLive) });
+            else if (!halt.TryRun(() => call.Complete(new() { LeaseTimeToLive = expiry.GetTimeToLive(request.LeaseTimeToLive) })))
+                call.Reject(NodeError.Damaged, isDefiniteError: true);
         }).ConfigureAwait(false);
     }
 }

@@ -34,6 +34,10 @@ public interface IStateSnapshot : IDisposable
     IReadOnlyList<(string Path, long LengthBytes)> Files { get; }
 
     Stream OpenFile(string path);
+
+    /// <summary>Verifies the checksums of all blocks, which takes as long as reading the files. Call it before passing them on.</summary>
+    /// <exception cref="IOException">A file is damaged, and so is the store that the snapshot was taken from.</exception>
+    Task VerifyAsync();
 }
 
 /// <summary>Receives snapshots from other members. The current data remains in use until the snapshot is installed.</summary>
@@ -50,6 +54,7 @@ public interface IReceivedSnapshot : IDisposable
     /// <exception cref="InvalidDataException">The path is outside the snapshot directory.</exception>
     ValueTask WriteAsync(string path, ReadOnlyMemory<byte> data, CancellationToken cancellation);
 
-    /// <summary>Makes the files durable after all data has been received.</summary>
+    /// <summary>Makes the files durable after all data has been received, and verifies the checksums of their blocks.</summary>
+    /// <exception cref="IOException">A file is damaged, or cannot be stored.</exception>
     ValueTask CompleteAsync(CancellationToken cancellation);
 }

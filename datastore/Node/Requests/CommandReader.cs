@@ -15,6 +15,7 @@ internal static class CommandReader
     private const int TimeTag = (Command.TimeUnixMsFieldNumber << 3) | (int)WireFormat.WireType.Varint;
     private const int SessionTag = (Command.SessionFieldNumber << 3) | (int)WireFormat.WireType.LengthDelimited;
     private const int IdentityTag = (Command.IdentityFieldNumber << 3) | (int)WireFormat.WireType.LengthDelimited;
+    private const int OriginTag = (Command.OriginFieldNumber << 3) | (int)WireFormat.WireType.LengthDelimited;
     private const int PutTag = (Command.PutFieldNumber << 3) | (int)WireFormat.WireType.LengthDelimited;
 
     private const int KeyTag = (PutRequest.KeyFieldNumber << 3) | (int)WireFormat.WireType.LengthDelimited;
@@ -47,6 +48,9 @@ internal static class CommandReader
                     break;
                 case IdentityTag when command.Identity is null:
                     command.Identity = AuthIdentity.Parser.ParseFrom(fields.Bytes.Span);
+                    break;
+                case OriginTag when command.Origin is null:
+                    command.Origin = CommandOrigin.Parser.ParseFrom(fields.Bytes.Span);
                     break;
                 case PutTag when command.Put is null && ReadPut(fields.Bytes) is { } put:
                     command.Put = put;

@@ -8,33 +8,53 @@ using Raft.Protocol.V1;
 namespace Raft.Node.Requests;
 
 /// <summary>
-/// Tracks the proposals that this follower forwards to the leader. A proposal is retried only after a definite error, because it could
-/// otherwise take effect twice.
+/// Tracks the proposals that this follower forwards to the leader. A proposal is retried only if the leader or the log shows that it has
+/// had no effect, because it could otherwise take effect twice.
 /// </summary>
-internal sealed class ForwardedProposals(IForwarder forwarder, Inbox inbox, ProposalQueue queue)
+internal sealed class ForwardedProposals(ConsensusOptions options, IForwarder forwarder, Inbox inbox, ProposalQueue queue)
 {
     private readonly PriorityQueue<(PendingProposal Proposal, ForwardResponse Response), ulong> _responses = new();
+    private ulong? _lastNumber;
+    private Term _appliedTerm;
 
-    public void Send(PendingProposal proposal, MemberId leader)
+    /// <param name="namesOrigin">Whether all members understand <see cref="Command.Origin"/>.</param>
+    public void Send(PendingProposal proposal, MemberId leader, Term term, bool namesOrigin)
     {
         proposal.IsSentToLeader = true;
-        _ = SendAsync(proposal, leader);
+        if (namesOrigin && proposal.Command is not null)
+        {
+            // A random start keeps the numbers unique if the member restarts within a term.
+            _lastNumber = (_lastNumber ?? ((ulong)options.Random(int.MaxValue) << 32) | (uint)options.Random(int.MaxValue)) + 1;
+            proposal.Origin = new CommandOrigin { Member = options.Id.Value, Term = term.Value, Number = _lastNumber.Value };
+            proposal.AwaitsLeader = true;
+            queue.Forwarded.Add(proposal);
+        }
+
+        _ = SendAsync(proposal, leader, proposal.Origin);
     }
 
     /// <summary>
     /// Completes the proposals whose entries this member has applied. Waiting until then ensures that a client sees its own write when it
     /// next reads from this member.
     /// </summary>
-    public void CompleteApplied(LogIndex applied)
+    /// <returns>Whether proposals that an earlier leader has lost are now held.</returns>
+    public bool CompleteApplied(EntryId applied)
     {
-        while (_responses.TryPeek(out var completed, out var index) && index <= applied.Value)
+        while (_responses.TryPeek(out var completed, out var index) && index <= applied.Index.Value)
         {
             _responses.Dequeue();
             completed.Proposal.Complete(new(ForwardedResponse.Unwrap(completed.Response), null));
         }
+
+        if (applied.Term == _appliedTerm)
+            return false;
+        _appliedTerm = applied.Term;
+        var lost = queue.Forwarded.TakeLost(applied.Term);
+        lost.ForEach(Hold);
+        return lost.Count > 0;
     }
 
-    private async Task SendAsync(PendingProposal proposal, MemberId leader)
+    private async Task SendAsync(PendingProposal proposal, MemberId leader, CommandOrigin? origin)
     {
         try
         {
@@ -43,34 +63,51 @@ internal sealed class ForwardedProposals(IForwarder forwarder, Inbox inbox, Prop
         }
         catch (Exception error)
         {
-            inbox.Post(() => HandleError(proposal, error));
+            inbox.Post(() => HandleError(proposal, origin, error));
         }
     }
 
-    private void HandleError(PendingProposal proposal, Exception error)
+    private void HandleResponse(PendingProposal proposal, ForwardResponse response)
     {
-        if (error is ForwardingException { IsDefiniteError: true })
-        {
-            proposal.IsSentToLeader = false;
-            queue.Hold(proposal, NodeError.NoLeader);
-        }
+        queue.Forwarded.Remove(proposal.Origin);
+        _responses.Enqueue((proposal, response), response.Index);
+    }
+
+    private void HandleError(PendingProposal proposal, CommandOrigin? origin, Exception error)
+    {
+        if (!ReferenceEquals(origin, proposal.Origin))
+            return; // the log has already shown that this attempt had no effect
+        proposal.AwaitsLeader = false;
+        var isAmbiguous = error is ForwardingException { IsDefiniteError: false } or RequestRejectedException { IsDefiniteError: false };
+        if (isAmbiguous && proposal.LocalResult is null && queue.Forwarded.Contains(origin))
+            return; // the log will show the outcome
+
+        queue.Forwarded.Remove(origin);
+        if (proposal.LocalResult is { } result)
+            proposal.Complete(result);
+        else if (CanRetry(error))
+            Hold(proposal);
         else if (error is ForwardingException)
-        {
             proposal.Reject(NodeError.ConnectionLost, isDefiniteError: false);
-        }
         else if (error is CommandRejectedException rejection)
-        {
-            // Return the state machine's error in the same way as on the leader.
-            proposal.Complete(new(null, rejection.Error));
-        }
+            proposal.Complete(new(null, rejection.Error)); // as on the leader
         else
-        {
             proposal.Fail(error);
-        }
+    }
+
+    /// <summary>Whether the request has had no effect, and the next leader may accept it.</summary>
+    private static bool CanRetry(Exception error) =>
+        error is ForwardingException { IsDefiniteError: true }
+        || (error is RequestRejectedException { IsDefiniteError: true } rejection && rejection.Error == NodeError.Damaged);
+
+    private void Hold(PendingProposal proposal)
+    {
+        (proposal.IsSentToLeader, proposal.Origin) = (false, null);
+        queue.Hold(proposal, NodeError.NoLeader);
     }
 
     private sealed class ForwardCompleted(ForwardedProposals owner, PendingProposal proposal, ForwardResponse response) : Input
     {
-        public override void Process() => owner._responses.Enqueue((proposal, response), response.Index);
+        public override void Process() => owner.HandleResponse(proposal, response);
     }
 }

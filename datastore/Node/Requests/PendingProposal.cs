@@ -30,6 +30,15 @@ internal sealed class PendingProposal(
     /// <summary>Whether the proposal was forwarded to the leader, which may have appended it.</summary>
     public bool IsSentToLeader { get; set; }
 
+    /// <summary>Identifies the latest attempt to forward the command. Null below cluster version 4.</summary>
+    public CommandOrigin? Origin { get; set; }
+
+    /// <summary>Whether the leader may still respond to the latest attempt. Set only if there is an <see cref="Origin"/>.</summary>
+    public bool AwaitsLeader { get; set; }
+
+    /// <summary>The result of applying a forwarded command on this member, which replaces a lost response.</summary>
+    public CommandResult? LocalResult { get; private set; }
+
     /// <summary>The entry in this member's log, or <see cref="EntryId.Zero"/> if it has not been appended here.</summary>
     public EntryId Entry { get; set; }
 
@@ -54,7 +63,20 @@ internal sealed class PendingProposal(
 
     public override void Process() => process(this);
 
-    public override void Reject(NodeError error) => Reject(error, isDefiniteError: !MayTakeEffect);
+    /// <summary>
+    /// Takes the result of the applied command. A follower prefers the leader's response, which shows that the leader has applied the
+    /// command too: it must know a new lease before the client renews it.
+    /// </summary>
+    public void HandleApplied(CommandResult result)
+    {
+        if (AwaitsLeader)
+            LocalResult = result;
+        else
+            Complete(result);
+    }
+
+    public override void Reject(NodeError error) =>
+        Reject(error == NodeError.Damaged && MayTakeEffect ? NodeError.DamagedDuringWrite : error, isDefiniteError: !MayTakeEffect);
 
     public override void Expire(Term term) => Reject(
         !MayTakeEffect ? HoldReason
@@ -62,5 +84,9 @@ internal sealed class PendingProposal(
         : NodeError.LeaderFailed);
 
     public ForwardRequest ToForwardRequest() =>
-        MembershipRequest?.Clone() ?? new ForwardRequest { Command = UnsafeByteOperations.UnsafeWrap(Data) };
+        MembershipRequest?.Clone() ?? new ForwardRequest { Command = UnsafeByteOperations.UnsafeWrap(EncodeWithOrigin()) };
+
+    /// <summary>The concatenation of two encoded messages is the encoding of their union.</summary>
+    private ReadOnlyMemory<byte> EncodeWithOrigin() =>
+        Origin is null ? Data : (byte[])[.. Data.Span, .. new Command { Origin = Origin }.ToByteArray()];
 }

@@ -13,6 +13,9 @@ internal sealed class ProposalQueue
     private readonly Dictionary<LogIndex, PendingProposal> _inLog = [];
     private List<PendingProposal> _held = [];
 
+    /// <summary>The proposals that this member has forwarded, and expects to find in the log.</summary>
+    public OriginTable Forwarded { get; } = new();
+
     /// <summary>The number of log indexes that have a pending proposal.</summary>
     public int InLog => _inLog.Count;
 
@@ -80,6 +83,7 @@ internal sealed class ProposalQueue
     /// </summary>
     public void RemoveSuperseded(LogIndex upTo)
     {
+        Forwarded.Clear();
         foreach (var index in _inLog.Keys.Where(index => index <= upTo).ToList())
         {
             _inLog.Remove(index, out var proposal);
@@ -100,6 +104,7 @@ internal sealed class ProposalQueue
                 _inLog.Remove(index);
         }
 
+        Forwarded.RemoveCompleted();
         _held.RemoveAll(static proposal => proposal.IsCompleted);
     }
 }

@@ -6,6 +6,7 @@ using Raft.KeyValue;
 using Raft.Node.Inputs;
 using Raft.Node.Membership;
 using Raft.Node.Ports;
+using Raft.Protocol;
 using Raft.Protocol.V1;
 
 namespace Raft.Node.Requests;
@@ -34,7 +35,7 @@ internal sealed class Proposals
         (_options, _consensus, _inbox, _intake, _queue) = (options, consensus, inbox, intake, queue);
         (_transferBeforeRemoval, _getVersion) = (transferBeforeRemoval, getVersion);
         _membershipRules = new MembershipRules(options, directory);
-        _forwarded = new ForwardedProposals(forwarder, inbox, queue);
+        _forwarded = new ForwardedProposals(options.Consensus, forwarder, inbox, queue);
         _process = Process; // cached to avoid a delegate allocation per proposal
     }
 
@@ -115,8 +116,12 @@ internal sealed class Proposals
             _inbox.Post(proposal);
     }
 
-    /// <inheritdoc cref="ForwardedProposals.CompleteApplied"/>
-    public void CompleteApplied(LogIndex applied) => _forwarded.CompleteApplied(applied);
+    /// <summary>Completes the forwarded proposals that have been applied, and retries those that an earlier leader has lost.</summary>
+    public void CompleteApplied(EntryId applied)
+    {
+        if (_forwarded.CompleteApplied(applied))
+            RetryHeld();
+    }
 
     private void Process(PendingProposal proposal)
     {
@@ -128,18 +133,22 @@ internal sealed class Proposals
         if (!isRetry && !_intake.TryAccept(proposal, proposal.Command))
             return;
 
-        // Followers check too, because an older leader cannot recognize a new field.
-        if (!IsUnderstoodByAll(proposal))
+        // The follower retries after NotLeader. It may be ahead of this member in applying the cluster version.
+        if (proposal.Command?.Origin is { } origin && (origin.Term != _consensus.Term.Value || !NamesOrigins))
+            proposal.Reject(NodeError.NotLeader, isDefiniteError: true);
+        else if (!IsUnderstoodByAll(proposal)) // followers check too, because an older leader cannot recognize a new field
             proposal.Reject(NodeError.ClusterVersionTooLow, isDefiniteError: true);
         else if (_consensus.Role == Role.Leader)
             Append(proposal);
         else if (proposal.IsFromPeer || proposal.AcceptedBy is not null)
             proposal.Reject(NodeError.NotLeader, isDefiniteError: true);
         else if (_consensus.Leader != MemberId.None)
-            _forwarded.Send(proposal, _consensus.Leader);
+            _forwarded.Send(proposal, _consensus.Leader, _consensus.Term, NamesOrigins);
         else
             _queue.Hold(proposal, NodeError.NoLeader);
     }
+
+    private bool NamesOrigins => _getVersion() >= ClusterVersion.OriginsAndHealth;
 
     private bool IsUnderstoodByAll(PendingProposal proposal) => proposal.AcceptedBy is { } accepted
         ? _consensus.Status.Configuration.Members.All(accepted.Contains)

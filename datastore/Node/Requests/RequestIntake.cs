@@ -15,6 +15,7 @@ internal sealed class RequestIntake(NodeOptions options, Inbox inbox, Membership
 {
     private readonly Deadlines _deadlines = new();
     private readonly TickClock _clock = new();
+    private NodeError? _closedWith;
 
     public PendingRequestLimiter Limiter { get; } = new(options.PendingRequestsMax, options.PendingBytesMax);
 
@@ -24,8 +25,8 @@ internal sealed class RequestIntake(NodeOptions options, Inbox inbox, Membership
     /// <summary>The number of requests that have expired since startup.</summary>
     public long Expired => _deadlines.Expired;
 
-    /// <summary>Whether this member is shutting down and rejects new requests.</summary>
-    public bool IsClosed { get; private set; }
+    /// <summary>Whether this member rejects new requests, because it is shutting down or cannot apply entries.</summary>
+    public bool IsClosed => _closedWith is not null;
 
     /// <summary>
     /// Passes a request to the event loop, or rejects it if too many requests are pending. Runs on the caller's thread.
@@ -71,7 +72,7 @@ internal sealed class RequestIntake(NodeOptions options, Inbox inbox, Membership
     }
 
     /// <summary>Stops accepting new requests. Pending requests are not affected.</summary>
-    public void Close() => IsClosed = true;
+    public void Close(NodeError reason) => _closedWith = reason;
 
     public void RejectAll(NodeError error) => _deadlines.RejectAll(error);
 
@@ -83,7 +84,7 @@ internal sealed class RequestIntake(NodeOptions options, Inbox inbox, Membership
     private NodeError? GetRejection(Command? command)
     {
         if (IsClosed || membership.IsSelfRemoved)
-            return NodeError.Stopped;
+            return _closedWith ?? NodeError.Stopped;
         var isOwnCommand = command?.OperationCase is Command.OperationOneofCase.MemberAttributes or Command.OperationOneofCase.Alarm;
         return !isOwnCommand && membership.IsSelfLearner ? NodeError.NotForLearner : null;
     }

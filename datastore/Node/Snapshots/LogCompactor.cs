@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using Raft.Consensus;
+using Raft.Node.Applying;
 using Raft.Node.Inputs;
 
 namespace Raft.Node.Snapshots;
@@ -9,7 +10,8 @@ namespace Raft.Node.Snapshots;
 /// Removes old entries from the log (Raft paper, §7). The store is flushed first, in the background, because the entries are needed for
 /// crash recovery until their effects are durable.
 /// </summary>
-internal sealed class LogCompactor(NodeOptions options, ConsensusModule consensus, NodePorts ports, Inbox inbox, SnapshotSender snapshots)
+internal sealed class LogCompactor(
+    NodeOptions options, ConsensusModule consensus, NodePorts ports, Inbox inbox, SnapshotSender snapshots, StoreHalt halt)
 {
     private readonly LogCompactionPolicy _policy = new(options);
     private bool _isFlushing;
@@ -33,9 +35,10 @@ internal sealed class LogCompactor(NodeOptions options, ConsensusModule consensu
         inbox.PostWhenCompleted(ports.State.FlushAsync(), error =>
         {
             _isFlushing = false;
-            if (error is not null)
-                throw new IOException("Failed to flush the store. The log can no longer be compacted.", error);
-            CompactLog(flushed);
+            if (error is null)
+                CompactLog(flushed);
+            else
+                halt.Handle(new IOException("Failed to flush the store. The log can no longer be compacted.", error));
         });
     }
 

@@ -12,7 +12,8 @@ namespace Raft.Node.Snapshots;
 /// <summary>
 /// Creates store snapshots for backups and for followers whose next log entry has already been compacted (Raft paper, §7).
 /// </summary>
-internal sealed class SnapshotSender(ConsensusModule consensus, NodePorts ports, Inbox inbox, ApplyQueue queue, Applier applier)
+internal sealed class SnapshotSender(
+    ConsensusModule consensus, NodePorts ports, Inbox inbox, ApplyQueue queue, Applier applier, StoreHalt halt)
 {
     private readonly Dictionary<MemberId, LogIndex> _sentIndexes = [];
 
@@ -25,7 +26,9 @@ internal sealed class SnapshotSender(ConsensusModule consensus, NodePorts ports,
         {
             try
             {
-                if (error is null)
+                if (IsDamaged)
+                    call.Reject(NodeError.Damaged);
+                else if (error is null)
                     call.Complete((ports.State.TakeSnapshot(), store.OpenView()));
                 else
                     call.Fail(error);
@@ -40,10 +43,20 @@ internal sealed class SnapshotSender(ConsensusModule consensus, NodePorts ports,
     public void Send(Message message) => Prepare(error =>
     {
         if (error is not null)
-            throw new IOException("Failed to flush the store for a snapshot.", error);
+            halt.Handle(new IOException("Failed to flush the store for a snapshot.", error));
         if (consensus.Role != Role.Leader || consensus.Term != message.Term)
             return;
+        if (IsDamaged || !halt.TryRun(() => Transfer(message)))
+            consensus.SnapshotSent(message.To, delivered: false);
+    });
 
+    /// <summary>Returns the last index of the latest snapshot that was sent to a member, or null.</summary>
+    public LogIndex? GetSentIndex(MemberId member) => _sentIndexes.TryGetValue(member, out var index) ? index : null;
+
+    private bool IsDamaged => consensus.Status.Ailment == Ailment.DamagedStore;
+
+    private void Transfer(Message message)
+    {
         // Take the metadata from the applied record, because the store may lag behind the entries that the consensus core has returned.
         var record = applier.Record;
         _sentIndexes[message.To] = record.Last.Index;
@@ -52,10 +65,7 @@ internal sealed class SnapshotSender(ConsensusModule consensus, NodePorts ports,
             message with { Snapshot = new SnapshotMetadata(record.Last, record.Configuration) },
             ports.State.TakeSnapshot(),
             isDelivered => inbox.Post(() => consensus.SnapshotSent(message.To, isDelivered)));
-    });
-
-    /// <summary>Returns the last index of the latest snapshot that was sent to a member, or null.</summary>
-    public LogIndex? GetSentIndex(MemberId member) => _sentIndexes.TryGetValue(member, out var index) ? index : null;
+    }
 
     /// <summary>
     /// Flushes the store and then invokes the callback, so that taking the snapshot blocks the event loop for only milliseconds. If an

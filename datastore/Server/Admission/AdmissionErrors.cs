@@ -36,9 +36,9 @@ internal static class AdmissionErrors
         StatusCode.ResourceExhausted, $"raftserver: the read took more than {secondsMax} seconds; request fewer keys");
 
     /// <summary>
-    /// The status for a write that was applied but whose response exceeds the budget. The status code must not suggest that the write was
-    /// rejected.
+    /// The status for a write that was applied but whose response exceeds the budget. No client library retries after this code, whereas
+    /// some do after UNAVAILABLE and RESOURCE_EXHAUSTED.
     /// </summary>
     public static Status NoMemoryForWriteResponse(long bytes) => new(
-        StatusCode.Unavailable, $"raftserver: not enough memory for a response of {bytes} bytes; the write has been applied");
+        StatusCode.AlreadyExists, $"raftserver: not enough memory for a response of {bytes} bytes; the write has been applied");
 }

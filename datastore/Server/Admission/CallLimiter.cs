@@ -15,16 +15,17 @@ internal sealed class CallLimiter(ServerOptions options)
 
     private int _open;
 
-    /// <summary>Middleware that serves a gRPC call unless the limit is reached.</summary>
+    /// <summary>Middleware that serves a gRPC call unless it has expired or the limit is reached.</summary>
     public Task AdmitAsync(HttpContext context, RequestDelegate next, MethodMetrics? metrics)
     {
         var call = CallMetrics.Start(metrics);
-        if (TryStart())
+        var hasExpired = GrpcTimeout.HasExpired(context.Request.Headers);
+        if (!hasExpired && TryStart())
         {
             return ServeAsync(context, next, call);
         }
 
-        EarlyRejection.Respond(context, AdmissionErrors.TooManyCalls);
+        EarlyRejection.Respond(context, hasExpired ? GrpcTimeout.Exceeded : AdmissionErrors.TooManyCalls);
         call.End(context);
         return Task.CompletedTask;
     }

@@ -66,7 +66,7 @@ internal sealed class ResponseBudget(TimeProvider time, long bytesMax, long sing
     /// <summary>Reserves memory for a response until the call completes.</summary>
     /// <param name="bytes">The size of the response.</param>
     /// <param name="isWrite">Whether the call has changed the store. If so, the error must not suggest that the call was rejected.</param>
-    /// <exception cref="RpcException">There is not enough memory: RESOURCE_EXHAUSTED, or UNAVAILABLE for a write.</exception>
+    /// <exception cref="RpcException">There is not enough memory: RESOURCE_EXHAUSTED, or ALREADY_EXISTS for a write.</exception>
     public ValueTask ReserveAsync(HttpContext context, long bytes, bool isWrite) =>
         IsSmall(context, bytes) ? default : ReserveLargeAsync(context, bytes, isWrite);
 
@@ -75,7 +75,7 @@ internal sealed class ResponseBudget(TimeProvider time, long bytesMax, long sing
         IsSmall(context, bytes) || GetReservation(context).Memory.TryReserve(bytes * GetCopies(context));
 
     /// <summary>Reserves memory for a response unless the call already did so when it read the store.</summary>
-    /// <exception cref="RpcException">There is not enough memory: RESOURCE_EXHAUSTED, or UNAVAILABLE for a write.</exception>
+    /// <exception cref="RpcException">There is not enough memory: RESOURCE_EXHAUSTED, or ALREADY_EXISTS for a write.</exception>
     public ValueTask EnsureReservedAsync(HttpContext context, long bytes, bool isWrite) =>
         context.Features.Get<ResponseReservation>() is { Memory.Bytes: > 0 } or { WriteMemory.Bytes: > 0 }
             ? default

@@ -37,6 +37,7 @@ internal sealed class ArchiveService(MemberHost host, ServerOptions options, Cal
             {
                 using (files)
                 {
+                    await files.VerifyAsync();
                     await SendSnapshotAsync(call, files, view.GetPosition(), responseStream);
                 }
 

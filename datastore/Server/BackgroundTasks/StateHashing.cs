@@ -4,6 +4,7 @@ using System.Diagnostics;
 using Raft.KeyValue;
 using Raft.Node;
 using Raft.Protocol.V1;
+using Raft.Storage.Ordered;
 
 namespace Raft.Server.BackgroundTasks;
 
@@ -11,7 +12,7 @@ namespace Raft.Server.BackgroundTasks;
 /// Computes hashes of this member's data, both for its own corruption checks and on request from peers. Hashes are computed one at a time
 /// on a separate thread, from a view of the store, so hashing does not block writes.
 /// </summary>
-internal sealed class StateHashing(Node.Node node) : IDisposable
+internal sealed class StateHashing(Node.Node node, StoreDamage damage) : IDisposable
 {
     private const int BytesBetweenPauses = 1 << 20;
 
@@ -24,6 +25,11 @@ internal sealed class StateHashing(Node.Node node) : IDisposable
     public async Task<StateHashResponse> HandleAsync(StateHashRequest request, CancellationToken cancellation)
     {
         var isCurrent = request.Linearizable && await CatchUpAsync(cancellation);
+        if (damage.IsFound)
+        {
+            throw new RequestRejectedException(NodeError.Damaged, isDefiniteError: true);
+        }
+
         using var view = node.Store.OpenView();
         var range = GetRange(view);
         var common = range.Intersect(new HashRange(request.Revision, request.CompactRevision));

@@ -51,7 +51,7 @@ internal static class ConnectionSetup
         }
     }
 
-    /// <summary>Closes connections gracefully (see <see cref="GracefulConnection"/>). Call this before any other middleware.</summary>
+    /// <summary>Closes connections gracefully (see <see cref="GracefulConnection"/>). Call this before TLS is enabled.</summary>
     public static void UseGracefulClose(this ListenOptions listen) =>
         listen.Use(next => connection => GracefulConnection.ServeAsync(connection, next));
 

@@ -97,7 +97,7 @@ internal sealed class GracefulConnection : ConnectionContext, IDuplexPipe
 
     PipeWriter IDuplexPipe.Output => _output.Writer;
 
-    /// <summary>Serves a connection and closes it. This must be the first middleware of a listener.</summary>
+    /// <summary>Serves a connection and closes it. No earlier middleware may wrap the connection.</summary>
     public static async Task ServeAsync(ConnectionContext connection, ConnectionDelegate next)
     {
         var socket = connection.Features.GetRequiredFeature<IConnectionSocketFeature>().Socket;

@@ -53,6 +53,7 @@ internal static class ListenerConfiguration
         void Configure(ListenOptions listen)
         {
             listen.Protocols = protocols;
+            var limit = kestrel.ApplicationServices.GetRequiredService<ConnectionLimiter>().Limit(listen, listener);
             listen.UseGracefulClose();
             listen.Mark(listener);
             if (url.Scheme == "https")
@@ -66,7 +67,7 @@ internal static class ListenerConfiguration
 
             if (listener == Listeners.Peer)
             {
-                listen.UsePeerProtocol(isTls: url.Scheme == "https");
+                listen.UsePeerProtocol(isTls: url.Scheme == "https", limit);
             }
         }
 

@@ -14,6 +14,7 @@ internal sealed class Readiness(MemberHost host)
     private const ulong LagMax = 5_000;
 
     private const string NoLeader = "RAFT NO LEADER";
+    private const string Damaged = "the store is damaged; see the member's log";
 
     /// <summary>
     /// The <c>/livez</c> checks, which fail only if restarting the process could help. A restart does not help a member that is
@@ -24,7 +25,7 @@ internal sealed class Readiness(MemberHost host)
     /// <summary>The <c>/readyz</c> checks, which pass if the member can serve all requests.</summary>
     public IReadOnlyList<HealthCheck> ReadinessChecks =>
     [
-        new("data_corruption", _ => new(IsCorrupt() ? "alarm activated: CORRUPT" : null)),
+        new("data_corruption", _ => new(IsDamaged ? Damaged : IsCorrupt() ? "alarm activated: CORRUPT" : null)),
         new("serializable_read", _ => new(GetReadError(mustRun: true))),
         new("linearizable_read", GetLinearizableReadErrorAsync),
     ];
@@ -38,6 +39,8 @@ internal sealed class Readiness(MemberHost host)
     /// <summary>Passes if the member is a voter.</summary>
     public HealthCheck NonLearner => new(
         "non_learner", _ => new(host.Running is not { } member ? NotRunning : member.Node.Status.IsLearner ? "member is a learner" : null));
+
+    private bool IsDamaged => host.Running is { Store.Damage.IsFound: true };
 
     /// <summary>Describes why the member is not running.</summary>
     private string NotRunning => host switch
@@ -55,6 +58,11 @@ internal sealed class Readiness(MemberHost host)
     /// <param name="serializable">Whether to report the member as healthy even if it has no leader.</param>
     public string? GetHealthError(IReadOnlyCollection<string> excluded, bool serializable)
     {
+        if (IsDamaged)
+        {
+            return Damaged;
+        }
+
         if (host.Running is { } member)
         {
             using var view = member.Node.Store.OpenView();
@@ -90,6 +98,12 @@ internal sealed class Readiness(MemberHost host)
             return NoLeader;
         }
 
+        // A damaged leader has no successor, so clients have nowhere else to go.
+        if (IsDamaged && status.Role != Role.Leader)
+        {
+            return Damaged;
+        }
+
         return status.Commit.Value - status.Applied.Value > LagMax ? "catching up" : null;
     }
 
@@ -111,8 +125,12 @@ internal sealed class Readiness(MemberHost host)
             return mustRun ? NotRunning : null;
         }
 
-        using var view = member.Node.Store.OpenView();
-        _ = view.Alarms();
+        if (!IsDamaged)
+        {
+            using var view = member.Node.Store.OpenView();
+            _ = view.Alarms();
+        }
+
         return null;
     }
 

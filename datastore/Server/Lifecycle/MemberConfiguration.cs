@@ -41,6 +41,7 @@ internal static class MemberConfiguration
         BlockCacheBytes = options.Memory.BlockCacheBytes,
         WriteBufferBytes = options.Memory.WriteBufferBytes,
         Level0FilesMin = options.Memory.UnmergedFiles,
+        OpenFilesMax = DescriptorLimits.Detected.StoreFiles,
     };
 
     /// <summary>Recovery reads whole segments into memory, so their size follows that of the log.</summary>

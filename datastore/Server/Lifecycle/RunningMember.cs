@@ -33,7 +33,7 @@ internal sealed class RunningMember : IAsyncDisposable
         (Identity, _log, Store, _transport, _loop, Node) = (identity, log, store, transport, loop, node);
         _logger = loggers.CreateLogger<RunningMember>();
         _watchLoop = new WatchLoop(node.Watches);
-        _hashing = new StateHashing(node);
+        _hashing = new StateHashing(node, store.Damage);
         _tasks = new BackgroundTaskRunner(time, _logger);
         Corruption = new CorruptionCheck(node, _hashing, transport, identity.MemberId, loggers.CreateLogger<CorruptionCheck>());
     }
@@ -81,6 +81,7 @@ internal sealed class RunningMember : IAsyncDisposable
         var loop = new NodeLoop(options.HeartbeatInterval, log);
         var ports = new NodePorts(log, store, transport, transport, loop.Wake, loop.RunInBackground, failed)
         {
+            IsDamage = DataDamage.IsReportedBy,
             Removed = () => removed("local Raft log"),
             ClusterVersionApplied = version =>
             {
@@ -93,10 +94,14 @@ internal sealed class RunningMember : IAsyncDisposable
         member._logger.IdentityKnown(identity.MemberId, identity.ClusterId);
         try
         {
-            if (options.InitialCorruptCheck && !node.Status.IsRemoved)
+            if (options.InitialCorruptCheck && !node.Status.IsRemoved && !store.Damage.IsFound)
             {
                 await member.Corruption.CheckBeforeServingAsync(store.SizeBytes.InUse, CancellationToken.None);
             }
+        }
+        catch (StoreException) when (store.Damage.IsFound)
+        {
+            // The cluster may need this member's vote; see DamageResponse.
         }
         catch
         {
@@ -114,6 +119,8 @@ internal sealed class RunningMember : IAsyncDisposable
 
         loop.Start(node);
         member.StartBackgroundTasks(options, time);
+        var damage = new DamageResponse(node, store.Damage, transport, failed, time, member._logger);
+        member._tasks.Start("Responding to damage", damage.RunAsync);
         return member;
     }
 
@@ -197,8 +204,9 @@ internal sealed class RunningMember : IAsyncDisposable
         _tasks.StartPeriodic("Publishing the name and client URLs", () => HasLeader ? attributes.PublishAsync() : Task.CompletedTask);
         _tasks.StartPeriodic("Checking the quota", () => HasLeader ? quota.CheckAsync() : Task.CompletedTask);
         var conversion = new StoreConversion(Node.Store, Store, Node.ConvertStoreAsync, options.QuotaBackendBytes, time, _logger);
-        _tasks.StartPeriodic("Converting the store", conversion.RunAsync);
-        _tasks.StartPeriodic("Merging small files", stop => Store.MergeSmallFilesAsync().WaitAsync(stop));
+        _tasks.StartPeriodic("Converting the store", stop => Store.Damage.IsFound ? Task.CompletedTask : conversion.RunAsync(stop));
+        _tasks.StartPeriodic(
+            "Merging small files", stop => Store.Damage.IsFound ? Task.CompletedTask : Store.MergeSmallFilesAsync().WaitAsync(stop));
         _tasks.Start("Counting the keys", stop => KeyCounting.RunAsync(Node.Store, time, stop));
         _tasks.Start(
             "Automatic compaction",

@@ -1,12 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using System.Globalization;
+using Grpc.Core;
 
 namespace Raft.Server.Rpc;
 
 /// <summary>The <c>grpc-timeout</c> header, in which a client sends the time until its deadline.</summary>
 internal static class GrpcTimeout
 {
+    public static readonly Status Exceeded = new(StatusCode.DeadlineExceeded, "Deadline Exceeded");
+
+    /// <summary>
+    /// Whether the deadline had passed when the client sent the call, as in a retry after a timeout. gRPC for ASP.NET Core would run such
+    /// a call without any deadline.
+    /// </summary>
+    public static bool HasExpired(IHeaderDictionary headers) => headers.GrpcTimeout is [{ } text] && Parse(text) == TimeSpan.Zero;
+
     /// <summary>Parses a value such as <c>300m</c> for 300 milliseconds. Returns null if it is invalid or out of range.</summary>
     public static TimeSpan? Parse(string text)
     {

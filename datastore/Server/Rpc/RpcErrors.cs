@@ -4,6 +4,7 @@ using Grpc.Core;
 using Raft.KeyValue;
 using Raft.Node;
 using Raft.Serving.Watching;
+using Raft.Storage;
 
 namespace Raft.Server.Rpc;
 
@@ -20,6 +21,7 @@ internal static class RpcErrors
             NodeErrorKind.FailedPrecondition => StatusCode.FailedPrecondition,
             NodeErrorKind.NotFound => StatusCode.NotFound,
             NodeErrorKind.ResourceExhausted => StatusCode.ResourceExhausted,
+            NodeErrorKind.DataLoss => StatusCode.DataLoss,
             _ => StatusCode.Unavailable,
         },
         error.Message));
@@ -50,7 +52,7 @@ internal static class RpcErrors
         RequestRejectedException rejection => Create(rejection.Error),
         CommandRejectedException rejection => Create(rejection.Error),
         WatchOverloadException => new(new Status(StatusCode.Unavailable, error.Message)),
-        _ => null,
+        _ => DataDamage.IsReportedBy(error) ? Create(NodeError.Damaged) : null,
     };
 
     /// <summary>Runs a request and converts rejections to gRPC errors.</summary>

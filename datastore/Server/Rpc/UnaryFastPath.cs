@@ -21,6 +21,15 @@ internal sealed class UnaryFastPath<TRequest, TResponse>(
     /// <summary>The HTTP/2 error code CANCEL (RFC 9113, section 7).</summary>
     private const int Cancel = 8;
 
+    /// <summary>
+    /// The client must notice its deadline first: etcd's Go client resends a write that gets DEADLINE_EXCEEDED any earlier. The margin
+    /// covers a client whose clock runs slower. gRPC for ASP.NET Core adds a similar one.
+    /// </summary>
+    private static readonly TimeSpan DeadlineMargin = TimeSpan.FromMilliseconds(10);
+
+    /// <summary>A timer treats a shorter delay as no delay.</summary>
+    private static readonly TimeSpan TimerResolution = TimeSpan.FromMilliseconds(1);
+
     public Task InvokeAsync(HttpContext context, RequestDelegate next)
     {
         var headers = context.Request.Headers;
@@ -47,7 +56,7 @@ internal sealed class UnaryFastPath<TRequest, TResponse>(
     {
         var values = headers.GrpcTimeout;
         timeout = values is [{ } text] ? GrpcTimeout.Parse(text) : null;
-        return values.Count == 0 || timeout is { TotalMilliseconds: > 0 and < int.MaxValue };
+        return values.Count == 0 || timeout is { TotalMilliseconds: > 0 and < int.MaxValue / 2 };
     }
 
     private TRequest? Parse(in ReadOnlySequence<byte> frame)
@@ -66,7 +75,7 @@ internal sealed class UnaryFastPath<TRequest, TResponse>(
     {
         var started = timeout is null ? 0 : time.GetTimestamp();
         var call = handler(request, context);
-        if (timeout is not null && !await CompletesWithinAsync(call, timeout.Value - time.GetElapsedTime(started)))
+        if (timeout is not null && !await CompletesWithinAsync(call, started, timeout.Value + DeadlineMargin))
         {
             await ExpireAsync(context, call);
             return;
@@ -87,14 +96,14 @@ internal sealed class UnaryFastPath<TRequest, TResponse>(
         }
     }
 
-    private async ValueTask<bool> CompletesWithinAsync(Task call, TimeSpan remaining)
+    private async ValueTask<bool> CompletesWithinAsync(Task call, long started, TimeSpan timeout)
     {
-        if (remaining <= TimeSpan.Zero)
+        // Timers use a coarse clock, and can fire a few milliseconds early.
+        while (!call.IsCompleted && timeout - time.GetElapsedTime(started) is { Ticks: > 0 } remaining)
         {
-            return false;
+            await call.WaitAsync(remaining + TimerResolution, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
-        await call.WaitAsync(remaining, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return call.IsCompleted;
     }
 
@@ -102,7 +111,7 @@ internal sealed class UnaryFastPath<TRequest, TResponse>(
     {
         try
         {
-            EarlyRejection.Respond(context, new Status(StatusCode.DeadlineExceeded, "Deadline Exceeded"));
+            EarlyRejection.Respond(context, GrpcTimeout.Exceeded);
             await context.Response.CompleteAsync();
             context.Features.GetRequiredFeature<IHttpResetFeature>().Reset(Cancel);
         }

@@ -54,6 +54,11 @@ internal sealed class MaintenanceService(
             response.Errors.Add(NodeError.NoLeader.Message);
         }
 
+        if (member.Store.Damage.IsFound)
+        {
+            response.Errors.Add(NodeError.Damaged.Message);
+        }
+
         using var view = member.Node.Store.OpenView();
         response.Errors.AddRange(view.Alarms().Select(Format));
         response.DowngradeInfo = view.Downgrade;

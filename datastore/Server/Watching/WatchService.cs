@@ -10,6 +10,7 @@ using Raft.Server.Lifecycle;
 using Raft.Server.Options;
 using Raft.Server.Rpc;
 using Raft.Server.Services;
+using Raft.Storage;
 
 namespace Raft.Server.Watching;
 
@@ -32,7 +33,7 @@ internal sealed class WatchService(MemberHost host, ServerOptions options, Calle
                 request => GetRejectionAsync(member, context, request, user), user);
             await session.RunAsync(ended.Token);
         }
-        catch (Exception error) when (error is OperationCanceledException or IOException)
+        catch (Exception error) when (error is OperationCanceledException or IOException && !DataDamage.IsReportedBy(error))
         {
             leaderless?.ThrowIfEnded();
             if (stopping.IsCancellationRequested)

@@ -25,6 +25,13 @@ internal sealed class ChannelWatchers(
     private long _nextId;
     private int _unsyncedCount;
     private bool _isProgressRequested;
+    private bool _isPeriodicProgressDue;
+
+    /// <summary>
+    /// The highest revision that the client may have seen. Headers and the history come from the store, which can be ahead of the
+    /// dispatched events. A progress notification must wait for these, or the client would resume from an earlier revision.
+    /// </summary>
+    private long _reported;
 
     /// <summary>Events for synced watchers.</summary>
     public StagedEvents NewEvents { get; } = new(queue, budget);
@@ -71,7 +78,7 @@ internal sealed class ChannelWatchers(
         Release(watcher);
         queue.Enqueue(new() { WatchId = watchId, IsCanceled = true, Revision = ReadRevision() }, watcher);
         wake();
-        TrySendRequestedProgress();
+        TrySendProgress();
     }
 
     /// <summary>Cancels a watcher whose next revision has already been compacted.</summary>
@@ -82,7 +89,7 @@ internal sealed class ChannelWatchers(
         Release(watcher);
         queue.Enqueue(new() { WatchId = watcher.Id, IsCanceled = true, CompactRevision = compacted }, watcher);
         if (_watchers.Count > 0)
-            TrySendRequestedProgress();
+            TrySendProgress();
         wake();
     }
 
@@ -90,20 +97,36 @@ internal sealed class ChannelWatchers(
     public void RequestProgress()
     {
         _isProgressRequested = _watchers.Count > 0;
-        TrySendRequestedProgress();
+        TrySendProgress();
     }
 
     /// <summary>Sends periodic progress notifications to the watchers that requested them and have not received events recently.</summary>
     public void SendProgress()
     {
-        foreach (var watcher in _watchers.Values)
+        _isPeriodicProgressDue = true;
+        TrySendProgress();
+    }
+
+    /// <summary>Records that the client has received the history up to a revision.</summary>
+    public void RecordReported(long revision) => _reported = Math.Max(_reported, revision);
+
+    /// <summary>Sends the notifications that are due, unless they must wait for a dispatch or for unsynced watchers.</summary>
+    public void TrySendProgress()
+    {
+        var isRequestDue = _isProgressRequested && _unsyncedCount == 0;
+        if (!isRequestDue && !_isPeriodicProgressDue)
+            return;
+        if (synced.Revision < _reported)
         {
-            if (!watcher.NotifiesProgress || !watcher.IsSynced || !watcher.AcceptsProgress(synced.Revision))
-                continue;
-            if (!watcher.HasRecentEvents)
-                queue.Enqueue(new() { WatchId = watcher.Id, Revision = synced.Revision }, watcher);
-            watcher.HasRecentEvents = false;
+            synced.RetryProgressAfterDispatch(this);
+            return;
         }
+
+        if (_isPeriodicProgressDue)
+            SendPeriodicProgress();
+        if (isRequestDue)
+            SendRequestedProgress();
+        wake();
     }
 
     /// <summary>Makes staged events available to the client.</summary>
@@ -140,7 +163,7 @@ internal sealed class ChannelWatchers(
     public void OnSynced()
     {
         CountUnsynced(-1);
-        TrySendRequestedProgress();
+        TrySendProgress();
     }
 
     /// <summary>
@@ -230,22 +253,33 @@ internal sealed class ChannelWatchers(
         budget.AddUnsyncedWatchers(change);
     }
 
-    private void TrySendRequestedProgress()
+    private void SendPeriodicProgress()
     {
-        if (!_isProgressRequested || _unsyncedCount > 0)
-            return;
+        _isPeriodicProgressDue = false;
+        foreach (var watcher in _watchers.Values)
+        {
+            if (!watcher.NotifiesProgress || !watcher.IsSynced || !watcher.AcceptsProgress(synced.Revision))
+                continue;
+            if (!watcher.HasRecentEvents)
+                queue.Enqueue(new() { WatchId = watcher.Id, Revision = synced.Revision }, watcher);
+            watcher.HasRecentEvents = false;
+        }
+    }
+
+    private void SendRequestedProgress()
+    {
         _isProgressRequested = false;
 
         // The notification applies to all watchers. As in etcd, the request is dropped if one of them starts in the future.
-        if (!_watchers.Values.All(watcher => watcher.AcceptsProgress(synced.Revision)))
-            return;
-        queue.EnqueueForAll(new() { WatchId = WatchMessage.NoWatch, Revision = synced.Revision }, _watchers.Values);
-        wake();
+        if (_watchers.Values.All(watcher => watcher.AcceptsProgress(synced.Revision)))
+            queue.EnqueueForAll(new() { WatchId = WatchMessage.NoWatch, Revision = synced.Revision }, _watchers.Values);
     }
 
+    /// <summary>Returns the store's revision for the header of a message.</summary>
     private long ReadRevision()
     {
         using var view = store.OpenView();
+        RecordReported(view.Revision);
         return view.Revision;
     }
 }

@@ -12,6 +12,7 @@ internal sealed class SyncedWatchers(WatchLimits limits, long revision)
 {
     private readonly WatchIndex _index = new();
     private readonly HashSet<ChannelWatchers> _receivers = [];
+    private readonly HashSet<ChannelWatchers> _awaitingProgress = [];
 
     /// <summary>The matching events of the current revision, each with the index range of its watchers in <see cref="_found"/>.</summary>
     private readonly List<(EncodedEvent Event, Range Watchers)> _matches = [];
@@ -46,6 +47,8 @@ internal sealed class SyncedWatchers(WatchLimits limits, long revision)
         _index.Remove(watcher);
     }
 
+    public void RetryProgressAfterDispatch(ChannelWatchers channel) => _awaitingProgress.Add(channel);
+
     /// <summary>Queues each event for all matching watchers.</summary>
     public void Dispatch(IReadOnlyList<PublishedBatch> batches)
     {
@@ -63,6 +66,11 @@ internal sealed class SyncedWatchers(WatchLimits limits, long revision)
         }
 
         Flush();
+        if (_awaitingProgress.Count == 0)
+            return;
+        var channels = _awaitingProgress.Where(static channel => !channel.IsClosed).ToList();
+        _awaitingProgress.Clear();
+        channels.ForEach(static channel => channel.TrySendProgress());
     }
 
     private void Match(StoreEvent change, StoreView? view)
@@ -105,10 +113,17 @@ internal sealed class SyncedWatchers(WatchLimits limits, long revision)
         if (!watcher.IsSynced)
             return;
         _receivers.Add(watcher.Channel);
-        if (watcher.Channel.NewEvents.TryAdd(watcher, change))
-            EventsSent++;
-        else
-            Unsync(watcher, change.Revision); // the client is a slow consumer
+        try
+        {
+            if (watcher.Channel.NewEvents.TryAdd(watcher, change))
+                EventsSent++;
+            else
+                Unsync(watcher, change.Revision); // the client is a slow consumer
+        }
+        catch (Exception error) when (error is IOException or InvalidDataException)
+        {
+            watcher.Channel.Fail(error); // a large previous value is unreadable
+        }
     }
 
     /// <summary>Lets a watcher catch up from the history, starting at the given revision.</summary>

@@ -134,7 +134,11 @@ internal sealed class UnsyncedWatchers(WatchLimits limits, SyncedWatchers synced
     {
         var group = _reading!;
         foreach (var channel in reader.Receivers)
+        {
+            channel.RecordReported(last);
             channel.Flush(channel.HistoricalEvents);
+        }
+
         foreach (var watcher in reader.Overflowed.Concat(_canceled))
             group.Remove(watcher);
         group.Next = Math.Max(group.Next, last + 1);

@@ -216,7 +216,6 @@ public sealed class WatchHub
     {
         lock (_lock)
             channel.SendProgress();
-        channel.Wake();
     }
 
     /// <summary>

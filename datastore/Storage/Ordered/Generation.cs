@@ -11,11 +11,13 @@ namespace Raft.Storage.Ordered;
 /// </summary>
 internal sealed class Generation
 {
+    private readonly StoreDamage _damage;
     private int _references = 1;
     private bool _isObsolete;
 
-    private Generation(RocksDatabase database, string path)
+    private Generation(RocksDatabase database, string path, StoreDamage damage)
     {
+        _damage = damage;
         Database = database;
         Path = path;
         Purge = new(database);
@@ -28,12 +30,16 @@ internal sealed class Generation
     public DeletionPurge Purge { get; }
 
     /// <exception cref="StoreException">RocksDB cannot open the files.</exception>
-    public static Generation Open(string path, RocksSettings settings, bool create)
+    public static Generation Open(string path, RocksSettings settings, StoreDamage damage, bool create)
     {
         try
         {
             settings.SetCreate(create);
-            return new(RocksDatabase.Open(path, settings.Keys, settings.Values), path);
+            return new(RocksDatabase.Open(path, settings.Keys, settings.Values), path, damage);
+        }
+        catch (RocksException error) when (error.IsNewerFormat)
+        {
+            throw new Protocol.NewerDataException($"The store in '{path}' has a file of a newer RocksDB: {error.Message}.");
         }
         catch (RocksException error) when (error.IsInUse)
         {
@@ -116,5 +122,5 @@ internal sealed class Generation
         key is [IOrderedStore.ValueKeyspace, ..] ? Database.ValueFamily : Database.DefaultFamily;
 
     /// <summary>Creates the exception for a failed read.</summary>
-    public StoreException ReadError(RocksException error) => new($"Cannot read the store in '{Path}': {error.Message}", error);
+    public StoreException ReadError(RocksException error) => _damage.Report($"Cannot read the store in '{Path}'", error);
 }

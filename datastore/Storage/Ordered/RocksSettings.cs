@@ -54,6 +54,7 @@ internal sealed class RocksSettings : IDisposable
         Configure(
             Keys,
             KeyTables,
+            $"max_open_files={options.OpenFilesMax ?? -1}",
             $"max_background_jobs={options.BackgroundThreads}",
             $"write_buffer_size={options.WriteBufferBytes}",
             $"level0_file_num_compaction_trigger={options.Level0FilesMin}");

@@ -12,6 +12,7 @@ namespace Raft.Storage.Ordered;
 /// A member's RocksDB-backed store. Its directory contains one database and a file that points to it:
 /// <code>
 /// CURRENT                      name of the current generation
+/// DAMAGED                      exists if a checksum error has been found
 /// generation-0000000000000001  a RocksDB database
 /// </code>
 /// A snapshot is installed as the next generation. The CURRENT file is then replaced atomically, so that a crash cannot leave a mixture of
@@ -37,10 +38,13 @@ public sealed class RocksStore : IStateStore, ISnapshotReceiver
     private int _snapshots;
     private bool _disposed;
 
-    private RocksStore(string path, string staging, StoreOptions options, RocksSettings settings, Generation current, ulong number)
+    private RocksStore(
+        string path, string staging, StoreOptions options, RocksSettings settings, Generation current, ulong number, StoreDamage damage)
     {
-        (_path, _staging, _options, _settings, _current, _number) = (path, staging, options, settings, current, number);
+        (_path, _staging, _options, _settings, _current, _number, Damage) = (path, staging, options, settings, current, number, damage);
     }
+
+    public StoreDamage Damage { get; }
 
     public (long Total, long InUse) SizeBytes
     {
@@ -95,13 +99,15 @@ public sealed class RocksStore : IStateStore, ISnapshotReceiver
         }
 
         var settings = new RocksSettings(options);
-        var current = Generation.Open(Path.Combine(path, name), settings, create: isNew);
+        var damage = new StoreDamage(path);
+        var current = Generation.Open(Path.Combine(path, name), settings, damage, create: isNew);
+        damage.Recheck(current.Database);
         if (isNew)
         {
             SetCurrent(disk, name);
         }
 
-        return new(path, staging, options, settings, current, number);
+        return new(path, staging, options, settings, current, number, damage);
     }
 
     public byte[]? Get(ReadOnlySpan<byte> key)
@@ -153,7 +159,7 @@ public sealed class RocksStore : IStateStore, ISnapshotReceiver
         }
         catch (RocksException error)
         {
-            throw new StoreException($"Cannot write to the store in '{_path}': {error.Message}", error);
+            throw Damage.Report($"Cannot write to the store in '{_path}'", error);
         }
     }
 
@@ -191,12 +197,31 @@ public sealed class RocksStore : IStateStore, ISnapshotReceiver
             _size.Invalidate();
             if (!isCompacted)
             {
-                throw new StoreException(
-                    $"Cannot rewrite the store in '{_path}'. The volume may be too small for a second copy of the data, or a file may be "
-                    + $"damaged. See '{Path.Combine(generation.Path, "LOG")}' for the cause.");
+                throw ExplainFailedRewrite(generation);
             }
         }).ConfigureAwait(false);
         return isComplete;
+    }
+
+    /// <summary>RocksDB rejects all writes after a merge has failed, and only the rejection names the cause.</summary>
+    private StoreException ExplainFailedRewrite(Generation generation)
+    {
+        var failure = $"Cannot rewrite the store in '{_path}'";
+        try
+        {
+            using var empty = new WriteBatch();
+            generation.Database.Write(empty);
+        }
+        catch (RocksException error) when (error.IsCorruption)
+        {
+            return Damage.Report(failure, error);
+        }
+        catch (RocksException)
+        {
+            // A full disk, for which the following advice is more useful.
+        }
+
+        return new($"{failure}. The volume may be too small for a second copy of the data. See '{generation.Path}/LOG' for the cause.");
     }
 
     /// <remarks>
@@ -208,7 +233,7 @@ public sealed class RocksStore : IStateStore, ISnapshotReceiver
         var path = Path.Combine(_staging, $"out-{Interlocked.Increment(ref _snapshots)}");
         SaveCheckpoint(path);
         StorageMetrics.SnapshotSeconds.Record(Stopwatch.GetElapsedTime(started).TotalSeconds);
-        return new CheckpointSnapshot(path);
+        return new CheckpointSnapshot(path, Damage);
     }
 
     /// <summary>Creates an independent store with the same data in an empty directory on the same volume, using hard links.</summary>
@@ -238,7 +263,7 @@ public sealed class RocksStore : IStateStore, ISnapshotReceiver
         Generation next;
         try
         {
-            next = Generation.Open(path, _settings, create: false);
+            next = Generation.Open(path, _settings, Damage, create: false);
         }
         catch (StoreException)
         {
@@ -293,7 +318,7 @@ public sealed class RocksStore : IStateStore, ISnapshotReceiver
         }
         catch (RocksException error)
         {
-            throw new StoreException($"Cannot create a snapshot of the store in '{_path}': {error.Message}", error);
+            throw Damage.Report($"Cannot create a snapshot of the store in '{_path}'", error);
         }
         finally
         {
@@ -310,7 +335,7 @@ public sealed class RocksStore : IStateStore, ISnapshotReceiver
         }
         catch (RocksException error)
         {
-            throw new StoreException($"Cannot flush the store in '{_path}': {error.Message}", error);
+            throw Damage.Report($"Cannot flush the store in '{_path}'", error);
         }
 
         StorageMetrics.StoreFlushSeconds.Record(Stopwatch.GetElapsedTime(started).TotalSeconds);

@@ -3,6 +3,7 @@
 using System.Buffers;
 using Raft.Node.Ports;
 using Raft.Storage.Disk;
+using Raft.Storage.Rocks;
 
 namespace Raft.Storage.Ordered;
 
@@ -10,11 +11,12 @@ namespace Raft.Storage.Ordered;
 internal sealed class CheckpointSnapshot : IStateSnapshot
 {
     private readonly string _path;
+    private readonly StoreDamage _damage;
     private int _disposed;
 
-    public CheckpointSnapshot(string path)
+    public CheckpointSnapshot(string path, StoreDamage damage)
     {
-        _path = path;
+        (_path, _damage) = (path, damage);
         Files =
         [
             .. new DirectoryInfo(path).EnumerateFiles().OrderBy(file => file.Name, StringComparer.Ordinal)
@@ -28,6 +30,18 @@ internal sealed class CheckpointSnapshot : IStateSnapshot
         Files.Any(file => file.Path == path)
             ? new FileStream(Path.Combine(_path, path), FileMode.Open, FileAccess.Read, FileShare.Read, 0, useAsync: true)
             : throw new FileNotFoundException($"The snapshot does not contain the file '{path}'.");
+
+    public async Task VerifyAsync()
+    {
+        try
+        {
+            await SnapshotFiles.VerifyAsync(_path).ConfigureAwait(false);
+        }
+        catch (RocksException error)
+        {
+            throw _damage.Report("Cannot verify a snapshot of the store", error);
+        }
+    }
 
     public void Dispose()
     {
@@ -82,6 +96,7 @@ internal sealed class StagedSnapshot : IReceivedSnapshot
         await CloseFileAsync().ConfigureAwait(false);
         cancellation.ThrowIfCancellationRequested();
         NativeFile.Calls.SyncDirectory(_path!);
+        await SnapshotFiles.VerifyAsync(_path!).ConfigureAwait(false);
         _isComplete = true;
     }
 
@@ -139,4 +154,20 @@ internal sealed class StagedSnapshot : IReceivedSnapshot
             await file.DisposeAsync().ConfigureAwait(false);
         }
     }
+}
+
+/// <summary>Checks the files of a snapshot. The checksums of a transfer cannot do this, because they match damaged files too.</summary>
+file static class SnapshotFiles
+{
+    private static readonly StoreOptions Frugal = new() { BlockCacheBytes = 1 << 20, WriteBufferBytes = 1 << 20, OpenFilesMax = 20 };
+
+    /// <exception cref="RocksException">A file is damaged, missing or unreadable.</exception>
+    public static Task VerifyAsync(string path) => Task.Factory.StartNew(
+        () =>
+        {
+            using var settings = new RocksSettings(Frugal);
+            using var database = RocksDatabase.Open(path, settings.Keys, settings.Values, isReadOnly: true);
+            database.VerifyChecksums();
+        },
+        CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 }

@@ -2,7 +2,7 @@
 
 namespace Raft.Storage.Ordered;
 
-/// <summary>Thrown when the store is damaged or cannot be read or written. The member must stop.</summary>
+/// <summary>Thrown when the store is damaged or cannot be read or written.</summary>
 /// <param name="message">Describes the problem and how to fix it.</param>
 /// <param name="cause">The error that RocksDB returned.</param>
 public sealed class StoreException(string message, Exception? cause = null) : IOException(message, cause);

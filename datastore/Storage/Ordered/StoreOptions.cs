@@ -20,6 +20,9 @@ public sealed record StoreOptions
     /// </summary>
     public int Level0FilesMin { get; init; } = 16;
 
+    /// <summary>Number of files that the store keeps open, or null to keep all of them open.</summary>
+    public int? OpenFilesMax { get; init; }
+
     /// <summary>Number of threads for flushes and compactions.</summary>
     public int BackgroundThreads { get; init; } = 2;
 

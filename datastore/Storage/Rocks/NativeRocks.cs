@@ -56,6 +56,13 @@ internal static unsafe partial class NativeRocks
     internal static partial nint Open(
         nint options, string path, int count, string[] names, nint* familyOptions, nint* families, ref nint error);
 
+    [LibraryImport(Library, EntryPoint = "rocksdb_open_for_read_only_column_families", StringMarshalling = StringMarshalling.Utf8)]
+    internal static partial nint OpenReadOnly(
+        nint options, string path, int count, string[] names, nint* familyOptions, nint* families, byte failsIfLogExists, ref nint error);
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_verify_checksum")]
+    internal static partial void VerifyChecksums(nint database, ref nint error);
+
     [LibraryImport(Library, EntryPoint = "rocksdb_list_column_families", StringMarshalling = StringMarshalling.Utf8)]
     internal static partial nint* ListFamilies(nint options, string path, out nuint count, ref nint error);
 
@@ -89,6 +96,12 @@ internal static unsafe partial class NativeRocks
     [LibraryImport(Library, EntryPoint = "rocksdb_compact_range_cf_opt")]
     internal static partial void CompactRange(
         nint database, nint family, nint options, byte* from, nuint fromBytes, byte* until, nuint untilBytes);
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_disable_manual_compaction")]
+    internal static partial void DisableManualCompaction(nint database);
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_enable_manual_compaction")]
+    internal static partial void EnableManualCompaction(nint database);
 
     [LibraryImport(Library, EntryPoint = "rocksdb_compactoptions_create")]
     internal static partial nint CreateCompactOptions();

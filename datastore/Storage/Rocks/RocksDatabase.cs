@@ -24,6 +24,7 @@ internal sealed unsafe class RocksDatabase : IDisposable
     private readonly ReaderWriterLockSlim _familyLock = new();
 
     private volatile nint[] _families;
+    private volatile bool _isCreatingFamily;
 
     private RocksDatabase(nint handle, nint[] families) => (_handle, _families) = (handle, families);
 
@@ -33,14 +34,16 @@ internal sealed unsafe class RocksDatabase : IDisposable
     public nint? ValueFamily => _families is [_, var values] ? values : null;
 
     /// <exception cref="RocksException">The files are damaged, locked or missing.</exception>
-    public static RocksDatabase Open(string path, nint options, nint valueOptions)
+    public static RocksDatabase Open(string path, nint options, nint valueOptions, bool isReadOnly = false)
     {
         var error = nint.Zero;
         var families = new nint[File.Exists(Path.Combine(path, "CURRENT")) ? CountFamilies(path, options) : 1];
         var familyOptions = stackalloc nint[] { options, valueOptions };
         fixed (nint* handles = families)
         {
-            var handle = NativeRocks.Open(options, path, families.Length, FamilyNames, familyOptions, handles, ref error);
+            var handle = isReadOnly
+                ? NativeRocks.OpenReadOnly(options, path, families.Length, FamilyNames, familyOptions, handles, 0, ref error)
+                : NativeRocks.Open(options, path, families.Length, FamilyNames, familyOptions, handles, ref error);
             RocksException.ThrowIf(error);
             return new(handle, families);
         }
@@ -50,9 +53,13 @@ internal sealed unsafe class RocksDatabase : IDisposable
     public nint CreateValueFamily(nint options)
     {
         var error = nint.Zero;
+        _isCreatingFamily = true;
+        NativeRocks.DisableManualCompaction(_handle); // a compaction could hold the lock for minutes
         _familyLock.EnterWriteLock();
         var family = NativeRocks.CreateFamily(_handle, options, FamilyNames[1], ref error);
         _families = error == 0 ? [DefaultFamily, family] : _families;
+        NativeRocks.EnableManualCompaction(_handle);
+        _isCreatingFamily = false;
         _familyLock.ExitWriteLock();
         RocksException.ThrowIf(error);
         return family;
@@ -88,10 +95,26 @@ internal sealed unsafe class RocksDatabase : IDisposable
         var before = GetProperty(Errors);
         fixed (byte* from = first, until = last)
         {
-            NativeRocks.CompactRange(_handle, family, CompactOptions, from, (nuint)first.Length, until, (nuint)last.Length);
+            // A compaction starts with a flush, so it needs the lock too. It runs again if the creation of the family interrupts it.
+            for (var isInterrupted = true; isInterrupted;)
+            {
+                _familyLock.EnterReadLock();
+                NativeRocks.CompactRange(_handle, family, CompactOptions, from, (nuint)first.Length, until, (nuint)last.Length);
+                isInterrupted = _isCreatingFamily;
+                _familyLock.ExitReadLock();
+            }
         }
 
         return GetProperty(Errors) == before;
+    }
+
+    /// <summary>Reads all blocks of all files, bypassing the cache.</summary>
+    /// <exception cref="RocksException">A file is damaged or cannot be read.</exception>
+    public void VerifyChecksums()
+    {
+        var error = nint.Zero;
+        NativeRocks.VerifyChecksums(_handle, ref error);
+        RocksException.ThrowIf(error);
     }
 
     /// <summary>Waits until all snapshots that precede the latest write have been released. Returns false if the timeout expires.</summary>

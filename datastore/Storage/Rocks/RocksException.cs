@@ -11,12 +11,13 @@ internal sealed class RocksException(string message) : IOException(message)
     public bool IsInUse =>
         Message.Contains("While lock file", StringComparison.Ordinal) || Message.Contains("lock hold by", StringComparison.Ordinal);
 
-    /// <summary>
-    /// Whether files are damaged or missing. Excludes files in a newer format, which RocksDB reports as corrupt even though they are
-    /// intact.
-    /// </summary>
-    public bool IsCorruption =>
-        Message.StartsWith("Corruption", StringComparison.Ordinal) && !Message.Contains("newer version", StringComparison.Ordinal);
+    /// <summary>Whether a file has a format that only a newer RocksDB can read. RocksDB reports such a file as corrupt.</summary>
+    public bool IsNewerFormat =>
+        Message.Contains("newer version", StringComparison.Ordinal)
+        || Message.Contains("unsupported format_version", StringComparison.Ordinal);
+
+    /// <summary>Whether files are damaged or missing.</summary>
+    public bool IsCorruption => Message.StartsWith("Corruption", StringComparison.Ordinal) && !IsNewerFormat;
 
     /// <summary>Throws an exception if a call has returned an error, and frees the error message.</summary>
     public static void ThrowIf(nint error)

@@ -15,11 +15,11 @@ namespace Raft.Transport.Listening;
 internal sealed class PeerListenerFactory(PeerConnectionHandler handler, IOptions<SocketTransportOptions> options, ILoggerFactory loggers)
     : IConnectionListenerFactory, IConnectionListenerFactorySelector
 {
-    private readonly List<EndPoint> _endpoints = [];
+    private readonly Dictionary<EndPoint, IConnectionLimit?> _endpoints = new(ReferenceEqualityComparer.Instance);
 
-    public void Add(EndPoint endpoint) => _endpoints.Add(endpoint);
+    public void Add(EndPoint endpoint, IConnectionLimit? limit) => _endpoints.Add(endpoint, limit);
 
-    public bool CanBind(EndPoint endpoint) => _endpoints.Exists(known => ReferenceEquals(known, endpoint));
+    public bool CanBind(EndPoint endpoint) => _endpoints.ContainsKey(endpoint);
 
     public ValueTask<IConnectionListener> BindAsync(EndPoint endpoint, CancellationToken cancellationToken = default)
     {
@@ -35,7 +35,7 @@ internal sealed class PeerListenerFactory(PeerConnectionHandler handler, IOption
         }
 
         var kestrel = new SocketConnectionContextFactory(new(), loggers.CreateLogger<SocketConnectionContextFactory>());
-        return new(new PeerListener(socket, handler, kestrel));
+        return new(new PeerListener(socket, handler, kestrel, _endpoints[endpoint]));
     }
 }
 
@@ -54,12 +54,13 @@ internal sealed class PeerListener : IConnectionListener
     private readonly PeerConnectionHandler _handler;
     private readonly SocketConnectionContextFactory _kestrel;
     private readonly Channel<ConnectionContext> _kestrelConnections = Channel.CreateUnbounded<ConnectionContext>();
+    private readonly IConnectionLimit? _limit;
     private readonly Task _accepting;
     private int _threads;
 
-    public PeerListener(Socket socket, PeerConnectionHandler handler, SocketConnectionContextFactory kestrel)
+    public PeerListener(Socket socket, PeerConnectionHandler handler, SocketConnectionContextFactory kestrel, IConnectionLimit? limit)
     {
-        (_socket, _handler, _kestrel, EndPoint) = (socket, handler, kestrel, socket.LocalEndPoint!);
+        (_socket, _handler, _kestrel, _limit, EndPoint) = (socket, handler, kestrel, limit, socket.LocalEndPoint!);
         _accepting = AcceptConnectionsAsync();
     }
 
@@ -109,6 +110,12 @@ internal sealed class PeerListener : IConnectionListener
 
     private void Serve(Socket socket)
     {
+        if (_limit?.TryAcquire() == false)
+        {
+            socket.Dispose();
+            return;
+        }
+
         if (Interlocked.Increment(ref _threads) > ThreadsMax)
         {
             Interlocked.Decrement(ref _threads);
@@ -133,7 +140,7 @@ internal sealed class PeerListener : IConnectionListener
         }
         catch (Exception error) when (error is SocketException or ObjectDisposedException)
         {
-            socket.Dispose(); // the connection has failed, or this member is stopping
+            Close(socket); // the connection has failed, or this member is stopping
         }
 
         Interlocked.Decrement(ref _threads);
@@ -157,7 +164,7 @@ internal sealed class PeerListener : IConnectionListener
         }
         finally
         {
-            socket.Dispose();
+            Close(socket);
             Interlocked.Decrement(ref _threads);
         }
     }
@@ -166,7 +173,13 @@ internal sealed class PeerListener : IConnectionListener
     {
         if (!_kestrelConnections.Writer.TryWrite(_kestrel.Create(socket)))
         {
-            socket.Dispose();
+            Close(socket);
         }
+    }
+
+    private void Close(Socket socket)
+    {
+        socket.Dispose();
+        _limit?.Release();
     }
 }

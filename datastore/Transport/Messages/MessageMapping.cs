@@ -28,6 +28,7 @@ internal static class MessageMapping
             HintTerm = message.Hint.Term.Value,
             HintIndex = message.Hint.Index.Value,
             Context = message.Context,
+            Health = message.Health is { } health ? new() { Ailment = (uint)health.Ailment } : null,
         };
         foreach (var entry in message.Entries)
         {
@@ -70,6 +71,7 @@ internal static class MessageMapping
             Reject = wire.Reject,
             Hint = CreateId(wire.HintTerm, wire.HintIndex),
             Context = wire.Context,
+            Health = wire.Health is { } health ? new((Ailment)health.Ailment) : null,
             Entries = ReadEntries(wire),
             Snapshot = wire.Snapshot is { } snapshot
                 ? new(

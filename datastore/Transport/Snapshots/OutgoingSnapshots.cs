@@ -19,12 +19,22 @@ namespace Raft.Transport.Snapshots;
 /// </summary>
 internal sealed class OutgoingSnapshots(PeerOptions options, ILogger logger)
 {
+    /// <summary>The receiver verifies the snapshot before it confirms it. A slow disk reads this much per idle timeout.</summary>
+    private const long BytesVerifiedPerTimeout = 512L << 20;
+
     /// <summary>Sends the snapshot to the first URL that accepts it. Does not throw exceptions.</summary>
     /// <returns>Whether the receiver has stored the snapshot.</returns>
     public async Task<bool> SendAsync(
         Message message, IStateSnapshot snapshot, IReadOnlyList<string> urls, CancellationToken cancellation)
     {
         var error = "the member has no peer URL";
+        var verifying = snapshot.VerifyAsync();
+        await verifying.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (verifying.Exception is { } damage)
+        {
+            (urls, error) = ([], damage.InnerException!.Message);
+        }
+
         foreach (var url in urls)
         {
             var started = Stopwatch.GetTimestamp();
@@ -92,6 +102,7 @@ internal sealed class OutgoingSnapshots(PeerOptions options, ILogger logger)
             }
 
             await SendAsync(new() { End = true }).ConfigureAwait(false);
+            progress.CancelAfter(options.SnapshotIdleTimeout * (1 + (total / BytesVerifiedPerTimeout)));
             return total;
         }
         finally

@@ -105,7 +105,7 @@ on_processes() {
 cluster_kill() { on_processes "$1" "$2" 'kill -9 $pid'; }
 cluster_block_peers() { on_processes "$1" "$2" "$block_peers"; }
 cluster_unblock_peers() { on_processes "$1" "$2" "$unblock_peers"; }
-cluster_damage() { on_processes "$1" "$2" "$damage_log"; }
+cluster_damage() { on_processes "$1" "$2" "$3"; }
 cluster_kill_store_leader() { echo 'the store of a kind cluster is etcd' >&2; return "$unsupported"; }
 cluster_isolate_node() { echo 'cannot disconnect the nodes of a kind cluster' >&2; return "$unsupported"; }
 cluster_host_address() { echo 'the pods of a kind cluster may have no route to this machine' >&2; return "$unsupported"; }

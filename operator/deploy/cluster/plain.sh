@@ -81,4 +81,4 @@ on_processes() {
 cluster_kill() { on_processes "$1" "$2" 'kill -KILL $pid'; }
 cluster_block_peers() { on_processes "$1" "$2" "$block_peers"; }
 cluster_unblock_peers() { on_processes "$1" "$2" "$unblock_peers"; }
-cluster_damage() { on_processes "$1" "$2" "$damage_log"; }
+cluster_damage() { on_processes "$1" "$2" "$3"; }

@@ -30,6 +30,9 @@ internal sealed class Machine(string repository)
     /// <summary>Overwrites part of a datastore pod's write-ahead log, then kills its process.</summary>
     public Task DamageAsync(string ns, string pod) => RunAsync("damage", ns, pod);
 
+    /// <summary>Overwrites part of the largest store file of a datastore pod, which keeps running.</summary>
+    public Task DamageStoreAsync(string ns, string pod) => RunAsync("damage-store", ns, pod);
+
     /// <summary>Drops a datastore pod's peer traffic until <see cref="UnblockPeersAsync"/> is called.</summary>
     public Task BlockPeersAsync(string ns, string pod) => RunAsync("block", ns, pod);
 

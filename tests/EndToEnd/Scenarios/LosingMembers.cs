@@ -1,5 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using Google.Protobuf;
+using Grpc.Core;
+using Raft.EndToEnd.Tests.Environment;
+
 namespace Raft.EndToEnd.Tests.Scenarios;
 
 /// <summary>Tests recovery from killed processes and from deleted pods and volumes, including on the leader and the first member.</summary>
@@ -39,28 +43,41 @@ public sealed class LosingMembers(RunningCluster running) : IClassFixture<Runnin
     }
 
     /// <summary>The damaged volume's reclaim policy is changed, so that the volume is retained for analysis.</summary>
-    [Fact]
-    public async Task A_member_with_damaged_data_is_replaced()
+    [Theory]
+    [InlineData("log of a follower")]
+    [InlineData("store of the leader")]
+    public async Task A_member_with_damaged_data_is_replaced(string part)
     {
-        var volume = "";
+        var (volume, isStore) = ("", part.StartsWith("store", StringComparison.Ordinal));
+        var machine = running.Environment.Kubernetes.Machine;
         var outcome = await _cluster.UnderLoadAsync(
-            "damage the log of a follower",
+            $"damage the {part}",
             async client =>
             {
                 var leader = await _cluster.Membership.LeaderAsync();
-                var pod = (await _cluster.Membership.PodsAsync()).First(pod => pod.Metadata.Name != leader.Name).Metadata.Name;
+                var pod = (await _cluster.Membership.PodsAsync()).Select(pod => pod.Metadata.Name).First(name => name == leader.Name == isStore);
                 var before = await ClaimAsync(pod, "{.metadata.uid}");
                 volume = await ClaimAsync(pod, "{.spec.volumeName}");
-                await running.Environment.Kubernetes.Machine.DamageAsync(EndToEndEnvironment.Namespace, pod);
+                await (isStore ? DamageStoreAsync(leader) : machine.DamageAsync(EndToEndEnvironment.Namespace, pod));
                 await Until.NoProblemAsync("the replacement of the volume", TimeSpan.FromMinutes(5), async _ =>
                     await ClaimAsync(pod, "{.metadata.uid}") == before ? "the damaged volume is still in use" : null);
                 await client.WaitForWritesAsync(100, TimeSpan.FromMinutes(1));
             },
             () => _cluster.WaitUntilStableAsync(3));
-        outcome.LostNothing().FailedNoWrite().ChangedLeaderAtMost(0);
+        outcome.LostNothing().FailedNoWrite().ChangedLeaderAtMost(isStore ? 1 : 0);
         var policy = await _cluster.KubectlAsync("get", "pv", volume, "-o", "jsonpath={.spec.persistentVolumeReclaimPolicy}");
         Assert.Equal("Retain", policy);
         await _cluster.KubectlAsync("delete", "pv", volume, "--wait=false");
+
+        async Task DamageStoreAsync(MemberConnection member)
+        {
+            // No cache holds a large value, so the read meets the damage.
+            var key = ByteString.CopyFromUtf8("large");
+            await member.KeyValue.PutAsync(new() { Key = key, Value = ByteString.CopyFrom(new byte[1 << 20]) });
+            await member.Maintenance.DefragmentAsync(new());
+            await machine.DamageStoreAsync(EndToEndEnvironment.Namespace, member.Name);
+            await Assert.ThrowsAsync<RpcException>(() => member.KeyValue.RangeAsync(new() { Key = key }).ResponseAsync);
+        }
 
         Task<string> ClaimAsync(string pod, string field) => _cluster.KubectlAsync("get", "pvc", $"data-{pod}", "-o", $"jsonpath={field}");
     }

@@ -80,6 +80,8 @@ public sealed class CheckTests
     {
         var record = new WatchRecord("watcher", 11);
         Assert.Null(record.Take([Put("a", "1", 11), Put("a", "2", 12, 11, 2)]));
+        Assert.Null(record.CheckProgress(12));
+        Assert.All([11, 13], revision => Assert.NotNull(record.CheckProgress(revision)));
         Assert.Contains("after all events before revision 13", record.Take([Put("a", "2", 12, 11, 2)]), StringComparison.Ordinal);
         Assert.Contains("compacted only up to revision 13", record.SkipTo(13), StringComparison.Ordinal);
     }

@@ -51,12 +51,14 @@ internal sealed class RobustnessRun(TestbedCluster cluster, int seed, Action<str
         string Generation() => $"{round}.{(int)((_clock.Elapsed - started) / GenerationDuration)}";
         var clients = Enumerable.Range(0, Clients)
             .Select(number => new RecordingClient(number, seed + number, cluster.All, history, _clock, ReportViolation)).ToList();
+        using var goClient = new GoClient(cluster.All, history, _clock, ReportViolation);
         await using var backgroundClients = new BackgroundClients(seed + Clients, cluster.All, firstRevision, _clock, ReportViolation);
         try
         {
             var restarting = cluster.RestartExitedMembersAsync(stopping.Token);
             var working = clients
                 .Select(client => Task.Run(() => client.WorkAsync(Generation, stopping.Token)))
+                .Append(goClient.WorkAsync(round, Clients, seed, stopping.Token))
                 .Append(backgroundClients.HoldLeasesAsync(stopping.Token)).ToList();
             try
             {
@@ -79,6 +81,8 @@ internal sealed class RobustnessRun(TestbedCluster cluster, int seed, Action<str
             clients.ForEach(client => client.Dispose());
         }
 
+        if (goClient.Notifications == 0)
+            ReportViolation("the Go client has received no progress notification");
         await WaitForLeaseExpiryAsync();
         var lastRevision = await CompareMembersAsync();
         if (!await backgroundClients.WaitForRevisionAsync(lastRevision, new ActiveTimeout(ProgressTimeout)))

@@ -9,6 +9,7 @@ CDPATH='' cd "$(dirname "$0")"
 # shellcheck source=operator/deploy/prerequisites.sh
 source ../../../operator/deploy/prerequisites.sh
 need_packages iproute2 iptables gcc libc6-dev
+Workload/go-client/build.sh
 [ $# -gt 0 ] || set -- --minutes 5
 dotnet build Raft.Robustness.Tests.csproj -c Release --nologo -v quiet
 # Clean up even if the process was killed.

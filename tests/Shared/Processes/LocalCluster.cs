@@ -3,6 +3,7 @@
 using Grpc.Core;
 using Grpc.Net.Client;
 using Raft.Protocol.Etcd;
+using Raft.Protocol.V1;
 
 namespace Raft.Processes;
 
@@ -132,6 +133,20 @@ public sealed class LocalCluster : IAsyncDisposable
         using var response = await http.GetAsync(new Uri(member.MetricsUrl + Program.ReadyPath));
         return response.IsSuccessStatusCode;
     });
+
+    /// <summary>Waits until each member has applied the highest cluster version that it supports.</summary>
+    public async Task WaitForLatestVersionAsync()
+    {
+        foreach (var member in Members)
+        {
+            await WaitUntilAsync("the cluster version has risen", member, async () =>
+            {
+                using var call = new MemberStatus.MemberStatusClient(GetChannel(member)).Watch(new() { Once = true });
+                var status = await call.ResponseStream.ReadAllAsync().SingleAsync();
+                return status.ClusterVersion == status.MaxClusterVersion;
+            });
+        }
+    }
 
     /// <summary>Waits until all running members agree on a leader, and returns it.</summary>
     public async Task<LocalMember> WaitForLeaderAsync()

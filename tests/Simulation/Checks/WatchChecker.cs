@@ -79,7 +79,8 @@ internal sealed class WatchChecker(string name, ReferenceStore history, WatchCre
             FindNextEvent() is not { } missing || missing.Revision > revision,
             $"{name} is notified that it has all events up to revision {revision}, but it has not received "
             + $"{Describe(FindNextEvent()?.ToMessage(withPrevious: false))}");
-        Next = Math.Max(Next, revision + 1);
+        Verify(revision + 1 >= Next, $"{name} is notified of revision {revision}, although it had all events up to {Next - 1}");
+        Next = revision + 1;
     }
 
     private void OnEvent(Event received)

@@ -82,6 +82,10 @@ internal sealed class SimulatedWatcher
         var request = _watch.ToRequest();
         _cluster.Trace.Note(_member.Id, $"watcher {_number} watches from revision {request.StartRevision}");
         Send(opened => opened.Create(request));
+
+        // Like Kubernetes, ask for progress while the watcher may still be catching up.
+        if (_random.Below(2) == 0)
+            Send(static opened => opened.RequestProgress());
     }
 
     /// <summary>Sends a request to the member, which may be suspended.</summary>

@@ -140,6 +140,8 @@ internal sealed class SimulatedStore : IStateStore
 
         public Stream OpenFile(string path) => Stream.Null;
 
+        public Task VerifyAsync() => Task.CompletedTask;
+
         public ValueTask WriteAsync(string path, ReadOnlyMemory<byte> data, CancellationToken cancellation) => default;
 
         public ValueTask CompleteAsync(CancellationToken cancellation) => default;

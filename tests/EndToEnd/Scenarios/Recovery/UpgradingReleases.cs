@@ -87,8 +87,14 @@ public sealed class UpgradingReleases(SampleCluster shared) : RecoveryScenario(s
         await using var streams = await StreamingClient.StartAsync(Sample.Membership);
 
         await ChangeAsync($"upgrade the operator from {Third}", Third, () => Environment.Operator.InstallAsync());
-        await ChangeAsync($"upgrade from {Third}", Current, () => UseVersionAsync(Current));
+        await Sample.PatchAsync("""{"updates": {"holdClusterVersion": true}}""");
+        await ChangeAsync($"upgrade from {Third}, and hold the version", Current, () => UseVersionAsync(Current));
         await ChangeAsync($"roll back to {Third}", Third, () => UseVersionAsync(Third));
+        await ChangeAsync($"upgrade from {Third}", Current, async () =>
+        {
+            await Sample.PatchAsync($$"""{"version": "{{Current}}", "updates": null}""");
+            await Cluster.WaitAsync("a higher cluster version", status => (int?)status["clusterVersion"] > 3);
+        });
 
         await streams.VerifyAsync();
     }

@@ -22,15 +22,8 @@ internal static class FixtureWriter
         var channel = cluster.GetChannel(member);
         var folder = Directory.CreateDirectory(Path.Combine(cluster.Folder, "fixture")).FullName;
         await File.WriteAllTextAsync(Path.Combine(folder, "key"), new string('7', 64));
-        await Until.TrueAsync("the cluster has the release's latest version", async () =>
-        {
-            if (release.Commit == Release.First)
-                return true;
-            using var call = new MemberStatus.MemberStatusClient(channel).Watch(new() { Once = true });
-            var status = await call.ResponseStream.ReadAllAsync().SingleAsync();
-            return status.ClusterVersion == status.MaxClusterVersion;
-        });
-
+        if (release.Commit != Release.First)
+            await cluster.WaitForLatestVersionAsync();
         await AddAndRemovePeerAsync(cluster);
 
         // The first round is in the store. The second round is only in the log of the killed member, and in the archives.

@@ -3,9 +3,7 @@
 using Google.Protobuf;
 using Grpc.Core;
 using Raft.Processes;
-using Raft.Protocol;
 using Raft.Protocol.Etcd;
-using Raft.Protocol.V1;
 
 namespace Raft.Agent.Tests.Releases;
 
@@ -60,32 +58,21 @@ public sealed class MixedVersionTests
         await AssertAllHaveAsync(cluster, expected);
     }
 
-    [Fact]
-    public async Task Upgrades_and_rolls_back_with_the_second_release_until_the_version_rises()
+    [Theory]
+    [InlineData(Release.Second, 65)]
+    [InlineData(Release.Third, 76)]
+    public async Task Upgrades_and_rolls_back_until_the_version_rises(string release, int exitCode)
     {
-        var old = new Release(Release.Second).Server;
+        var old = new Release(release).Server;
         await using var cluster = await LocalCluster.StartAsync(old.With(FrequentSnapshots), size: 3);
         await RollAsync(cluster, ServerProgram.Raft.With("--hold-cluster-version"), old, ServerProgram.Raft);
 
         var last = cluster.Members[2];
-        await Until.TrueAsync("the version has risen", async () =>
-        {
-            using var call = new MemberStatus.MemberStatusClient(cluster.GetChannel(last)).Watch(new() { Once = true });
-            return (await call.ResponseStream.ReadAllAsync().SingleAsync()).ClusterVersion == ClusterVersion.Latest;
-        });
+        await cluster.WaitForLatestVersionAsync();
         await last.Process!.TerminateAsync();
         await ReplaceAsync(cluster, last, old);
-        Assert.Equal(65, await last.Process.WaitForExitAsync());
-        Assert.Contains("Start the version that wrote the data directory", last.Process.Output, StringComparison.Ordinal);
-    }
-
-    [Fact]
-    public async Task Upgrades_and_rolls_back_with_the_third_release()
-    {
-        var old = new Release(Release.Third).Server;
-        await using var cluster = await LocalCluster.StartAsync(old.With(FrequentSnapshots), size: 3);
-
-        await RollAsync(cluster, ServerProgram.Raft, old, ServerProgram.Raft);
+        Assert.Equal(exitCode, await last.Process.WaitForExitAsync());
+        Assert.Contains("Start the version that wrote", last.Process.Output, StringComparison.Ordinal);
     }
 
     /// <summary>Restarts one member at a time with each program, and checks the data of all members after each restart.</summary>

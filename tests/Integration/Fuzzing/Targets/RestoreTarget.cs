@@ -86,6 +86,8 @@ internal sealed class RestoreTarget : IFuzzTarget
     {
         IReadOnlyList<(string Path, long LengthBytes)> IStateSnapshot.Files => files;
 
+        public Task VerifyAsync() => Task.CompletedTask;
+
         public Stream OpenFile(string path)
         {
             var content = new byte[files.Single(file => file.Path == path).LengthBytes];

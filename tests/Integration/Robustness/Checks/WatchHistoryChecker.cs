@@ -11,6 +11,9 @@ namespace Raft.Robustness.Tests.Checks;
 /// </summary>
 internal sealed class WatchHistoryChecker
 {
+    /// <summary>The prefix of the keys that their client puts only once.</summary>
+    public const string OncePrefix = "once/";
+
     private readonly IReadOnlyList<WatchRecord> _records;
     private readonly long _first;
     private readonly long _last;
@@ -33,7 +36,7 @@ internal sealed class WatchHistoryChecker
     /// <param name="history">The client operations.</param>
     /// <param name="leases">The record of writes to leased keys.</param>
     public string? Check(IReadOnlyList<Operation> history, LeaseHistoryChecker leases) =>
-        CheckCompleteness() ?? CheckResponses(history) ?? CheckRequests(history, leases) ?? CheckVersions();
+        CheckCompleteness() ?? CheckRepeatedWrites() ?? CheckResponses(history) ?? CheckRequests(history, leases) ?? CheckVersions();
 
     /// <summary>
     /// Returns an operation for each revision that changed leased keys, so that the history accounts for every revision. A revision that
@@ -83,6 +86,11 @@ internal sealed class WatchHistoryChecker
         }
         return null;
     }
+
+    private string? CheckRepeatedWrites() => Events.Values.SelectMany(events => events)
+        .FirstOrDefault(change => change.Kv.Version > 1 && Key(change).StartsWith(OncePrefix, StringComparison.Ordinal)) is { } repeated
+        ? $"one put has taken effect twice: {WatchRecord.Describe([repeated])}, first at revision {repeated.Kv.CreateRevision}"
+        : null;
 
     private string? CheckResponses(IReadOnlyList<Operation> history)
     {

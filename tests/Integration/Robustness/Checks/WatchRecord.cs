@@ -43,6 +43,11 @@ internal sealed class WatchRecord(string name, long first)
         return null;
     }
 
+    /// <summary>Checks a progress notification. Every revision has events, so it must name the last one that the watcher has.</summary>
+    /// <returns>The violation, or null.</returns>
+    public string? CheckProgress(long revision) =>
+        revision == _next - 1 ? null : $"{name} was notified of revision {revision}, but it has all events up to revision {_next - 1}";
+
     /// <summary>Called when the watch was canceled because its next revision is compacted.</summary>
     /// <returns>The violation, or null.</returns>
     public string? SkipTo(long compactRevision)

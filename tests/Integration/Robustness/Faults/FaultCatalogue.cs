@@ -40,6 +40,7 @@ internal static class FaultCatalogue
             context => SetClock(context, TimeSpan.Zero)),
         new("member added, another removed", AddAsync, RemoveAsync) { ChangesMembers = true },
         new("member replaced with an empty disk", RemoveAsync, AddAgainAsync) { ChangesMembers = true },
+        new("damaged store file", DamageAsync, ReplaceDamagedAsync) { ChangesMembers = true },
         new("leadership transferred", MoveLeaderAsync, MoveLeaderAsync),
         new("compaction", CompactAsync, CompactAsync),
     ];
@@ -118,8 +119,28 @@ internal static class FaultCatalogue
     private static Task AddAsync(FaultContext context) => context.Cluster.AddAsync(
         context.Cluster.All.First(place => !context.Cluster.Members.Contains(place)), ActiveTimeout.OfSeconds(ChangeSeconds));
 
+    /// <summary>The first defragmentation writes a file, and the second one reads it.</summary>
+    private static async Task DamageAsync(FaultContext context)
+    {
+        if (!await context.Cluster.IsCompleteAsync(ActiveTimeout.OfSeconds(5)))
+            return;
+        await context.Target.Maintenance.DefragmentAsync(new(), deadline: TestbedCluster.Deadline(5));
+        context.Cluster.ExpectExit(context.Target, true);
+        context.Target.Disk.Damage(context.Strength);
+        await context.Target.Maintenance.DefragmentAsync(new(), deadline: TestbedCluster.Deadline(5));
+    }
+
+    private static async Task ReplaceDamagedAsync(FaultContext context)
+    {
+        if (!context.Target.Disk.IsDamaged)
+            return;
+        await RemoveAsync(context);
+        await AddAgainAsync(context);
+    }
+
+    /// <summary>Keeps intact members while another one is damaged.</summary>
     private static Task RemoveAsync(FaultContext context) =>
-        context.Cluster.Members.Contains(context.Target)
+        context.Cluster.Members.Contains(context.Target) && !context.Others.Any(member => member.Disk.IsDamaged)
             ? context.Cluster.RemoveAsync(context.Target, ActiveTimeout.OfSeconds(ChangeSeconds))
             : Task.CompletedTask;
 

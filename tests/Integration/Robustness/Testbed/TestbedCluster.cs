@@ -111,6 +111,14 @@ internal sealed class TestbedCluster : IAsyncDisposable
             _ = isExpected ? _expectedToExit.Add(member) : _expectedToExit.Remove(member);
     }
 
+    /// <summary>Whether all voters are present and intact, so that the cluster can afford to lose the data of one.</summary>
+    public async Task<bool> IsCompleteAsync(ActiveTimeout timeout)
+    {
+        var voters = 0;
+        await CallAnyMemberAsync(timeout, async member => voters = (await ListAsync(member)).Count(listed => !listed.IsLearner));
+        return voters >= Size && !Members.Exists(member => member.Disk.IsDamaged);
+    }
+
     /// <summary>Acts as a supervisor: restarts members that have exited, until the token is canceled.</summary>
     public async Task RestartExitedMembersAsync(CancellationToken stop)
     {
@@ -179,6 +187,9 @@ internal sealed class TestbedCluster : IAsyncDisposable
             await member.HealAsync();
         foreach (var member in Members.Where(member => !member.IsRunning))
             member.Restart();
+
+        foreach (var damaged in Members.Where(member => member.Disk.IsDamaged))
+            await RemoveAsync(damaged, timeout);
 
         IReadOnlyList<Protocol.Etcd.Member> known = [];
         await CallAnyMemberAsync(timeout, async member => known = await ListAsync(member));

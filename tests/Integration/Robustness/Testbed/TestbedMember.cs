@@ -58,7 +58,7 @@ internal sealed class TestbedMember : IAsyncDisposable
     /// <summary>The exit code if the process exited without being killed; otherwise null.</summary>
     public int? UnexpectedExitCode => _process is { HasExited: true } ended ? ended.ExitCode : null;
 
-    private string ClientUrl => $"http://{_network.AddressOf(Index)}:2379";
+    public string ClientUrl => $"http://{_network.AddressOf(Index)}:2379";
 
     /// <summary>Creates a separate connection for a client.</summary>
     public GrpcChannel Connect() => GrpcChannel.ForAddress(ClientUrl, new GrpcChannelOptions

@@ -11,7 +11,7 @@ namespace Raft.Robustness.Tests.Workload;
 
 /// <summary>
 /// Watches all keys. Switches to the next member every few seconds, and whenever the current member fails or has no leader. The new watch
-/// resumes after the last received revision.
+/// resumes after the last received revision, and requests progress notifications.
 /// </summary>
 internal sealed class RecordingWatcher : IDisposable
 {
@@ -68,7 +68,14 @@ internal sealed class RecordingWatcher : IDisposable
         await stream.RequestStream.WriteAsync(new WatchRequest { CreateRequest = create }, ending);
         await foreach (var message in stream.ResponseStream.ReadAllAsync(ending))
         {
-            var violation = message.CompactRevision > 0 ? _record.SkipTo(message.CompactRevision) : _record.Take(message.Events);
+            if (message.Created || _random.Next(20) == 0)
+                await stream.RequestStream.WriteAsync(new WatchRequest { ProgressRequest = new() }, ending);
+            var violation = message switch
+            {
+                { CompactRevision: > 0 } => _record.SkipTo(message.CompactRevision),
+                { Created: false, Canceled: false, Events.Count: 0 } => _record.CheckProgress(message.Header.Revision),
+                _ => _record.Take(message.Events),
+            };
             _leases.OnEvents(message.Events, Microseconds());
             if (violation is not null)
                 _reportViolation(violation);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using System.Buffers.Binary;
+using System.Diagnostics;
 using System.Net;
 using Google.Protobuf;
 using Raft.Protocol.Etcd;
@@ -42,7 +43,7 @@ public sealed class UnaryFastPathTests : IDisposable
             await AssertSameAsync(member, 13, "Range", malformed);
         }
 
-        foreach (var timeout in new[] { "1H", "0S", "-1S", "soon", "99999999H", "2000000000S" })
+        foreach (var timeout in new[] { "1H", "-1S", "soon", "99999999H", "2000000000S" })
         {
             await AssertSameAsync(member, 0, "Range", range, ("grpc-timeout", timeout));
         }
@@ -69,6 +70,38 @@ public sealed class UnaryFastPathTests : IDisposable
         await cluster.Members[1].Process!.ResumeAsync();
         await LocalCluster.WaitUntilAsync(
             "both calls are counted", member, async () => (await Scrape.ReadAsync(member.MetricsUrl))[Expired] == 2);
+    }
+
+    /// <summary>etcd's Go client resends a write that gets DEADLINE_EXCEEDED before its own deadline.</summary>
+    [Theory]
+    [InlineData(FastPath)]
+    [InlineData(GeneralPath)]
+    public async Task A_write_never_expires_early(string path)
+    {
+        await using var cluster = await LocalCluster.StartAsync(2);
+        var url = new Uri($"{cluster.Members[0].ClientUrl}/etcdserverpb.KV/Put");
+        await cluster.Members[1].Process!.SuspendAsync();
+
+        for (var timeoutMs = 10; timeoutMs < 50; timeoutMs++)
+        {
+            var started = Stopwatch.GetTimestamp();
+            var response = await CallAsync(
+                url, Frame(new PutRequest { Key = Key }), [("content-type", path), ("grpc-timeout", $"{timeoutMs}m")]);
+
+            Assert.InRange(Stopwatch.GetElapsedTime(started), TimeSpan.FromMilliseconds(timeoutMs), TimeSpan.MaxValue);
+            Assert.Contains("grpc-status: 4", response);
+        }
+    }
+
+    [Fact]
+    public async Task A_write_that_was_sent_after_its_deadline_has_no_effect()
+    {
+        await using var cluster = await LocalCluster.StartAsync(1);
+
+        await AssertSameAsync(cluster.Members[0], 4, "Put", Frame(new PutRequest { Key = Key }), ("grpc-timeout", "0n"));
+
+        var kv = new KV.KVClient(cluster.GetChannel(cluster.Members[0]));
+        Assert.Empty((await kv.RangeAsync(new() { Key = Key }, cancellationToken: Stop)).Kvs);
     }
 
     private static byte[] Frame(IMessage message)

@@ -72,7 +72,7 @@ public sealed class ForwardingTests
     }
 
     [Fact]
-    public void A_write_is_not_retried_if_its_response_was_lost()
+    public void A_write_without_an_origin_is_not_retried_if_its_response_was_lost()
     {
         var cluster = new TestCluster().Elect();
         cluster.Network.DropsForwardedResponses = true;

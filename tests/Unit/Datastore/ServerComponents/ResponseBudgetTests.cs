@@ -53,7 +53,7 @@ public sealed class ResponseBudgetTests : IDisposable
         var writes = Enumerable.Range(0, 20).Select(_ => _budget.ReserveAsync(new Call().Context, 300_000, isWrite: true).AsTask()).ToList();
 
         Assert.Equal(4, writes.Count(static write => !write.IsCompleted));
-        Assert.Equal(StatusCode.Unavailable, (await Assert.ThrowsAsync<RpcException>(() => writes[^1])).StatusCode);
+        Assert.Equal(StatusCode.AlreadyExists, (await Assert.ThrowsAsync<RpcException>(() => writes[^1])).StatusCode);
     }
 
     [Fact]
@@ -93,8 +93,8 @@ public sealed class ResponseBudgetTests : IDisposable
             Assert.Equal(AdmissionErrors.NoMemoryForResponse, (await Assert.ThrowsAsync<RpcException>(() => read)).Status);
         }
 
-        // A write that has been applied must not appear to be rejected.
-        Assert.Equal(StatusCode.Unavailable, (await Assert.ThrowsAsync<RpcException>(() => written)).StatusCode);
+        // A write that has been applied must not get a code after which clients resend it.
+        Assert.Equal(StatusCode.AlreadyExists, (await Assert.ThrowsAsync<RpcException>(() => written)).StatusCode);
         Assert.Equal(8 * PartBytes, _budget.ReservedBytes);
     }
 

@@ -128,6 +128,8 @@ internal sealed class SourceSnapshot(params (string Path, byte[] Content)[] file
 
     public IReadOnlyList<(string Path, long LengthBytes)> Files => [.. files.Select(file => (file.Path, (long)file.Content.Length))];
 
+    public Task VerifyAsync() => Task.CompletedTask;
+
     public Stream OpenFile(string path) => new MemoryStream(files.Single(file => file.Path == path).Content);
 
     public void Dispose() => IsDisposed = true;

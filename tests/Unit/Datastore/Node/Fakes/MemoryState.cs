@@ -23,6 +23,11 @@ internal sealed class MemoryState : IStateStore
     /// <summary>Whether all writes fail.</summary>
     public bool IsBroken { get; set; }
 
+    /// <summary>Whether all writes fail with <see cref="Damage"/>.</summary>
+    public bool IsDamaged { get; set; }
+
+    public static IOException Damage { get; } = new("A checksum is wrong.");
+
     /// <summary>The number of atomic batches that were written.</summary>
     public int Batches { get; private set; }
 
@@ -34,6 +39,8 @@ internal sealed class MemoryState : IStateStore
     {
         if (IsBroken)
             throw new IOException("The disk is broken.");
+        if (IsDamaged)
+            throw Damage;
         Batches++;
         _current.Write(batch);
     }
@@ -93,6 +100,8 @@ internal sealed class MemoryState : IStateStore
         public IReadOnlyList<(string Path, long LengthBytes)> Files => [];
 
         public Stream OpenFile(string path) => Stream.Null;
+
+        public Task VerifyAsync() => Task.CompletedTask;
 
         public ValueTask WriteAsync(string path, ReadOnlyMemory<byte> data, CancellationToken cancellation) => default;
 

@@ -55,6 +55,7 @@ internal sealed class TestMember : IPeers, IForwarder
         _options,
         new NodePorts(Log, State, this, this, () => WakeUps++, RunInBackground, error => Failure = error)
         {
+            IsDamage = error => error == MemoryState.Damage,
             Removed = () => HasReportedRemoval = true,
         },
         log ?? new RecoveredLog(default, EntryId.Zero, []));

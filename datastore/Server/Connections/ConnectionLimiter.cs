@@ -1,0 +1,124 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using System.Net;
+using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
+using Raft.Metrics;
+using Raft.Server.Options;
+using Raft.Transport.Listening;
+
+namespace Raft.Server.Connections;
+
+/// <summary>Limits the open connections of clients, peers and probes separately, so that none of them can lock out the others.</summary>
+/// <remarks>
+/// Kestrel's own limit applies to each endpoint, and only after a connection has waited for a thread. This class closes an excess
+/// connection before the next one is accepted.
+/// </remarks>
+internal sealed class ConnectionLimiter : IConnectionListenerFactory
+{
+    private const long LogIntervalMs = 60_000;
+
+    private readonly SocketTransportFactory _sockets;
+    private readonly Share _clients;
+    private readonly Share _peers;
+    private readonly Share _metrics;
+    private readonly List<(EndPoint EndPoint, Share Share)> _endpoints = [];
+
+    public ConnectionLimiter(SocketTransportFactory sockets, ILogger<ConnectionLimiter> logger)
+    {
+        _sockets = sockets;
+        var limits = DescriptorLimits.Detected;
+        var rejected = All.Counters("raft_server_connections_rejected_total", "Connections closed because of the limit.", "listener");
+        var maxima = All.Gauges("raft_server_connections_max", "Maximum number of open connections.", "listener");
+        _clients = Create("client", limits.ClientConnections);
+        _peers = Create("peer", limits.PeerConnections);
+        _metrics = Create("metrics", limits.MetricsConnections);
+
+        Share Create(string name, long max)
+        {
+            maxima.With(name).Add(max);
+            return new(name, max, rejected.With(name), logger);
+        }
+    }
+
+    public MetricSet All { get; } = new();
+
+    /// <summary>Counts the connections of an endpoint. Call this before adding any middleware.</summary>
+    public IConnectionLimit Limit(ListenOptions listen, Listeners listener)
+    {
+        var share = listener switch { Listeners.Peer => _peers, Listeners.Metrics => _metrics, _ => _clients };
+        _endpoints.Add((listen.EndPoint, share));
+        listen.Use(next => async connection =>
+        {
+            try
+            {
+                await next(connection);
+            }
+            finally
+            {
+                share.Release();
+            }
+        });
+        return share;
+    }
+
+    public async ValueTask<IConnectionListener> BindAsync(EndPoint endpoint, CancellationToken cancellationToken = default)
+    {
+        // For localhost, Kestrel binds an IPv4 and an IPv6 copy of the configured endpoint.
+        var share = _endpoints.Find(known => ReferenceEquals(known.EndPoint, endpoint)).Share
+            ?? _endpoints.Find(known => known.EndPoint.Equals(new IPEndPoint(IPAddress.Loopback, ((IPEndPoint)endpoint).Port))).Share;
+        return new LimitedListener(await _sockets.BindAsync(endpoint, cancellationToken), share);
+    }
+
+    private sealed class Share(string name, long max, Counter rejected, ILogger logger) : IConnectionLimit
+    {
+        private long _open;
+        private long _nextLog;
+
+        public bool TryAcquire()
+        {
+            if (Interlocked.Increment(ref _open) <= max)
+            {
+                return true;
+            }
+
+            Release();
+            rejected.Add(1);
+            if (Environment.TickCount64 >= Volatile.Read(ref _nextLog))
+            {
+                Volatile.Write(ref _nextLog, Environment.TickCount64 + LogIntervalMs);
+                logger.RejectingConnections(name, max, DescriptorLimits.Detected.Total);
+            }
+
+            return false;
+        }
+
+        public void Release() => Interlocked.Decrement(ref _open);
+    }
+
+    private sealed class LimitedListener(IConnectionListener listener, Share share) : IConnectionListener
+    {
+        public EndPoint EndPoint => listener.EndPoint;
+
+        public async ValueTask<ConnectionContext?> AcceptAsync(CancellationToken cancellationToken = default)
+        {
+            while (await listener.AcceptAsync(cancellationToken) is { } connection)
+            {
+                if (share.TryAcquire())
+                {
+                    return connection;
+                }
+
+                connection.Abort();
+                await connection.DisposeAsync();
+            }
+
+            return null;
+        }
+
+        public ValueTask UnbindAsync(CancellationToken cancellationToken = default) => listener.UnbindAsync(cancellationToken);
+
+        public ValueTask DisposeAsync() => listener.DisposeAsync();
+    }
+}

@@ -1,0 +1,12 @@
+// SPDX-License-Identifier: Apache-2.0
+
+namespace Raft.Transport.Listening;
+
+/// <summary>Limits the number of open connections. Thread-safe.</summary>
+public interface IConnectionLimit
+{
+    /// <summary>Counts an accepted connection. Returns false if it must be closed.</summary>
+    bool TryAcquire();
+
+    void Release();
+}

@@ -1,0 +1,124 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using Google.Protobuf;
+using Grpc.Core;
+using Raft.Protocol.Etcd;
+using Raft.Protocol.V1;
+
+namespace Raft.Server.Tests.BackgroundTasks;
+
+/// <summary>Flips one bit in a store file of a running member.</summary>
+public sealed class DamageTests : IAsyncDisposable
+{
+    private static readonly ByteString Key = ByteString.CopyFromUtf8("damaged");
+    private static readonly ByteString Other = ByteString.CopyFromUtf8("intact");
+    private static readonly ByteString Value = ByteString.CopyFromUtf8("<marked>".PadRight(8000));
+
+    private LocalCluster _cluster = null!;
+
+    public ValueTask DisposeAsync() => _cluster.DisposeAsync();
+
+    [Fact]
+    public async Task A_damaged_leader_resigns_and_exits_without_infecting_a_follower_that_needs_a_snapshot()
+    {
+        var leader = await StartAsync(3, "--snapshot-count=10");
+        var behind = _cluster.Members.First(member => member != leader);
+        await behind.Process!.KillAsync();
+        await Until.TrueAsync("the leader has dropped the follower's entries", async () =>
+        {
+            await Kv(leader).PutAsync(new() { Key = Other });
+            return (await new Archive.ArchiveClient(_cluster.GetChannel(leader)).PositionAsync(new())).FirstIndex > 50;
+        });
+        await DamageAsync(leader);
+
+        _cluster.Restart(behind);
+
+        Assert.Equal(ServerCommand.DataDamaged, await leader.Process!.WaitForExitAsync());
+        Assert.Equal(Value, (await Kv(behind).PutAsync(new() { Key = Key, PrevKv = true })).PrevKv.Value);
+        Assert.Empty((await Maintenance(behind).AlarmAsync(new())).Alarms);
+        _cluster.Restart(leader);
+        Assert.Equal(ServerCommand.DataDamaged, await leader.Process.WaitForExitAsync()); // the operator waits for a repeated exit
+    }
+
+    [Fact]
+    public async Task A_damaged_member_stays_while_the_cluster_needs_it()
+    {
+        var leader = await StartAsync(3);
+        var (damaged, down) = (_cluster.Members.First(member => member != leader), _cluster.Members.Last(member => member != leader));
+        await down.Process!.KillAsync();
+        await DamageAsync(damaged);
+
+        await AssertFailsAsync(StatusCode.Unavailable, Kv(damaged).RangeAsync(new() { Key = Key }).ResponseAsync);
+        await Kv(leader).TxnAsync(new() { Success = { new RequestOp { RequestPut = new() { Key = Key, IgnoreValue = true } } } });
+        await Until.TrueAsync("the member says what to do", () => damaged.Process!.Output.Contains("Start the members that are down"));
+        await damaged.Process!.KillAsync();
+        _cluster.Restart(damaged);
+        await _cluster.WaitUntilReadyAsync(leader);
+        await Kv(leader).PutAsync(new() { Key = Other });
+        Assert.True(damaged.IsRunning);
+
+        _cluster.Restart(down);
+        Assert.Equal(ServerCommand.DataDamaged, await damaged.Process.WaitForExitAsync());
+        await Kv(down).PutAsync(new() { Key = Other });
+    }
+
+    [Fact]
+    public async Task The_only_member_serves_what_it_can_but_provides_no_backup()
+    {
+        var member = await StartAsync(1);
+        await DamageAsync(member);
+
+        using var backup = new Archive.ArchiveClient(_cluster.GetChannel(member)).Snapshot(new());
+        await AssertFailsAsync(StatusCode.Unavailable, backup.ResponseStream.MoveNext());
+        Assert.Contains(Node.NodeError.Damaged.Message, (await Maintenance(member).StatusAsync(new())).Errors);
+        await Kv(member).PutAsync(new() { Key = Other, Value = Other });
+        await AssertFailsAsync(StatusCode.DataLoss, Kv(member).PutAsync(new() { Key = Key, IgnoreValue = true }).ResponseAsync);
+        await AssertFailsAsync(StatusCode.Unavailable, Kv(member).PutAsync(new() { Key = Other }).ResponseAsync);
+
+        Assert.Equal(Other, (await Kv(member).RangeAsync(new() { Key = Other, Serializable = true })).Kvs[0].Value);
+        using var http = new HttpClient { BaseAddress = new(member.MetricsUrl) };
+        foreach (var (path, passes) in new[] { ("/livez", true), ("/readyz/follows_leader", true), ("/health", false) })
+            Assert.Equal(passes, (await http.GetAsync(new Uri(path, UriKind.Relative))).IsSuccessStatusCode);
+    }
+
+    [Fact]
+    public async Task A_watch_that_needs_a_damaged_value_ends_so_that_its_client_resumes_elsewhere()
+    {
+        var member = await StartAsync(1);
+        await DamageAsync(member);
+        using var watch = new Watch.WatchClient(_cluster.GetChannel(member)).Watch();
+        await watch.RequestStream.WriteAsync(new() { CreateRequest = new() { Key = Key, PrevKv = true } });
+        Assert.True(await watch.ResponseStream.MoveNext());
+
+        await Kv(member).DeleteRangeAsync(new() { Key = Key });
+
+        await AssertFailsAsync(StatusCode.Unavailable, watch.ResponseStream.MoveNext());
+        await Kv(member).PutAsync(new() { Key = Other });
+    }
+
+    private static async Task AssertFailsAsync(StatusCode code, Task call)
+    {
+        var error = await Assert.ThrowsAsync<RpcException>(() => call);
+        Assert.Equal((code, true), (error.StatusCode, error.Status.Detail.Contains("damaged", StringComparison.Ordinal)));
+    }
+
+    /// <summary>Returns the leader of a cluster that keeps large values apart, where no cache hides their damage.</summary>
+    private async Task<LocalMember> StartAsync(int size, params string[] options)
+    {
+        _cluster = await LocalCluster.StartAsync(size, options);
+        await _cluster.WaitForLatestVersionAsync();
+        var leader = await _cluster.WaitForLeaderAsync();
+        await Kv(leader).PutAsync(new() { Key = Key, Value = Value });
+        return leader;
+    }
+
+    private async Task DamageAsync(LocalMember member)
+    {
+        await Maintenance(member).DefragmentAsync(new());
+        StoreFiles.Damage(member.DataDirectory, "<marked>"u8);
+    }
+
+    private KV.KVClient Kv(LocalMember member) => new(_cluster.GetChannel(member));
+
+    private Maintenance.MaintenanceClient Maintenance(LocalMember member) => new(_cluster.GetChannel(member));
+}

@@ -1,0 +1,112 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using System.Buffers.Binary;
+using System.Text;
+using Raft.KeyValue.Ports;
+using Raft.Processes;
+using Raft.Protocol;
+using Raft.Storage.Ordered;
+
+namespace Raft.Storage.Tests;
+
+public sealed class StoreDamageTests : IDisposable
+{
+    /// <summary>The table's version precedes the magic number at the end of a file.</summary>
+    private const int VersionFromEnd = 12;
+
+    private readonly TemporaryFolder _folder = new();
+
+    private static CancellationToken Stop => TestContext.Current.CancellationToken;
+
+    public static TheoryData<string, string> Operations => new MatrixTheoryData<string, string>(["read", "merge", "snapshot"], ["k", "V"]);
+
+    public void Dispose() => _folder.Dispose();
+
+    [Theory]
+    [MemberData(nameof(Operations))]
+    public async Task Every_operation_that_meets_damage_records_it_across_restarts(string operation, string keyspace)
+    {
+        using (var store = await FillAsync("s"))
+        {
+            StoreFiles.Damage(_folder.Sub("s"), Encoding.ASCII.GetBytes($"<{keyspace}50>"));
+
+            var error = await Assert.ThrowsAsync<StoreException>(async () =>
+            {
+                using var snapshot = store.TakeSnapshot();
+                await (operation switch
+                {
+                    "read" => Task.FromResult(store.Get(Encoding.ASCII.GetBytes($"{keyspace}50"))),
+                    "merge" => store.DefragmentAsync(),
+                    _ => snapshot.VerifyAsync(),
+                });
+            });
+
+            Assert.True(DataDamage.IsReportedBy(error));
+            Assert.True(store.Damage.IsFound);
+        }
+
+        using var reopened = Open("s");
+        Assert.True(reopened.Damage.IsFound);
+    }
+
+    [Fact]
+    public async Task A_receiver_rejects_a_damaged_snapshot_and_is_not_damaged_itself()
+    {
+        using var sender = await FillAsync("sender");
+        using var receiver = await FillAsync("receiver");
+        StoreFiles.Damage(_folder.Sub("sender"), "<V50>"u8);
+        using var snapshot = sender.TakeSnapshot();
+        using var received = receiver.Begin();
+        foreach (var (path, length) in snapshot.Files)
+        {
+            await using var file = snapshot.OpenFile(path);
+            var content = new byte[length];
+            await file.ReadExactlyAsync(content, Stop);
+            await received.WriteAsync(path, content, Stop);
+        }
+
+        await Assert.ThrowsAnyAsync<IOException>(() => received.CompleteAsync(Stop).AsTask());
+
+        Assert.Throws<InvalidOperationException>(() => receiver.Install(received));
+        Assert.False(receiver.Damage.IsFound);
+    }
+
+    [Fact]
+    public async Task A_restart_clears_the_damage_if_all_files_are_intact_again()
+    {
+        using (var store = await FillAsync("s"))
+        {
+            StoreFiles.Damage(_folder.Sub("s"), "<V50>"u8);
+            Assert.Throws<StoreException>(() => store.Get("V50"u8));
+            StoreFiles.Damage(_folder.Sub("s"), "|V50>"u8); // flips the same bit back
+        }
+
+        using var reopened = Open("s");
+        Assert.False(reopened.Damage.IsFound);
+    }
+
+    /// <summary>RocksDB raises its default table format from time to time, which would prevent a rollback.</summary>
+    [Fact]
+    public async Task Writes_table_format_5_and_does_not_mistake_a_newer_one_for_damage()
+    {
+        (await FillAsync("s")).Dispose();
+        var files = StoreFiles.List(_folder.Sub("s"));
+        Assert.Equal([5, 5], files.Select(file => BinaryPrimitives.ReadInt32LittleEndian(File.ReadAllBytes(file).AsSpan(^VersionFromEnd))));
+
+        StoreFiles.FlipBit(files[0], new FileInfo(files[0]).Length - VersionFromEnd);
+
+        Assert.Throws<NewerDataException>(() => Open("s"));
+    }
+
+    private RocksStore Open(string name) => RocksStore.Open(_folder.Sub(name), _folder.Sub($"{name}-staging"), new());
+
+    private async Task<RocksStore> FillAsync(string name)
+    {
+        var (store, batch) = (Open(name), new OrderedBatch());
+        foreach (var key in Enumerable.Range(10, 90).SelectMany(number => new[] { $"k{number}", $"V{number}" }))
+            batch.Put(Encoding.ASCII.GetBytes(key), Encoding.ASCII.GetBytes($"<{key}>".PadRight(1000)));
+        store.Write(batch);
+        await store.FlushAsync();
+        return store;
+    }
+}
