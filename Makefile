@@ -72,9 +72,9 @@ scale: ## run one operator with 1,000 simulated clusters on a real API server, a
 scale-faults: ## run the same clusters with delayed and expired watches, API server restarts and a lost lease (CLUSTERS=200)
 	@FAULT_CLUSTERS=$(or $(CLUSTERS),1000) tests/run.sh Integration/Operator -- -class Raft.Operator.Host.Tests.Scale.FaultTests
 
-sim: ## run the simulator (SEED=42 replays a run, SEEDS=1000 FROM=5000 runs many, MUTATIONS=1 breaks each rule, MUTATION=quorum breaks one)
+sim: ## run the simulator (SEED=42 replays a run, SEEDS=1000 FROM=5000 runs many, SICK=1 keeps faults, MUTATIONS=1 breaks each rule, MUTATION=quorum breaks one)
 	@tests/Simulation/run.sh $(if $(SEED),--seed $(SEED)) $(if $(SEEDS),--seeds $(SEEDS)) $(if $(FROM),--from $(FROM)) \
-		$(if $(MUTATIONS),--mutations) $(if $(MUTATION),--mutation '$(MUTATION)')
+		$(if $(SICK),--sick) $(if $(MUTATIONS),--mutations) $(if $(MUTATION),--mutation '$(MUTATION)')
 
 lab: ## build the lab, a web page that runs the consensus core, and open it (SEEDS="3 42" or none selects simulator timelines)
 	@SEEDS="$(SEEDS)" docs/lab/Web/build.sh --open

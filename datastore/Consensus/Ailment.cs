@@ -9,4 +9,35 @@ public enum Ailment : byte
 
     /// <summary>The member's store is damaged. Its log and its vote are intact.</summary>
     DamagedStore = 1,
+
+    /// <summary>Writes to the member's log do not complete.</summary>
+    StalledDisk = 2,
+
+    /// <summary>The member does not apply entries that others have applied.</summary>
+    StalledStore = 3,
+
+    /// <summary>The member's log writes take much longer than a commit. It still serves.</summary>
+    SlowDisk = 4,
+
+    /// <summary>As the leader, the member recently reached a quorum with its heartbeats, but not with its entries or responses.</summary>
+    CannotReplicate = 5,
+
+    /// <summary>The member hears the leader's heartbeats, but the committed entries do not arrive.</summary>
+    MissingEntries = 6,
+
+    /// <summary>The member hears the leader's heartbeats, but gets no responses to the requests that it forwards.</summary>
+    LeaderUnreachable = 7,
+
+    /// <summary>The member is far behind, but a snapshot or the entries are arriving. This needs no remedy.</summary>
+    CatchingUp = 8,
+}
+
+public static class Ailments
+{
+    /// <summary>Whether the cause is known to lie with the member. Otherwise, it may lie with the leader.</summary>
+    public static bool IsOwn(this Ailment ailment) =>
+        ailment is not (Ailment.None or Ailment.MissingEntries or Ailment.LeaderUnreachable or Ailment.CatchingUp);
+
+    public static bool PreventsServing(this Ailment ailment) =>
+        ailment is not (Ailment.None or Ailment.SlowDisk or Ailment.CannotReplicate);
 }

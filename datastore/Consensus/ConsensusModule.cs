@@ -116,6 +116,7 @@ public sealed class ConsensusModule
     public void Tick()
     {
         _raft.Tick();
+        Diagnosis.Tick(_raft);
         if (_raft.LeaderState is { } leader)
             Heartbeats.Tick(_raft, leader);
         else if (Election.IsDue(_raft))
@@ -164,7 +165,7 @@ public sealed class ConsensusModule
                 Snapshots.HandleSnapshotRequest(_raft, message);
                 break;
             case MessageKind.TimeoutNow:
-                LeadershipTransfer.HandleTimeoutNow(_raft);
+                LeadershipTransfer.HandleTimeoutNow(_raft, message);
                 break;
             default:
                 break;
@@ -236,7 +237,10 @@ public sealed class ConsensusModule
     public void SnapshotSent(MemberId to, bool delivered) => Snapshots.HandleSent(_raft, to, delivered);
 
     /// <summary>Reports that this member's store is damaged. From then on, it leads only if no other member can.</summary>
-    public void StoreDamaged() => _raft.Ailment = Ailment.DamagedStore;
+    public void StoreDamaged() => _raft.Health.IsDamaged = true;
+
+    /// <summary>Reports whether the current leader responds to the requests that this member forwards.</summary>
+    public void LeaderResponds(bool responds) => _raft.Health.UnreachableLeader = responds ? null : Leader;
 
     /// <summary>Reports that recent messages to a member were probably lost.</summary>
     public void Unreachable(MemberId member) => Replication.HandleUnreachable(_raft, member);

@@ -22,6 +22,9 @@ public sealed record ConsensusOptions
     /// <summary>Ticks between heartbeats. Must be considerably less than <see cref="ElectionTicks"/>.</summary>
     public int HeartbeatTicks { get; init; } = 1;
 
+    /// <summary>Minimum number of ticks between two leadership transfers whose only reason is a slow disk.</summary>
+    public int SlowResignationPauseTicks { get; init; } = 6_000;
+
     /// <summary>Maximum total size of the entries in one append request, in bytes. A single entry may exceed this limit.</summary>
     public int AppendBytesMax { get; init; } = 1024 * 1024;
 

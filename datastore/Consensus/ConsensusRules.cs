@@ -3,8 +3,9 @@
 namespace Raft.Consensus;
 
 /// <summary>
-/// The safety-critical decisions of Raft, in the order in which the paper presents them. Each is a pure function. The methods are virtual
-/// so that tests can break one rule at a time and check that the violation is detected.
+/// The safety-critical decisions of Raft, in the order in which the paper presents them, and then the decisions that keep a cluster working
+/// beside a sick member. Each is a pure function. The methods are virtual so that tests can break one rule at a time and check that the
+/// violation is detected.
 /// </summary>
 internal class ConsensusRules
 {
@@ -130,4 +131,41 @@ internal class ConsensusRules
     /// replace a newer log.
     /// </summary>
     public virtual bool IsNewerSnapshot(LogIndex snapshot, LogIndex commit) => snapshot > commit;
+
+    // ---- Progress beside a sick member (not in the paper; see Rules/Diagnosis.cs). Durations are in ticks. ----
+
+    /// <summary>
+    /// Whether the cluster has left a member behind: entries are committed, and the member does not store them. The limit grows with the
+    /// time that a commit takes, because equally slow disks do not complete their writes at the same moment.
+    /// </summary>
+    public virtual bool IsLeftBehind(int wait, int commitDelay, int limit) => wait > limit + (3 * commitDelay);
+
+    /// <summary>
+    /// Whether a member's log write is much slower than a commit, and by a noticeable time. The other members then commit first, and the
+    /// clients of this member wait for its disk. If it is the leader, all clients do.
+    /// </summary>
+    public virtual bool IsSlow(int writeDelay, int commitDelay, int heartbeat) => writeDelay > heartbeat + (3 * commitDelay);
+
+    /// <summary>Whether only the leader's heartbeats reach a quorum, while the followers could form a quorum without the leader.</summary>
+    /// <param name="served">The fit voters that receive entries and responses, including the leader.</param>
+    /// <param name="fit">The other voters that respond to heartbeats and have no serious ailment of their own.</param>
+    public virtual bool IsCutOff(int served, int fit, int quorum) => served < quorum && fit >= quorum;
+
+    /// <summary>
+    /// The number of election timeouts for which a member lets the others campaign first. A sick member campaigns too in the end, because
+    /// it may have the only log that is complete enough to win. It then replicates that log, and resigns.
+    /// </summary>
+    public virtual int CampaignDelay(Ailment ailment) => ailment.IsOwn() ? 3 : 0;
+
+    /// <summary>
+    /// Whether the election timer runs during an election. It stops while the member syncs its term or vote, because the election cannot
+    /// end before then, and a new one would only need another sync.
+    /// </summary>
+    public virtual bool RunsElectionTimer(bool isSyncingVote) => !isSyncingVote;
+
+    /// <summary>
+    /// The factor by which the election timeout grows. It doubles with each election that fails, because the voters may need longer than a
+    /// timeout to sync their votes. A failed pre-vote starts no term, so a member that was isolated is not slowed down.
+    /// </summary>
+    public virtual int ElectionBackoff(int termsWithoutLeader) => 1 << Math.Clamp(termsWithoutLeader - 1, 0, 3);
 }

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using Raft.Consensus.Rules;
 using Raft.Consensus.State;
 
 namespace Raft.Consensus;
@@ -50,7 +51,7 @@ public sealed record ConsensusStatus
         Term = raft.CurrentTerm,
         Leader = raft.LeaderId,
         TicksWithoutLeader = raft.TicksWithoutLeader,
-        Ailment = raft.Ailment,
+        Ailment = Diagnosis.Of(raft),
         TransferTarget = raft.LeaderState?.TransferTarget ?? MemberId.None,
         Last = raft.Log.Last,
         Base = raft.Log.Base,

@@ -3,4 +3,10 @@
 namespace Raft.Consensus;
 
 /// <summary>What a member reports about itself with a heartbeat. It affects only who leads and who serves, and never safety.</summary>
-public readonly record struct HealthReport(Ailment Ailment);
+/// <param name="IsWriting">Whether a log write is in progress. This distinguishes a slow disk from entries that do not arrive.</param>
+/// <param name="Commit">The commit index. Unlike <see cref="Message.Commit"/>, it is not limited to what the receiver has stored.</param>
+/// <param name="CommitDelay">The number of ticks that the cluster currently needs to commit an entry.</param>
+/// <param name="IsSendingSnapshot">Whether the leader is sending the receiver a snapshot, and no earlier attempt has failed.</param>
+public readonly record struct HealthReport(
+    Ailment Ailment, bool IsWriting = false, LogIndex Commit = default, LogIndex Applied = default, int CommitDelay = 0,
+    bool IsSendingSnapshot = false);

@@ -74,7 +74,7 @@ public sealed record Message
     /// </summary>
     public ulong Context { get; init; }
 
-    /// <summary>In a heartbeat response, the sender's health, or null if the cluster has members that do not understand it.</summary>
+    /// <summary>In a heartbeat or TimeoutNow, the sender's health, or null if some members would not understand it.</summary>
     public HealthReport? Health { get; init; }
 
     /// <summary>The entries to append. An append request without entries checks whether the logs match.</summary>

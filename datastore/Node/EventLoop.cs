@@ -30,6 +30,7 @@ internal sealed class EventLoop
     private readonly TickClock _clock = new();
     private readonly RequestIntake _intake;
     private readonly ProposalQueue _proposalQueue = new();
+    private readonly LeaderProbe _leaderProbe;
     private readonly StoreHalt _halt;
     private readonly Applier _applier;
     private readonly ApplyQueue _applyQueue;
@@ -69,9 +70,10 @@ internal sealed class EventLoop
             options, Consensus, ports.Forwarder, Inbox, _intake, Membership.Directory, _proposalQueue, Transfers.TransferBeforeRemoval,
             () => ClusterVersion);
         Reads = new ReadBarrier(options, Consensus, ports.Forwarder, Inbox, _intake);
+        _leaderProbe = new LeaderProbe(options.Consensus, Consensus, ports.Forwarder);
         Versions = new VersionAgreement(options, ports.Forwarder, Membership, Reads, Proposals, () => ClusterVersion);
         _leaseExpiry = new LeaseExpiry(options, Consensus, Store, _clock, ports, Inbox, _halt);
-        Leases = new LeaseRequests(options, ports.Forwarder, Inbox, Reads, _leaseExpiry, _halt, () => Status.Consensus.Leader);
+        Leases = new LeaseRequests(options, ports.Forwarder, Inbox, Reads, _leaseExpiry, _halt);
         CommitBatching = new CommitBatching(Consensus, ports.Wake);
         HistoryCompaction = new HistoryCompaction(options, Store, Inbox, _halt);
         Conversion = new ConversionSteps(options, Store, Inbox, _applyQueue, _halt);
@@ -203,6 +205,7 @@ internal sealed class EventLoop
             if (_lastLeader != MemberId.None)
                 _leaderChanges++;
             Proposals.RetryHeld();
+            Leases.HandleLeaderChange(_lastLeader);
         }
 
         ReportVersion();
@@ -222,6 +225,7 @@ internal sealed class EventLoop
         _clock.Advance();
         CommitBatching.MeasureWriteRate();
         _applyQueue.Tick();
+        _leaderProbe.Tick();
         Consensus.Tick();
         // Timeouts detect a lack of progress. A large write takes as long as its data requires, and others wait for it.
         if (!_applyQueue.HasExpensiveCommand && _intake.Tick(Consensus.Term))

@@ -21,6 +21,12 @@ internal static partial class LogMessages
     [LoggerMessage(5, LogLevel.Warning, "Lost the leader in term {Term}; waiting for an election")]
     public static partial void LeaderLost(this ILogger logger, ulong term);
 
+    [LoggerMessage(98, LogLevel.Warning, "Member {Member:x} is sick ({Ailment}): {Description}")]
+    public static partial void MemberSick(this ILogger logger, ulong member, Consensus.Ailment ailment, string description);
+
+    [LoggerMessage(99, LogLevel.Information, "Member {Member:x} is no longer sick")]
+    public static partial void MemberRecovered(this ILogger logger, ulong member);
+
     [LoggerMessage(6, LogLevel.Information, "Ready to stop; no leadership transfer is pending")]
     public static partial void ReadyToStop(this ILogger logger);
 

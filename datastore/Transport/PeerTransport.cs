@@ -15,8 +15,9 @@ using Raft.Transport.Snapshots;
 namespace Raft.Transport;
 
 /// <summary>
-/// Connects this member to its peers. For each peer, the transport keeps two connections open for Raft messages, and opens a third on
-/// demand for requests. Each snapshot uses a dedicated connection. Thread-safe.
+/// Connects this member to its peers. For each peer, the transport keeps two connections open for Raft messages, and opens two more on
+/// demand for requests: one for writes, and one for reads and lease renewals, which must not wait behind large writes. Each snapshot
+/// uses a dedicated connection. Thread-safe.
 /// </summary>
 /// <example>
 /// <c>tests/Unit/Datastore/Transport/ExampleTests.cs</c> compiles and runs this example.
@@ -106,6 +107,10 @@ public sealed class PeerTransport : IPeers, IForwarder, IAsyncDisposable
         }
     }
 
+    public async Task<bool> PingAsync(MemberId leader) =>
+        _peers.TryGetValue(leader, out var peer) && peer.Urls.Count > 0
+        && await Task.WhenAll(peer.Writes.PingAsync(), peer.Reads.PingAsync()).ConfigureAwait(false) is [true, true];
+
     /// <summary>Asks a member for the hash of its data.</summary>
     /// <returns>The response, or a null response and an error message.</returns>
     public async Task<(StateHashResponse? Response, string Error)> StateHashAsync(
@@ -171,8 +176,11 @@ public sealed class PeerTransport : IPeers, IForwarder, IAsyncDisposable
 
     private Task<PeerResponse> SendRequestAsync(MemberId member, PeerRequest request) =>
         _peers.TryGetValue(member, out var peer) && peer.Urls.Count > 0
-            ? peer.Requests.SendAsync(request)
+            ? (IsRead(request) ? peer.Reads : peer.Writes).SendAsync(request)
             : Task.FromException<PeerResponse>(new ForwardingException(true, $"member {member} has no known peer URL"));
+
+    private static bool IsRead(PeerRequest request) =>
+        request is { ReadIndex: not null } or { Forward: { LeaseKeepAlive: not null } or { LeaseTimeToLive: not null } };
 
     private void ReplacePeers(IReadOnlyDictionary<MemberId, IReadOnlyList<string>> peerUrls)
     {
@@ -199,7 +207,7 @@ public sealed class PeerTransport : IPeers, IForwarder, IAsyncDisposable
                     TransportMetrics.AddPeer(id);
                     var messages = new MessageLink(id, "messages", urls, _options, _inbox, _logger);
                     var appends = new MessageLink(id, "appends", urls, _options, _inbox, _logger);
-                    peers[id] = new(urls, messages, appends, new RequestLink(id, messages.GetUrls, _options));
+                    peers[id] = new(urls, messages, appends, new(id, messages.GetUrls, _options), new(id, messages.GetUrls, _options));
                 }
             }
 
@@ -215,7 +223,7 @@ public sealed class PeerTransport : IPeers, IForwarder, IAsyncDisposable
             CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
     }
 
-    private sealed record Peer(IReadOnlyList<string> Urls, MessageLink Messages, MessageLink Appends, RequestLink Requests)
+    private sealed record Peer(IReadOnlyList<string> Urls, MessageLink Messages, MessageLink Appends, RequestLink Writes, RequestLink Reads)
         : IAsyncDisposable
     {
         public Peer WithUrls(IReadOnlyList<string> urls)
@@ -227,7 +235,8 @@ public sealed class PeerTransport : IPeers, IForwarder, IAsyncDisposable
 
         public async ValueTask DisposeAsync()
         {
-            Requests.Dispose();
+            Writes.Dispose();
+            Reads.Dispose();
             await Task.WhenAll(Messages.DisposeAsync().AsTask(), Appends.DisposeAsync().AsTask()).ConfigureAwait(false);
         }
     }

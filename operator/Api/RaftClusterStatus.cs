@@ -120,6 +120,9 @@ public sealed class MemberStatus
     [Description("Healthy, Lagging, Unhealthy, Waiting (uninitialized) or Unknown (no response).")]
     public string? Health { get; set; }
 
+    [Description("What is wrong with a member that is running, for example StalledDisk.")]
+    public string? Ailment { get; set; }
+
     [Description("Version of the server.")]
     public string? Version { get; set; }
 

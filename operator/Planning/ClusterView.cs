@@ -86,7 +86,8 @@ internal sealed class ClusterView
     public bool IsComplete =>
         Slots.All(slot => slot.Ordinal >= Desired.Replicas || slot is { IsVoter: true, Healthy: true, CaughtUp: true });
 
-    public bool HasQuorum => MembersKnown && Leader is not null && HealthyVoters >= Quorum.Size(VoterCount);
+    public bool HasQuorum =>
+        MembersKnown && Leader is not null && Slots.Count(slot => slot is { IsVoter: true, Working: true }) >= Quorum.Size(VoterCount);
 
     /// <summary>The StatefulSet's desired replica count.</summary>
     public int StatefulSetReplicas => Observation.StatefulSetReplicas;

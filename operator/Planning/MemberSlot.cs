@@ -42,7 +42,13 @@ internal sealed record MemberSlot
 
     public bool IsVoter => Member is { IsLearner: false };
 
-    public bool Healthy => Serving && Pod is { Ready: true, Terminating: false };
+    /// <summary>What the member, or else the leader, reports to be wrong with it.</summary>
+    public AilmentReport? Ailment { get; init; }
+
+    /// <summary>Whether the member takes part in the quorum and gets clients. It may still be sick, for example slow.</summary>
+    public bool Working => Serving && Pod is { Ready: true, Terminating: false };
+
+    public bool Healthy => Working && Ailment is null;
 
     /// <summary>Whether the pod is running with an empty data directory and waiting for an identity.</summary>
     public bool AwaitsIdentity => Probe is MemberProbe.Uninitialized && Pod is { Terminating: false };

@@ -10,7 +10,7 @@ namespace Raft.Operator.Planning;
 /// </summary>
 internal static class SlotMatcher
 {
-    private sealed record Leader(MemberId Id, ulong AppliedIndex);
+    private sealed record Leader(MemberId Id, ulong AppliedIndex, ImmutableDictionary<MemberId, AilmentReport> Ailments);
 
     /// <summary>
     /// Returns the slots that have a pod, a volume or a member, or that the spec or the StatefulSet requires, in ascending order.
@@ -40,13 +40,15 @@ internal static class SlotMatcher
         var slots = ordinals.Select(ordinal =>
         {
             var pod = pods.GetValueOrDefault(ordinal);
+            var probe = ProbeOf(pod, desired, observation);
             return new MemberSlot
             {
                 Ordinal = ordinal,
                 Name = names.Pod(ordinal),
                 Pod = pod,
                 Volume = volumes.GetValueOrDefault(ordinal),
-                Probe = ProbeOf(pod, desired, observation),
+                Probe = probe,
+                Ailment = probe is MemberProbe.Initialized own ? own.Status?.Ailments.GetValueOrDefault(own.MemberId) : null,
                 Warning = observation.Warnings.GetValueOrDefault(ordinal),
                 Member = members.GetValueOrDefault(ordinal),
             };
@@ -83,7 +85,7 @@ internal static class SlotMatcher
             if (StatusOf(slot, clusterId) is not { } status || status.Leader != slot.Member!.Id || status.Term < term)
                 continue;
             term = status.Term;
-            leader = new Leader(slot.Member.Id, status.AppliedIndex);
+            leader = new Leader(slot.Member.Id, status.AppliedIndex, status.Ailments);
         }
 
         return leader;
@@ -97,6 +99,7 @@ internal static class SlotMatcher
         {
             IsLeader = slot.Member?.Id == leader.Id,
             Serving = serving,
+            Ailment = slot.Ailment ?? (slot.Member is { } member ? leader.Ailments.GetValueOrDefault(member.Id) : null),
             CaughtUp = serving && status!.AppliedIndex + MemberSlot.LagMax >= leader.AppliedIndex,
         };
     }

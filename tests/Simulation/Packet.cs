@@ -16,6 +16,12 @@ internal readonly record struct Packet(MemberId From, MemberId To, string Kind, 
     {
     }
 
+    /// <summary>The size of the entries or of the request.</summary>
+    public int PayloadBytes { get; init; } = Message?.Entries.Sum(static entry => entry.Data.Length) ?? 0;
+
+    /// <summary>Whether this is a call that uses the connection for reads and lease renewals.</summary>
+    public bool IsRead { get; init; }
+
     /// <summary>The message fields to show in the trace.</summary>
     public string Detail => Message is null ? "" : $"term {Message.Term}, log {Message.Log}, commit {Message.Commit}"
         + (Message.Entries.Count > 0 ? $", entries {Message.Entries.Count}" : "")

@@ -121,6 +121,9 @@ internal sealed record RunSettings
     /// <summary>Whether the initial members start with different software versions.</summary>
     public required bool MixesVersions { get; init; }
 
+    /// <summary>The time after which a request to another member fails without a response.</summary>
+    public int CallTimeoutMilliseconds { get; init; } = 3_000;
+
     public static RunSettings Draw(SeededRandom random)
     {
         int OftenZero(int most) => random.Below(3) == 0 ? 0 : random.Between(1, most);

@@ -19,6 +19,18 @@ public class SimulationTests
         }
     }
 
+    [Theory]
+    [MemberData(nameof(Batches))]
+    public void A_sick_member_does_not_stop_a_healthy_majority(int batch)
+    {
+        var seeds = RandomCases.Scale(20);
+        for (var seed = (ulong)(batch * seeds); seed < (ulong)((batch + 1) * seeds); seed++)
+        {
+            var failure = RunFailure.Of(() => new SickMemberSimulator(seed).Run());
+            Assert.True(failure is null, $"seed {seed}: {failure}");
+        }
+    }
+
     [Fact]
     public void The_same_seed_gives_the_same_trace()
     {
@@ -49,8 +61,8 @@ public class SimulationTests
     /// If you intentionally change the behaviour of the members or the simulator, update the hashes. A refactoring must not change them.
     /// </summary>
     [Theory]
-    [InlineData(1, 0xd8f55740c5828a0cUL)]
-    [InlineData(2, 0x218bea9da573bb95UL)]
+    [InlineData(1, 0x584a5b00a6925537UL)]
+    [InlineData(2, 0x76e5bd7801f3d9faUL)]
     public void A_seed_gives_the_same_run_on_every_machine(ulong seed, ulong hash)
     {
         var simulator = new Simulator(seed);

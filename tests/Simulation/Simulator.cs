@@ -16,7 +16,7 @@ namespace Raft.Simulation.Tests;
 /// in which no invariant may be violated. Then all faults are cleared, and within a time limit the cluster must serve all clients and all
 /// members must reach the same state.
 /// </summary>
-internal sealed class Simulator
+internal sealed class Simulator : ISimulator
 {
     private const int RecoveryMillisecondsMax = 60_000;
 

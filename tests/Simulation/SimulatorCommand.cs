@@ -10,7 +10,8 @@ namespace Raft.Simulation.Tests;
 
 /// <summary>
 /// The simulator's command-line options: <c>--seed S</c> replays a run, <c>--seeds N [--from F]</c> runs many, <c>--mutations</c> breaks
-/// each rule in turn, and <c>--mutation NAME</c> breaks one. Replayed and failed runs are written as timelines.
+/// each rule in turn, and <c>--mutation NAME</c> breaks one. <c>--sick</c> selects runs with permanent faults. Replayed and
+/// failed runs are written as timelines.
 /// </summary>
 internal sealed record SimulatorCommand
 {
@@ -22,6 +23,8 @@ internal sealed record SimulatorCommand
     public int? Seeds { get; private init; }
 
     public ulong From { get; private init; } = 1;
+
+    public bool HasSickMembers { get; private init; }
 
     public bool AllMutations { get; private init; }
 
@@ -60,11 +63,12 @@ internal sealed record SimulatorCommand
             Seeds = (int?)GetNumber("--seeds", int.MaxValue),
             From = GetNumber("--from", ulong.MaxValue) ?? 1,
             Error = problem,
+            HasSickMembers = arguments.Contains("--sick"),
             AllMutations = arguments.Contains("--mutations"),
             MutationName = GetValue("--mutation"),
             Pages = GetValue("--pages") ?? Path.Combine("artifacts", "sim"),
         };
-        return command is not { Seed: null, Seeds: null, AllMutations: false, MutationName: null };
+        return command is not { Seed: null, Seeds: null, AllMutations: false, MutationName: null, HasSickMembers: false };
     }
 
     public int Run()
@@ -96,7 +100,7 @@ internal sealed record SimulatorCommand
         var failed = new SortedSet<ulong>();
         Parallel.For(0, seeds, offset =>
         {
-            var simulator = new Simulator(From + (ulong)offset);
+            var simulator = ISimulator.Create(HasSickMembers, From + (ulong)offset);
             var failure = RunFailure.Of(simulator.Run);
             lock (failed)
             {
@@ -165,10 +169,12 @@ internal sealed record SimulatorCommand
     }
 
     /// <summary>Runs a seed again and writes its timeline.</summary>
-    private (Simulator Simulator, string? Failure, string Page) Draw(ulong seed, Mutation? mutation)
+    private (ISimulator Simulator, string? Failure, string Page) Draw(ulong seed, Mutation? mutation)
     {
-        var timeline = new TimelineRecorder(seed, (mutation is null ? "" : $"broken rule: {mutation.Name}; ") + Simulator.SettingsOf(seed));
-        var simulator = new Simulator(seed, mutation?.Components, keepsTrace: true, timeline);
+        var isSick = mutation?.NeedsSickMembers ?? HasSickMembers;
+        var settings = isSick ? SickMemberSimulator.SettingsOf(seed) : Simulator.SettingsOf(seed);
+        var timeline = new TimelineRecorder(seed, (mutation is null ? "" : $"broken rule: {mutation.Name}; ") + settings);
+        var simulator = ISimulator.Create(isSick, seed, mutation?.Components, keepsTrace: true, timeline);
         var failure = RunFailure.Catch(simulator.Run);
         if (failure is SafetyViolationException violation)
             timeline.Violation(simulator.Now, violation.Member, violation.Rule.Name, violation.Message);

@@ -4,6 +4,7 @@
 # Runs the simulator, in which the production code runs on a simulated clock, network and disk.
 #   run.sh --seed 42              replays a run, prints its trace, and writes its timeline to artifacts/sim
 #   run.sh --seeds 1000           runs the given number of seeds on all cores (default 200); --from N selects the first seed
+#   run.sh --sick --seeds 1000    runs seeds whose faults never end, and checks that the healthy majority keeps serving
 #   run.sh --mutations            breaks each rule in turn, and prints how many seeds are needed to detect the violation
 #   run.sh --mutation quorum      breaks the first rule whose name contains this text, and writes the timeline of the run that detects it
 set -euo pipefail

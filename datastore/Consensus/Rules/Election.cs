@@ -12,15 +12,10 @@ internal static class Election
     /// <summary>Value of <see cref="Message.Context"/> in the vote requests of a leadership transfer.</summary>
     public const ulong TransferContext = 1;
 
-    /// <summary>The number of election timeouts for which a sick member lets the others campaign first.</summary>
-    private const int SickTimeouts = 3;
-
-    /// <summary>
-    /// Whether the election timer has expired. A sick member campaigns too, because it may have the only log that is complete enough to
-    /// win. It then replicates that log, and resigns.
-    /// </summary>
+    /// <summary>Whether the election timer has expired.</summary>
     public static bool IsDue(RaftState raft) =>
-        raft.ElectionElapsed >= raft.ElectionTimeout + (raft.Ailment == Ailment.None ? 0 : SickTimeouts * raft.Options.ElectionTicks);
+        raft.ElectionElapsed >= (raft.ElectionTimeout * raft.Rules.ElectionBackoff(raft.TermsWithoutLeader))
+            + (raft.Options.ElectionTicks * raft.Rules.CampaignDelay(Diagnosis.Of(raft)));
 
     public static void Campaign(RaftState raft)
     {

@@ -51,6 +51,7 @@ internal static class Heartbeats
                 // Cap the commit index at the match index, because the member's later entries may be missing or conflicting.
                 Commit = LogIndex.Min(member.Match, Membership.CommitIndexFor(raft, member)),
                 Context = raft.ReadRound,
+                Health = Diagnosis.Report(raft, member),
             });
         }
     }
@@ -59,6 +60,7 @@ internal static class Heartbeats
     {
         raft.ReceiveLeaderCommit(request.Commit);
         CommitRule.FollowLeaderCommit(raft, request.Commit);
+        Diagnosis.HandleLeaderReport(raft, request.Health);
         Respond(raft, request.From, request.Context);
     }
 
@@ -67,7 +69,7 @@ internal static class Heartbeats
         if (raft.LeaderState is not { } leader || leader.Find(response.From) is not { } member)
             return;
         member.RecordHeartbeatResponse();
-        member.Ailment = response.Health?.Ailment ?? Ailment.None;
+        Diagnosis.HandleFollowerReport(raft, member, response.Health);
         member.RecordDurableCommit(response.Commit);
         LeadershipTransfer.TryFinish(raft, member);
         ReadIndex.Confirm(raft, member, response.Context);
@@ -81,7 +83,7 @@ internal static class Heartbeats
         Term = raft.CurrentTerm,
         Commit = raft.Writes.DurableCommit,
         Context = readRound,
-        Health = raft.ReportsHealth ? new HealthReport(raft.Ailment) : null,
+        Health = Diagnosis.Report(raft),
     });
 
     /// <summary>Whether a quorum, including this member, has been active since the last check.</summary>

@@ -29,11 +29,14 @@ internal static class LeadershipTransfer
     }
 
     /// <summary>
-    /// Asks the target to campaign if it has caught up. The leader calls this for each response, so a lost request is resent.
+    /// Asks the target to campaign if it has caught up, or cannot, because the leader is cut off. The leader calls this for each response,
+    /// so a lost request is resent.
     /// </summary>
     public static void TryFinish(RaftState raft, Progress member)
     {
-        if (member.Id == raft.LeaderState!.TransferTarget && member.Match == raft.Log.Last.Index)
+        if (member.Id != raft.LeaderState!.TransferTarget)
+            return;
+        if (member.Match == raft.Log.Last.Index || (raft.LeaderState.IsCutOff && member.StarvedTicks > raft.Options.ElectionTicks))
             SendTimeoutNow(raft, member.Id);
     }
 
@@ -43,11 +46,12 @@ internal static class LeadershipTransfer
             leader.TransferTarget = MemberId.None;
     }
 
-    public static void SendTimeoutNow(RaftState raft, MemberId target) =>
-        raft.Send(new Message { Kind = MessageKind.TimeoutNow, From = raft.Id, To = target, Term = raft.CurrentTerm });
+    public static void SendTimeoutNow(RaftState raft, MemberId target) => raft.Send(
+        new Message { Kind = MessageKind.TimeoutNow, From = raft.Id, To = target, Term = raft.CurrentTerm, Health = Diagnosis.Report(raft) });
 
-    public static void HandleTimeoutNow(RaftState raft)
+    public static void HandleTimeoutNow(RaftState raft, Message request)
     {
+        Diagnosis.HandleLeaderReport(raft, request.Health);
         raft.IsCampaignRequested = raft.Role != Role.Leader;
         CampaignIfRequested(raft);
     }

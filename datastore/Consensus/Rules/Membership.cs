@@ -60,7 +60,7 @@ internal static class Membership
         // The commit index must also be durable. Otherwise, this member could revert to the old configuration after a crash and wait for a
         // vote from a member that no longer exists. A damaged store may never apply those entries, and must not hold the change back.
         var index = entry.Id.Index;
-        if ((index > raft.LastApplied.Next && raft.Ailment != Ailment.DamagedStore) || index > raft.Writes.DurableCommit)
+        if ((index > raft.LastApplied.Next && !raft.Health.IsDamaged) || index > raft.Writes.DurableCommit)
             return false;
         if (DecodeChange(entry) is not { IsRemoval: true } removal)
             return true;

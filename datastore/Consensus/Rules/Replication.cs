@@ -91,7 +91,7 @@ internal static class Replication
         // The member needs a snapshot because its next entry has been compacted. Snapshots are expensive, so send one only to an active
         // member.
         if (member.Next <= raft.Log.Base.Index)
-            return member.RecentlyActive;
+            return member.RecentlyActive && member.SnapshotPause == 0;
         return member.State == ReplicationState.Probe
             || member.Next <= raft.Log.Last.Index
             || (!raft.DefersCommitUpdates && member.SentCommit < Membership.CommitIndexFor(raft, member));

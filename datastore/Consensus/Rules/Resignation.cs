@@ -9,12 +9,29 @@ internal static class Resignation
 {
     public static void Tick(RaftState raft, LeaderState leader)
     {
-        if (raft.Ailment == Ailment.None || leader.TransferTarget != MemberId.None)
+        if (leader.TransferTarget != MemberId.None || !WouldHelp(raft, leader) || FindSuccessor(raft, leader) is not { } successor)
             return;
-        var successor = leader.Members
-            .Where(member => member is { IsVoter: true, IsActive: true, Ailment: Ailment.None } && member.Id != raft.Id)
-            .MaxBy(static member => member.Match);
-        if (successor is not null && successor.Match >= raft.CommitIndex)
-            LeadershipTransfer.Start(raft, successor.Id);
+
+        if (Diagnosis.Of(raft) == Ailment.SlowDisk)
+            raft.Health.SlowResignationPause = raft.Options.SlowResignationPauseTicks;
+        LeadershipTransfer.Start(raft, successor.Id);
     }
+
+    private static bool WouldHelp(RaftState raft, LeaderState leader) => leader.IsCutOff || Diagnosis.Of(raft) switch
+    {
+        Ailment.DamagedStore or Ailment.StalledStore => true,
+
+        // The others must be able to commit, and thus to elect a leader, without this member's disk.
+        Ailment.StalledDisk => raft.Health.Log.IsLate,
+
+        // A slow leader still serves, and its successor may turn out to be no faster.
+        Ailment.SlowDisk => raft.Health.SlowResignationPause == 0,
+        _ => false,
+    };
+
+    /// <summary>Prefers the longest log, because a leader that is cut off cannot bring its successor up to date.</summary>
+    private static Progress? FindSuccessor(RaftState raft, LeaderState leader) => leader.Members
+        .Where(member => member.Id != raft.Id && member.IsFit && member.Match >= raft.CommitIndex)
+        .Where(member => member.Ailment == Ailment.None || Diagnosis.Of(raft) != Ailment.SlowDisk)
+        .MaxBy(static member => (member.Match, member.Ailment == Ailment.None));
 }

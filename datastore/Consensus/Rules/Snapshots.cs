@@ -10,6 +10,9 @@ namespace Raft.Consensus.Rules;
 /// </summary>
 internal static class Snapshots
 {
+    /// <summary>The longest pause after a failed transfer, in election timeouts.</summary>
+    private const int PauseTimeoutsMax = 10;
+
     /// <summary>Requests a snapshot transfer. The caller adds the metadata and the data.</summary>
     public static void Send(RaftState raft, Progress member)
     {
@@ -32,11 +35,15 @@ internal static class Snapshots
         {
             // The member responds once it has installed the snapshot. Tick handles the case where no response arrives.
             member.TicksSinceSnapshot = 0;
+            member.FailedSnapshots = 0;
         }
         else
         {
             member.BecomeProbe(member.Match.Next);
             member.PauseProbing();
+
+            // The cause, such as a full disk, may last, and each attempt takes disk and network capacity from the healthy members.
+            member.SnapshotPause = Math.Min(member.FailedSnapshots++, PauseTimeoutsMax) * raft.Options.ElectionTicks;
         }
     }
 
@@ -47,6 +54,7 @@ internal static class Snapshots
     {
         foreach (var member in leader.Members)
         {
+            member.SnapshotPause = Math.Max(0, member.SnapshotPause - 1);
             if (member.State == ReplicationState.Snapshot
                 && member.TicksSinceSnapshot >= 0
                 && ++member.TicksSinceSnapshot > 2 * raft.Options.ElectionTicks)

@@ -43,6 +43,12 @@ internal sealed class LeaderState
     /// <summary>Ticks since the leadership transfer was requested.</summary>
     public int TransferElapsed { get; set; }
 
+    /// <summary>How the commit index follows the end of the log.</summary>
+    public Lag Commits { get; } = new();
+
+    /// <inheritdoc cref="ConsensusRules.IsCutOff"/>
+    public bool IsCutOff { get; set; }
+
     public ReadQueue Reads { get; } = new();
 
     public Progress? Find(MemberId id)

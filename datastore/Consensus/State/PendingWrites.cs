@@ -11,14 +11,21 @@ internal sealed class PendingWrites(LogIndex last, HardState state)
     private readonly Queue<Write> _inFlight = new();
     private readonly Queue<(ulong Sequence, Message Message)> _heldMessages = new();
     private readonly List<Message> _newMessages = [];
-    private ulong _started;
-    private ulong _completed;
+
+    /// <summary>The sequence number of the latest write.</summary>
+    public ulong Started { get; private set; }
+
+    /// <summary>The sequence number of the latest write that is durable.</summary>
+    public ulong Completed { get; private set; }
 
     /// <summary>All entries of the current log up to this index are durable.</summary>
     public LogIndex DurableIndex { get; private set; } = last;
 
+    /// <summary>The hard state in the latest write that is durable.</summary>
+    public HardState DurableState { get; private set; } = state;
+
     /// <summary>The lowest commit index that this member can have after a restart.</summary>
-    public LogIndex DurableCommit { get; private set; } = state.Commit;
+    public LogIndex DurableCommit => DurableState.Commit;
 
     /// <summary>Index of the last entry that has been submitted for writing and is still in the log.</summary>
     public LogIndex SubmittedIndex { get; private set; } = last;
@@ -35,19 +42,19 @@ internal sealed class PendingWrites(LogIndex last, HardState state)
     {
         SubmittedIndex = upTo;
         SubmittedState = hardState;
-        _inFlight.Enqueue(new Write { Sequence = ++_started, UpTo = upTo, Commit = hardState.Commit });
-        return _started;
+        _inFlight.Enqueue(new Write { Sequence = ++Started, UpTo = upTo, State = hardState });
+        return Started;
     }
 
     /// <summary>Records that all writes up to a sequence number are durable.</summary>
     public void Complete(ulong sequence)
     {
-        Invariant.Holds(sequence <= _started, $"write {sequence} must not complete before it has started: the latest write is {_started}");
+        Invariant.Holds(sequence <= Started, $"write {sequence} must not complete before it has started: the latest write is {Started}");
         while (_inFlight.TryPeek(out var write) && write.Sequence <= sequence)
         {
             DurableIndex = LogIndex.Max(DurableIndex, write.UpTo);
-            DurableCommit = write.Commit;
-            _completed = write.Sequence;
+            DurableState = write.State;
+            Completed = write.Sequence;
             _inFlight.Dequeue();
         }
     }
@@ -61,14 +68,14 @@ internal sealed class PendingWrites(LogIndex last, HardState state)
     public void AssignHeldMessages()
     {
         foreach (var message in _newMessages)
-            _heldMessages.Enqueue((_started, message));
+            _heldMessages.Enqueue((Started, message));
         _newMessages.Clear();
     }
 
     /// <summary>Dequeues the oldest held message if the write that it depends on is durable.</summary>
     public bool TryRelease(out Message message)
     {
-        if (_heldMessages.TryPeek(out var held) && held.Sequence <= _completed)
+        if (_heldMessages.TryPeek(out var held) && held.Sequence <= Completed)
         {
             message = _heldMessages.Dequeue().Message;
             return true;
@@ -111,7 +118,7 @@ internal sealed class PendingWrites(LogIndex last, HardState state)
     {
         public required ulong Sequence { get; init; }
 
-        public required LogIndex Commit { get; init; }
+        public required HardState State { get; init; }
 
         /// <summary>The last index that this write makes durable. A log truncation can lower it.</summary>
         public required LogIndex UpTo { get; set; }

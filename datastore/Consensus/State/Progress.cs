@@ -35,6 +35,9 @@ internal sealed class Progress(MemberId id, LogIndex next)
     private bool _hasRespondedToHeartbeat;
     private LogIndex _previousMatch;
 
+    // Value of Match at the previous call of MeasureStarvation.
+    private LogIndex _measuredMatch;
+
     // Value of RecentlyActive at the last quorum check.
     private bool _wasActive;
 
@@ -61,8 +64,16 @@ internal sealed class Progress(MemberId id, LogIndex next)
     /// </summary>
     public bool IsActive => RecentlyActive || _wasActive;
 
-    /// <summary>The ailment in the member's latest heartbeat response.</summary>
-    public Ailment Ailment { get; set; }
+    /// <summary>The report in the member's latest heartbeat response, if any.</summary>
+    public HealthReport? Health { get; set; }
+
+    public Ailment Ailment => Health?.Ailment ?? Ailment.None;
+
+    /// <summary>Whether the member could take part in a working quorum under another leader.</summary>
+    public bool IsFit => IsVoter && IsActive && (!Ailment.IsOwn() || Ailment == Ailment.SlowDisk);
+
+    /// <summary>The number of ticks for which the member has lacked entries, although its disk had nothing to write.</summary>
+    public int StarvedTicks { get; private set; }
 
     /// <summary>The latest ReadIndex round that the member has confirmed.</summary>
     public ulong ReadRound { get; set; }
@@ -84,6 +95,12 @@ internal sealed class Progress(MemberId id, LogIndex next)
     /// <see cref="ReplicationState.Snapshot"/>.
     /// </summary>
     public int TicksSinceSnapshot { get; set; }
+
+    /// <summary>The number of snapshot transfers that have failed since the last one was delivered.</summary>
+    public int FailedSnapshots { get; set; }
+
+    /// <summary>The number of ticks until the leader may send another snapshot.</summary>
+    public int SnapshotPause { get; set; }
 
     public bool CanSend(int inFlightMax) => State switch
     {
@@ -177,6 +194,14 @@ internal sealed class Progress(MemberId id, LogIndex next)
         NeedsLossCheck = State == ReplicationState.Replicate && Match < last && Match == _previousMatch;
         _hasRespondedToHeartbeat = false;
         _previousMatch = Match;
+    }
+
+    /// <summary>Updates <see cref="StarvedTicks"/>. Call this once per tick. A snapshot may take any time, so it does not count.</summary>
+    public void MeasureStarvation(LogIndex last)
+    {
+        var isStarved = Match < last && Match == _measuredMatch && State != ReplicationState.Snapshot && Health is { IsWriting: false };
+        StarvedTicks = isStarved ? StarvedTicks + 1 : 0;
+        _measuredMatch = Match;
     }
 
     /// <summary>Starts a new check-quorum interval.</summary>

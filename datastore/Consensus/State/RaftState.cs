@@ -89,7 +89,10 @@ internal sealed class RaftState
     /// </summary>
     public bool IsCampaignRequested { get; set; }
 
-    public Ailment Ailment { get; set; }
+    /// <summary>The number of terms that this member has entered since it last was the leader or heard from one.</summary>
+    public int TermsWithoutLeader { get; private set; }
+
+    public HealthState Health { get; } = new();
 
     /// <inheritdoc cref="ConsensusModule.ReportsHealth"/>
     public bool ReportsHealth { get; set; }
@@ -127,6 +130,7 @@ internal sealed class RaftState
         CurrentTerm = term;
         VotedFor = Rules.VoteInNewTerm(VotedFor);
         IsCampaignRequested = false;
+        TermsWithoutLeader++;
     }
 
     public void VoteFor(MemberId candidate)
@@ -178,12 +182,14 @@ internal sealed class RaftState
 
     public void Tick()
     {
-        ElectionElapsed++;
+        var isSyncingVote = Writes.DurableState.Term != CurrentTerm || Writes.DurableState.Vote != VotedFor;
+        if (LeaderId != MemberId.None || Rules.RunsElectionTimer(isSyncingVote))
+            ElectionElapsed++;
         if (Role != Role.Leader)
             TicksWithoutLeader++;
     }
 
-    public void RecordLeaderContact() => TicksWithoutLeader = 0;
+    public void RecordLeaderContact() => (TicksWithoutLeader, TermsWithoutLeader) = (0, 0);
 
     public void ResetElectionElapsed() => ElectionElapsed = 0;
 

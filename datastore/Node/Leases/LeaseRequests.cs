@@ -16,38 +16,46 @@ namespace Raft.Node.Leases;
 /// <param name="forwarder">Sends requests to the leader.</param>
 /// <param name="reads">Confirms leadership.</param>
 /// <param name="expiry">Provides the lease deadlines.</param>
-/// <param name="getLeader">Returns the current leader. Thread-safe.</param>
 internal sealed class LeaseRequests(
-    NodeOptions options, IForwarder forwarder, Inbox inbox, ReadBarrier reads, LeaseExpiry expiry, StoreHalt halt,
-    Func<MemberId> getLeader)
+    NodeOptions options, IForwarder forwarder, Inbox inbox, ReadBarrier reads, LeaseExpiry expiry, StoreHalt halt)
 {
     /// <summary>Maximum number of attempts to reach a leader.</summary>
     private const int AttemptsMax = 5;
 
+    private volatile KnownLeader _current = new(MemberId.None, new());
+
     /// <summary>Whether a forwarded request is a lease renewal or a TTL query.</summary>
     public static bool IsLeaseRequest(ForwardRequest request) => request.RequestCase
         is ForwardRequest.RequestOneofCase.LeaseKeepAlive or ForwardRequest.RequestOneofCase.LeaseTimeToLive;
+
+    /// <summary>Redirects the requests in flight. The previous leader may never respond, and the leases would expire.</summary>
+    public void HandleLeaderChange(MemberId leader)
+    {
+        var previous = _current;
+        _current = new(leader, new());
+        previous.Ended.Cancel();
+    }
 
     /// <summary>Sends a request to the leader, which may be this member.</summary>
     public async Task<ForwardResponse> SendAsync(ForwardRequest request)
     {
         for (var attempt = 0; ; attempt++)
         {
-            var leader = getLeader();
+            var (leader, ended) = _current;
             try
             {
                 if (attempt > 0 || leader == MemberId.None)
                 {
                     // Wait until a quorum has confirmed a leader.
                     await reads.WaitAsync(isFromPeer: false).ConfigureAwait(false);
-                    leader = getLeader();
+                    (leader, ended) = _current;
                 }
 
                 return leader == options.Consensus.Id
                     ? await HandleAsync(request).ConfigureAwait(false)
-                    : await forwarder.ForwardAsync(leader, request.Clone(), CancellationToken.None).ConfigureAwait(false);
+                    : await forwarder.ForwardAsync(leader, request.Clone(), ended.Token).ConfigureAwait(false);
             }
-            catch (ForwardingException) when (attempt < AttemptsMax)
+            catch (Exception error) when (error is ForwardingException or OperationCanceledException && attempt < AttemptsMax)
             {
                 // Retrying is safe, because renewals and TTL queries are idempotent.
             }
@@ -55,7 +63,7 @@ internal sealed class LeaseRequests(
             {
                 // Retry with the next leader.
             }
-            catch (ForwardingException)
+            catch (Exception error) when (error is ForwardingException or OperationCanceledException)
             {
                 throw new RequestRejectedException(NodeError.NoLeader, isDefiniteError: true);
             }
@@ -79,4 +87,6 @@ internal sealed class LeaseRequests(
                 call.Reject(NodeError.Damaged, isDefiniteError: true);
         }).ConfigureAwait(false);
     }
+
+    private sealed record KnownLeader(MemberId Leader, CancellationTokenSource Ended);
 }

@@ -15,6 +15,11 @@ public interface IForwarder
     /// <summary>Returns the read index for a linearizable read (Raft thesis, §6.4).</summary>
     /// <exception cref="ForwardingException">The leader did not respond.</exception>
     Task<LogIndex> ReadIndexAsync(MemberId leader, CancellationToken cancellation);
+
+    /// <summary>
+    /// Returns true once the leader has sent any response on each connection that the other methods use, or false if a connection fails.
+    /// </summary>
+    Task<bool> PingAsync(MemberId leader);
 }
 
 /// <summary>Thrown when forwarding a request to the leader fails.</summary>

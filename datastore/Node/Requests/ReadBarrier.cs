@@ -31,10 +31,9 @@ internal sealed class ReadBarrier
 
     private ulong _lastRound;
 
-    // A follower keeps one ReadIndex request in flight. After a leader change, it sends a new request without waiting for the previous
-    // leader's response.
-    private MemberId _requestedLeader;
-    private ulong _lastRequest;
+    // A follower keeps one ReadIndex request in flight. After a leader change, it asks the new leader without waiting for the previous
+    // leader's response, which may never come.
+    private (MemberId Leader, List<PendingRead> Reads)? _request;
     private bool _isBackingOff;
 
     public ReadBarrier(NodeOptions options, ConsensusModule consensus, IForwarder forwarder, Inbox inbox, RequestIntake intake)
@@ -72,6 +71,12 @@ internal sealed class ReadBarrier
     /// </summary>
     public void StartRound()
     {
+        if (_request is { } request && _consensus.Leader != request.Leader && _consensus.Leader != MemberId.None)
+        {
+            _request = null;
+            Retry(request.Reads);
+        }
+
         if (_pending.Count == 0)
             return;
 
@@ -80,10 +85,10 @@ internal sealed class ReadBarrier
             _consensus.RequestRead(++_lastRound);
             _rounds.Add(_lastRound, TakePending());
         }
-        else if (_consensus.Leader != MemberId.None && _consensus.Leader != _requestedLeader && !_isBackingOff)
+        else if (_consensus.Leader != MemberId.None && _request is null && !_isBackingOff)
         {
-            _requestedLeader = _consensus.Leader;
-            _ = RequestIndexAsync(_requestedLeader, ++_lastRequest, TakePending());
+            _request = (_consensus.Leader, TakePending());
+            _ = RequestIndexAsync(_consensus.Leader, _request.Value.Reads);
         }
     }
 
@@ -126,7 +131,7 @@ internal sealed class ReadBarrier
             _pending.Add(read);
     }
 
-    private async Task RequestIndexAsync(MemberId leader, ulong request, List<PendingRead> reads)
+    private async Task RequestIndexAsync(MemberId leader, List<PendingRead> reads)
     {
         LogIndex? index = null;
         try
@@ -136,18 +141,18 @@ internal sealed class ReadBarrier
         finally
         {
             // Reads are idempotent, so they are retried after any error.
-            _inbox.Post(() => HandleIndex(request, reads, index));
+            _inbox.Post(() => HandleIndex(reads, index));
         }
     }
 
-    /// <param name="request">The request's sequence number.</param>
     /// <param name="reads">The reads that share the request.</param>
     /// <param name="index">The read index, or null if the request failed.</param>
-    private void HandleIndex(ulong request, List<PendingRead> reads, LogIndex? index)
+    private void HandleIndex(List<PendingRead> reads, LogIndex? index)
     {
-        var isLatest = request == _lastRequest;
-        if (isLatest)
-            _requestedLeader = MemberId.None;
+        if (reads != _request?.Reads)
+            return;
+
+        _request = null;
 
         if (index is { } readIndex)
         {
@@ -155,7 +160,7 @@ internal sealed class ReadBarrier
             return;
         }
 
-        _isBackingOff |= isLatest;
+        _isBackingOff = true;
         Retry(reads);
     }
 

@@ -18,7 +18,7 @@ internal sealed class Readiness(MemberHost host)
 
     /// <summary>
     /// The <c>/livez</c> checks, which fail only if restarting the process could help. A restart does not help a member that is
-    /// uninitialized, has been removed, has no leader or has an active alarm.
+    /// uninitialized, has been removed, has no leader, has an active alarm, or waits for its disk or the network.
     /// </summary>
     public IReadOnlyList<HealthCheck> LivenessChecks => [new("serializable_read", _ => new(GetReadError(mustRun: false)))];
 
@@ -55,7 +55,7 @@ internal sealed class Readiness(MemberHost host)
     /// active alarms.
     /// </summary>
     /// <param name="excluded">The names of alarms to ignore.</param>
-    /// <param name="serializable">Whether to report the member as healthy even if it has no leader.</param>
+    /// <param name="serializable">Whether to report the member as healthy even if it has no leader, or is sick.</param>
     public string? GetHealthError(IReadOnlyCollection<string> excluded, bool serializable)
     {
         if (IsDamaged)
@@ -71,6 +71,11 @@ internal sealed class Readiness(MemberHost host)
             {
                 return $"ALARM {alarm}";
             }
+        }
+
+        if (host is { Failure: null, Running.Health.Ailment: var ailment } && ailment.PreventsServing())
+        {
+            return serializable ? null : MemberHealth.Describe(ailment);
         }
 
         return GetReadinessError() is { } problem && !(serializable && problem == NoLeader) ? problem : null;
@@ -104,7 +109,12 @@ internal sealed class Readiness(MemberHost host)
             return Damaged;
         }
 
-        return status.Commit.Value - status.Applied.Value > LagMax ? "catching up" : null;
+        if (member.Health.TurnsClientsAway)
+        {
+            return MemberHealth.Describe(member.Health.Ailment);
+        }
+
+        return status.Role != Role.Leader && status.Commit.Value - status.Applied.Value > LagMax ? "catching up" : null;
     }
 
     private bool IsCorrupt()
@@ -148,6 +158,11 @@ internal sealed class Readiness(MemberHost host)
         if (member.Node.Status.Consensus.Leader == MemberId.None)
         {
             return NodeError.NoLeader.Message; // fail fast, because a read would block until a leader is elected
+        }
+
+        if (member.Health.TurnsClientsAway)
+        {
+            return MemberHealth.Describe(member.Health.Ailment);
         }
 
         try

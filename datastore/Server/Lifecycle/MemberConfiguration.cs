@@ -54,6 +54,7 @@ internal static class MemberConfiguration
             Id = new MemberId(identity.MemberId),
             Random = RandomNumberGenerator.GetInt32,
             ElectionTicks = options.ElectionTicks,
+            SlowResignationPauseTicks = (int)(TimeSpan.FromMinutes(10) / options.HeartbeatInterval),
             UncommittedBytesMax = Math.Max(2 * options.Memory.RequestBytes, 2L * options.MaxRequestBytes),
         },
         JoinedMembers = identity.FormedCluster ? [] : InitialIdentity.GetMembers(identity),

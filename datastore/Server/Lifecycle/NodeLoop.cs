@@ -42,6 +42,13 @@ internal sealed class NodeLoop(TimeSpan tick, WriteAheadLog log) : IDisposable
     /// </summary>
     private volatile bool _hasWork = true;
 
+    /// <summary>The value of <see cref="Environment.TickCount64"/> when the current iteration began, or 0 between iterations.</summary>
+    private long _iterationStart;
+
+    /// <summary>How long the current iteration has been running. Only the store can block an iteration.</summary>
+    public TimeSpan BlockedFor =>
+        TimeSpan.FromMilliseconds(Volatile.Read(ref _iterationStart) is > 0 and var start ? Environment.TickCount64 - start : 0);
+
     private bool HasWork
     {
         get
@@ -162,6 +169,7 @@ internal sealed class NodeLoop(TimeSpan tick, WriteAheadLog log) : IDisposable
         try
         {
             _hasWork = false;
+            Volatile.Write(ref _iterationStart, Environment.TickCount64);
             if (!_isStopping && node.RunIteration())
             {
                 _hasWork = true;
@@ -169,6 +177,7 @@ internal sealed class NodeLoop(TimeSpan tick, WriteAheadLog log) : IDisposable
         }
         finally
         {
+            Volatile.Write(ref _iterationStart, 0);
             _iteration.Exit();
         }
     }

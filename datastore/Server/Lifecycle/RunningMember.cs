@@ -28,13 +28,14 @@ internal sealed class RunningMember : IAsyncDisposable
 
     private RunningMember(
         MemberIdentity identity, WriteAheadLog log, RocksStore store, PeerTransport transport, NodeLoop loop, Node.Node node,
-        TimeProvider time, ILoggerFactory loggers)
+        TimeSpan electionTimeout, TimeProvider time, ILoggerFactory loggers)
     {
         (Identity, _log, Store, _transport, _loop, Node) = (identity, log, store, transport, loop, node);
         _logger = loggers.CreateLogger<RunningMember>();
         _watchLoop = new WatchLoop(node.Watches);
         _hashing = new StateHashing(node, store.Damage);
         _tasks = new BackgroundTaskRunner(time, _logger);
+        Health = new MemberHealth(node, loop, electionTimeout, _logger);
         Corruption = new CorruptionCheck(node, _hashing, transport, identity.MemberId, loggers.CreateLogger<CorruptionCheck>());
     }
 
@@ -46,7 +47,12 @@ internal sealed class RunningMember : IAsyncDisposable
 
     public CorruptionCheck Corruption { get; }
 
+    public MemberHealth Health { get; }
+
     public bool HasLeader => Node.Status.Consensus.Leader != MemberId.None;
+
+    /// <summary>Whether the member has a leader and keeps up with it, which is what a client expects when it requires a leader.</summary>
+    public bool WorksWithLeader => HasLeader && !Health.TurnsClientsAway;
 
     /// <summary>Opens the log and the store, and starts participating in the cluster.</summary>
     /// <param name="connections">Connection settings for peers, without the identity.</param>
@@ -90,7 +96,7 @@ internal sealed class RunningMember : IAsyncDisposable
             },
         };
         var node = new Node.Node(MemberConfiguration.CreateNodeOptions(options, identity), ports, recovered);
-        var member = new RunningMember(identity, log, store, transport, loop, node, time, loggers);
+        var member = new RunningMember(identity, log, store, transport, loop, node, options.ElectionTimeout, time, loggers);
         member._logger.IdentityKnown(identity.MemberId, identity.ClusterId);
         try
         {
@@ -200,6 +206,7 @@ internal sealed class RunningMember : IAsyncDisposable
             var status = Node.Status.Consensus;
             leadership.Update(status.Leader, status.Term);
         });
+        _tasks.StartPeriodic("Logging ailments", Health.LogChanges);
         _tasks.StartPeriodic("Removing expired tokens", tokens.RemoveExpired);
         _tasks.StartPeriodic("Publishing the name and client URLs", () => HasLeader ? attributes.PublishAsync() : Task.CompletedTask);
         _tasks.StartPeriodic("Checking the quota", () => HasLeader ? quota.CheckAsync() : Task.CompletedTask);

@@ -13,12 +13,14 @@ internal sealed record DescriptorLimits(long Total)
     /// <summary>Enough for the runtime, which keeps its libraries open, and for a small store.</summary>
     private const long ReserveMin = 384;
 
+    private const long ClientConnectionsMin = 16;
+
     /// <summary>More files than a store of the largest quota has.</summary>
     private const long ManyFiles = 4096;
 
     public static DescriptorLimits Detected { get; } = new(RaiseLimit());
 
-    public long ClientConnections => Total - Reserve;
+    public long ClientConnections => Math.Max(Total - Reserve, ClientConnectionsMin);
 
     public long PeerConnections => Reserve / 8;
 
@@ -28,7 +30,7 @@ internal sealed record DescriptorLimits(long Total)
     /// <summary>The number of files that the store may keep open, or null if it needs no limit.</summary>
     public int? StoreFiles => Reserve / 4 < ManyFiles ? (int)(Reserve / 4) : null;
 
-    private long Reserve => Math.Max(Math.Min(ReserveMin, Total * 3 / 4), Total / 8);
+    private long Reserve => Math.Max(ReserveMin, Total / 8);
 
     /// <summary>Raises the soft limit to the hard limit, as Go does for etcd, and returns the result.</summary>
     private static long RaiseLimit()

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using Grpc.Core;
-using Raft.Consensus;
 using Raft.Node;
 using Raft.Server.Lifecycle;
 using Raft.Server.Options;
@@ -10,8 +9,8 @@ using Raft.Server.Rpc;
 namespace Raft.Server.Services;
 
 /// <summary>
-/// Cancels a stream whose client requires a leader (see <see cref="RequestMetadata.RequiresLeader"/>) when the cluster has had no leader
-/// for three election timeouts, as in etcd. The client then connects to another member.
+/// Cancels a stream whose client requires a leader (see <see cref="RequestMetadata.RequiresLeader"/>) when the member has had no leader
+/// for three election timeouts, as in etcd, or has been too sick to keep up with it. The client then connects to another member.
 /// </summary>
 internal sealed class LeaderMonitor : IDisposable
 {
@@ -19,14 +18,14 @@ internal sealed class LeaderMonitor : IDisposable
 
     private readonly Timer _timer;
     private readonly TimeSpan _timeout;
-    private readonly Func<MemberId> _leader;
+    private readonly Func<bool> _worksWithLeader;
     private readonly CancellationTokenSource _ended;
     private TimeSpan _leaderless;
     private volatile bool _hasEnded;
 
-    private LeaderMonitor(Func<MemberId> leader, TimeSpan electionTimeout, CancellationTokenSource ended)
+    private LeaderMonitor(Func<bool> worksWithLeader, TimeSpan electionTimeout, CancellationTokenSource ended)
     {
-        (_leader, _ended) = (leader, ended);
+        (_worksWithLeader, _ended) = (worksWithLeader, ended);
         _timeout = ElectionTimeouts * electionTimeout;
         _timer = new Timer(_ => Check(electionTimeout), null, electionTimeout, electionTimeout);
     }
@@ -35,7 +34,7 @@ internal sealed class LeaderMonitor : IDisposable
     public static LeaderMonitor? Start(
         RunningMember member, ServerCallContext context, ServerOptions options, CancellationTokenSource ended) =>
         context.GetHttpContext().RequiresLeader()
-            ? new(() => member.Node.Status.Consensus.Leader, options.ElectionTimeout, ended)
+            ? new(() => member.WorksWithLeader, options.ElectionTimeout, ended)
             : null;
 
     /// <exception cref="RpcException">The stream was canceled because the cluster has no leader.</exception>
@@ -51,7 +50,7 @@ internal sealed class LeaderMonitor : IDisposable
 
     private void Check(TimeSpan interval)
     {
-        _leaderless = _leader() == MemberId.None ? _leaderless + interval : TimeSpan.Zero;
+        _leaderless = _worksWithLeader() ? TimeSpan.Zero : _leaderless + interval;
         if (_leaderless < _timeout || _hasEnded)
         {
             return;

@@ -13,6 +13,7 @@ using Raft.Server.Lifecycle;
 using Raft.Server.Options;
 using Raft.Server.Rpc;
 using Raft.Server.Snapshots;
+using Raft.Storage;
 using Raft.Storage.Ordered;
 
 namespace Raft.Server.Services;
@@ -57,6 +58,10 @@ internal sealed class MaintenanceService(
         if (member.Store.Damage.IsFound)
         {
             response.Errors.Add(NodeError.Damaged.Message);
+        }
+        else if (member.Health.Ailment is var ailment && ailment.PreventsServing())
+        {
+            response.Errors.Add(MemberHealth.Describe(ailment));
         }
 
         using var view = member.Node.Store.OpenView();
@@ -131,14 +136,22 @@ internal sealed class MaintenanceService(
         SnapshotRequest request, IServerStreamWriter<SnapshotResponse> responseStream, ServerCallContext context)
     {
         var member = await RequireRootAsync(context);
-        await exports.SendAsync(
-            member.Node.Store,
-            (chunk, ended) =>
-            {
-                (chunk.Header, chunk.Version) = (member.CompleteHeader(chunk.Header), ProductVersion.EtcdCluster);
-                return responseStream.WriteAsync(chunk, ended);
-            },
-            context.CancellationToken);
+        try
+        {
+            await exports.SendAsync(
+                member.Node.Store,
+                (chunk, ended) =>
+                {
+                    (chunk.Header, chunk.Version) = (member.CompleteHeader(chunk.Header), ProductVersion.EtcdCluster);
+                    return responseStream.WriteAsync(chunk, ended);
+                },
+                context.CancellationToken);
+        }
+        catch (Exception error) when (DataDamage.IsReportedBy(error))
+        {
+            // etcdctl takes a snapshot from one endpoint, and would retry UNAVAILABLE there forever.
+            throw new RpcException(new Status(StatusCode.DataLoss, NodeError.Damaged.Message));
+        }
     }
 
     /// <summary>

@@ -63,7 +63,8 @@ internal sealed class MemberStatusService(MemberHost host, ServerOptions options
 
     private static bool HasChanged(WatchStatusResponse sent, WatchStatusResponse current) =>
         !sent.Identity.Equals(current.Identity) || sent.Term != current.Term || sent.Leader != current.Leader
-        || sent.IsLearner != current.IsLearner || sent.ClusterVersion != current.ClusterVersion || !sent.Alarms.Equals(current.Alarms);
+        || sent.IsLearner != current.IsLearner || sent.ClusterVersion != current.ClusterVersion || !sent.Alarms.Equals(current.Alarms)
+        || !sent.Ailments.Equals(current.Ailments);
 
     /// <summary>
     /// Returns the cached status, refreshing it if it is stale. All streams share the cache, because any client can open a large number of
@@ -105,6 +106,12 @@ internal sealed class MemberStatusService(MemberHost host, ServerOptions options
         response.MaxClusterVersion = Protocol.ClusterVersion.Latest;
         response.StoreBytes = member.Store.SizeBytes.Total;
         response.QuotaBytes = options.QuotaBackendBytes;
+        foreach (var (id, ailment) in member.Health.GetKnownAilments().OrderBy(static known => known.Key))
+        {
+            response.Ailments.Add(
+                new MemberAilment { MemberId = id.Value, Name = ailment.ToString(), Description = MemberHealth.Describe(ailment) });
+        }
+
         using var view = member.Node.Store.OpenView();
         response.Alarms.AddRange(view.Alarms());
         return response;

@@ -49,10 +49,10 @@ internal static class ResponseHeaders
         return response;
     }
 
-    /// <summary>Rejects the call if its client requires a leader and this member has no leader.</summary>
+    /// <summary>Rejects the call if its client requires a leader and this member has none, or cannot keep up with it.</summary>
     public static void CheckRequiredLeader(this RunningMember member, HttpContext context)
     {
-        if (context.RequiresLeader() && member.Node.Status.Consensus.Leader == Raft.Consensus.MemberId.None)
+        if (context.RequiresLeader() && !member.WorksWithLeader)
         {
             throw RpcErrors.Create(NodeError.NoLeader);
         }

@@ -28,7 +28,7 @@ internal static class MessageMapping
             HintTerm = message.Hint.Term.Value,
             HintIndex = message.Hint.Index.Value,
             Context = message.Context,
-            Health = message.Health is { } health ? new() { Ailment = (uint)health.Ailment } : null,
+            Health = message.Health is { } health ? ToWire(health) : null,
         };
         foreach (var entry in message.Entries)
         {
@@ -71,7 +71,7 @@ internal static class MessageMapping
             Reject = wire.Reject,
             Hint = CreateId(wire.HintTerm, wire.HintIndex),
             Context = wire.Context,
-            Health = wire.Health is { } health ? new((Ailment)health.Ailment) : null,
+            Health = wire.Health is { } health ? FromWire(health) : null,
             Entries = ReadEntries(wire),
             Snapshot = wire.Snapshot is { } snapshot
                 ? new(
@@ -92,6 +92,19 @@ internal static class MessageMapping
 
         return bytes;
     }
+
+    private static RaftHealth ToWire(HealthReport health) => new()
+    {
+        Ailment = (uint)health.Ailment,
+        IsWriting = health.IsWriting,
+        Commit = health.Commit.Value,
+        Applied = health.Applied.Value,
+        CommitDelay = health.CommitDelay,
+        IsSendingSnapshot = health.IsSendingSnapshot,
+    };
+
+    private static HealthReport FromWire(RaftHealth wire) =>
+        new((Ailment)wire.Ailment, wire.IsWriting, new(wire.Commit), new(wire.Applied), wire.CommitDelay, wire.IsSendingSnapshot);
 
     private static LogEntry[] ReadEntries(RaftMessage wire)
     {

@@ -24,6 +24,7 @@ internal sealed class RequestConnection
     private readonly Dictionary<ulong, TaskCompletionSource<PeerResponse>> _pending = [];
 
     private readonly PeerOptions _options;
+    private TaskCompletionSource<bool>? _nextReply;
     private string _url = "";
     private ulong _lastId;
     private ulong _lastSentId;
@@ -56,6 +57,27 @@ internal sealed class RequestConnection
         }
 
         return response.Task;
+    }
+
+    /// <summary>
+    /// Returns true once any response arrives, or false if the connection closes. Any response will do, because the ping itself can wait
+    /// behind many large requests on a connection that works.
+    /// </summary>
+    public Task<bool> PingAsync()
+    {
+        var created = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var reply = Interlocked.CompareExchange(ref _nextReply, created, null) ?? created;
+        lock (_pending)
+        {
+            if (HasEnded)
+            {
+                return Task.FromResult(false);
+            }
+
+            _queue.Writer.TryWrite(new() { Id = ++_lastId });
+        }
+
+        return reply.Task;
     }
 
     private async Task RunAsync(MemberId peer, IReadOnlyList<string> urls, CancellationToken stop)
@@ -131,6 +153,7 @@ internal sealed class RequestConnection
             }
 
             Handshake.ThrowIfRejected(reply, peer, _options);
+            Interlocked.Exchange(ref _nextReply, null)?.SetResult(true);
         }
     }
 
@@ -153,6 +176,7 @@ internal sealed class RequestConnection
             _pending.Clear();
         }
 
+        Interlocked.Exchange(ref _nextReply, null)?.SetResult(false);
         var message = $"{_url}: {error?.Message ?? "the peer has closed the connection"}";
         foreach (var (id, response) in remaining)
         {

@@ -79,7 +79,8 @@ internal sealed class RequestHandler(PeerConnection connection, PeerOptions opti
                     response.StateHash.MemberId = options.Self.Value;
                     break;
                 default:
-                    throw new RequestRejectedException(NodeError.UnknownRequest, isDefiniteError: true);
+                    response.Error = RequestErrors.ToWire(new RequestRejectedException(NodeError.UnknownRequest, isDefiniteError: true));
+                    break;
             }
         }
         catch (Exception error)

@@ -38,6 +38,9 @@ internal sealed class RequestLink(MemberId peer, Func<IReadOnlyList<string>> get
         }
     }
 
+    /// <inheritdoc cref="RequestConnection.PingAsync"/>
+    public Task<bool> PingAsync() => GetConnection()?.PingAsync() ?? Task.FromResult(false);
+
     /// <summary>Closes the connection. In-flight requests fail with an ambiguous error, because the peer may have executed them.</summary>
     public void Dispose()
     {

@@ -25,6 +25,7 @@ internal sealed class ClusterMember(Cluster cluster, MemberId id, SeededRandom r
     private LogIndex _checkedCommit;
     private Term _ledTerm;
     private long _quorumSince;
+    private StalledLeaderCheck _stall = new(0);
     private string _lastCommand = "";
 
     public MemberId Id => id;
@@ -289,7 +290,7 @@ internal sealed class ClusterMember(Cluster cluster, MemberId id, SeededRandom r
         }
 
         if (_ledTerm != term)
-            (_ledTerm, _quorumSince) = (term, cluster.Now);
+            (_ledTerm, _quorumSince, _stall) = (term, cluster.Now, new(cluster.Now));
         cluster.Check(checker => checker.CheckLeader(id, term, Log.Last.Index, Log.Holds));
     }
 
@@ -306,6 +307,13 @@ internal sealed class ClusterMember(Cluster cluster, MemberId id, SeededRandom r
             active >= configuration.Quorum,
             SafetyRule.CheckQuorum,
             $"member {id} still leads term {core.Term}, although no quorum has responded for {SilenceMsMax} ms",
+            id));
+
+        var heardAllAt = configuration.Voters.Select(voter => voter == id ? cluster.Now : _heardAt.GetValueOrDefault(voter));
+        var holds = _stall.Holds(core, cluster.Now, heardAllAt.DefaultIfEmpty().Min());
+        cluster.Check(_ => SafetyChecker.Verify(
+            holds, SafetyRule.HealthyMajority,
+            $"member {id} still leads term {core.Term}, although its disk has kept clients waiting for {StalledLeaderCheck.StalledMsMax} ms",
             id));
     }
 }

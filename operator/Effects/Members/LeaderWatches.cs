@@ -13,7 +13,7 @@ namespace Raft.Operator.Effects.Members;
 /// </summary>
 /// <remarks>
 /// With 1,000 clusters, one stream per member would exceed the operator's memory limit. Watching the leader is sufficient: follower
-/// failures appear in the pod status, and the leader reports the alarms of all members.
+/// failures appear in the pod status, and the leader reports the alarms and ailments of all members.
 /// </remarks>
 internal sealed class LeaderWatches(TimeProvider time) : IDisposable
 {
@@ -89,5 +89,5 @@ internal sealed class LeaderWatches(TimeProvider time) : IDisposable
 
     private static bool HasChanged(WatchStatusResponse previous, WatchStatusResponse current) =>
         previous.Leader != current.Leader || previous.Term != current.Term || !previous.Identity.Equals(current.Identity)
-        || !previous.Alarms.Equals(current.Alarms);
+        || !previous.Alarms.Equals(current.Alarms) || !previous.Ailments.Equals(current.Ailments);
 }

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using System.Collections.Immutable;
 using Grpc.Core;
 using Raft.Operator.Effects.Members;
 using Raft.Operator.Planning;
@@ -47,6 +48,8 @@ internal static class MemberProber
         {
             ClusterVersion = Math.Max((int)status.ClusterVersion, MemberReport.InitialVersion),
             MaxClusterVersion = Math.Max((int)status.MaxClusterVersion, MemberReport.InitialVersion),
+            Ailments = status.Ailments.ToImmutableDictionary(
+                ailment => new MemberId(ailment.MemberId), ailment => new AilmentReport(ailment.Name, ailment.Description)),
         });
 
     private static MemberProbe Convert(IdentityResponse identity, MemberReport? status) => identity.State switch

@@ -21,6 +21,9 @@ internal abstract record MemberProbe
         : MemberProbe;
 }
 
+/// <summary>What is wrong with a member that is running, for example a stalled disk.</summary>
+internal sealed record AilmentReport(string Name, string Description);
+
 /// <summary>The status that a member reports (etcd's <c>Maintenance.Status</c>).</summary>
 /// <param name="Leader">The leader that the member follows, or null if no leader is known.</param>
 /// <param name="Errors">Problems that the member reports, for example the alarms of all members.</param>
@@ -47,6 +50,9 @@ internal sealed record MemberReport(
 
     /// <summary>The highest cluster version that the member supports.</summary>
     public int MaxClusterVersion { get; init; } = InitialVersion;
+
+    /// <summary>The member's own ailment and, from a leader, those of its followers.</summary>
+    public ImmutableDictionary<MemberId, AilmentReport> Ailments { get; init; } = ImmutableDictionary<MemberId, AilmentReport>.Empty;
 
     /// <summary>Whether any member has an active NOSPACE alarm. All members then reject writes that add data.</summary>
     public bool HasNoSpaceAlarm => FindAlarms("NOSPACE").Any();

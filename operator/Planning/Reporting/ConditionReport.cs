@@ -121,8 +121,12 @@ internal static class ConditionReport
             return obstacle with { Status = true };
         if (incomplete.Find(slot => slot.Pod?.IsOutOfMemory == true) is { } killed)
             return new Finding(true, PodTrouble.OutOfMemory, $"{killed.Name}: {killed.Trouble}; {CountHealthy(view)}");
+        var sick = string.Concat(
+            view.Slots.Where(slot => slot.Ailment is not null).Select(slot => $"{slot.Name}: {slot.Ailment!.Description}; "));
         if (quorumProblem is not null)
-            return new Finding(true, "NoQuorum", quorumProblem);
+            return new Finding(true, "NoQuorum", sick + quorumProblem);
+        if (sick.Length > 0)
+            return new Finding(true, "MemberSick", sick + CountHealthy(view));
         if (incomplete.Count == 0)
             return new Finding(false, "AllHealthy", CountHealthy(view));
         return stuck is not null

@@ -64,6 +64,7 @@ internal static class StatusReport
                     Role = Role(view, slot),
                     Learner = slot.Member is { IsLearner: true } ? true : previous.GetValueOrDefault(slot.Name)?.Learner,
                     Health = Health(slot),
+                    Ailment = slot.Ailment?.Name,
                     LaggingSince = LaggingSince(view, slot),
                     Version = slot.Probe switch
                     {
@@ -104,7 +105,7 @@ internal static class StatusReport
     {
         { AwaitsIdentity: true } => "Waiting",
         { Healthy: true, CaughtUp: true } => "Healthy",
-        { Serving: true, CaughtUp: false } => "Lagging",
+        { Serving: true, CaughtUp: false, Ailment: null } => "Lagging",
         { Identity: not null } => "Unhealthy",
         _ => "Unknown",
     };

@@ -21,6 +21,11 @@ internal static class RollingUpdateRule
         var outdated = view.Slots.Where(view.IsOutdated).ToList();
         if (outdated.Count == 0 || !view.CanUpdatePods || view.Desired.Cluster.Spec.Updates.Hold)
             return null;
+        // The new template may be the remedy, and the healthy members do not need the sick one.
+        if (outdated.Find(slot => slot is { Ailment: not null, IsLeader: false } && view.HealthyVotersWithout(slot) == view.VoterCount - 1)
+            is { IsVoter: true } sick && view.CanRestart(sick))
+            return Restart(sick);
+
         if (FindUnhealthyMember(view) is { } unhealthy)
             return WaitFor(view, unhealthy);
 
@@ -64,7 +69,8 @@ internal static class RollingUpdateRule
         slot => slot.Ordinal < view.Desired.Replicas && slot is not { Healthy: true, CaughtUp: true });
 
     private static Step.Wait WaitFor(ClusterView view, MemberSlot unhealthy) => new(
-        unhealthy.Pod is not null && !view.IsOutdated(unhealthy)
+        unhealthy.Ailment is { } ailment ? $"{unhealthy.Name} must recover before the rolling update continues: {ailment.Description}"
+        : unhealthy.Pod is not null && !view.IsOutdated(unhealthy)
             ? $"{unhealthy.Name} has not recovered with the current template: {unhealthy.Trouble ?? "it is starting"}"
             : $"{unhealthy.Name} must recover before the rolling update continues",
         RequeueIntervals.Short);

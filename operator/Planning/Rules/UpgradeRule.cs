@@ -77,7 +77,7 @@ internal static class UpgradeRule
         >= (view.Desired.Cluster.Spec.Updates.CanaryTimeoutSeconds ?? DefaultCanaryTimeoutSeconds);
 
     public static string DescribeUnhealthy(MemberSlot canary) =>
-        $"{canary.Name} is not healthy with the new image: {canary.Trouble ?? "it has not caught up"}";
+        $"{canary.Name} is not healthy with the new image: {canary.Ailment?.Description ?? canary.Trouble ?? "it has not caught up"}";
 
     private static IEnumerable<MemberSlot> Canaries(ClusterView view) => view.Slots.Where(slot => IsCanary(view, slot));
 

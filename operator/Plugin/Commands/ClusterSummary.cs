@@ -13,7 +13,8 @@ namespace Raft.Operator.Plugin.Commands;
 
 /// <param name="Lag">The number of log entries that another member has applied, but this one has not.</param>
 internal sealed record MemberSummary(
-    string Name, string? Role, string? Health, string? Node, string? Version, ulong? Lag, long? StoreBytes, long? QuotaBytes);
+    string Name, string? Role, string? Health, string? Node, string? Version, ulong? Lag, long? StoreBytes, long? QuotaBytes,
+    string? Ailment);
 
 internal sealed record ProblemSummary(string Reason, string? Message, string Remedy);
 
@@ -43,6 +44,9 @@ internal sealed record ClusterSummary(
         [(BackupConditionTypes.Archiving, "False")] = "find the cause with `kubectl describe raftbackupschedules`",
     };
 
+    private const string SickMemberRemedy =
+        "check the disk and the network of that member's node; to move the member to a new volume, use `kubectl raft replace`";
+
     public static async Task<ClusterSummary> ReadAsync(Invocation call, RaftCluster cluster)
     {
         var status = cluster.Status ?? new();
@@ -52,7 +56,7 @@ internal sealed record ClusterSummary(
         var latest = probes.Max(probe => probe.Report?.AppliedIndex);
         var rows = members.Zip(probes, (member, probe) => new MemberSummary(
             member.Name, member.Role, member.Health, member.Node, ImageName.VersionOf(member.Image) ?? member.Version,
-            latest - probe.Report?.AppliedIndex, probe.Report?.StoreBytes, probe.Report?.QuotaBytes));
+            latest - probe.Report?.AppliedIndex, probe.Report?.StoreBytes, probe.Report?.QuotaBytes, member.Ailment));
         var voters = members.Count(member => member is { Id: not null, Learner: not true });
         List<ProblemSummary> problems =
         [
@@ -78,7 +82,8 @@ internal sealed record ClusterSummary(
         {
             var isStarting = status.Phase == Phases.Creating && condition.Type is ConditionTypes.Available or ConditionTypes.Degraded;
             if (!isStarting && Remedies.TryGetValue((condition.Type, condition.Status), out var remedy))
-                yield return new(condition.Reason ?? condition.Type, condition.Message, remedy);
+                yield return new(
+                    condition.Reason ?? condition.Type, condition.Message, condition.Reason == "MemberSick" ? SickMemberRemedy : remedy);
         }
     }
 

@@ -54,7 +54,7 @@ internal static class StatusCommand
             """);
         Terminal.Table(["MEMBER", "ROLE", "HEALTH", "NODE", "VERSION", "LAG", "SIZE"], summary.Members.Select(member => new object?[]
         {
-            member.Name, member.Role, member.Health, member.Node, member.Version, member.Lag,
+            member.Name, member.Role, member.Ailment ?? member.Health, member.Node, member.Version, member.Lag,
             member is { StoreBytes: { } used, QuotaBytes: { } quota } ? $"{Terminal.Bytes(used)} of {Terminal.Bytes(quota)}" : null,
         }));
         foreach (var (reason, message, remedy) in summary.Problems)

@@ -33,6 +33,11 @@ internal sealed class Machine(string repository)
     /// <summary>Overwrites part of the largest store file of a datastore pod, which keeps running.</summary>
     public Task DamageStoreAsync(string ns, string pod) => RunAsync("damage-store", ns, pod);
 
+    /// <summary>Makes the syncs of a pod hang until <see cref="ResumeDiskAsync"/> is called.</summary>
+    public Task StallDiskAsync(string ns, string pod) => RunAsync("stall-disk", ns, pod);
+
+    public Task ResumeDiskAsync(string ns, string pod) => RunAsync("resume-disk", ns, pod);
+
     /// <summary>Drops a datastore pod's peer traffic until <see cref="UnblockPeersAsync"/> is called.</summary>
     public Task BlockPeersAsync(string ns, string pod) => RunAsync("block", ns, pod);
 

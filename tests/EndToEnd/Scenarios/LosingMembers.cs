@@ -42,6 +42,39 @@ public sealed class LosingMembers(RunningCluster running) : IClassFixture<Runnin
         outcome.LostNothing().FailedNoWrite().ChangedLeaderAtMost(1).StoppedWritingLessThan(3 * RaftClusterUnderTest.ElectionTimeout);
     }
 
+    [Fact]
+    public async Task A_leader_with_a_stalled_disk_leaves_the_Service_and_is_named_in_the_status()
+    {
+        var machine = running.Environment.Kubernetes.Machine;
+        var outcome = await _cluster.UnderLoadAsync(
+            "stall the leader's disk",
+            async client =>
+            {
+                var leader = (await _cluster.Membership.LeaderAsync()).Name;
+                await machine.StallDiskAsync(EndToEndEnvironment.Namespace, leader);
+                try
+                {
+                    await Until.TrueAsync("the Service has dropped the member", TimeSpan.FromSeconds(15), async () =>
+                        (await ReadyEndpointsAsync()).Split(' ') is { Length: 2 } pods && !pods.Contains(leader));
+                    await client.WaitForWritesAsync(100, TimeSpan.FromMinutes(1));
+                    await Until.TrueAsync("the status names the disk", TimeSpan.FromSeconds(15), async () =>
+                        (await _cluster.ResourceAsync())["status"]!["conditions"]!.AsArray().Any(condition =>
+                            (string?)condition!["reason"] == "MemberSick"
+                            && ((string)condition["message"]!).StartsWith($"{leader}: the disk is stalled", StringComparison.Ordinal)));
+                }
+                finally
+                {
+                    await machine.ResumeDiskAsync(EndToEndEnvironment.Namespace, leader);
+                }
+            },
+            () => _cluster.WaitUntilStableAsync(3));
+        outcome.LostNothing().FailedNoWrite().ChangedLeaderAtMost(1).StoppedWritingLessThan(TimeSpan.FromSeconds(15));
+
+        async Task<string> ReadyEndpointsAsync() => (await _cluster.KubectlAsync(
+            "get", "endpointslices", "--selector", $"kubernetes.io/service-name={_cluster.Name}-client",
+            "-o", "jsonpath={.items[*].endpoints[?(@.conditions.ready==true)].targetRef.name}")).Trim();
+    }
+
     /// <summary>The damaged volume's reclaim policy is changed, so that the volume is retained for analysis.</summary>
     [Theory]
     [InlineData("log of a follower")]

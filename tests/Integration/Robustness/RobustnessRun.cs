@@ -13,9 +13,9 @@ using Raft.Robustness.Tests.Workload;
 namespace Raft.Robustness.Tests;
 
 /// <summary>
-/// Runs clients against a cluster of real processes while faults are injected. After each round, all faults are healed. Then all clients
-/// must be served within a time limit, abandoned leases must expire, all members must have the same data, no member may have exited
-/// unexpectedly, and the responses and watch events must be consistent.
+/// Runs clients against a cluster of real processes while faults are injected. While a single member has a fault, the others must accept
+/// writes. After each round, all faults are healed. Then all clients must be served within a time limit, abandoned leases must expire, all
+/// members must have the same data, no member may have exited unexpectedly, and the responses and watch events must be consistent.
 /// </summary>
 internal sealed class RobustnessRun(TestbedCluster cluster, int seed, Action<string> report)
 {
@@ -65,7 +65,7 @@ internal sealed class RobustnessRun(TestbedCluster cluster, int seed, Action<str
                 await Task.Delay(PauseBetweenFaults);
                 foreach (var step in steps)
                 {
-                    await Task.WhenAll(step.Select(InjectAsync));
+                    await Task.WhenAll(step.Select(fault => InjectAsync(fault, isAlone: step.Count == 1)));
                     await Task.Delay(PauseBetweenFaults);
                 }
                 await HealAsync(clients);
@@ -99,9 +99,12 @@ internal sealed class RobustnessRun(TestbedCluster cluster, int seed, Action<str
             _violations.Add(violation);
     }
 
-    private async Task InjectAsync(PlannedFault planned)
+    private async Task InjectAsync(PlannedFault planned, bool isAlone)
     {
+        // An earlier fault may have left the cluster without a member to spare.
         var members = cluster.Members;
+        var hasMajority = isAlone && planned.Fault.SparesMajority && members.Count >= TestbedCluster.Size
+            && !members.Exists(member => member.Disk.IsDamaged) && await MajorityCheck.FindBlockedAsync(members) is null;
         var target = planned.TargetsLeader ? await cluster.FindLeaderAsync() : null;
         var context = new FaultContext(cluster, target ?? members[planned.MemberNumber % members.Count], planned.Strength);
         report(
@@ -110,6 +113,10 @@ internal sealed class RobustnessRun(TestbedCluster cluster, int seed, Action<str
         Totals.CountFault(planned.Fault);
         await TryAsync(planned.Fault, planned.Fault.Inject, context);
         await Task.Delay(planned.Duration);
+        if (hasMajority && await MajorityCheck.FindBlockedAsync(context.Others) is { } blocked)
+            ReportViolation(
+                $"{blocked.Name} has accepted no write for {MajorityCheck.Seconds} s, although only {context.Target.Name} has a fault "
+                + $"({planned.Fault.Name})\n{await DescribeAsync()}");
         await TryAsync(planned.Fault, planned.Fault.Heal, context);
     }
 

@@ -15,11 +15,15 @@ internal sealed class MemberDisk(ClusterUnderTest cluster, SimulatedMember membe
     /// <summary>The time until which the disk is stalled. No new sync completes before then.</summary>
     public long StalledUntil { get; set; }
 
+    /// <summary>The time that is added to every sync.</summary>
+    public int ExtraSyncMs { get; set; }
+
     /// <summary>Whether a bit has been flipped. The member must detect the corruption and fail to start.</summary>
     public bool IsCorrupt { get; private set; }
 
     /// <summary>Returns a random duration for the next sync, including any remaining stall.</summary>
-    public int DrawSyncMs() => member.Random.Below(cluster.SyncMilliseconds + 1) + (int)Math.Max(0, StalledUntil - cluster.Scheduler.Now);
+    public int DrawSyncMs() =>
+        member.Random.Below(cluster.SyncMilliseconds + 1) + ExtraSyncMs + (int)Math.Max(0, StalledUntil - cluster.Scheduler.Now);
 
     /// <summary>Flips one bit in the part of the log that was already durable before the last sync.</summary>
     public void FlipBit()

@@ -33,8 +33,22 @@ internal sealed class MemberPorts(ClusterUnderTest cluster, SimulatedMember memb
     }
 
     public Task<ForwardResponse> ForwardAsync(MemberId leader, ForwardRequest request, CancellationToken cancellation) =>
-        cluster.Network.CallAsync(member.Id, leader, node => node.HandleForwardedAsync(request));
+        cluster.Network.CallAsync(
+                member.Id, leader, node => node.HandleForwardedAsync(request), request.CalculateSize(), request.LeaseKeepAlive is not null)
+            .WaitAsync(cancellation);
 
     public Task<LogIndex> ReadIndexAsync(MemberId leader, CancellationToken cancellation) =>
-        cluster.Network.CallAsync(member.Id, leader, node => node.ReadIndexAsync());
+        cluster.Network.CallAsync(member.Id, leader, node => node.ReadIndexAsync(), isRead: true);
+
+    public async Task<bool> PingAsync(MemberId leader)
+    {
+        try
+        {
+            return await cluster.Network.CallAsync(member.Id, leader, static _ => Task.FromResult(true)).ConfigureAwait(false);
+        }
+        catch (ForwardingException)
+        {
+            return false;
+        }
+    }
 }

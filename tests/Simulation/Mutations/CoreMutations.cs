@@ -10,7 +10,8 @@ namespace Raft.Simulation.Tests.Mutations;
 /// <summary>Mutations that break the rules of the consensus core.</summary>
 internal static class CoreMutations
 {
-    public static IReadOnlyList<Mutation> All { get; } = [.. BrokenRules.All.Select(static rule => new Mutation(rule.Name, new WithRule(rule)))];
+    public static IReadOnlyList<Mutation> All { get; } =
+        [.. BrokenRules.All.Select(static rule => new Mutation(rule.Name, new WithRule(rule), rule.IsAboutSickMembers))];
 
     private sealed class WithRule(BrokenRule rule) : Components
     {

@@ -39,6 +39,8 @@ internal static class ForwardingMutations
 
         public Task<LogIndex> ReadIndexAsync(MemberId leader, CancellationToken cancellation) =>
             member.Ports.ReadIndexAsync(leader, cancellation);
+
+        public Task<bool> PingAsync(MemberId leader) => member.Ports.PingAsync(leader);
     }
 
     private sealed class ReadsLocally(SimulatedMember member) : IForwarder
@@ -47,5 +49,7 @@ internal static class ForwardingMutations
             member.Ports.ForwardAsync(leader, request, cancellation);
 
         public Task<LogIndex> ReadIndexAsync(MemberId leader, CancellationToken cancellation) => Task.FromResult(LogIndex.Zero);
+
+        public Task<bool> PingAsync(MemberId leader) => member.Ports.PingAsync(leader);
     }
 }

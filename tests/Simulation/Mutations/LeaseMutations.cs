@@ -70,5 +70,7 @@ internal static class LeaseMutations
 
         public Task<LogIndex> ReadIndexAsync(MemberId leader, CancellationToken cancellation) =>
             member.Ports.ReadIndexAsync(leader, cancellation);
+
+        public Task<bool> PingAsync(MemberId leader) => member.Ports.PingAsync(leader);
     }
 }

@@ -5,13 +5,13 @@ using Raft.Simulation.Tests.Members;
 namespace Raft.Simulation.Tests.Mutations;
 
 /// <summary>A deliberately broken rule, used to verify that the simulator detects this kind of defect.</summary>
-internal sealed record Mutation(string Name, Components Components)
+internal sealed record Mutation(string Name, Components Components, bool NeedsSickMembers = false)
 {
     /// <summary>All mutations. Each is detected within a few hundred seeds.</summary>
     public static IReadOnlyList<Mutation> All { get; } =
     [
         .. CoreMutations.All, .. LogMutations.All, .. StateMutations.All, .. ForwardingMutations.All, .. LeaseMutations.All,
-        .. VersionMutations.All,
+        .. VersionMutations.All, .. SicknessMutations.All,
     ];
 
     /// <summary>Runs seeds until one detects the mutation.</summary>
@@ -20,7 +20,7 @@ internal sealed record Mutation(string Name, Components Components)
     {
         for (var seed = from; seed < from + (ulong)seeds; seed++)
         {
-            var failure = RunFailure.Of(() => new Simulator(seed, Components).Run());
+            var failure = RunFailure.Of(() => ISimulator.Create(NeedsSickMembers, seed, Components).Run());
             if (failure is not null)
                 return (seed, failure.Split('\n')[0]);
         }

@@ -13,7 +13,6 @@ namespace Raft.Simulation.Tests.Network;
 internal sealed class SimulatedNetwork(
     Scheduler scheduler, Trace trace, IReadOnlyCollection<INetworkHost> hosts, SeededRandom random, RunSettings settings)
 {
-    private const int CallTimeoutMs = 3_000;
     private const int LargeSnapshotMs = 5_000;
     private const int AbandonMsMax = 500;
 
@@ -24,6 +23,9 @@ internal sealed class SimulatedNetwork(
     private readonly List<PendingCall> _calls = [];
     private bool _isHealed;
     private long _order;
+
+    /// <summary>Selects packets that are always lost, without an error for the sender.</summary>
+    public List<Predicate<Packet>> Filters { get; } = [];
 
     public long Lost { get; private set; }
 
@@ -76,20 +78,20 @@ internal sealed class SimulatedNetwork(
     /// <summary>
     /// Sends a request to a member. If the link is cut, the caller gets a definite error. All other failures are ambiguous.
     /// </summary>
-    public Task<T> CallAsync<T>(MemberId from, MemberId to, Func<Node.Node, Task<T>> handle)
+    public Task<T> CallAsync<T>(MemberId from, MemberId to, Func<Node.Node, Task<T>> handle, int bytes = 0, bool isRead = false)
     {
         var response = new TaskCompletionSource<T>();
         PendingCall call = null!;
         call = new PendingCall(to, FindRunning(to)?.Incarnation ?? 0, Fail);
         _calls.Add(call);
-        scheduler.Schedule(CallTimeoutMs, () => Fail(false));
+        scheduler.Schedule(settings.CallTimeoutMilliseconds, () => Fail(false));
         if (FindRunning(to) is null || IsInterrupted(from, to))
         {
             scheduler.Schedule(random.Between(1, 100), () => Fail(true));
             return response.Task;
         }
 
-        Transmit(new Packet(from, to, "Call", null), extraMs: 0, Arrive, () => { });
+        Transmit(new Packet(from, to, "Call", null) { PayloadBytes = bytes, IsRead = isRead }, extraMs: 0, Arrive, () => { });
         return response.Task;
 
         void Arrive()
@@ -219,7 +221,7 @@ internal sealed class SimulatedNetwork(
     {
         var (from, to) = (packet.From, packet.To);
         var number = trace.Sent(packet);
-        if (IsInterrupted(from, to) || (!_isHealed && random.Chance(settings.LossChance)))
+        if (IsInterrupted(from, to) || Filters.Exists(loses => loses(packet)) || (!_isHealed && random.Chance(settings.LossChance)))
         {
             Lost++;
             trace.Lost(number, packet);

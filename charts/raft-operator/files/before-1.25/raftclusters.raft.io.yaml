@@ -1223,6 +1223,9 @@ spec:
                       health:
                         type: string
                         description: Healthy, Lagging, Unhealthy, Waiting (uninitialized) or Unknown (no response).
+                      ailment:
+                        type: string
+                        description: What is wrong with a member that is running, for example StalledDisk.
                       version:
                         type: string
                         description: Version of the server.

@@ -22,4 +22,7 @@ internal sealed record BrokenRule(RuleTopic Topic, string Id, string Name, strin
     /// no violation. Empty if a lab experiment already shows the effect.
     /// </summary>
     public string Example { get; init; } = "";
+
+    /// <summary>Whether breaking the rule does harm only while a fault lasts.</summary>
+    public bool IsAboutSickMembers { get; init; }
 }

@@ -57,6 +57,10 @@ internal static class BrokenRules
             "members=5&do=1279+put+n,1301+put+a&at=2164"),
         Of(Elections, "vote-kept", "the vote of a term is kept in the next term", "VoteInNewTerm", new KeepsVoteInNextTerm(),
             "members=3&do=2000+lead+1&at=2500"),
+        Of(Elections, "heartbeats-suffice", "a leader with a stalled disk does not step down", "IsLeftBehind", new NeverLeftBehind()) with
+        {
+            IsAboutSickMembers = true,
+        },
     ];
 
     /// <summary>The baseline in which no rule is broken.</summary>
@@ -153,6 +157,11 @@ internal static class BrokenRules
     private sealed class LeadsWithoutQuorum : ConsensusRules
     {
         public override bool HasActiveQuorum(int active, int quorum) => true;
+    }
+
+    private sealed class NeverLeftBehind : ConsensusRules
+    {
+        public override bool IsLeftBehind(int wait, int commitDelay, int limit) => false;
     }
 
     private sealed class TruncatesNewerEntries : ConsensusRules

@@ -20,7 +20,7 @@ first_service_address=10.96.0.1
 bridge=raft0
 pause_image=localhost/pause:3.2
 
-runtime_packages=(containerd runc containernetworking-plugins iptables iproute2 openssl jq dnsmasq-base util-linux procps)
+runtime_packages=(containerd runc containernetworking-plugins iptables iproute2 openssl jq dnsmasq-base util-linux procps strace)
 
 has_kubernetes() {
   local program

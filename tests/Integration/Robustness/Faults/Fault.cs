@@ -12,6 +12,9 @@ internal sealed record Fault(string Name, Func<FaultContext, Task> Inject, Func<
 {
     /// <summary>Whether the fault changes the membership. Only one such fault is active at a time.</summary>
     public bool ChangesMembers { get; init; }
+
+    /// <summary>Whether the fault affects only its target, so that the other members must serve while it lasts.</summary>
+    public bool SparesMajority { get; init; }
 }
 
 /// <summary>The cluster and the member that a fault affects.</summary>

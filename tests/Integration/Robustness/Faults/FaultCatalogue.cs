@@ -13,17 +13,18 @@ internal static class FaultCatalogue
 
     public static IReadOnlyList<Fault> All { get; } =
     [
-        new("kill -9", context => context.Target.KillAsync(), context => RestartAsync([context.Target])),
+        new("kill -9", context => context.Target.KillAsync(), context => RestartAsync([context.Target])) { SparesMajority = true },
         new(
             "kill -9 of all members", context => Task.WhenAll(context.Cluster.Members.Select(member => member.KillAsync())),
             context => RestartAsync(context.Cluster.Members)),
-        new("SIGSTOP", context => context.Target.SuspendAsync(), context => context.Target.ResumeAsync()),
+        new("SIGSTOP", context => context.Target.SuspendAsync(), context => context.Target.ResumeAsync()) { SparesMajority = true },
         new(
             "SIGSTOP of all members except one", context => Task.WhenAll(context.Others.Select(member => member.SuspendAsync())),
             context => Task.WhenAll(context.Others.Select(member => member.ResumeAsync()))),
-        new("two-way partition", IsolateAsync, HealNetworkAsync),
+        new("two-way partition", IsolateAsync, HealNetworkAsync) { SparesMajority = true },
         new("two-way partition of two members", SeparateAsync, HealNetworkAsync),
-        new("one-way partition", IsolateOneWayAsync, HealNetworkAsync),
+        new("one-way partition", IsolateOneWayAsync, HealNetworkAsync) { SparesMajority = true },
+        new("large packets lost", DropLargeAsync, HealNetworkAsync) { SparesMajority = true },
         new("partition from clients", context => context.Cluster.Network.DropClientsAsync(context.Target.Index), HealNetworkAsync),
         new(
             "slow link", context => context.Cluster.Network.ThrottleAsync(context.Target.Index, 80 + (context.Strength * 8)),
@@ -32,7 +33,11 @@ internal static class FaultCatalogue
         new("full disk", FillDiskAsync, FreeDiskAsync),
         new(
             "slow sync", context => SetSyncDelay(context, TimeSpan.FromMilliseconds(50 + (context.Strength * 20))),
-            context => SetSyncDelay(context, TimeSpan.Zero)),
+            context => SetSyncDelay(context, TimeSpan.Zero)) { SparesMajority = true },
+        new("stalled disk", context => SetSyncDelay(context, TimeSpan.FromHours(1)), context => SetSyncDelay(context, TimeSpan.Zero))
+        {
+            SparesMajority = true,
+        },
         new(
             "clock jump",
             context => SetClock(
@@ -75,6 +80,15 @@ internal static class FaultCatalogue
         foreach (var other in context.Others)
             await (context.Strength % 2 == 0 ? context.Cluster.Network.DropAsync(
                 context.Target.Index, other.Index) : context.Cluster.Network.DropAsync(other.Index, context.Target.Index));
+    }
+
+    private static async Task DropLargeAsync(FaultContext context)
+    {
+        foreach (var other in context.Others)
+        {
+            await context.Cluster.Network.DropLargeAsync(context.Target.Index, other.Index);
+            await context.Cluster.Network.DropLargeAsync(other.Index, context.Target.Index);
+        }
     }
 
     private static async Task DropRandomlyAsync(FaultContext context)

@@ -68,6 +68,9 @@ internal sealed class BridgeNetwork
     public Task DropRandomlyAsync(int from, int to, int percent) =>
         DropAsync(AddressOf(from), to, $"-m statistic --mode random --probability 0.{percent:D2} ");
 
+    /// <summary>Drops the full-size packets from one member to another, as a link with a wrong MTU does.</summary>
+    public Task DropLargeAsync(int from, int to) => DropAsync(AddressOf(from), to, "-m length --length 1401:65535 ");
+
     /// <summary>Drops all packets from clients to a member.</summary>
     public Task DropClientsAsync(int member) => DropAsync($"{_subnet}.254", member, "");
 

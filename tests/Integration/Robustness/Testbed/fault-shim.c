@@ -74,8 +74,9 @@ time_t time(time_t *now) {
   return precise.tv_sec;
 }
 
+// Sleeps in steps, so that a stalled sync continues as soon as the fault ends.
 static void delay(void) {
-  if (faults && faults->sync_delay_us > 0) usleep(faults->sync_delay_us);
+  for (int64_t slept = 0; faults && slept < faults->sync_delay_us; slept += 10000) usleep(10000);
 }
 
 int fdatasync(int file) {

@@ -70,6 +70,8 @@ public sealed class DamageTests : IAsyncDisposable
 
         using var backup = new Archive.ArchiveClient(_cluster.GetChannel(member)).Snapshot(new());
         await AssertFailsAsync(StatusCode.Unavailable, backup.ResponseStream.MoveNext());
+        using var export = Maintenance(member).Snapshot(new());
+        await AssertFailsAsync(StatusCode.DataLoss, export.ResponseStream.ReadAllAsync().CountAsync().AsTask());
         Assert.Contains(Node.NodeError.Damaged.Message, (await Maintenance(member).StatusAsync(new())).Errors);
         await Kv(member).PutAsync(new() { Key = Other, Value = Other });
         await AssertFailsAsync(StatusCode.DataLoss, Kv(member).PutAsync(new() { Key = Key, IgnoreValue = true }).ResponseAsync);

@@ -102,6 +102,8 @@ internal sealed class TestMember : IPeers, IForwarder
     public Task<LogIndex> ReadIndexAsync(MemberId leader, CancellationToken cancellation) =>
         _cluster.Network.ReadIndexAsync(Id, leader);
 
+    public Task<bool> PingAsync(MemberId leader) => Task.FromResult(_cluster.Network.IsConnected(Id, leader));
+
     private void RunInBackground(Action command)
     {
         if (BackgroundQueue is null)

@@ -111,6 +111,6 @@ internal sealed class TestNetwork(Func<MemberId, TestMember?> find)
         }
     }
 
-    private bool IsConnected(MemberId from, MemberId to) =>
+    public bool IsConnected(MemberId from, MemberId to) =>
         !_isolated.Contains(from) && !_isolated.Contains(to) && find(to) is { IsRunning: true };
 }

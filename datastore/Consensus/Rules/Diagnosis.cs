@@ -1,0 +1,139 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using Raft.Consensus.State;
+
+namespace Raft.Consensus.Rules;
+
+/// <summary>
+/// Finds out whether this member is sick. The Raft paper assumes that a member either works or stops, so heartbeats suffice to detect a
+/// failure. But a member with a stalled disk, or with a link that loses large packets, answers heartbeats and gets nothing done. Each
+/// member therefore compares its progress with the cluster's. If all members are equally slow, none is sick.
+/// </summary>
+internal static class Diagnosis
+{
+    // All durations are in election timeouts.
+
+    /// <summary>How long a follower may be stuck. The leader gets one timeout, because all clients wait for it.</summary>
+    private const int FollowerTimeouts = 3;
+
+    /// <summary>A log write that takes this long outlasts every request, so no comparison is needed.</summary>
+    private const int DiskTimeouts = 7;
+
+    /// <summary>How long a member may stay on an entry that another has applied. The duration of a large command varies by member.</summary>
+    private const int StoreTimeouts = 20;
+
+    /// <summary>How long log writes must be slow before the disk counts as slow, and fast before it has recovered.</summary>
+    private const int SlowTimeouts = 5;
+
+    /// <summary>How long the leader's entries may fail to reach a follower that responds to heartbeats.</summary>
+    private const int ReplicationTimeouts = 2;
+
+    /// <summary>How long a member remembers that it could not replicate. A follower has no way to test whether that has changed.</summary>
+    private const int CannotReplicateTimeouts = 30;
+
+    public static void Tick(RaftState raft)
+    {
+        var health = raft.Health;
+        health.CannotReplicateTicks = Math.Max(0, health.CannotReplicateTicks - 1);
+        health.SlowResignationPause = Math.Max(0, health.SlowResignationPause - 1);
+        if (raft.LeaderState is { } leader)
+            CheckReplication(raft, leader);
+        CheckDisk(raft);
+        CheckLog(raft);
+        CheckStore(raft);
+    }
+
+    /// <summary>Returns the most serious of this member's ailments.</summary>
+    public static Ailment Of(RaftState raft) => raft.Health switch
+    {
+        { IsDamaged: true } => Ailment.DamagedStore,
+        { Disk.IsLate: true } => Ailment.StalledDisk,
+        { Log.IsLate: true, Disk: { IsIdle: false } disk } when disk.Delay >= raft.Options.ElectionTicks => Ailment.StalledDisk,
+        { Log.IsLate: true, IsReceivingSnapshot: false } when raft.Health.Log.Stuck > raft.Options.ElectionTicks => Ailment.MissingEntries,
+        { Log.IsLate: true } => Ailment.CatchingUp,
+        { Store.IsLate: true } => Ailment.StalledStore,
+        { UnreachableLeader: { } leader } when leader == raft.LeaderId => Ailment.LeaderUnreachable,
+        { CannotReplicateTicks: > 0 } => Ailment.CannotReplicate,
+        { IsSlow: true } => Ailment.SlowDisk,
+        _ => Ailment.None,
+    };
+
+    /// <summary>Returns the report for a heartbeat, or null if some members would not understand it.</summary>
+    public static HealthReport? Report(RaftState raft, Progress? follower = null) => !raft.ReportsHealth ? null : new(
+        Of(raft), IsWriting: raft.Writes.Completed < raft.Writes.Started, raft.CommitIndex, raft.LastApplied, raft.Health.CommitDelay,
+        IsSendingSnapshot: follower is { State: ReplicationState.Snapshot, FailedSnapshots: 0 });
+
+    public static void HandleLeaderReport(RaftState raft, HealthReport? received)
+    {
+        if (received is not { } report)
+            return;
+
+        var health = raft.Health;
+        health.ClusterCommit = LogIndex.Max(health.ClusterCommit, report.Commit);
+        health.ClusterApplied = LogIndex.Max(health.ClusterApplied, report.Applied);
+        health.CommitDelay = report.CommitDelay;
+        health.IsReceivingSnapshot = report.IsSendingSnapshot;
+
+        // The pause applies to the whole cluster, so the successor of a slow leader observes it too.
+        if (report.Ailment == Ailment.SlowDisk)
+            health.SlowResignationPause = raft.Options.SlowResignationPauseTicks;
+    }
+
+    public static void HandleFollowerReport(RaftState raft, Progress member, HealthReport? report)
+    {
+        member.Health = report;
+        raft.Health.ClusterApplied = LogIndex.Max(raft.Health.ClusterApplied, report?.Applied ?? LogIndex.Zero);
+    }
+
+    /// <summary>Measures how long commits take, and checks whether the followers would be better off with another leader.</summary>
+    private static void CheckReplication(RaftState raft, LeaderState leader)
+    {
+        leader.Commits.Tick(raft.CommitIndex.Value, raft.Log.Last.Index.Value);
+        raft.Health.CommitDelay = leader.Commits.Delay;
+
+        var (fit, served) = (0, 1);
+        foreach (var member in leader.Members)
+        {
+            member.MeasureStarvation(raft.Log.Last.Index);
+            if (member.Id == raft.Id || !member.IsFit)
+                continue;
+
+            fit++;
+            if (member.StarvedTicks <= ReplicationTimeouts * raft.Options.ElectionTicks && member.Ailment != Ailment.LeaderUnreachable)
+                served++;
+        }
+
+        var quorum = raft.Rules.QuorumSize(raft.Configuration.Voters.Count);
+        leader.IsCutOff = raft.Rules.IsCutOff(served, fit, quorum);
+        if (leader.IsCutOff)
+            raft.Health.CannotReplicateTicks = CannotReplicateTimeouts * raft.Options.ElectionTicks;
+    }
+
+    private static void CheckDisk(RaftState raft)
+    {
+        var (health, timeout) = (raft.Health, raft.Options.ElectionTicks);
+        health.Disk.Tick(raft.Writes.Completed, raft.Writes.Started);
+        health.Disk.Judge(health.Disk.Wait > DiskTimeouts * timeout);
+
+        if (!raft.Rules.IsSlow(health.Disk.Delay, health.CommitDelay, raft.Options.HeartbeatTicks))
+            health.Slowness = Math.Max(0, health.Slowness - 1);
+        else if (!health.Disk.IsIdle)
+            health.Slowness = Math.Min(SlowTimeouts * timeout, health.Slowness + 1);
+        health.IsSlow = health.IsSlow ? health.Slowness > 0 : health.Slowness == SlowTimeouts * timeout;
+    }
+
+    private static void CheckLog(RaftState raft)
+    {
+        var (health, limit) = (raft.Health, raft.Options.ElectionTicks * (raft.Role == Role.Leader ? 1 : FollowerTimeouts));
+        health.Log.Tick(
+            LogIndex.Min(raft.CommitIndex, raft.Writes.DurableIndex).Value, LogIndex.Max(raft.CommitIndex, health.ClusterCommit).Value);
+        health.Log.Judge(raft.Rules.IsLeftBehind(health.Log.Wait, health.CommitDelay, limit));
+    }
+
+    private static void CheckStore(RaftState raft)
+    {
+        var store = raft.Health.Store;
+        store.Tick(raft.LastApplied.Value, LogIndex.Min(raft.LastApplying, raft.Health.ClusterApplied).Value);
+        store.Judge(store.Wait > StoreTimeouts * raft.Options.ElectionTicks);
+    }
+}

@@ -1,0 +1,30 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using Raft.Consensus;
+using Raft.Node.Ports;
+
+namespace Raft.Node.Requests;
+
+/// <summary>
+/// Checks that the leader would respond to forwarded requests. These use other connections than heartbeats, so a firewall can block them
+/// alone. The check does not wait for client requests to fail, because an unready member gets none, and would never notice its recovery.
+/// </summary>
+internal sealed class LeaderProbe(ConsensusOptions options, ConsensusModule consensus, IForwarder forwarder)
+{
+    private const int SilentTimeoutsMax = 3;
+
+    private MemberId _leader;
+    private Task<bool>? _ping;
+    private long _silentTicks;
+
+    public void Tick()
+    {
+        if (consensus.Leader != _leader || _ping is { IsCompletedSuccessfully: true, Result: true })
+            (_leader, _ping, _silentTicks) = (consensus.Leader, null, 0);
+
+        var isFollowing = _leader != MemberId.None && _leader != options.Id;
+        if (isFollowing && ++_silentTicks % (options.ElectionTicks / 2) == 0 && _ping is not { IsCompleted: false })
+            _ping = forwarder.PingAsync(_leader);
+        consensus.LeaderResponds(_silentTicks <= SilentTimeoutsMax * options.ElectionTicks);
+    }
+}

@@ -1,0 +1,68 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using Raft.Consensus;
+
+namespace Raft.Server.Lifecycle;
+
+/// <summary>
+/// Tells probes, clients and the operator what is wrong with this member. The consensus core makes the diagnosis, except if the store
+/// blocks the event loop, in which case the core does not run.
+/// </summary>
+internal sealed class MemberHealth(Node.Node node, NodeLoop loop, TimeSpan electionTimeout, ILogger logger)
+{
+    private const int BlockedTimeoutsMax = 3;
+
+    private Dictionary<MemberId, Ailment> _logged = [];
+
+    public Ailment Ailment => IsBlocked ? Ailment.StalledStore : node.Status.Consensus.Ailment;
+
+    /// <summary>
+    /// Whether clients are better off with another member. A sick leader that still runs has found no successor, so it keeps its clients.
+    /// This also ensures that a cluster which commits writes has a ready member.
+    /// </summary>
+    public bool TurnsClientsAway => IsBlocked || (!node.Status.IsLeader && Ailment.PreventsServing());
+
+    private bool IsBlocked => loop.BlockedFor > BlockedTimeoutsMax * electionTimeout;
+
+    public static string Describe(Ailment ailment) => ailment switch
+    {
+        Ailment.DamagedStore => "the store is damaged",
+        Ailment.StalledDisk => "the disk is stalled: writes to the log do not complete",
+        Ailment.StalledStore => "the store is stalled: committed entries are not applied",
+        Ailment.SlowDisk => "the disk is much slower than those of the other members",
+        Ailment.CannotReplicate => "as the leader, it reached the other members only with heartbeats",
+        Ailment.MissingEntries => "committed entries do not arrive from the leader",
+        Ailment.LeaderUnreachable => "requests that it forwards to the leader get no response",
+        Ailment.CatchingUp => "catching up",
+        _ => $"it reports the ailment {ailment}",
+    };
+
+    /// <summary>Returns the ailment of this member and, on a leader, those of its followers, if they need a remedy.</summary>
+    public Dictionary<MemberId, Ailment> GetKnownAilments()
+    {
+        var status = node.Status.Consensus;
+        return status.Progress
+            .Where(member => member.Key != status.Id && member.Value.RecentlyActive && !IsBlocked)
+            .Select(static member => (Id: member.Key, member.Value.Ailment))
+            .Prepend((status.Id, Ailment))
+            .Where(static member => member.Ailment is not (Ailment.None or Ailment.CatchingUp))
+            .ToDictionary();
+    }
+
+    /// <summary>Logs what has changed. The leader logs for its followers too, because a stalled disk may also hold their output.</summary>
+    public void LogChanges()
+    {
+        var (known, self) = (GetKnownAilments(), node.Status.Consensus.Id);
+        foreach (var (member, ailment) in known.Except(_logged))
+        {
+            logger.MemberSick(member.Value, ailment, Describe(ailment));
+        }
+
+        if (_logged.ContainsKey(self) && !known.ContainsKey(self))
+        {
+            logger.MemberRecovered(self.Value);
+        }
+
+        _logged = known;
+    }
+}
