@@ -16,6 +16,9 @@ internal static class Diagnosis
     /// <summary>How long a follower may be stuck. The leader gets one timeout, because all clients wait for it.</summary>
     private const int FollowerTimeouts = 3;
 
+    /// <summary>How far a member may be behind while it advances. Its linearizable reads take this long.</summary>
+    private const int BehindTimeouts = 5;
+
     /// <summary>A log write that takes this long outlasts every request, so no comparison is needed.</summary>
     private const int DiskTimeouts = 7;
 
@@ -113,7 +116,7 @@ internal static class Diagnosis
     {
         var (health, timeout) = (raft.Health, raft.Options.ElectionTicks);
         health.Disk.Tick(raft.Writes.Completed, raft.Writes.Started);
-        health.Disk.Judge(health.Disk.Wait > DiskTimeouts * timeout);
+        health.Disk.Judge(health.Disk.Excess > DiskTimeouts * timeout);
 
         if (!raft.Rules.IsSlow(health.Disk.Delay, health.CommitDelay, raft.Options.HeartbeatTicks))
             health.Slowness = Math.Max(0, health.Slowness - 1);
@@ -127,13 +130,14 @@ internal static class Diagnosis
         var (health, limit) = (raft.Health, raft.Options.ElectionTicks * (raft.Role == Role.Leader ? 1 : FollowerTimeouts));
         health.Log.Tick(
             LogIndex.Min(raft.CommitIndex, raft.Writes.DurableIndex).Value, LogIndex.Max(raft.CommitIndex, health.ClusterCommit).Value);
-        health.Log.Judge(raft.Rules.IsLeftBehind(health.Log.Wait, health.CommitDelay, limit));
+        health.Log.Judge(raft.Rules.IsLeftBehind(health.Log.Excess, health.CommitDelay, limit)
+            || raft.Rules.IsLeftBehind(health.Log.Waiting, health.CommitDelay, BehindTimeouts * raft.Options.ElectionTicks));
     }
 
     private static void CheckStore(RaftState raft)
     {
         var store = raft.Health.Store;
         store.Tick(raft.LastApplied.Value, LogIndex.Min(raft.LastApplying, raft.Health.ClusterApplied).Value);
-        store.Judge(store.Wait > StoreTimeouts * raft.Options.ElectionTicks);
+        store.Judge(store.Excess > StoreTimeouts * raft.Options.ElectionTicks);
     }
 }

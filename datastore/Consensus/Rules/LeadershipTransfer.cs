@@ -34,9 +34,7 @@ internal static class LeadershipTransfer
     /// </summary>
     public static void TryFinish(RaftState raft, Progress member)
     {
-        if (member.Id != raft.LeaderState!.TransferTarget)
-            return;
-        if (member.Match == raft.Log.Last.Index || (raft.LeaderState.IsCutOff && member.StarvedTicks > raft.Options.ElectionTicks))
+        if (member.Id == raft.LeaderState!.TransferTarget && (member.Match == raft.Log.Last.Index || CannotCatchUp(raft, member)))
             SendTimeoutNow(raft, member.Id);
     }
 
@@ -68,4 +66,7 @@ internal static class LeadershipTransfer
         raft.IsCampaignRequested = false;
         Election.StartElection(raft, isTransfer: true);
     }
+
+    private static bool CannotCatchUp(RaftState raft, Progress member) =>
+        raft.LeaderState!.IsCutOff && member.StarvedTicks > raft.Options.ElectionTicks;
 }

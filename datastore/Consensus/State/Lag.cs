@@ -10,14 +10,20 @@ internal sealed class Lag
 {
     private ulong _goal;
     private ulong _reached;
-    private int _waiting;
     private int _previous;
+    private bool _hasReachedGoal;
+
+    // The goal that will be noted next, and the ticks since it was first seen.
+    private (ulong Goal, int Age) _next;
 
     /// <summary>Whether the goal has been reached and has not moved since.</summary>
     public bool IsIdle { get; private set; } = true;
 
-    /// <summary>The duration of the previous measurement, or of the current one if that is longer, in ticks.</summary>
-    public int Delay => Math.Max(_previous, _waiting);
+    /// <summary>The age of the current goal, in ticks.</summary>
+    public int Waiting { get; private set; }
+
+    /// <summary>The number of ticks that the previous goal took, or <see cref="Waiting"/> if that is longer.</summary>
+    public int Delay => Math.Max(_previous, Waiting);
 
     /// <summary>The number of ticks for which the counter has been short of the goal without advancing.</summary>
     public int Stuck { get; private set; }
@@ -26,27 +32,28 @@ internal sealed class Lag
     /// The number of ticks by which to judge the counter. Once it is late, this is the time needed for the whole goal, so that a single
     /// step does not pass for a recovery.
     /// </summary>
-    public int Wait => !IsLate ? Stuck : IsIdle ? 0 : Delay;
+    public int Excess => !IsLate ? Stuck : IsIdle ? 0 : Delay;
 
-    /// <summary>Whether <see cref="Wait"/> was too long.</summary>
     public bool IsLate { get; private set; }
 
     public void Tick(ulong reached, ulong goal)
     {
-        Stuck = reached < _goal && reached == _reached ? Stuck + 1 : 0;
+        _next = (goal, goal == _next.Goal && reached < goal ? _next.Age + 1 : 0);
+        _hasReachedGoal = reached >= _goal;
+        Stuck = !_hasReachedGoal && reached == _reached ? Stuck + 1 : 0;
         _reached = reached;
-        if (reached < _goal)
+        if (!_hasReachedGoal)
         {
-            _waiting++;
+            Waiting++;
             return;
         }
 
         if (!IsIdle)
-            _previous = _waiting;
+            _previous = Waiting;
         IsIdle = goal <= _goal;
-        (_waiting, _goal) = (0, goal);
+        (_goal, Waiting) = _next;
     }
 
-    /// <summary>Records whether <see cref="Wait"/> is too long. A late counter recovers only when it reaches a goal.</summary>
-    public void Judge(bool isTooLong) => IsLate = isTooLong || (IsLate && _waiting > 0);
+    /// <summary>Records whether <see cref="Excess"/> is too long. A late counter recovers only at a tick at which it reaches a goal.</summary>
+    public void Judge(bool isTooLong) => IsLate = isTooLong || (IsLate && !_hasReachedGoal);
 }
