@@ -92,7 +92,7 @@ internal static class Diagnosis
     private static void CheckReplication(RaftState raft, LeaderState leader)
     {
         leader.Commits.Tick(raft.CommitIndex.Value, raft.Log.Last.Index.Value);
-        raft.Health.CommitDelay = leader.Commits.Delay;
+        raft.Health.CommitDelay = Math.Max(leader.Commits.Delay, raft.Health.CommitDelay - 1); // one quick commit proves little
 
         var (fit, served) = (0, 1);
         foreach (var member in leader.Members)
@@ -118,11 +118,11 @@ internal static class Diagnosis
         health.Disk.Tick(raft.Writes.Completed, raft.Writes.Started);
         health.Disk.Judge(health.Disk.Excess > DiskTimeouts * timeout);
 
-        if (!raft.Rules.IsSlow(health.Disk.Delay, health.CommitDelay, raft.Options.HeartbeatTicks))
-            health.Slowness = Math.Max(0, health.Slowness - 1);
-        else if (!health.Disk.IsIdle)
-            health.Slowness = Math.Min(SlowTimeouts * timeout, health.Slowness + 1);
-        health.IsSlow = health.IsSlow ? health.Slowness > 0 : health.Slowness == SlowTimeouts * timeout;
+        // An idle disk gives no evidence, so the suspicion only fades.
+        var isSlow = raft.Rules.IsSlow(health.Disk.Delay, health.CommitDelay, raft.Options.HeartbeatTicks);
+        var (change, limit) = (!isSlow ? -timeout : health.Disk.IsIdle ? -1 : timeout, SlowTimeouts * timeout * timeout);
+        health.Slowness = Math.Clamp(health.Slowness + change, 0, limit);
+        health.IsSlow = health.IsSlow ? health.Slowness > 0 : health.Slowness == limit;
     }
 
     private static void CheckLog(RaftState raft)

@@ -38,7 +38,7 @@ internal sealed class Lag
 
     public void Tick(ulong reached, ulong goal)
     {
-        _next = (goal, goal == _next.Goal && reached < goal ? _next.Age + 1 : 0);
+        _next = (goal, goal == _next.Goal && _reached < goal ? _next.Age + 1 : 0);
         _hasReachedGoal = reached >= _goal;
         Stuck = !_hasReachedGoal && reached == _reached ? Stuck + 1 : 0;
         _reached = reached;

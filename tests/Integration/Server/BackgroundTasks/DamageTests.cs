@@ -63,6 +63,27 @@ public sealed class DamageTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task A_follower_that_cannot_serve_says_so_and_ends_the_streams_that_require_a_leader()
+    {
+        var leader = await StartAsync(2);
+        var follower = _cluster.Members.First(member => member != leader);
+        using var watch = new Watch.WatchClient(_cluster.GetChannel(follower)).Watch(new Metadata { { "hasleader", "true" } });
+        await watch.RequestStream.WriteAsync(new() { CreateRequest = new() { Key = Other } });
+        Assert.True(await watch.ResponseStream.MoveNext());
+
+        await DamageAsync(follower);
+        await AssertFailsAsync(StatusCode.Unavailable, Kv(follower).RangeAsync(new() { Key = Key }).ResponseAsync);
+
+        var ended = await Assert.ThrowsAsync<RpcException>(() => watch.ResponseStream.MoveNext());
+        Assert.Equal(Node.NodeError.NoLeader.Message, ended.Status.Detail);
+        using var http = new HttpClient { BaseAddress = new(follower.MetricsUrl) };
+        Assert.Contains("raft_server_ailment{ailment=\"DamagedStore\"} 1", await http.GetStringAsync(new Uri("/metrics", UriKind.Relative)));
+        using var status = new MemberStatus.MemberStatusClient(_cluster.GetChannel(leader)).Watch(new() { Once = true });
+        Assert.Equal("DamagedStore", Assert.Single((await status.ResponseStream.ReadAllAsync().SingleAsync()).Ailments).Name);
+        await Until.TrueAsync("the leader names the follower", () => leader.Process!.Output.Contains("is sick (DamagedStore)"));
+    }
+
+    [Fact]
     public async Task The_only_member_serves_what_it_can_but_provides_no_backup()
     {
         var member = await StartAsync(1);

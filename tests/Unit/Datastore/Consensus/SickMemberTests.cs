@@ -51,6 +51,9 @@ public class SickMemberTests
         Assert.Equal((Role.Leader, Ailment.SlowDisk), (successor.Status.Role, successor.Status.Ailment));
         WriteWithSlowDisk(cluster, successor, ticks: 120);
         Assert.NotSame(successor, cluster.Leader);
+
+        cluster.Tick(520); // without writes
+        Assert.All(cluster.Members, member => Assert.Equal(Ailment.None, member.Status.Ailment));
     }
 
     [Fact]
