@@ -103,6 +103,22 @@ public sealed class ConsensusModule
         set => _raft.ReportsHealth = value;
     }
 
+    /// <summary>The number of bytes that this member can still store, apart from a reserve. Negative once it uses the reserve.</summary>
+    public long Room
+    {
+        get => _raft.Health.Room;
+        set => _raft.Health.Room = value;
+    }
+
+    /// <summary>The <see cref="Room"/> that a quorum has, as the leader has last measured it.</summary>
+    public long QuorumRoom => _raft.Health.QuorumRoom;
+
+    /// <summary>Whether commits are held up while the leader writes to its log, according to its latest report.</summary>
+    public bool IsLeaderWaitingForDisk => _raft.Health.IsLeaderWaitingForDisk;
+
+    /// <summary>On a leader, the total size of the entries that are not committed yet.</summary>
+    public long UncommittedBytes => _raft.LeaderState?.UncommittedBytes ?? 0;
+
     /// <summary>Whether <see cref="TakeOutput"/> would return any work.</summary>
     public bool HasOutput =>
         !_raft.Output.IsEmpty

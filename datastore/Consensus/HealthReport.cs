@@ -7,6 +7,7 @@ namespace Raft.Consensus;
 /// <param name="Commit">The commit index. Unlike <see cref="Message.Commit"/>, it is not limited to what the receiver has stored.</param>
 /// <param name="CommitDelay">The number of ticks that the cluster currently needs to commit an entry.</param>
 /// <param name="IsSendingSnapshot">Whether the leader is sending the receiver a snapshot, and no earlier attempt has failed.</param>
+/// <param name="Room">The sender's <see cref="ConsensusModule.Room"/> or, from a leader, <see cref="ConsensusModule.QuorumRoom"/>.</param>
 public readonly record struct HealthReport(
     Ailment Ailment, bool IsWriting = false, LogIndex Commit = default, LogIndex Applied = default, int CommitDelay = 0,
-    bool IsSendingSnapshot = false);
+    bool IsSendingSnapshot = false, long Room = 0);

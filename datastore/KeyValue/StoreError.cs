@@ -167,4 +167,9 @@ public sealed record StoreError(StoreErrorKind Kind, string Message)
     private static StoreError Invalid(string text) => new(StoreErrorKind.InvalidArgument, Prefix + text);
 
     private static StoreError OutOfRange(string text) => new(StoreErrorKind.OutOfRange, Prefix + text);
+
+    public static StoreError DeleteTooLarge(long bytesMax) => new(
+        StoreErrorKind.ResourceExhausted,
+        $"raftserver: the volumes have room for the history of only {bytesMax >> 20} MiB of deleted data; delete smaller ranges, and "
+        + "compact after each");
 }

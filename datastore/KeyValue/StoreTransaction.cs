@@ -68,6 +68,12 @@ public sealed class StoreTransaction
     /// <summary>The total size of the large values that <see cref="CompactStep"/> has deleted, in bytes.</summary>
     public long CompactedValueBytes { get; private set; }
 
+    /// <inheritdoc cref="Overlay.LiveGrowth"/>
+    internal long LiveGrowth => _overlay.LiveGrowth;
+
+    /// <inheritdoc cref="Overlay.ObsoleteBytes"/>
+    internal long ObsoleteBytes => _overlay.ObsoleteBytes;
+
     /// <summary>The size of the uncommitted changes and of the values that responses hold, in bytes.</summary>
     public long PendingBytes => _arena.AllocatedBytes + _overlay.LoadedValueBytes;
 

@@ -227,6 +227,7 @@ internal sealed class EventLoop
         _applyQueue.Tick();
         _leaderProbe.Tick();
         Consensus.Tick();
+        Proposals.Space.Tick();
         // Timeouts detect a lack of progress. A large write takes as long as its data requires, and others wait for it.
         if (!_applyQueue.HasExpensiveCommand && _intake.Tick(Consensus.Term))
             _proposalQueue.RemoveCompleted();

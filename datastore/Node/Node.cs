@@ -5,6 +5,7 @@ using Raft.KeyValue;
 using Raft.Node.Inputs;
 using Raft.Node.Leases;
 using Raft.Node.Ports;
+using Raft.Node.Requests;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
 using Raft.Serving;
@@ -65,6 +66,12 @@ public sealed class Node
 
     /// <summary>The cluster version as of the applied index.</summary>
     public uint ClusterVersion => _loop.ClusterVersion;
+
+    /// <inheritdoc cref="SpaceGate.IsFull"/>
+    public bool AreVolumesFull => _loop.Proposals.Space.IsFull;
+
+    /// <inheritdoc cref="SpaceGate.DeletedBytesMax"/>
+    public long DeletedBytesMax => _loop.Proposals.Space.DeletedBytesMax;
 
     public bool IsRemoved(MemberId member) => _loop.Membership.IsRemoved(member);
 
@@ -189,6 +196,9 @@ public sealed class Node
     /// until it meets the damage itself.
     /// </summary>
     public void ReportDamage() => _loop.Inbox.Post(_loop.Consensus.StoreDamaged);
+
+    /// <inheritdoc cref="ConsensusModule.Room"/>
+    public void ReportRoom(long bytes) => _loop.Inbox.Post(() => _loop.Consensus.Room = bytes);
 
     /// <summary>Raises the cluster version as far as all members accept, and returns the resulting version.</summary>
     /// <exception cref="RequestRejectedException">This member is not the leader, or the change was rejected or timed out.</exception>

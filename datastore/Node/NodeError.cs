@@ -53,6 +53,9 @@ public sealed record NodeError(NodeErrorKind Kind, string Message)
     public static readonly NodeError DamagedDuringWrite = new(
         NodeErrorKind.DataLoss, "raftserver: the store of this member is damaged; the write may have taken effect on the other members");
 
+    /// <summary>A quorum has no disk space for the write. Clients know this message from etcd's quota.</summary>
+    public static readonly NodeError VolumesFull = new(NodeErrorKind.ResourceExhausted, KeyValue.StoreError.NoSpace.Message);
+
     /// <summary>Too few voters are active for a membership change.</summary>
     public static readonly NodeError Unhealthy = Unavailable("unhealthy cluster");
 

@@ -69,6 +69,9 @@ public sealed record NodeOptions
     /// <summary>The memory that one write may use, in bytes. An expired lease that needs more is revoked in batches.</summary>
     public long WriteBytesMax { get; init; } = long.MaxValue;
 
+    /// <summary>The disk space that a member keeps free of new data, in bytes.</summary>
+    public long ReserveBytes { get; init; } = 64L * 1024 * 1024;
+
     /// <summary>Size of the cache for recently used values, in bytes.</summary>
     public long VersionCacheBytes { get; init; } = 1024 * 1024;
 

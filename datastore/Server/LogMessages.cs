@@ -46,8 +46,14 @@ internal static partial class LogMessages
         11, LogLevel.Warning, "The store size ({Size} bytes) exceeds the quota ({Quota} bytes); raising the NOSPACE alarm")]
     public static partial void QuotaExceeded(this ILogger logger, long size, long quota);
 
-    [LoggerMessage(84, LogLevel.Information, "Defragmenting the store to reclaim space (quota: {Quota} bytes)")]
-    public static partial void Defragmenting(this ILogger logger, long quota);
+    [LoggerMessage(84, LogLevel.Information, "Rewrote the store, because {Reason}: {Before} bytes before, {After} after, {Seconds:F1} s")]
+    public static partial void RewroteStore(this ILogger logger, string reason, long before, long after, double seconds);
+
+    [LoggerMessage(
+        104, LogLevel.Warning,
+        "The volume is full, apart from a reserve of {Reserve} bytes. Puts fail while a majority is full. Delete keys and compact the "
+        + "history, or enlarge the volume")]
+    public static partial void VolumeFull(this ILogger logger, long reserve);
 
     [LoggerMessage(
         85, LogLevel.Warning, "The defragmentation may not have reclaimed all space, because a backup or a long read was in progress")]

@@ -12,7 +12,7 @@ using Raft.Storage;
 using Raft.Storage.Ordered;
 using Raft.Transport;
 
-if (args is [SnapshotCommands.Name, .. var rest])
+if (SnapshotArguments.Normalize(args) is { } rest)
 {
     return await SnapshotCommands.RunAsync(rest, Environment.GetEnvironmentVariable, Console.Out, Console.Error);
 }

@@ -25,6 +25,7 @@ public sealed class ConcurrentStore : IDisposable
     private readonly KeyValueStore _store;
     private volatile RangeCountCache _counts = new();
     private volatile KeyCounter _keys;
+    private volatile LiveSize _live;
     private AuthState _auth;
 
     /// <summary>
@@ -48,6 +49,7 @@ public sealed class ConcurrentStore : IDisposable
         _store = new KeyValueStore(ordered, SessionLimits.Default, _cache);
         _auth = _store.Auth;
         _keys = new KeyCounter(Revision, OpenView);
+        _live = new LiveSize(OpenView);
     }
 
     /// <summary>The current revision. Intended for the writer; readers use the revision of their view.</summary>
@@ -74,6 +76,9 @@ public sealed class ConcurrentStore : IDisposable
     /// <summary>The number of keys, for metrics. <see cref="Reload"/> replaces the counter.</summary>
     public KeyCounter Keys => _keys;
 
+    /// <summary>The size in use. <see cref="Reload"/> replaces the object.</summary>
+    public LiveSize Live => _live;
+
     /// <summary>The disk space that puts and deletes have used, for enforcing the quota.</summary>
     public GrowthCounters Growth { get; } = new();
 
@@ -84,8 +89,14 @@ public sealed class ConcurrentStore : IDisposable
     public void Commit(StoreTransaction transaction)
     {
         Growth.Add(transaction);
-        if (_store.Commit(transaction))
-            PublishState();
+        var (growth, obsoleteBytes) = (transaction.LiveGrowth, transaction.ObsoleteBytes);
+        lock (_live.Gate)
+        {
+            if (_store.Commit(transaction))
+                PublishState();
+            _live.Add(growth, obsoleteBytes);
+        }
+
         _keys.Add(transaction.Events, Revision);
         for (var i = 0; i < transaction.TokenChanges.Count; i++)
             Tokens.Apply(transaction.TokenChanges[i]);
@@ -119,6 +130,7 @@ public sealed class ConcurrentStore : IDisposable
         _counts = new();
         PublishState();
         _keys = new KeyCounter(Revision, OpenView);
+        _live = new LiveSize(OpenView);
         Tokens.Clear();
     }
 

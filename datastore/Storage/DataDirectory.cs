@@ -25,7 +25,7 @@ namespace Raft.Storage;
 /// initializing  exists during the initialization
 /// </code>
 /// Initialization writes the identity file last. An interrupted initialization leaves an <c>initializing</c> file but no identity,
-/// and the next initialization replaces the contents of the directory.
+/// and the next initialization replaces the log and the store.
 /// </remarks>
 /// <example>
 /// <c>tests/Unit/Datastore/Storage/ExampleTests.cs</c> compiles and runs this example.
@@ -51,13 +51,11 @@ public sealed class DataDirectory : IDisposable
 
     private const UnixFileMode Others = (UnixFileMode)0b000_111_111;
 
-    /// <summary>Files that an uninitialized directory can contain. ext4 creates <c>lost+found</c> in the root of each volume.</summary>
-    private static readonly HashSet<string> Ignored =
-    [
-        "lost+found", LockName, DirectoryReplacement.Name, IdentityFile.Name + AtomicFile.TemporarySuffix,
-        InitializingName + AtomicFile.TemporarySuffix, CertificatesName,
-        "config", "name", "member_id", // written by launchers of etcd before they start the server
-    ];
+    /// <summary>
+    /// The remains of a member, and etcd's data. A member must neither start empty over them, nor delete them. All other entries belong to
+    /// the administrator.
+    /// </summary>
+    private static readonly HashSet<string> Remains = [LogName, StoreName, StagingName, ForcedName, PeersFile.Name, "member"];
 
     private readonly SafeFileHandle _lock;
     private readonly RealDisk _root;
@@ -267,12 +265,12 @@ public sealed class DataDirectory : IDisposable
             return;
         }
 
-        if (!names.Contains(InitializingName) && names.Where(static name => !Ignored.Contains(name)).ToList() is [var first, ..] unknown)
+        if (!names.Contains(InitializingName) && names.Where(Remains.Contains).Order().FirstOrDefault() is { } first)
         {
             throw new DataDirectoryException(
                 DataDirectoryProblem.UnknownContent,
-                $"The data directory '{Path}' has no identity file, but contains {unknown.Count} other entries, such as '{first}'. Set "
-                + "--data-dir to another directory, or delete the content if it is no longer needed. Nothing was changed.");
+                $"The data directory '{Path}' has no identity file, but contains '{first}', which may be the data of a member. Set "
+                + "--data-dir to another directory, or move the entry away. Nothing was changed.");
         }
     }
 

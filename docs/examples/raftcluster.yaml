@@ -9,7 +9,7 @@ spec:
   version: dev
   compaction: {retention: 1h}
   storage:
-    size: 1Gi
+    size: 8Gi
   resources:
     requests:
       cpu: 50m

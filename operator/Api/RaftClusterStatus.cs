@@ -233,6 +233,9 @@ public static class ConditionTypes
     /// <summary>The store approaches its quota. Absent until this first happens.</summary>
     public const string NearQuota = "NearQuota";
 
+    /// <summary>A volume is nearly full, or smaller than the quota. Absent until this first happens.</summary>
+    public const string VolumeAtRisk = "VolumeAtRisk";
+
     /// <summary>A new cluster was not restored, although backups exist under its name. Absent for other clusters.</summary>
     public const string EarlierBackups = "EarlierBackups";
 }

@@ -77,6 +77,9 @@ internal sealed class ClusterView
     /// <summary>Whether the cluster rejects writes that add data.</summary>
     public bool HasNoSpaceAlarm => Leader?.Identity?.Status?.HasNoSpaceAlarm == true;
 
+    /// <inheritdoc cref="MemberReport.AreVolumesFull"/>
+    public bool AreVolumesFull => Leader?.Identity?.Status?.AreVolumesFull == true;
+
     /// <inheritdoc cref="MemberReport.CorruptMembers"/>
     public IEnumerable<MemberId?> CorruptMembers => Leader?.Identity?.Status?.CorruptMembers ?? [];
 

@@ -40,7 +40,11 @@ internal static class Diagnosis
         health.CannotReplicateTicks = Math.Max(0, health.CannotReplicateTicks - 1);
         health.SlowResignationPause = Math.Max(0, health.SlowResignationPause - 1);
         if (raft.LeaderState is { } leader)
+        {
             CheckReplication(raft, leader);
+            MeasureRoom(raft, leader);
+        }
+
         CheckDisk(raft);
         CheckLog(raft);
         CheckStore(raft);
@@ -64,7 +68,8 @@ internal static class Diagnosis
     /// <summary>Returns the report for a heartbeat, or null if some members would not understand it.</summary>
     public static HealthReport? Report(RaftState raft, Progress? follower = null) => !raft.ReportsHealth ? null : new(
         Of(raft), IsWriting: raft.Writes.Completed < raft.Writes.Started, raft.CommitIndex, raft.LastApplied, raft.Health.CommitDelay,
-        IsSendingSnapshot: follower is { State: ReplicationState.Snapshot, FailedSnapshots: 0 });
+        IsSendingSnapshot: follower is { State: ReplicationState.Snapshot, FailedSnapshots: 0 },
+        Room: raft.Role == Role.Leader ? raft.Health.QuorumRoom : raft.Health.Room);
 
     public static void HandleLeaderReport(RaftState raft, HealthReport? received)
     {
@@ -75,6 +80,8 @@ internal static class Diagnosis
         health.ClusterCommit = LogIndex.Max(health.ClusterCommit, report.Commit);
         health.ClusterApplied = LogIndex.Max(health.ClusterApplied, report.Applied);
         health.CommitDelay = report.CommitDelay;
+        health.IsLeaderWaitingForDisk = report.IsWriting && report.CommitDelay >= raft.Options.ElectionTicks;
+        health.QuorumRoom = report.Room;
         health.IsReceivingSnapshot = report.IsSendingSnapshot;
 
         // The pause applies to the whole cluster, so the successor of a slow leader observes it too.
@@ -112,15 +119,31 @@ internal static class Diagnosis
             raft.Health.CannotReplicateTicks = CannotReplicateTimeouts * raft.Options.ElectionTicks;
     }
 
+    /// <summary>
+    /// Finds the room that a quorum of the active voters has. Until a member has reported, it is assumed to be like this one, unless it
+    /// cannot report: a full leader must not stop members of an earlier version.
+    /// </summary>
+    public static void MeasureRoom(RaftState raft, LeaderState leader)
+    {
+        var assumed = raft.ReportsHealth ? raft.Health.Room : long.MaxValue;
+        raft.Health.QuorumRoom = leader.Members
+            .Where(member => member.IsVoter && (member.Id == raft.Id || member.IsActive))
+            .Select(member => member.Id == raft.Id ? raft.Health.Room : member.Health?.Room ?? assumed)
+            .OrderDescending()
+            .Take(raft.Rules.QuorumSize(raft.Configuration.Voters.Count))
+            .LastOrDefault(long.MaxValue);
+    }
+
     private static void CheckDisk(RaftState raft)
     {
         var (health, timeout) = (raft.Health, raft.Options.ElectionTicks);
         health.Disk.Tick(raft.Writes.Completed, raft.Writes.Started);
         health.Disk.Judge(health.Disk.Excess > DiskTimeouts * timeout);
 
-        // An idle disk gives no evidence, so the suspicion only fades.
+        // An idle disk gives no evidence, so the suspicion only fades. Neither does a single write that stalls.
+        var hasEvidence = !health.Disk.IsIdle && health.Disk.Stuck <= FollowerTimeouts * timeout;
         var isSlow = raft.Rules.IsSlow(health.Disk.Delay, health.CommitDelay, raft.Options.HeartbeatTicks);
-        var (change, limit) = (!isSlow ? -timeout : health.Disk.IsIdle ? -1 : timeout, SlowTimeouts * timeout * timeout);
+        var (change, limit) = (!isSlow ? -timeout : hasEvidence ? timeout : -1, SlowTimeouts * timeout * timeout);
         health.Slowness = Math.Clamp(health.Slowness + change, 0, limit);
         health.IsSlow = health.IsSlow ? health.Slowness > 0 : health.Slowness == limit;
     }

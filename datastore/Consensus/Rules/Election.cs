@@ -124,6 +124,7 @@ internal static class Election
     private static void StartLeading(RaftState raft)
     {
         var leader = raft.BecomeLeader();
+        Diagnosis.MeasureRoom(raft, leader);
         leader.PendingRemoval = Membership.FindPendingRemoval(raft);
         LeaderLog.Append(raft, leader, EntryKind.Command, ReadOnlyMemory<byte>.Empty);
         CommitRule.AcknowledgeOwnLog(raft);

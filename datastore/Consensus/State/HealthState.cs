@@ -31,6 +31,15 @@ internal sealed class HealthState
     /// <inheritdoc cref="HealthReport.IsSendingSnapshot"/>
     public bool IsReceivingSnapshot { get; set; }
 
+    /// <inheritdoc cref="ConsensusModule.Room"/>
+    public long Room { get; set; } = long.MaxValue;
+
+    /// <inheritdoc cref="ConsensusModule.QuorumRoom"/>
+    public long QuorumRoom { get; set; } = long.MaxValue;
+
+    /// <inheritdoc cref="ConsensusModule.IsLeaderWaitingForDisk"/>
+    public bool IsLeaderWaitingForDisk { get; set; }
+
     public bool IsDamaged { get; set; }
 
     /// <summary>The leader that does not respond to forwarded requests, if any.</summary>

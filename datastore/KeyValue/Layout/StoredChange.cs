@@ -37,6 +37,9 @@ internal readonly ref struct StoredChange
 
     public ReadOnlySpan<byte> Key => (_flags & ReplacesFlag) != 0 ? new StoredPair(StoredVersion.PairOf(_content)).Key : _content;
 
+    /// <summary>Returns the record of the same change, as if the key had had no earlier version.</summary>
+    public byte[] WithoutReplaced() => [(byte)(_flags & ~ReplacesFlag), .. Key];
+
     /// <summary>Returns <see cref="Replaced"/> as a slice of the record, without copying it.</summary>
     public static ReadOnlyMemory<byte> ReplacedBy(ReadOnlyMemory<byte> record) =>
         new StoredChange(record.Span).Replaced.IsEmpty ? default : record[1..];

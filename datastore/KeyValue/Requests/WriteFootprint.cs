@@ -28,15 +28,19 @@ public sealed class WriteFootprint
     /// <summary>The memory for the table entries and the event of one pair, in bytes.</summary>
     private const int OverheadBytes = 600;
 
+    /// <summary>The disk space for the metadata of a deleted pair's three records, in bytes.</summary>
+    private const int DiskOverheadBytes = 80;
+
     private readonly IStateReader _reader;
     private readonly StoreState _state;
     private readonly WriteLimits _limits;
     private (long Bytes, long Keys) _total;
+    private long _diskBytes;
 
     private WriteFootprint(IStateReader reader, StoreState state, WriteLimits limits) =>
         (_reader, _state, _limits) = (reader, state, limits);
 
-    private bool IsExceeded => _total.Bytes > _limits.Bytes || _total.Keys > _limits.Keys;
+    private bool IsExceeded => _total.Bytes > _limits.Bytes || _total.Keys > _limits.Keys || _diskBytes > _limits.DiskBytes;
 
     /// <summary>Whether the write is within the limits even if all pairs that it can hold have the maximum size.</summary>
     public static bool AlwaysFits(Command command, WriteLimits limits, int pairBytesMax) =>
@@ -55,6 +59,7 @@ public sealed class WriteFootprint
         var footprint = new WriteFootprint(reader, state, limits);
         footprint.Add(command);
         return footprint._total.Keys > limits.Keys ? StoreError.TooManyKeys(limits.Keys.Value)
+            : footprint._diskBytes > limits.DiskBytes ? StoreError.DeleteTooLarge(limits.DiskBytes)
             : footprint.IsExceeded ? StoreError.WriteTooLarge(limits.Bytes)
             : null;
     }
@@ -132,8 +137,11 @@ public sealed class WriteFootprint
 
     private void AddReplaced(ByteString key, ByteString end, bool isReturned, bool isRewritten = false) =>
         AddPairs(key, end, _state.Revision, long.MaxValue, pair =>
-            SizeOf(pair, withValue: !pair.IsReference) + ((long)Copies * KeyRepetitions * pair.Key.Length)
-            + (((isReturned ? _limits.ResponseFactor : 0) + (isRewritten ? 1 : 0)) * SizeOf(pair, withValue: true)));
+        {
+            _diskBytes += DiskOverheadBytes + (KeyRepetitions * pair.Key.Length) + (pair.IsReference ? 0 : pair.ValueLength);
+            return SizeOf(pair, withValue: !pair.IsReference) + ((long)Copies * KeyRepetitions * pair.Key.Length)
+                + (((isReturned ? _limits.ResponseFactor : 0) + (isRewritten ? 1 : 0)) * SizeOf(pair, withValue: true));
+        });
 
     private void AddReturned(RangeRequest request)
     {

@@ -11,8 +11,8 @@ namespace Raft.KeyValue.Writing;
 /// </summary>
 /// <remarks>
 /// The changes at the compacted revision itself remain until the next compaction, because a watch can start at this revision. Their
-/// tombstones remain too, because the same revision may have put the key and then deleted it. Only the large values of
-/// earlier revisions that they replaced are deleted at once.
+/// tombstones remain too, because the same revision may have put the key and then deleted it. Only the versions of earlier
+/// revisions that they replaced are removed at once.
 /// </remarks>
 internal static class Compaction
 {
@@ -27,14 +27,20 @@ internal static class Compaction
         Overlay overlay, StoreState state, int maxChanges, Func<bool>? shouldStop)
     {
         var obsolete = new List<(byte[] Key, long ValueBytes)>();
-        var next = FindObsolete(overlay, state, maxChanges, shouldStop, obsolete);
+        var stripped = new List<(byte[] Key, byte[] Record)>();
+        var before = overlay.LiveGrowth;
+        var next = FindObsolete(overlay, state, maxChanges, shouldStop, obsolete, stripped);
+        overlay.ObsoleteBytes += before - overlay.LiveGrowth;
+        foreach (var (key, record) in stripped)
+            overlay.Put(key, record);
         foreach (var (key, _) in obsolete)
             overlay.Delete(key);
         return (next, obsolete.Sum(static one => (long)one.Key.Length), obsolete.Sum(static one => one.ValueBytes));
     }
 
     private static ChangePosition FindObsolete(
-        Overlay overlay, StoreState state, int maxChanges, Func<bool>? shouldStop, List<(byte[] Key, long ValueBytes)> obsolete)
+        Overlay overlay, StoreState state, int maxChanges, Func<bool>? shouldStop, List<(byte[] Key, long ValueBytes)> obsolete,
+        List<(byte[] Key, byte[] Record)> stripped)
     {
         using var cursor = overlay.OpenCursor(KeyLayout.ChangeKey(state.CompactionEnd));
         var (processed, bytes) = (0, 0L);
@@ -55,10 +61,23 @@ internal static class Compaction
             if (replaced.IsReference && replaced.ModRevision < state.CompactedRevision)
                 obsolete.Add((KeyLayout.ValueKey(replaced.ValuePosition), replaced.ValueLength));
             if (position.Main == state.CompactedRevision)
-                continue;
+            {
+                if (!change.Replaced.IsEmpty && replaced.ModRevision < state.CompactedRevision)
+                {
+                    stripped.Add((cursor.Key.ToArray(), change.WithoutReplaced()));
+                    overlay.LiveGrowth -= RecordSize.OfChange(change) - RecordSize.OfChange(change.Key, default);
+                }
 
+                continue;
+            }
+
+            overlay.LiveGrowth -= RecordSize.OfChange(change);
             if (change.IsDelete && FindTombstone(overlay, change.Key, position) is { } tombstone)
-                obsolete.Add((tombstone, 0));
+            {
+                obsolete.Add((tombstone.Key, 0));
+                overlay.LiveGrowth -= tombstone.Bytes;
+            }
+
             if (change.IsIndexed)
                 obsolete.Add((KeyLayout.IndexKey(change.Key, position), 0));
             obsolete.Add((cursor.Key.ToArray(), 0));
@@ -67,13 +86,17 @@ internal static class Compaction
         return state.CompactionEnd;
     }
 
-    /// <summary>Returns the store key of the tombstone that a change has created, or null if the key has changed since.</summary>
-    private static byte[]? FindTombstone(Overlay overlay, ReadOnlySpan<byte> key, ChangePosition position)
+    /// <summary>Returns the store key and the size of the tombstone that a change has created, or null if the key has changed since.</summary>
+    private static (byte[] Key, long Bytes)? FindTombstone(Overlay overlay, ReadOnlySpan<byte> key, ChangePosition position)
     {
         foreach (var keyspace in (ReadOnlySpan<byte>)[KeyLayout.Deleted, KeyLayout.Current])
         {
             if (PairLookup.TryGetIn(overlay, keyspace, key, out var current))
-                return StoredVersion.PositionOf(current.Span) == position ? KeyLayout.Prefixed(keyspace, key) : null;
+            {
+                return StoredVersion.PositionOf(current.Span) == position
+                    ? (KeyLayout.Prefixed(keyspace, key), RecordSize.OfVersion(current.Span))
+                    : null;
+            }
         }
 
         return null;

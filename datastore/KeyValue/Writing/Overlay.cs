@@ -42,6 +42,12 @@ internal sealed class Overlay : IStateReader
 
     public bool IsEmpty => _writes.Count == 0;
 
+    /// <summary>How much this transaction changes the total <see cref="Layout.RecordSize"/> of the keys and their history.</summary>
+    public long LiveGrowth { get; set; }
+
+    /// <summary>The size of the records that this transaction overwrites or deletes. They stay on disk until files are merged.</summary>
+    public long ObsoleteBytes { get; set; }
+
     /// <summary>The total size of the large values that this transaction has loaded. Its responses can hold them.</summary>
     public long LoadedValueBytes { get; private set; }
 
@@ -64,6 +70,7 @@ internal sealed class Overlay : IStateReader
     /// <summary>Discards all changes and starts a new transaction.</summary>
     public void Begin(CommittedReader committed)
     {
+        (LiveGrowth, ObsoleteBytes) = (0, 0);
         if (_writes.Count > KeptWritesMax || _indices.Capacity > 2 * KeptWritesMax)
         {
             // Release the memory left over from an unusually large transaction.

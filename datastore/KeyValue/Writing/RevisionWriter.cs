@@ -32,7 +32,10 @@ internal sealed class RevisionWriter(Overlay overlay, ByteArena arena, List<Stor
         var replaced = TakeCurrent(key);
         var exists = StoredVersion.Exists(replaced.Span);
         if (StoredVersion.IsCompactedTombstone(replaced.Span, state.CompactedRevision))
+        {
+            overlay.LiveGrowth -= RecordSize.OfVersion(replaced.Span);
             replaced = default;
+        }
         var change = CreateChange(key, replaced.Span);
         var previous = exists ? StoredVersion.PairOf(StoredChange.ReplacedBy(change)) : default;
         var old = new StoredPair(previous.Span);
@@ -167,6 +170,8 @@ internal sealed class RevisionWriter(Overlay overlay, ByteArena arena, List<Stor
         KeyLayout.WriteChange(changeKey.Span, position);
         StoredChange.SetFlags(change.Span, isDelete, isIndexed);
         overlay.Put(changeKey, change);
+        overlay.LiveGrowth += RecordSize.OfVersion(version.Span) + (replaced.IsEmpty ? RecordSize.OfChange(key, default) : 0);
+        overlay.ObsoleteBytes += replaced.Length;
 
         events.Add(new StoreEvent(type, revision, position.Sub, StoredVersion.PairOf(version), previous));
         _changes++;

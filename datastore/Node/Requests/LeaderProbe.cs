@@ -22,6 +22,10 @@ internal sealed class LeaderProbe(ConsensusOptions options, ConsensusModule cons
         if (consensus.Leader != _leader || _ping is { IsCompletedSuccessfully: true, Result: true })
             (_leader, _ping, _silentTicks) = (consensus.Leader, null, 0);
 
+        // A leader can write to its log on the thread that reads a connection, so its stalled disk must not be blamed on this member.
+        if (consensus.IsLeaderWaitingForDisk)
+            _silentTicks = 0;
+
         var isFollowing = _leader != MemberId.None && _leader != options.Id;
         if (isFollowing && ++_silentTicks % (options.ElectionTicks / 2) == 0 && _ping is not { IsCompleted: false })
             _ping = forwarder.PingAsync(_leader);

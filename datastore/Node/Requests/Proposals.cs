@@ -36,8 +36,11 @@ internal sealed class Proposals
         (_transferBeforeRemoval, _getVersion) = (transferBeforeRemoval, getVersion);
         _membershipRules = new MembershipRules(options, directory);
         _forwarded = new ForwardedProposals(options.Consensus, forwarder, inbox, queue);
+        Space = new SpaceGate(options, consensus);
         _process = Process; // cached to avoid a delegate allocation per proposal
     }
+
+    public SpaceGate Space { get; }
 
     public Task<CommandResult> ProposeAsync(Command command)
     {
@@ -158,7 +161,12 @@ internal sealed class Proposals
     {
         if (proposal.MembershipRequest is null)
         {
-            HandleResult(proposal, _consensus.Propose(proposal.Data));
+            if (Space.Rejects(proposal.Command))
+                proposal.Reject(NodeError.VolumesFull, isDefiniteError: true);
+            else if (Space.Delays(proposal.Command, proposal.Data.Length))
+                _queue.Hold(proposal, NodeError.VolumesFull);
+            else
+                HandleResult(proposal, _consensus.Propose(proposal.Data));
             return;
         }
 

@@ -39,7 +39,8 @@ internal sealed class WriteAdmission(ServerOptions options) : IDisposable
     private async Task<IDisposable?> AdmitLargeAsync(Node.Node node, Command command, HttpContext context)
     {
         var limits = new WriteLimits(
-            options.Memory.WriteBytes, options.MaxRequestKeys > 0 ? options.MaxRequestKeys : null, ResponseBudget.GetCopies(context));
+            options.Memory.WriteBytes, options.MaxRequestKeys > 0 ? options.MaxRequestKeys : null, ResponseBudget.GetCopies(context),
+            node.DeletedBytesMax);
         int? rescannedKeysMax = null;
         RpcErrors.ThrowIfError(
             command.Txn is { } txn ? RequestValidator.ValidateScans(txn, options.MaxTxnOps, out rescannedKeysMax) : null);

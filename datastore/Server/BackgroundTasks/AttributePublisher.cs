@@ -14,13 +14,9 @@ namespace Raft.Server.BackgroundTasks;
 /// <param name="propose">Proposes a command to the cluster.</param>
 internal sealed class AttributePublisher(MemberAttributes member, Func<IReadOnlyList<Member>> getMembers, Func<Command, Task> propose)
 {
-    /// <summary>Proposes the attributes if they differ from this member's entry in the member list.</summary>
-    public async Task PublishAsync()
-    {
-        var listed = getMembers().FirstOrDefault(listed => listed.ID == member.MemberId);
-        if (listed is not null && (listed.Name != member.Name || !listed.ClientURLs.SequenceEqual(member.ClientUrls)))
-        {
-            await propose(new Command { MemberAttributes = member.Clone() });
-        }
-    }
+    /// <summary>Whether the attributes differ from this member's entry in the member list.</summary>
+    public bool IsPending => getMembers().FirstOrDefault(listed => listed.ID == member.MemberId) is { } listed
+        && (listed.Name != member.Name || !listed.ClientURLs.SequenceEqual(member.ClientUrls));
+
+    public Task PublishAsync() => IsPending ? propose(new Command { MemberAttributes = member.Clone() }) : Task.CompletedTask;
 }

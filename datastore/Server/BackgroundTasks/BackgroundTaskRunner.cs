@@ -23,10 +23,10 @@ internal sealed class BackgroundTaskRunner(TimeProvider time, ILogger logger) : 
         }
     }));
 
-    /// <summary>Runs a task twice a second. A failure is logged, and the task runs again at the next interval.</summary>
-    public void StartPeriodic(string name, Func<CancellationToken, Task> run) => Start(name, async stop =>
+    /// <summary>Runs a task twice a second, by default. A failure is logged, and the task runs again at the next interval.</summary>
+    public void StartPeriodic(string name, Func<CancellationToken, Task> run, TimeSpan? interval = null) => Start(name, async stop =>
     {
-        using var timer = new PeriodicTimer(Interval, time);
+        using var timer = new PeriodicTimer(interval ?? Interval, time);
         do
         {
             try
@@ -35,7 +35,7 @@ internal sealed class BackgroundTaskRunner(TimeProvider time, ILogger logger) : 
             }
             catch (Exception error) when (!stop.IsCancellationRequested)
             {
-                logger.BackgroundTaskFailed(name, Interval, error.Message);
+                logger.BackgroundTaskFailed(name, timer.Period, error.Message);
             }
         }
         while (await timer.WaitForNextTickAsync(stop));
@@ -43,11 +43,11 @@ internal sealed class BackgroundTaskRunner(TimeProvider time, ILogger logger) : 
 
     public void StartPeriodic(string name, Func<Task> run) => StartPeriodic(name, _ => run());
 
-    public void StartPeriodic(string name, Action run) => StartPeriodic(name, () =>
+    public void StartPeriodic(string name, Action run, TimeSpan? interval = null) => StartPeriodic(name, _ =>
     {
         run();
         return Task.CompletedTask;
-    });
+    }, interval);
 
     /// <summary>Cancels all tasks and waits for them to finish.</summary>
     public async Task StopAsync()

@@ -5,7 +5,7 @@ using Raft.Serving;
 
 namespace Raft.Server.BackgroundTasks;
 
-/// <summary>Counts the keys after a start and after each installed snapshot, while the member is already serving requests.</summary>
+/// <summary>Counts the keys and the size in use after a start and after each installed snapshot, while the member serves.</summary>
 internal static class KeyCounting
 {
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(500);
@@ -20,16 +20,21 @@ internal static class KeyCounting
         {
             if (store.Keys is { Count: null } keys)
             {
-                await Task.Factory.StartNew(() => Scan(keys, stop), stop, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+                await Task.Factory.StartNew(() => Scan(keys.Scan, stop), stop, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+            }
+
+            if (store.Live is { Bytes: null } live)
+            {
+                await Task.Factory.StartNew(() => Scan(live.Scan, stop), stop, TaskCreationOptions.LongRunning, TaskScheduler.Default);
             }
         }
         while (await timer.WaitForNextTickAsync(stop));
     }
 
-    private static void Scan(KeyCounter keys, CancellationToken stop)
+    private static void Scan(Action<Action> scan, CancellationToken stop)
     {
         var running = Stopwatch.StartNew();
-        keys.Scan(() =>
+        scan(() =>
         {
             stop.ThrowIfCancellationRequested();
             if (running.Elapsed >= Slice)

@@ -160,7 +160,6 @@ internal sealed class QuotaMonitor(
 
     private void StartDefragmentation()
     {
-        logger.Defragmenting(quotaBytes);
         var deleteBytes = store.Growth.DeleteBytes;
         _defragmentation = (defragment(), deleteBytes);
     }

@@ -11,7 +11,8 @@ namespace Raft.Server.BackgroundTasks;
 /// so the data never exists twice.
 /// </summary>
 internal sealed class StoreConversion(
-    ConcurrentStore store, RocksStore files, Func<Task<ConversionStep?>> stepAsync, long quotaBytes, TimeProvider time, ILogger logger)
+    ConcurrentStore store, RocksStore files, StoreRewrites rewrites, Func<Task<ConversionStep?>> stepAsync, long quotaBytes,
+    TimeProvider time, ILogger logger)
 {
     /// <summary>The disk space that one merge of files can need, however large the store is.</summary>
     private const long MergeBytesMax = 1L << 30;
@@ -44,7 +45,7 @@ internal sealed class StoreConversion(
     {
         var size = files.SizeBytes.Total;
         var growth = Math.Min(size, 2 * _partBytes); // a read can retain the previous part
-        var (quota, disk) = (size + growth - quotaBytes, Math.Min(size, MergeBytesMax) + growth - files.FreeDiskBytes);
+        var (quota, disk) = (size + growth - quotaBytes, Math.Min(size, MergeBytesMax) + growth - files.Volume.FreeBytes);
         if (quota > 0)
             logger.ConversionNeedsSpace(quota, "within the quota");
         if (disk > 0)
@@ -65,6 +66,6 @@ internal sealed class StoreConversion(
 
         logger.ConvertingStore(_total.Keys, _total.Bytes);
         if (moves.Count > 0)
-            await files.DefragmentAsync(moves[0].First, moves[^1].End).WaitAsync(stop);
+            await rewrites.DefragmentAsync(moves[0].First, moves[^1].End, stop).WaitAsync(stop);
     }
 }

@@ -83,12 +83,13 @@ internal static class ListenCheck
         public bool IsUnixSocket => url.Scheme == "unix";
 
         /// <summary>
-        /// The IP address to listen on, or null for localhost. <c>[::]</c> also covers all IPv4 addresses and is accepted on machines
-        /// without IPv6, so the same settings are valid everywhere.
+        /// The IP address to listen on, or null for localhost. As in etcd, <c>0.0.0.0</c> and <c>[::]</c> both cover IPv4 and, if the
+        /// machine has it, IPv6.
         /// </summary>
         public IPAddress? ListenAddress => !IPAddress.TryParse(url.Host.Trim('[', ']'), out var address) ? null
-            : address.Equals(IPAddress.IPv6Any) && !Socket.OSSupportsIPv6 ? IPAddress.Any
-            : address;
+            : !address.Equals(IPAddress.IPv6Any) && !address.Equals(IPAddress.Any) ? address
+            : Socket.OSSupportsIPv6 ? IPAddress.IPv6Any
+            : IPAddress.Any;
     }
 
     private static string Explain(SocketException error) => error.SocketErrorCode switch

@@ -14,6 +14,7 @@ internal sealed class Readiness(MemberHost host)
     private const ulong LagMax = 5_000;
 
     private const string NoLeader = "RAFT NO LEADER";
+    private const string Unpublished = "the member list does not have this member's client URLs yet";
     private const string Damaged = "the store is damaged; see the member's log";
 
     /// <summary>
@@ -78,7 +79,7 @@ internal sealed class Readiness(MemberHost host)
             return serializable ? null : MemberHealth.Describe(ailment);
         }
 
-        return GetReadinessError() is { } problem && !(serializable && problem == NoLeader) ? problem : null;
+        return GetReadinessError() is { } problem && !(serializable && problem is NoLeader or Unpublished) ? problem : null;
     }
 
     /// <summary>
@@ -114,7 +115,9 @@ internal sealed class Readiness(MemberHost host)
             return MemberHealth.Describe(member.Health.Ailment);
         }
 
-        return status.Role != Role.Leader && status.Commit.Value - status.Applied.Value > LagMax ? "catching up" : null;
+        return status.Role != Role.Leader && status.Commit.Value - status.Applied.Value > LagMax ? "catching up"
+            : member.Attributes.IsPending ? Unpublished
+            : null;
     }
 
     private bool IsCorrupt()
@@ -168,7 +171,7 @@ internal sealed class Readiness(MemberHost host)
         try
         {
             await member.Node.ReadBarrierAsync().WaitAsync(cancellation);
-            return null;
+            return member.Attributes.IsPending ? Unpublished : null;
         }
         catch (RequestRejectedException rejection)
         {

@@ -45,7 +45,7 @@ internal static class MemberConfiguration
     };
 
     /// <summary>Recovery reads whole segments into memory, so their size follows that of the log.</summary>
-    public static LogOptions CreateLogOptions(ServerOptions options) => new() { SegmentBytes = options.Memory.LogBytes >> 20 << 20 };
+    public static LogOptions CreateLogOptions(ServerOptions options) => new() { SegmentBytes = GetLogBytes(options) >> 20 << 20 };
 
     public static NodeOptions CreateNodeOptions(ServerOptions options, MemberIdentity identity) => new()
     {
@@ -67,7 +67,8 @@ internal static class MemberConfiguration
         VersionCacheBytes = options.Memory.VersionCacheBytes,
         PendingBytesMax = options.Memory.RequestBytes * 3 / 2,
         WriteBytesMax = options.Memory.WriteBytes,
-        SnapshotBytes = options.Memory.LogBytes,
+        SnapshotBytes = GetLogBytes(options),
+        ReserveBytes = Volume.Of(options.DataDirectory).ReserveBytes,
         SnapshotEntries = options.SnapshotCount,
         CatchUpEntries = Math.Min(CatchUpEntriesMax, options.SnapshotCount),
         Watching = new WatchLimits
@@ -81,6 +82,10 @@ internal static class MemberConfiguration
             QueuedEventsMax = options.Memory.UnsentEvents,
         },
     };
+
+    /// <summary>The log can be five times this size, which must be a small part of the volume.</summary>
+    private static long GetLogBytes(ServerOptions options) =>
+        Math.Min(options.Memory.LogBytes, Math.Max(1 << 20, Volume.Of(options.DataDirectory).TotalBytes / 64));
 
     /// <summary>Returns the request timeout, which is computed as in etcd.</summary>
     private static TimeSpan GetRequestTimeout(ServerOptions options) => TimeSpan.FromSeconds(5) + (2 * options.ElectionTimeout);

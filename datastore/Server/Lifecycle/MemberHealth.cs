@@ -52,15 +52,19 @@ internal sealed class MemberHealth(Node.Node node, NodeLoop loop, TimeSpan elect
     /// <summary>Logs what has changed. The leader logs for its followers too, because a stalled disk may also hold their output.</summary>
     public void LogChanges()
     {
-        var (known, self) = (GetKnownAilments(), node.Status.Consensus.Id);
+        var (known, status) = (GetKnownAilments(), node.Status.Consensus);
         foreach (var (member, ailment) in known.Except(_logged))
         {
             logger.MemberSick(member.Value, ailment, Describe(ailment));
         }
 
-        if (_logged.ContainsKey(self) && !known.ContainsKey(self))
+        // A follower that is not heard may still be sick.
+        foreach (var member in _logged.Keys.Except(known.Keys))
         {
-            logger.MemberRecovered(self.Value);
+            if (member == status.Id || status.Progress.GetValueOrDefault(member).RecentlyActive)
+            {
+                logger.MemberRecovered(member.Value);
+            }
         }
 
         _logged = known;

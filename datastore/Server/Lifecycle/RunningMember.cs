@@ -28,14 +28,23 @@ internal sealed class RunningMember : IAsyncDisposable
 
     private RunningMember(
         MemberIdentity identity, WriteAheadLog log, RocksStore store, PeerTransport transport, NodeLoop loop, Node.Node node,
-        TimeSpan electionTimeout, TimeProvider time, ILoggerFactory loggers)
+        ServerOptions options, TimeProvider time, ILoggerFactory loggers)
     {
         (Identity, _log, Store, _transport, _loop, Node) = (identity, log, store, transport, loop, node);
         _logger = loggers.CreateLogger<RunningMember>();
         _watchLoop = new WatchLoop(node.Watches);
         _hashing = new StateHashing(node, store.Damage);
         _tasks = new BackgroundTaskRunner(time, _logger);
-        Health = new MemberHealth(node, loop, electionTimeout, _logger);
+        Rewrites = new StoreRewrites(store, node.Store, node.WaitForCompactionAsync, options.QuotaBackendBytes, time, _logger);
+        Attributes = new AttributePublisher(
+            new MemberAttributes
+            {
+                MemberId = identity.MemberId,
+                Name = options.Name,
+                ClientUrls = { options.AdvertiseClientUrls.Select(SettingValues.Canonical) },
+            },
+            () => node.Members, command => node.ProposeAsync(command));
+        Health = new MemberHealth(node, loop, options.ElectionTimeout, _logger);
         Corruption = new CorruptionCheck(node, _hashing, transport, identity.MemberId, loggers.CreateLogger<CorruptionCheck>());
     }
 
@@ -48,6 +57,10 @@ internal sealed class RunningMember : IAsyncDisposable
     public CorruptionCheck Corruption { get; }
 
     public MemberHealth Health { get; }
+
+    public StoreRewrites Rewrites { get; }
+
+    public AttributePublisher Attributes { get; }
 
     public bool HasLeader => Node.Status.Consensus.Leader != MemberId.None;
 
@@ -73,7 +86,7 @@ internal sealed class RunningMember : IAsyncDisposable
         // Open the log first, so that corruption is detected before any file is modified. Opening the store immediately starts its
         // recovery.
         var (log, recovered) = directory.OpenLog(MemberConfiguration.CreateLogOptions(options));
-        var store = directory.OpenStore(MemberConfiguration.CreateStoreOptions(options));
+        var store = directory.OpenStore(MemberConfiguration.CreateStoreOptions(options) with { FitsVolume = true });
         if (identity.FormedCluster)
         {
             await InitialState.WriteAsync(store, InitialIdentity.GetMembers(identity));
@@ -96,7 +109,7 @@ internal sealed class RunningMember : IAsyncDisposable
             },
         };
         var node = new Node.Node(MemberConfiguration.CreateNodeOptions(options, identity), ports, recovered);
-        var member = new RunningMember(identity, log, store, transport, loop, node, options.ElectionTimeout, time, loggers);
+        var member = new RunningMember(identity, log, store, transport, loop, node, options, time, loggers);
         member._logger.IdentityKnown(identity.MemberId, identity.ClusterId);
         try
         {
@@ -123,6 +136,9 @@ internal sealed class RunningMember : IAsyncDisposable
             node.Campaign(); // a sole voter does not need to wait for the election timeout
         }
 
+        var volume = new VolumeMonitor(node, member.Rewrites, store.Volume.ReserveBytes, time, member._logger);
+        volume.Check();
+        member._tasks.StartPeriodic("Checking the volume", volume.Check, options.HeartbeatInterval);
         loop.Start(node);
         member.StartBackgroundTasks(options, time);
         var damage = new DamageResponse(node, store.Damage, transport, failed, time, member._logger);
@@ -172,35 +188,13 @@ internal sealed class RunningMember : IAsyncDisposable
         _tasks.Dispose();
     }
 
-    /// <summary>Waits until this member has removed the compacted revisions, and then reclaims their disk space.</summary>
-    /// <returns>False if a long read may have retained some of the space.</returns>
-    public async Task<bool> DefragmentAsync(CancellationToken cancellation)
-    {
-        await Node.WaitForCompactionAsync().WaitAsync(cancellation);
-        var isComplete = await Store.DefragmentAsync();
-        if (!isComplete)
-        {
-            _logger.DefragmentationIncomplete();
-        }
-
-        return isComplete;
-    }
-
     private void StartBackgroundTasks(ServerOptions options, TimeProvider time)
     {
         var leadership = new LeadershipLog(_logger);
         var tokens = new TokenCleanup(Node.Store.Tokens, options.AuthTokenTtl, time);
-        var attributes = new AttributePublisher(
-            new MemberAttributes
-            {
-                MemberId = Identity.MemberId,
-                Name = options.Name,
-                ClientUrls = { options.AdvertiseClientUrls.Select(SettingValues.Canonical) },
-            },
-            () => Node.Members, command => Node.ProposeAsync(command));
         var quota = new QuotaMonitor(
             Identity.MemberId, options.QuotaBackendBytes, Node.Store, () => Store.SizeBytes.Total,
-            () => DefragmentAsync(CancellationToken.None), command => Node.ProposeAsync(command), time, _logger);
+            () => Rewrites.DefragmentAsync("it exceeds its quota", CancellationToken.None), command => Node.ProposeAsync(command), time, _logger);
         _tasks.StartPeriodic("Logging leader changes", () =>
         {
             var status = Node.Status.Consensus;
@@ -208,12 +202,12 @@ internal sealed class RunningMember : IAsyncDisposable
         });
         _tasks.StartPeriodic("Logging ailments", Health.LogChanges);
         _tasks.StartPeriodic("Removing expired tokens", tokens.RemoveExpired);
-        _tasks.StartPeriodic("Publishing the name and client URLs", () => HasLeader ? attributes.PublishAsync() : Task.CompletedTask);
-        _tasks.StartPeriodic("Checking the quota", () => HasLeader ? quota.CheckAsync() : Task.CompletedTask);
-        var conversion = new StoreConversion(Node.Store, Store, Node.ConvertStoreAsync, options.QuotaBackendBytes, time, _logger);
-        _tasks.StartPeriodic("Converting the store", stop => Store.Damage.IsFound ? Task.CompletedTask : conversion.RunAsync(stop));
         _tasks.StartPeriodic(
-            "Merging small files", stop => Store.Damage.IsFound ? Task.CompletedTask : Store.MergeSmallFilesAsync().WaitAsync(stop));
+            "Publishing the name and client URLs", _ => HasLeader ? Attributes.PublishAsync() : Task.CompletedTask, options.HeartbeatInterval);
+        _tasks.StartPeriodic("Checking the quota", () => HasLeader ? quota.CheckAsync() : Task.CompletedTask);
+        var conversion = new StoreConversion(Node.Store, Store, Rewrites, Node.ConvertStoreAsync, options.QuotaBackendBytes, time, _logger);
+        _tasks.StartPeriodic("Converting the store", stop => Store.Damage.IsFound ? Task.CompletedTask : conversion.RunAsync(stop));
+        _tasks.StartPeriodic("Reclaiming space", Rewrites.CheckAsync);
         _tasks.Start("Counting the keys", stop => KeyCounting.RunAsync(Node.Store, time, stop));
         _tasks.Start(
             "Automatic compaction",

@@ -56,7 +56,7 @@ internal sealed class ServerMetrics
         Gauge("etcd_mvcc_db_total_size_in_bytes", "Size of the store on disk.", static member => member.Store.SizeBytes.Total);
         Gauge(
             "etcd_mvcc_db_total_size_in_use_in_bytes", "Size of the live data in the store.",
-            static member => member.Store.SizeBytes.InUse);
+            static member => member.Rewrites.SizeBytes.InUse);
         Gauge("etcd_server_quota_backend_bytes", "Store size that triggers the NOSPACE alarm.", _ => _options.QuotaBackendBytes);
         Counter("etcd_mvcc_range_total", "Range reads executed by this member.", static member => member.Node.Store.Operations.Ranges);
         Counter("etcd_mvcc_put_total", "Puts executed by this member.", static member => member.Node.Store.Operations.Puts);

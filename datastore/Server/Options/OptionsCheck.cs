@@ -13,7 +13,7 @@ internal static class OptionsCheck
     /// <summary>Returns the options with all defaults filled in. Appends any validation errors to the given list.</summary>
     public static ServerOptions Complete(ServerOptions options, List<string> problems)
     {
-        options = AddDefaults(options);
+        options = ListenOverlap.Resolve(AddDefaults(options), problems);
         problems.Require(options.Name.Length > 0, "--name must not be empty");
         problems.Require(options.ListenClientUrls.Count > 0, "--listen-client-urls must contain at least one URL");
         problems.Require(options.ListenPeerUrls.Count > 0, "--listen-peer-urls must contain at least one URL");
@@ -79,7 +79,7 @@ internal static class OptionsCheck
             !hasHttps || tls.IsEnabled || tls.IsAutomatic, $"{listenFlag}: https requires --{prefix}cert-file and --{prefix}key-file");
         problems.Require(hasHttps || !tls.IsEnabled || urls.Count == 0, $"--{prefix}cert-file requires an https URL in {listenFlag}");
         problems.Require(
-            !tls.RequireClientCertificate || tls.TrustedCaFile.Length > 0,
+            !tls.RequireClientCertificate || tls.TrustedCaFile.Length > 0 || !hasHttps,
             $"--{prefix}client-cert-auth requires --{prefix}trusted-ca-file");
         problems.Require(
             tls.RevocationListFile.Length == 0 || tls.DemandsCertificate,

@@ -49,7 +49,7 @@ internal static class SettingList
         new(
             "listen-metrics-urls", "",
             "Additional URLs for /metrics, /health, /livez and /readyz. HTTPS URLs use the same certificate as the client URLs.",
-            (o, v) => o with { ListenMetricsUrls = ListenUrls(v) }),
+            (o, v) => o with { ListenMetricsUrls = ListenUrls(v, allowsUnix: true) }),
         new(
             "initial-cluster", "", "Initial members of the cluster as NAME=PEER-URL, separated by commas. Default: only this member.",
             (o, v) => o with { InitialCluster = Cluster(v) }),
@@ -107,8 +107,8 @@ internal static class SettingList
             + "container's limit, or else the machine's memory.",
             (o, v) => o with { Memory = ByteSize.Parse(v) is > 0 and var bytes ? new(bytes) : ProcessMemory.Detected }),
         new(
-            "max-request-bytes", "1572864", "Maximum size of a request, in bytes.",
-            (o, v) => o with { MaxRequestBytes = (int)Number(v, 1024, 128 << 20) }),
+            "max-request-bytes", "1572864", "Maximum size of a request, in bytes. Values above 128 MiB count as 128 MiB.",
+            (o, v) => o with { MaxRequestBytes = (int)Math.Min(Number(v, 1024, long.MaxValue), 128 << 20) }),
         new(
             "max-key-bytes", "8192",
             "Maximum size of a key in a put, in bytes. Storing many keys larger than the default can slow down all requests.",
@@ -152,7 +152,9 @@ internal static class SettingList
             "Interval between progress notifications for watchers that request them, such as 5s or 10m.",
             (o, v) => o with
             {
-                WatchProgressNotifyInterval = Duration(GoDuration.TryParse(v) == TimeSpan.Zero ? "10m" : v, TimeSpan.FromMilliseconds(100)),
+                WatchProgressNotifyInterval = Duration(
+                    GoDuration.TryParse(v) switch { { Ticks: 0 } => "10m", { Ticks: > 0, TotalMilliseconds: < 100 } => "100ms", _ => v },
+                    TimeSpan.FromMilliseconds(100)),
             })
         {
             Aliases = ["experimental-watch-progress-notify-interval"],

@@ -15,7 +15,7 @@ internal static class SettingValues
     /// </summary>
     public static Uri[] ListenUrls(string text, bool allowsUnix = false)
     {
-        var urls = Urls(text, allowsUnix);
+        var urls = Urls(text, allowsUnix).DistinctBy(Canonical).ToArray();
         return Array.Find(urls, url => url.HostNameType is UriHostNameType.Dns && url.Host != "localhost") is { } named
             ? throw new SettingException($"invalid host '{named.Host}' in '{named.OriginalString}': expected an IP address or localhost")
             : urls;

@@ -35,7 +35,7 @@ internal sealed class MaintenanceService(
     {
         var member = host.Require();
         var status = member.Node.Status;
-        var (total, inUse) = member.Store.SizeBytes;
+        var (total, inUse) = member.Rewrites.SizeBytes;
         var response = new StatusResponse
         {
             Header = member.CompleteHeader(null),
@@ -62,6 +62,11 @@ internal sealed class MaintenanceService(
         else if (member.Health.Ailment is var ailment && ailment.PreventsServing())
         {
             response.Errors.Add(MemberHealth.Describe(ailment));
+        }
+
+        if (member.Node.AreVolumesFull)
+        {
+            response.Errors.Add("raftserver: the volumes of a majority are full");
         }
 
         using var view = member.Node.Store.OpenView();
@@ -111,7 +116,7 @@ internal sealed class MaintenanceService(
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         try
         {
-            await member.DefragmentAsync(context.CancellationToken);
+            await member.Rewrites.DefragmentAsync("a client asked for it", context.CancellationToken);
             return new DefragmentResponse();
         }
         catch (StoreException error)

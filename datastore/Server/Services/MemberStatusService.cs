@@ -64,7 +64,7 @@ internal sealed class MemberStatusService(MemberHost host, ServerOptions options
     private static bool HasChanged(WatchStatusResponse sent, WatchStatusResponse current) =>
         !sent.Identity.Equals(current.Identity) || sent.Term != current.Term || sent.Leader != current.Leader
         || sent.IsLearner != current.IsLearner || sent.ClusterVersion != current.ClusterVersion || !sent.Alarms.Equals(current.Alarms)
-        || !sent.Ailments.Equals(current.Ailments);
+        || !sent.Ailments.Equals(current.Ailments) || sent.AreVolumesFull != current.AreVolumesFull;
 
     /// <summary>
     /// Returns the cached status, refreshing it if it is stale. All streams share the cache, because any client can open a large number of
@@ -101,6 +101,7 @@ internal sealed class MemberStatusService(MemberHost host, ServerOptions options
         response.AppliedIndex = status.Consensus.Applied.Value;
         response.LastLogTerm = status.Consensus.Last.Term.Value;
         response.LastLogIndex = status.Consensus.Last.Index.Value;
+        response.AreVolumesFull = member.Node.AreVolumesFull;
         response.IsLearner = status.IsLearner;
         response.ClusterVersion = member.Node.ClusterVersion;
         response.MaxClusterVersion = Protocol.ClusterVersion.Latest;

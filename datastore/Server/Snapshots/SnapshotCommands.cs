@@ -10,7 +10,7 @@ namespace Raft.Server.Snapshots;
 /// <summary>The <c>snapshot restore</c> and <c>snapshot status</c> commands, with the same names and flags as in etcdutl.</summary>
 internal static class SnapshotCommands
 {
-    /// <summary>The first command-line argument, which selects these commands.</summary>
+    /// <summary>The word on the command line that selects these commands.</summary>
     public const string Name = "snapshot";
 
     /// <summary>Exit code for an invalid snapshot or directory.</summary>
@@ -82,7 +82,7 @@ internal static class SnapshotCommands
             "Restores a snapshot into a data directory for a new cluster. Run it for each initial member with the same "
             + "settings.")
         {
-            file, skip, bump, mark,
+            file, skip, bump, mark, Ignored("--wal-dir"), Ignored("--initial-memory-map-size"), Ignored("--write-out"),
         };
         foreach (var setting in settings.Values)
         {
@@ -115,10 +115,10 @@ internal static class SnapshotCommands
         var file = File();
         var form = new Option<string>("--write-out", "-w")
         {
-            Description = "Output format: simple, json or table.",
+            Description = "Output format: simple, json, table or fields.",
             DefaultValueFactory = _ => "simple",
         };
-        form.AcceptOnlyFromAmong("simple", "json", "table");
+        form.AcceptOnlyFromAmong("simple", "json", "table", "fields");
         var command = new Command(
             "status",
             "Prints the hash, revision, key count and size of a snapshot. Requires enough space to extract the snapshot in the "
@@ -131,6 +131,8 @@ internal static class SnapshotCommands
             await output.WriteLineAsync((await SnapshotStatus.ReadAsync(parsed.GetValue(file)!)).Write(parsed.GetValue(form)!)));
         return command;
     }
+
+    private static Option<string> Ignored(string name) => new(name) { Description = "Accepted as in etcdutl, and ignored." };
 
     private static Argument<string> File() => new("file") { Description = "A snapshot of this server or of etcd." };
 

@@ -19,41 +19,41 @@ namespace Raft.Server.Snapshots;
 internal sealed record RestoreSettings(ServerOptions Options, string SnapshotPath, bool SkipHashCheck, long RevisionBump);
 
 /// <summary>
-/// Restores a snapshot into the data directory for an initial member of a new cluster. The data is written to a staging directory that is
-/// renamed when complete, so that a crash cannot leave a partial data directory.
+/// Restores a snapshot into the data directory for an initial member of a new cluster. The directory is filled in place, because it
+/// may be a link or a mount point. A <see cref="DirectoryReplacement"/> ensures that a crash leaves either all of the data or none.
 /// </summary>
 internal static class SnapshotRestore
 {
-    private const string StagingSuffix = ".restoring";
-
     /// <summary>Restores a snapshot and returns the member identity and the restored revision.</summary>
     /// <exception cref="SnapshotException">The snapshot is invalid.</exception>
-    /// <exception cref="DataDirectoryException">The directory is in use or not empty.</exception>
+    /// <exception cref="DataDirectoryException">The directory is in use, or contains the data of a member.</exception>
     /// <exception cref="IOException">A disk operation failed.</exception>
     public static async Task<(MemberIdentity Identity, long Revision)> RunAsync(RestoreSettings settings)
     {
         var target = Path.TrimEndingDirectorySeparator(Path.GetFullPath(settings.Options.DataDirectory));
-        RequireEmpty(target);
+        if (DataDirectory.IsInitialized(target))
+        {
+            throw NotEmpty(target);
+        }
+
         using var snapshot = await SnapshotFile.OpenAsync(settings.SnapshotPath, settings.SkipHashCheck);
         var identity = CreateIdentity(settings, snapshot);
-        var staging = target + StagingSuffix;
-        RemoveStaging(staging);
+        var existed = Path.Exists(target);
+        using var directory = DataDirectory.Open(target);
+        if (directory.Identity is not null)
+        {
+            throw NotEmpty(target);
+        }
+
         try
         {
-            var revision = await WriteAsync(staging, identity, snapshot, settings.RevisionBump);
-            RequireEmpty(target);
-            if (Directory.Exists(target))
-            {
-                Directory.Delete(target);
-            }
-
-            Directory.Move(staging, target);
-            new RealDisk(Path.GetDirectoryName(target)!).SyncDirectory();
+            var revision = await FillAsync(directory, identity, snapshot, settings.RevisionBump);
+            new RealDisk(existed ? target : Path.GetDirectoryName(target)!).SyncDirectory();
             return (identity, revision);
         }
-        catch
+        catch when (!existed)
         {
-            RemoveStaging(staging);
+            Directory.Delete(target, recursive: true);
             throw;
         }
     }
@@ -70,42 +70,30 @@ internal static class SnapshotRestore
             CultureInfo.InvariantCulture, $"{settings.Options.InitialClusterToken} restored {snapshot.Sha256} {settings.RevisionBump}"),
         });
 
-    private static async Task<long> WriteAsync(string staging, MemberIdentity identity, SnapshotFile snapshot, long revisionBump)
+    private static async Task<long> FillAsync(DataDirectory directory, MemberIdentity identity, SnapshotFile snapshot, long revisionBump)
     {
-        using var directory = DataDirectory.Open(staging);
-        directory.Initialize(identity, new LogOptions());
-        using var store = directory.OpenStore(new StoreOptions());
-        await snapshot.LoadAsync(store, CancellationToken.None);
-        try
+        using var replacement = directory.BeginReplacement(identity, new LogOptions());
+        long revision;
+        using (var store = RocksStore.Open(Create(DataDirectory.StoreName), Create(DataDirectory.StagingName), new StoreOptions()))
         {
-            return await InitialState.RestoreAsync(store, InitialIdentity.GetMembers(identity), revisionBump);
+            await snapshot.LoadAsync(store, CancellationToken.None);
+            try
+            {
+                revision = await InitialState.RestoreAsync(store, InitialIdentity.GetMembers(identity), revisionBump);
+            }
+            catch (InvalidDataException error)
+            {
+                throw new SnapshotException($"Cannot restore the snapshot: {error.Message}", error);
+            }
         }
-        catch (InvalidDataException error)
-        {
-            throw new SnapshotException($"Cannot restore the snapshot: {error.Message}", error);
-        }
+
+        directory.Replace(replacement);
+        return revision;
+
+        string Create(string name) => Directory.CreateDirectory(Path.Combine(replacement.Location, name)).FullName;
     }
 
-    private static void RequireEmpty(string target)
-    {
-        if (File.Exists(target) || (Directory.Exists(target) && Directory.EnumerateFileSystemEntries(target).Any()))
-        {
-            throw new DataDirectoryException(
-                DataDirectoryProblem.UnknownContent,
-                $"--data-dir: '{target}' is not empty. Specify a new directory, or move the existing one.");
-        }
-    }
-
-    /// <summary>
-    /// Removes the staging directory left by an interrupted restore. Opening the directory first ensures that it is a data directory and
-    /// not in use.
-    /// </summary>
-    private static void RemoveStaging(string staging)
-    {
-        if (Directory.Exists(staging))
-        {
-            DataDirectory.Open(staging).Dispose();
-            Directory.Delete(staging, recursive: true);
-        }
-    }
+    private static DataDirectoryException NotEmpty(string target) => new(
+        DataDirectoryProblem.UnknownContent,
+        $"--data-dir: '{target}' is not empty: it has the data of a member. Specify a new directory, or move the existing data.");
 }

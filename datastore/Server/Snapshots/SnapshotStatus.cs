@@ -45,11 +45,13 @@ internal sealed record SnapshotStatus(uint Hash, long Revision, long Keys, long 
         }
     }
 
-    /// <summary>Formats the summary in one of etcdutl's output formats: simple, json or table.</summary>
+    /// <summary>Formats the summary in one of etcdutl's output formats: simple, json, table or fields.</summary>
     public string Write(string form) => form switch
     {
         "json" => Json(),
         "table" => Table(),
+        "fields" => string.Create(
+            CultureInfo.InvariantCulture, $"\"Hash\" : {Hash}\n\"Revision\" : {Revision}\n\"Keys\" : {Keys}\n\"Size\" : {Bytes}"),
         _ => string.Join(", ", Cells()),
     };
 

@@ -29,6 +29,9 @@ internal sealed class Generation
 
     public DeletionPurge Purge { get; }
 
+    /// <summary>Whether the database has the small shape (see <see cref="RocksSettings.Shape"/>), and the family that it had then.</summary>
+    public (bool IsTight, nint? ValueFamily) Shape { get; set; }
+
     /// <exception cref="StoreException">RocksDB cannot open the files.</exception>
     public static Generation Open(string path, RocksSettings settings, StoreDamage damage, bool create)
     {

@@ -10,6 +10,9 @@ namespace Raft.Storage.Ordered;
 /// </summary>
 internal sealed class RocksSettings : IDisposable
 {
+    /// <summary>The size of files and write buffers while the volume has no room for large merges.</summary>
+    public const long TightFileBytes = 4 << 20;
+
     // A file is merged early if most of some consecutive entries are deletions, because each scan of their range has to skip them.
     private const int DeletionWindow = 500;
     private const int DeletionsMax = 400;
@@ -25,8 +28,6 @@ internal sealed class RocksSettings : IDisposable
         // Otherwise, the thread that closes the last iterator on obsolete files deletes them. That thread can be the event loop.
         "avoid_unnecessary_blocking_io=true",
         "max_write_buffer_number=3",
-        // RocksDB throttles and stops writes at these numbers of unmerged files.
-        "level0_slowdown_writes_trigger=40;level0_stop_writes_trigger=60",
         "level_compaction_dynamic_level_bytes=true",
         // The quota has to count the bytes that the member processes. A compressed value can be 250 times larger in memory.
         "compression=kNoCompression",
@@ -48,25 +49,38 @@ internal sealed class RocksSettings : IDisposable
     /// </summary>
     private static readonly string[] ValueTables = ["block_size=4K", "no_block_cache=true", "index_block_restart_interval=8"];
 
+    /// <summary>RocksDB throttles and stops writes at these numbers of unmerged files.</summary>
+    private const string Stalls = "level0_slowdown_writes_trigger=40;level0_stop_writes_trigger=60";
+
+    private readonly (string Keys, string Values, string Tight) _shapes;
+
     public RocksSettings(StoreOptions options)
     {
+        _shapes = (
+            $"{Stalls};write_buffer_size={options.WriteBufferBytes};level0_file_num_compaction_trigger={options.Level0FilesMin};"
+            + "max_bytes_for_level_base=268435456;target_file_size_base=67108864;max_compaction_bytes=1677721600",
+            // Small levels and merges limit the space of deleted values, and the space that a merge needs.
+            $"{Stalls};write_buffer_size={options.WriteBufferBytes / 2};level0_file_num_compaction_trigger=4;"
+            + "max_bytes_for_level_base=67108864;target_file_size_base=33554432;max_compaction_bytes=268435456",
+            // Writes must not wait for a merge that has no room, because deletes are the way out.
+            "level0_slowdown_writes_trigger=10000;level0_stop_writes_trigger=10000;level0_file_num_compaction_trigger=2;"
+            + $"write_buffer_size={TightFileBytes};max_bytes_for_level_base={2 * TightFileBytes};"
+            + $"target_file_size_base={TightFileBytes};max_compaction_bytes={4 * TightFileBytes}");
+        Budget = new(Keys);
         SetCache(Keys, options.BlockCacheBytes);
         Configure(
             Keys,
             KeyTables,
             $"max_open_files={options.OpenFilesMax ?? -1}",
             $"max_background_jobs={options.BackgroundThreads}",
-            $"write_buffer_size={options.WriteBufferBytes}",
-            $"level0_file_num_compaction_trigger={options.Level0FilesMin}");
+            _shapes.Keys);
         NativeRocks.CompactOnDeletion(Keys, DeletionWindow, DeletionsMax);
         Configure(
             Values,
             ValueTables,
-            $"write_buffer_size={options.WriteBufferBytes / 2}",
+            _shapes.Values,
             // RocksDB rewrites each file of the last level once. Most values have been replaced and compacted by this time.
-            "bottommost_file_compaction_delay=900",
-            // Small levels and merges limit the space of deleted values, and the space that a merge needs.
-            "max_bytes_for_level_base=64M;target_file_size_base=32M;max_compaction_bytes=256M");
+            "bottommost_file_compaction_delay=900");
     }
 
     /// <summary>The options of the database and of its default column family.</summary>
@@ -74,6 +88,19 @@ internal sealed class RocksSettings : IDisposable
 
     /// <summary>The options of the column family of large values.</summary>
     public nint Values { get; } = NativeRocks.CreateOptions();
+
+    public MergeBudget Budget { get; }
+
+    /// <summary>Sets the sizes of files, levels and merges. Small ones need little free space, but write more in total.</summary>
+    /// <exception cref="RocksException">The disk is full or has failed.</exception>
+    public void Shape(RocksDatabase database, bool isTight)
+    {
+        database.SetOptions(database.DefaultFamily, isTight ? _shapes.Tight : _shapes.Keys);
+        if (database.ValueFamily is { } values)
+        {
+            database.SetOptions(values, isTight ? _shapes.Tight : _shapes.Values);
+        }
+    }
 
     /// <summary>Sets whether opening a missing database creates it.</summary>
     public void SetCreate(bool creates) => Parse(Keys, creates ? "create_if_missing=true" : "create_if_missing=false");
@@ -83,6 +110,7 @@ internal sealed class RocksSettings : IDisposable
     {
         NativeRocks.DestroyOptions(Keys);
         NativeRocks.DestroyOptions(Values);
+        Budget.Dispose();
     }
 
     private static void SetCache(nint options, long bytes)

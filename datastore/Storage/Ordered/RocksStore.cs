@@ -25,7 +25,10 @@ public sealed class RocksStore : IStateStore, ISnapshotReceiver
 
     // Files count as small if the store has more than a few, with less than this size on average.
     private const int FewFiles = 256;
-    private const int SmallFileBytes = 4 << 20;
+    private const int SmallFileBytes = 2 << 20;
+
+    /// <summary>The disk space that one merge can need, however large the store is.</summary>
+    private const long MergeBytesMax = 2L << 30;
 
     private readonly string _path;
     private readonly string _staging;
@@ -63,7 +66,20 @@ public sealed class RocksStore : IStateStore, ISnapshotReceiver
         }
     }
 
-    public long FreeDiskBytes => new DriveInfo(_path).AvailableFreeSpace;
+    public Volume Volume => Volume.Of(_path);
+
+    /// <summary>
+    /// Whether the files of large values are many and small. Each flush adds one, and as they do not overlap, RocksDB merges them only
+    /// after values have been deleted.
+    /// </summary>
+    public bool HasManySmallFiles => TableFiles.Count() > FewFiles + (SizeBytes.Total / SmallFileBytes);
+
+    /// <summary>Whether space is getting short, and some files are too large to be merged within the reserve.</summary>
+    public bool HasOversizedFiles =>
+        Volatile.Read(ref _current).Shape.IsTight && TableFiles.Any(static file => file.Length > 4 * RocksSettings.TightFileBytes);
+
+    private IEnumerable<FileInfo> TableFiles =>
+        new DirectoryInfo(Volatile.Read(ref _current).Path).EnumerateFiles("*.sst").Where(static file => file.Exists);
 
     /// <summary>
     /// Opens the store, or creates it if the directory is empty. Deletes files left by interrupted snapshot installations.
@@ -99,6 +115,7 @@ public sealed class RocksStore : IStateStore, ISnapshotReceiver
         }
 
         var settings = new RocksSettings(options);
+        settings.Budget.Set(options.FitsVolume ? 0 : long.MaxValue);
         var damage = new StoreDamage(path);
         var current = Generation.Open(Path.Combine(path, name), settings, damage, create: isNew);
         damage.Recheck(current.Database);
@@ -107,7 +124,13 @@ public sealed class RocksStore : IStateStore, ISnapshotReceiver
             SetCurrent(disk, name);
         }
 
-        return new(path, staging, options, settings, current, number, damage);
+        var store = new RocksStore(path, staging, options, settings, current, number, damage);
+        if (options.FitsVolume)
+        {
+            store.Fit();
+        }
+
+        return store;
     }
 
     public byte[]? Get(ReadOnlySpan<byte> key)
@@ -175,14 +198,48 @@ public sealed class RocksStore : IStateStore, ISnapshotReceiver
     public Task<bool> DefragmentAsync(ReadOnlyMemory<byte> first, ReadOnlyMemory<byte> last) =>
         RewriteAsync(database => database.TryCompact(database.DefaultFamily, first.Span, last.Span));
 
-    /// <summary>
-    /// Merges the files of large values if they are many and small. Each flush adds one, and as they do not overlap, RocksDB merges them
-    /// only after values have been deleted.
-    /// </summary>
-    public Task MergeSmallFilesAsync() =>
-        Directory.EnumerateFiles(Volatile.Read(ref _current).Path, "*.sst").Count() > FewFiles + (SizeBytes.Total / SmallFileBytes)
-            ? DefragmentAsync()
-            : Task.CompletedTask;
+    /// <summary>Like <see cref="DefragmentAsync()"/>, but only for large values.</summary>
+    public Task<bool> DefragmentValuesAsync() => RewriteAsync(TryCompactValues);
+
+    /// <summary>Adapts the merges to the free space. Call this several times a second, from one thread at a time.</summary>
+    /// <param name="limitsMerges">False if the output of all merges is known to fit, however large their input is.</param>
+    /// <returns>The number of bytes that the store can still take, apart from the reserve.</returns>
+    public long Fit(bool limitsMerges = true)
+    {
+        var (generation, volume) = (Acquire(), Volume);
+        try
+        {
+            var unflushed = generation.Database.Sum("rocksdb.cur-size-all-mem-tables");
+            var needed = Math.Min(SizeBytes.Total, MergeBytesMax) + (4 * volume.ReserveBytes);
+            var isTight = volume.FreeBytes < (generation.Shape.IsTight ? 2 * needed : needed);
+            Reshape(generation, isTight);
+            _settings.Budget.Set(limitsMerges ? volume.FreeBytes - (volume.ReserveBytes / 4) : long.MaxValue);
+            return volume.FreeBytes - volume.ReserveBytes - unflushed;
+        }
+        finally
+        {
+            generation.Release();
+        }
+    }
+
+    private void Reshape(Generation generation, bool isTight)
+    {
+        var shape = (isTight, isTight ? generation.Database.ValueFamily : null);
+        if (shape == generation.Shape)
+        {
+            return;
+        }
+
+        generation.Shape = shape;
+        try
+        {
+            _settings.Shape(generation.Database, isTight);
+        }
+        catch (RocksException error) when (error.Message.Contains("persist", StringComparison.Ordinal))
+        {
+            // The options are in effect. Only RocksDB's record of them is missing, which nothing reads.
+        }
+    }
 
     private static bool TryCompactValues(RocksDatabase database) => database.ValueFamily is not { } values || database.TryCompact(values);
 
@@ -221,7 +278,7 @@ public sealed class RocksStore : IStateStore, ISnapshotReceiver
             // A full disk, for which the following advice is more useful.
         }
 
-        return new($"{failure}. The volume may be too small for a second copy of the data. See '{generation.Path}/LOG' for the cause.");
+        return new($"{failure}. The volume may be too full. See '{generation.Path}/LOG' for the cause.");
     }
 
     /// <remarks>

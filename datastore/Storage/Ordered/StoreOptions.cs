@@ -23,6 +23,9 @@ public sealed record StoreOptions
     /// <summary>Number of files that the store keeps open, or null to keep all of them open.</summary>
     public int? OpenFilesMax { get; init; }
 
+    /// <summary>Whether the owner keeps calling <see cref="RocksStore.Fit"/>. If so, merges are limited from the start.</summary>
+    public bool FitsVolume { get; init; }
+
     /// <summary>Number of threads for flushes and compactions.</summary>
     public int BackgroundThreads { get; init; } = 2;
 

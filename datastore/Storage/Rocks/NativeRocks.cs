@@ -35,6 +35,31 @@ internal static unsafe partial class NativeRocks
     [LibraryImport(Library, EntryPoint = "rocksdb_options_add_compact_on_deletion_collector_factory")]
     internal static partial void CompactOnDeletion(nint options, nuint window, nuint deletions);
 
+    [LibraryImport(Library, EntryPoint = "rocksdb_set_options_cf", StringMarshalling = StringMarshalling.Utf8)]
+    internal static partial void SetOptions(nint database, nint family, int count, string[] names, string[] values, ref nint error);
+
+    // The file manager, which limits the disk space of merges
+    [LibraryImport(Library, EntryPoint = "rocksdb_create_default_env")]
+    internal static partial nint GetDefaultEnvironment();
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_sst_file_manager_create")]
+    internal static partial nint CreateFileManager(nint environment);
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_sst_file_manager_destroy")]
+    internal static partial void DestroyFileManager(nint manager);
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_options_set_sst_file_manager")]
+    internal static partial void SetFileManager(nint options, nint manager);
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_sst_file_manager_set_max_allowed_space_usage")]
+    internal static partial void SetAllowedSpace(nint manager, ulong bytes);
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_sst_file_manager_set_compaction_buffer_size")]
+    internal static partial void SetCompactionBuffer(nint manager, ulong bytes);
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_sst_file_manager_get_total_size")]
+    internal static partial ulong GetManagedBytes(nint manager);
+
     // Table options
     [LibraryImport(Library, EntryPoint = "rocksdb_block_based_options_create")]
     internal static partial nint CreateTableOptions();

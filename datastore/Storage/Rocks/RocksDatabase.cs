@@ -108,6 +108,18 @@ internal sealed unsafe class RocksDatabase : IDisposable
         return GetProperty(Errors) == before;
     }
 
+    /// <summary>Changes options of a family.</summary>
+    /// <param name="settings">The options as <c>name=value</c>, separated by semicolons.</param>
+    /// <exception cref="RocksException">The disk is full or has failed.</exception>
+    public void SetOptions(nint family, string settings)
+    {
+        var error = nint.Zero;
+        var pairs = settings.Split(';').Select(static setting => setting.Split('=')).ToList();
+        NativeRocks.SetOptions(
+            _handle, family, pairs.Count, [.. pairs.Select(static pair => pair[0])], [.. pairs.Select(static pair => pair[1])], ref error);
+        RocksException.ThrowIf(error);
+    }
+
     /// <summary>Reads all blocks of all files, bypassing the cache.</summary>
     /// <exception cref="RocksException">A file is damaged or cannot be read.</exception>
     public void VerifyChecksums()

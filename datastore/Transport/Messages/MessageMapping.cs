@@ -101,10 +101,11 @@ internal static class MessageMapping
         Applied = health.Applied.Value,
         CommitDelay = health.CommitDelay,
         IsSendingSnapshot = health.IsSendingSnapshot,
+        Room = health.Room,
     };
 
     private static HealthReport FromWire(RaftHealth wire) =>
-        new((Ailment)wire.Ailment, wire.IsWriting, new(wire.Commit), new(wire.Applied), wire.CommitDelay, wire.IsSendingSnapshot);
+        new((Ailment)wire.Ailment, wire.IsWriting, new(wire.Commit), new(wire.Applied), wire.CommitDelay, wire.IsSendingSnapshot, wire.Room);
 
     private static LogEntry[] ReadEntries(RaftMessage wire)
     {

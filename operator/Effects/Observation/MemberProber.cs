@@ -48,6 +48,8 @@ internal static class MemberProber
         {
             ClusterVersion = Math.Max((int)status.ClusterVersion, MemberReport.InitialVersion),
             MaxClusterVersion = Math.Max((int)status.MaxClusterVersion, MemberReport.InitialVersion),
+            VolumeBytes = ((long)status.VolumeBytes, (long)status.VolumeFreeBytes),
+            AreVolumesFull = status.AreVolumesFull,
             Ailments = status.Ailments.ToImmutableDictionary(
                 ailment => new MemberId(ailment.MemberId), ailment => new AilmentReport(ailment.Name, ailment.Description)),
         });

@@ -51,6 +51,12 @@ internal sealed record MemberReport(
     /// <summary>The highest cluster version that the member supports.</summary>
     public int MaxClusterVersion { get; init; } = InitialVersion;
 
+    /// <summary>The size and the free space of the member's file system in bytes, or zeros if they are unknown.</summary>
+    public (long Total, long Free) VolumeBytes { get; init; }
+
+    /// <summary>Whether the cluster rejects puts, because the volumes of a majority are full.</summary>
+    public bool AreVolumesFull { get; init; }
+
     /// <summary>The member's own ailment and, from a leader, those of its followers.</summary>
     public ImmutableDictionary<MemberId, AilmentReport> Ailments { get; init; } = ImmutableDictionary<MemberId, AilmentReport>.Empty;
 

@@ -9,6 +9,8 @@ internal static class PodTrouble
 {
     public const string OutOfMemory = "OOMKilled";
 
+    public const string FullVolume = "the volume is full; increase spec.storage.size";
+
     private const int DetailLengthMax = 400;
 
     /// <summary>Returns null if the pod is ready or starts normally.</summary>
@@ -21,6 +23,7 @@ internal static class PodTrouble
             ("ErrImagePull" or "ImagePullBackOff" or "ErrImageNeverPull" or "InvalidImageName", _) =>
                 $"{problem} ({Shorten(waiting?.Message)}); correct spec.image, spec.version or spec.imagePullSecrets",
             (_, { Reason: OutOfMemory }) => $"{OutOfMemory}; raise spec.resources.limits.memory, or free memory on the node",
+            (_, { Message: { } log }) when LastError(log)?.Contains("No space left", StringComparison.Ordinal) == true => FullVolume,
             (_, { } exit) =>
                 $"{problem ?? "restarting"} after exit code {exit.ExitCode} ({Shorten(LastError(exit.Message) ?? exit.Reason)}); see "
                 + $"kubectl logs --previous -n {pod.Namespace()} {pod.Name()}",

@@ -85,6 +85,8 @@ internal static class ConditionReport
         {
             if (view.CorruptMembers.Any())
                 return new Finding(false, "Corrupt", "the cluster rejects writes until the corrupt member has been removed");
+            if (view.AreVolumesFull)
+                return new Finding(false, "ReadOnly", "the volumes are full");
             return view.HasNoSpaceAlarm
                 ? new Finding(false, "ReadOnly", "the store has reached its quota")
                 : new Finding(true, "QuorumHealthy", CountHealthy(view));
@@ -169,6 +171,8 @@ internal static class ConditionReport
     {
         if (view.Leader is null)
             return new Finding(null, "NoLeader", "there is no leader");
+        if (view.AreVolumesFull)
+            return new Finding(true, "VolumesFull", "increase spec.storage.size, or delete keys and compact the history; puts then resume");
         return view.HasNoSpaceAlarm
             ? new Finding(
                 true, "QuotaExceeded",

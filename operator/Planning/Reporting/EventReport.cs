@@ -21,7 +21,7 @@ internal static class EventReport
     [
         ConditionTypes.Degraded, ConditionTypes.BootstrapFailed, ConditionTypes.QuorumLost, ConditionTypes.NoSpace,
         ConditionTypes.UpgradeBlocked, ConditionTypes.QuorumAtRisk, ConditionTypes.StepFailing, ConditionTypes.NearQuota,
-        ConditionTypes.EarlierBackups,
+        ConditionTypes.EarlierBackups, ConditionTypes.VolumeAtRisk,
     ];
 
     // Every step already publishes its own event, so events for these conditions would be redundant.

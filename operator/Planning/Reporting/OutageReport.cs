@@ -31,7 +31,7 @@ internal static class OutageReport
 
     private static bool CannotRun(MemberSlot slot) =>
         slot is { Trouble: not null, Volume: { MemberId: not null, Loss: null, Terminating: false } }
-        && (slot.Pod is null || (slot.Warning is null && slot.Pod is
+        && (slot.Pod is null || slot.Trouble == PodTrouble.FullVolume || (slot.Warning is null && slot.Pod is
         {
             Node: not null, Terminating: false, ExitCode: not (DamagedMemberRule.DataDamaged or DamagedMemberRule.Failed),
         }));

@@ -14,6 +14,11 @@ internal static class RiskReport
 {
     private const int QuotaPercent = 70;
 
+    private const int VolumePercent = 80;
+
+    /// <summary>The space on a volume for the log and the reserve.</summary>
+    private const long VolumeOverheadBytes = 128L << 20;
+
     /// <summary>How long a cluster counts as new.</summary>
     private static readonly TimeSpan NewClusterAge = TimeSpan.FromDays(7);
 
@@ -24,6 +29,7 @@ internal static class RiskReport
         [
             (ConditionTypes.StepFailing, StuckSteps(view.Deferred.Remaining(step))),
             (ConditionTypes.NearQuota, Quota(view)),
+            (ConditionTypes.VolumeAtRisk, Volumes(view)),
             (ConditionTypes.EarlierBackups, EarlierBackups(view)),
         ];
         foreach (var (type, problem) in warnings)
@@ -70,6 +76,31 @@ internal static class RiskReport
         return view.Desired.Cluster.Spec is var spec && (spec.Compaction is not null || ServerFlags.HasCompactionFlags(spec))
             ? new Finding(true, "StoreLarge", $"{usage}; keep less history, delete keys, or raise spec.serverOptions.quotaBackendBytes")
             : new Finding(true, "HistoryNotCompacted", $"{usage}, and keeps all history unless a client compacts it; set spec.compaction");
+    }
+
+    private static Finding? Volumes(ClusterView view)
+    {
+        // A large file system that others have filled is no risk while the rest of the quota fits.
+        var tight = view.Slots.Select(slot => (slot.Name, Use: slot.Identity?.Status!))
+            .Where(member => member.Use is { VolumeBytes.Total: > 0 } use
+                && use.VolumeBytes.Free < use.QuotaBytes - use.StoreBytes + VolumeOverheadBytes)
+            .ToList();
+        var full = tight.FindAll(member =>
+            member.Use.VolumeBytes.Free < (member.Use.VolumeBytes.Total / 100 * (100 - VolumePercent)) + (VolumeOverheadBytes / 2));
+        if (full.Count > 0)
+        {
+            return new Finding(
+                true, "NearlyFull",
+                $"the volume of {string.Join(", ", full.Select(member => member.Name))} is nearly full; increase spec.storage.size, or "
+                + "delete keys and compact the history");
+        }
+
+        return tight.Find(member => member.Use.VolumeBytes.Total < member.Use.QuotaBytes + VolumeOverheadBytes).Use is { } small
+            ? new Finding(
+                true, "QuotaTooLarge",
+                $"the quota of {small.QuotaBytes >> 20} MiB does not fit on a volume of {small.VolumeBytes.Total >> 20} MiB; increase "
+                + "spec.storage.size, or lower spec.serverOptions.quotaBackendBytes")
+            : null;
     }
 
     private static Finding? EarlierBackups(ClusterView view)

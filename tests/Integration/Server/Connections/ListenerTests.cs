@@ -50,9 +50,10 @@ public sealed class ListenerTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task Listens_on_the_wildcard_address_with_or_without_IPv6(bool isDisabled)
+    [InlineData("[::]", false)]
+    [InlineData("[::]", true)]
+    [InlineData("0.0.0.0", false)]
+    public async Task Listens_on_the_wildcard_address_with_or_without_IPv6(string wildcard, bool isDisabled)
     {
         var folder = Directory.CreateTempSubdirectory("raft-server-tests-");
         try
@@ -62,7 +63,7 @@ public sealed class ListenerTests : IAsyncLifetime
                 ServerProgram.Raft.Path,
                 [
                     "--initial-cluster-state=await", $"--data-dir={folder.FullName}/data", $"--listen-client-urls=http://[::]:{client}",
-                    $"--listen-peer-urls=http://[::]:{peer}", $"--listen-metrics-urls=http://[::]:{metrics}",
+                    $"--listen-peer-urls=http://[::]:{peer}", $"--listen-metrics-urls=http://{wildcard}:{metrics}",
                     $"--advertise-client-urls=http://localhost:{client}", $"--initial-advertise-peer-urls=http://localhost:{peer}",
                 ],
                 [KeyValuePair.Create("DOTNET_SYSTEM_NET_DISABLEIPV6", isDisabled ? "1" : "0")]);

@@ -18,6 +18,7 @@ public class SickMemberTests
         Assert.Equal((Role.Leader, Ailment.None), (cluster[1].Status.Role, cluster[1].Status.Ailment));
         cluster.Tick(3);
         Assert.Equal(Ailment.StalledDisk, cluster.Leader.Status.Progress[Id(1)].Ailment);
+        cluster.Tick(100);
 
         cluster[1].SyncsImmediately = true;
         cluster[1].Sync(int.MaxValue);

@@ -130,6 +130,42 @@ public sealed class LargeValueTests
         Assert.InRange(store.Growth.PutBytes, Large.Length, 2 * Large.Length);
     }
 
+    /// <summary>An error in one kind of commit would accumulate for as long as the member runs.</summary>
+    [Fact]
+    public void The_size_in_use_that_commits_maintain_equals_that_of_a_new_scan()
+    {
+        for (var seed = 0; seed < RandomCases.Scale(20); seed++)
+        {
+            var (random, disk) = (new Random(seed), new InMemoryOrderedStore());
+            using var store = new ConcurrentStore(disk);
+            for (var step = 0; step < 200; step++)
+            {
+                var (transaction, key) = (store.Begin(), Bytes($"k{random.Next(5)}"));
+                var put = new PutRequest { Key = key, Value = Bytes(Large[..random.Next(1_000)]) };
+                var delete = new DeleteRangeRequest { Key = key, RangeEnd = Bytes($"k{random.Next(6)}") };
+                transaction.UpgradeFormat(step > 30 ? ClusterVersion.Latest : ClusterVersion.Initial);
+                transaction.Apply(random.Next(6) switch
+                {
+                    0 => Command(delete),
+                    1 => Command(new CompactionRequest { Revision = transaction.Revision - random.Next(3) }),
+                    _ => Command(put),
+                });
+                transaction.CompactStep(random.Next(1, 4));
+                while (step > 30 && transaction.ConvertStep(keysMax: 10) is not null)
+                {
+                }
+
+                store.Commit(transaction);
+                if (step == 10)
+                    store.Live.Scan(static () => { });
+            }
+
+            using var reopened = new ConcurrentStore(disk);
+            reopened.Live.Scan(static () => { });
+            Assert.InRange(store.Live.Bytes!.Value - reopened.Live.Bytes!.Value, -100, 100); // the index is not tracked
+        }
+    }
+
     private static int Count(TestStore store, byte keyspace) => store.Disk.Content.Count(entry => entry.Key[0] == keyspace);
 
     private static string Describe(TestStore store)

@@ -273,7 +273,8 @@ public sealed class RocksStoreTests : OrderedStoreContract, IDisposable
             await store.FlushAsync();
         }
 
-        await store.MergeSmallFilesAsync();
+        Assert.True(store.HasManySmallFiles);
+        await store.DefragmentValuesAsync();
 
         Assert.True(SpinWait.SpinUntil(() => Directory.GetFiles(_folder.Path, "*.sst", SearchOption.AllDirectories).Length < 10, 30_000));
         Assert.All(Enumerable.Range(0, 300), i => Assert.NotNull(store.Get(B($"V{i:d3}"))));

@@ -39,6 +39,7 @@ public sealed class SickMemberTests
         Assert.Equal("store-2", Rules.TransferTarget.Select(view, mustBeUpdated: false)?.Name);
     }
 
-    private static ObservationBuilder WithSlowMember() => new ObservationBuilder(TestResources.Cluster()).WithReports(
+    private static ObservationBuilder WithSlowMember() => new ObservationBuilder(
+        TestResources.Cluster(configure: spec => spec.DisruptionBudget.Enabled = false)).WithReports(
         status => status with { Ailments = status.Ailments.Add(ObservationBuilder.Id(1), new("SlowDisk", "the disk is slow")) });
 }

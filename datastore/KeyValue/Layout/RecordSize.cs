@@ -1,0 +1,26 @@
+// SPDX-License-Identifier: Apache-2.0
+
+namespace Raft.KeyValue.Layout;
+
+/// <summary>Estimates the disk space of records, including the large values that they refer to. No response depends on it.</summary>
+internal static class RecordSize
+{
+    /// <summary>The key of the record after prefix compression, and its share of the file's index and filter.</summary>
+    private const int OverheadBytes = 24;
+
+    public static long OfVersion(ReadOnlySpan<byte> version) =>
+        version.IsEmpty ? 0 : OverheadBytes + StoredVersion.CompleteLengthOf(version);
+
+    public static long OfChange(ReadOnlySpan<byte> key, ReadOnlySpan<byte> replaced) =>
+        replaced.IsEmpty ? OverheadBytes + key.Length : OfVersion(replaced);
+
+    public static long OfChange(StoredChange change) => OfChange(change.Key, change.Replaced);
+
+    public static long OfRecord(ReadOnlySpan<byte> storeKey, ReadOnlySpan<byte> value) => storeKey[0] switch
+    {
+        KeyLayout.Current or KeyLayout.Deleted => OfVersion(value),
+        KeyLayout.Changes => OfChange(new StoredChange(value)),
+        KeyLayout.Values => 0,
+        _ => storeKey.Length + value.Length,
+    };
+}

@@ -1,0 +1,53 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using Raft.Consensus;
+using Raft.KeyValue.Requests;
+using Raft.Protocol.V1;
+
+namespace Raft.Node.Requests;
+
+/// <summary>
+/// Keeps writes out of the log while a quorum has no disk space for them. A member cannot skip a committed write, so it would have to stop.
+/// Unlike the NOSPACE alarm, this needs no state: writes resume as soon as there is room. Deletes may use part of the reserve, because they
+/// lead to free space only after they have taken some.
+/// </summary>
+internal sealed class SpaceGate(NodeOptions options, ConsensusModule consensus)
+{
+    /// <summary>A write is stored in the log, in the store and, until files are merged, in the history.</summary>
+    private const int Copies = 3;
+
+    private const int OverheadBytes = 128;
+
+    /// <summary>The size of the writes of the last few ticks, which the members' reports may not include yet.</summary>
+    private long _recentBytes;
+    private long _room = long.MaxValue;
+
+    /// <summary>Whether writes that add data are rejected. Safe to read from any thread.</summary>
+    public bool IsFull => Volatile.Read(ref _room) <= 0;
+
+    /// <summary>The disk space that one delete may take. Safe to read from any thread.</summary>
+    public long DeletedBytesMax => Math.Clamp(Volatile.Read(ref _room), 0, long.MaxValue / 2) + (options.ReserveBytes / 8);
+
+    public void Tick()
+    {
+        _recentBytes = _recentBytes * 3 / 4;
+        Volatile.Write(ref _room, consensus.QuorumRoom);
+    }
+
+    public bool Rejects(Command? command) => consensus.QuorumRoom <= 0 && AddsData(command);
+
+    /// <summary>Whether the leader must wait for the next reports before it appends a command. If not, the command is counted.</summary>
+    public bool Delays(Command? command, int bytes)
+    {
+        if (!AddsData(command))
+            return command is { DeleteRange: not null } or { Txn: not null } && consensus.QuorumRoom < -options.ReserveBytes / 4;
+        if (Copies * Math.Max(_recentBytes, consensus.UncommittedBytes) > consensus.QuorumRoom)
+            return true;
+
+        _recentBytes += bytes + OverheadBytes;
+        return false;
+    }
+
+    private static bool AddsData(Command? command) =>
+        command is { Put: not null } or { LeaseGrant: not null } || (command?.Txn is { } txn && RequestShape.MayPut(txn));
+}

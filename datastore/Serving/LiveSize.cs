@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using Raft.KeyValue;
+using Raft.KeyValue.Layout;
+
+namespace Raft.Serving;
+
+/// <summary>
+/// Estimates the disk space that the store would need without its garbage. RocksDB cannot tell, because it learns that a record is
+/// obsolete only when it merges files. One scan establishes the size, and commits keep it up to date. Thread-safe.
+/// </summary>
+public sealed class LiveSize
+{
+    private readonly Func<StoreView> _openView;
+    private long? _initial;
+    private long _growth;
+    private long _bytes = -1;
+    private long _obsoleteBytes;
+
+    internal LiveSize(Func<StoreView> openView) => _openView = openView;
+
+    /// <summary>The estimate in bytes, or null until a <see cref="Scan"/> has succeeded.</summary>
+    public long? Bytes => Volatile.Read(ref _bytes) is >= 0 and var bytes ? bytes : null;
+
+    /// <summary>The total size of the records that commits have made obsolete. It never decreases.</summary>
+    public long ObsoleteBytes => Volatile.Read(ref _obsoleteBytes);
+
+    /// <summary>Held from a commit until it is counted, so that a scan knows which commits it sees.</summary>
+    internal Lock Gate { get; } = new();
+
+    /// <param name="onProgress">Called for each record. It can pause the scan, or throw to cancel it.</param>
+    public void Scan(Action onProgress)
+    {
+        StoreView view;
+        long initial;
+        lock (Gate)
+            (view, initial) = (_openView(), -_growth);
+
+        using (view)
+        {
+            using var cursor = view.Reader.OpenCursor();
+            for (var hasCurrent = cursor.SeekAtOrAfter([0]); hasCurrent; hasCurrent = cursor.MoveNext())
+            {
+                onProgress();
+                initial += RecordSize.OfRecord(cursor.Key, cursor.Value);
+            }
+        }
+
+        lock (Gate)
+            Publish(_initial = initial);
+    }
+
+    internal void Add(long growth, long obsoleteBytes)
+    {
+        _growth += growth;
+        Volatile.Write(ref _obsoleteBytes, _obsoleteBytes + obsoleteBytes);
+        Publish(_initial);
+    }
+
+    private void Publish(long? initial) => Volatile.Write(ref _bytes, initial is { } known ? Math.Max(0, known + _growth) : -1);
+}

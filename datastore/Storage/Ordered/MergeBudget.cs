@@ -1,0 +1,34 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using Raft.Storage.Rocks;
+
+namespace Raft.Storage.Ordered;
+
+/// <summary>
+/// Keeps RocksDB from starting a merge whose input is larger than the free space. A merge deletes its input only at its end. If it filled
+/// the volume, the next write to the log would fail.
+/// </summary>
+/// <remarks>
+/// RocksDB's own limit also fails flushes, which stops all writes. That limit is therefore out of reach, and the budget is set through the
+/// distance that merges must keep from it.
+/// </remarks>
+internal sealed class MergeBudget : IDisposable
+{
+    private const ulong Unreachable = 1UL << 60;
+
+    private static readonly nint Environment = NativeRocks.GetDefaultEnvironment();
+
+    private readonly nint _manager = NativeRocks.CreateFileManager(Environment);
+
+    public MergeBudget(nint options)
+    {
+        NativeRocks.SetAllowedSpace(_manager, Unreachable);
+        NativeRocks.SetFileManager(options, _manager);
+    }
+
+    /// <param name="bytes">The size that the files may gain from now on.</param>
+    public void Set(long bytes) => NativeRocks.SetCompactionBuffer(
+        _manager, Unreachable - NativeRocks.GetManagedBytes(_manager) - (ulong)Math.Clamp(bytes, 0, 1L << 58));
+
+    public void Dispose() => NativeRocks.DestroyFileManager(_manager);
+}

@@ -1,0 +1,106 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using System.Text.RegularExpressions;
+using Google.Protobuf;
+using Grpc.Core;
+using Raft.Protocol.Etcd;
+
+namespace Raft.Server.Tests.BackgroundTasks;
+
+/// <summary>Fills three members, and executes the commands in <c>docs/how-to/free-space.md</c>.</summary>
+[Trait("Needs", "programs")]
+public sealed partial class FreeSpaceGuideTests
+{
+    private const string NoSpace = "etcdserver: mvcc: database space exceeded";
+
+    [Fact]
+    public async Task The_guide_ends_a_NOSPACE_alarm()
+    {
+        await using var cluster = await LocalCluster.StartAsync(3, $"--quota-backend-bytes={16 << 20}");
+        await cluster.WaitForLatestVersionAsync();
+        await FillAsync(cluster, "/old/", valueBytes: 400, bytesMax: long.MaxValue);
+
+        await FollowGuideAsync(cluster);
+
+        Assert.InRange(await FillAsync(cluster, "/new/", valueBytes: 400, bytesMax: 5 << 20), 5 << 20, long.MaxValue);
+    }
+
+    [Theory]
+    [InlineData(400)]
+    [InlineData(900_000)]
+    public async Task Full_volumes_reject_puts_survive_a_restart_and_recover_with_the_guide(int valueBytes)
+    {
+        Assert.SkipUnless(OperatingSystem.IsLinux() && Environment.IsPrivilegedProcess, "mounting a file system needs root");
+        await using var cluster = new LocalCluster(ServerProgram.Raft, 3);
+        try
+        {
+            foreach (var member in cluster.Members)
+                await ShellAsync($"mkdir -p '{member.DataDirectory}'; mount -t tmpfs -o size=256m,mode=700 tmpfs '{member.DataDirectory}'");
+            cluster.StartAll();
+            await cluster.WaitUntilReadyAsync();
+            await cluster.WaitForLatestVersionAsync();
+
+            Assert.InRange(await FillAsync(cluster, "/old/", valueBytes, bytesMax: 256 << 20), 100 << 20, 200 << 20);
+            Assert.Empty((await new Maintenance.MaintenanceClient(cluster.GetChannel(cluster.Members[0])).AlarmAsync(new())).Alarms);
+            Assert.All(cluster.Members, member => Assert.True(member.IsRunning, member.Process!.RecentOutput));
+            await Task.WhenAll(cluster.Members.Select(member => member.Process!.KillAsync()));
+            cluster.Members.ForEach(cluster.Restart);
+            await cluster.WaitUntilReadyAsync();
+            if (valueBytes == 400)
+                Assert.Contains("delete smaller ranges", (await Etcdctl.TryAsync(cluster.Endpoints, "del", "--prefix", "/old/")).Output);
+
+            await FollowGuideAsync(cluster);
+
+            Assert.InRange(await FillAsync(cluster, "/new/", valueBytes, bytesMax: 50 << 20), 50 << 20, long.MaxValue);
+            Assert.All(cluster.Members, member => Assert.True(member.IsRunning, member.Process!.RecentOutput));
+        }
+        finally
+        {
+            foreach (var member in cluster.Members)
+                await ShellAsync($"umount --lazy '{member.DataDirectory}' || true");
+        }
+    }
+
+    /// <summary>Returns the size of the values that were stored before a put was rejected, or the maximum was reached.</summary>
+    private static async Task<long> FillAsync(LocalCluster cluster, string prefix, int valueBytes, long bytesMax)
+    {
+        var (bytes, value) = (0L, ByteString.CopyFrom(new byte[valueBytes]));
+        await Task.WhenAll(cluster.Members.Concat(cluster.Members).Select(async member =>
+        {
+            var kv = new KV.KVClient(cluster.GetChannel(member));
+            try
+            {
+                while (Volatile.Read(ref bytes) < bytesMax)
+                {
+                    var puts = Enumerable.Range(0, Math.Clamp(100_000 / valueBytes, 1, 100)).Select(_ =>
+                        new RequestOp { RequestPut = new() { Key = ByteString.CopyFromUtf8($"{prefix}{Random.Shared.NextInt64():x}"), Value = value } });
+                    Interlocked.Add(ref bytes, (await kv.TxnAsync(new() { Success = { puts } })).Responses.Count * valueBytes);
+                }
+            }
+            catch (RpcException error) when (error.Status.Detail == NoSpace)
+            {
+                Assert.Equal(StatusCode.ResourceExhausted, error.StatusCode);
+            }
+        }));
+        return bytes;
+    }
+
+    private static async Task FollowGuideAsync(LocalCluster cluster)
+    {
+        var guide = await File.ReadAllTextAsync(Path.Combine(AppContext.BaseDirectory, "free-space.md"));
+        await ShellAsync($"""
+            export ETCDCTL_ENDPOINTS={cluster.Members[0].ClientUrl}
+            {string.Concat(ShellBlock().Matches(guide).Select(block => block.Groups[1].Value))}
+            """);
+    }
+
+    private static async Task ShellAsync(string commands)
+    {
+        await using var shell = ChildProcess.Start("bash", ["-ec", commands]);
+        await Until.TrueAsync("the commands end", TimeSpan.FromMinutes(5), () => Task.FromResult(shell.HasExited));
+        Assert.True(await shell.WaitForExitAsync() == 0, shell.RecentOutput);
+    }
+
+    [GeneratedRegex("```sh\n(.*?)```", RegexOptions.Singleline)]
+    private static partial Regex ShellBlock();
+}
