@@ -1253,7 +1253,7 @@ spec:
                         description: Healthy, Lagging, Unhealthy, Waiting (uninitialized) or Unknown (no response).
                       ailment:
                         type: string
-                        description: What is wrong with a member that is running, for example StalledDisk.
+                        description: Fault of a member that is running, for example StalledDisk.
                       version:
                         type: string
                         description: Version of the server.

@@ -39,7 +39,14 @@ internal sealed class SnapshotReader : IDisposable
             await reader.ExtractAsync(name, size, received).ConfigureAwait(false);
         if (!skipHashCheck)
             await reader.CopyRestAsync(Stream.Null).ConfigureAwait(false);
-        await received.CompleteAsync(cancellationToken).ConfigureAwait(false);
+        try
+        {
+            await received.CompleteAsync(cancellationToken).ConfigureAwait(false);
+        }
+        catch (InvalidDataException error)
+        {
+            throw new SnapshotException(error.Message, error);
+        }
     }
 
     /// <summary>Copies a snapshot in any format, without its checksum.</summary>

@@ -2,7 +2,7 @@
 
 namespace Raft.Consensus;
 
-/// <summary>What is wrong with a member that still answers heartbeats. The numeric values are part of the peer protocol.</summary>
+/// <summary>The fault of a member that still answers heartbeats. The numeric values are part of the peer protocol.</summary>
 public enum Ailment : byte
 {
     None = 0,
@@ -34,7 +34,7 @@ public enum Ailment : byte
 
 public static class Ailments
 {
-    /// <summary>Whether the cause is known to lie with the member. Otherwise, it may lie with the leader.</summary>
+    /// <summary>Whether the member itself is known to be the cause. Otherwise, the leader may be.</summary>
     public static bool IsOwn(this Ailment ailment) =>
         ailment is not (Ailment.None or Ailment.MissingEntries or Ailment.LeaderUnreachable or Ailment.CatchingUp);
 

@@ -4,7 +4,7 @@ namespace Raft.Consensus;
 
 /// <summary>
 /// The safety-critical decisions of Raft, in the order in which the paper presents them, and then the decisions that keep a cluster working
-/// beside a sick member. Each is a pure function. The methods are virtual so that tests can break one rule at a time and check that the
+/// despite a sick member. Each is a pure function. The methods are virtual so that tests can break one rule at a time and check that the
 /// violation is detected.
 /// </summary>
 internal class ConsensusRules
@@ -132,7 +132,7 @@ internal class ConsensusRules
     /// </summary>
     public virtual bool IsNewerSnapshot(LogIndex snapshot, LogIndex commit) => snapshot > commit;
 
-    // ---- Progress beside a sick member (not in the paper; see Rules/Diagnosis.cs). Durations are in ticks. ----
+    // ---- Progress despite a sick member (not in the paper; see Rules/Diagnosis.cs). Durations are in ticks. ----
 
     /// <summary>
     /// Whether the cluster has left a member behind: entries are committed, and the member does not store them. The limit grows with the

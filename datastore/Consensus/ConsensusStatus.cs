@@ -74,6 +74,6 @@ public sealed record ConsensusStatus
 /// <param name="Next">The index of the next entry to send.</param>
 /// <param name="RecentlyActive">Whether the member has responded within the last one or two election timeouts.</param>
 /// <param name="ReceivingSnapshot">Whether the leader has sent a snapshot that the member has not installed yet.</param>
-/// <param name="Ailment">What the member has last reported.</param>
+/// <param name="Ailment">The ailment in the member's latest report.</param>
 public readonly record struct MemberProgress(
     LogIndex Match, LogIndex Next, bool RecentlyActive, bool ReceivingSnapshot, Ailment Ailment = Ailment.None);

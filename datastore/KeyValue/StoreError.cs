@@ -170,6 +170,6 @@ public sealed record StoreError(StoreErrorKind Kind, string Message)
 
     public static StoreError DeleteTooLarge(long bytesMax) => new(
         StoreErrorKind.ResourceExhausted,
-        $"raftserver: the volumes have room for the history of only {bytesMax >> 20} MiB of deleted data; delete smaller ranges, and "
+        $"raftserver: the volumes can hold the history of only {bytesMax >> 20} MiB of deleted data; delete smaller ranges, and "
         + "compact after each");
 }

@@ -120,7 +120,7 @@ public sealed class MemberStatus
     [Description("Healthy, Lagging, Unhealthy, Waiting (uninitialized) or Unknown (no response).")]
     public string? Health { get; set; }
 
-    [Description("What is wrong with a member that is running, for example StalledDisk.")]
+    [Description("Fault of a member that is running, for example StalledDisk.")]
     public string? Ailment { get; set; }
 
     [Description("Version of the server.")]

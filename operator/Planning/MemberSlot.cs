@@ -42,7 +42,7 @@ internal sealed record MemberSlot
 
     public bool IsVoter => Member is { IsLearner: false };
 
-    /// <summary>What the member, or else the leader, reports to be wrong with it.</summary>
+    /// <summary>The ailment that the member reports, or else the leader.</summary>
     public AilmentReport? Ailment { get; init; }
 
     /// <summary>Whether the member takes part in the quorum and gets clients. It may still be sick, for example slow.</summary>

@@ -24,7 +24,7 @@ internal sealed class SickMemberSimulator : ISimulator
     /// <summary>How long a client of the majority may wait, for each sick member that becomes the leader: five election timeouts.</summary>
     private const int WaitMillisecondsMax = 5_000;
 
-    /// <summary>The time after which slow members must no longer lead, and members that serve nobody must say so.</summary>
+    /// <summary>The time after which slow members must no longer lead, and members that cannot serve must report it.</summary>
     private const int SettlingMilliseconds = 15_000;
 
     private readonly Scheduler _scheduler = new();
@@ -146,7 +146,7 @@ internal sealed class SickMemberSimulator : ISimulator
         });
     }
 
-    /// <summary>An election takes a sync of the candidate and then one of the voters, which together outlast the election timeout.</summary>
+    /// <summary>An election takes a sync of the candidate and then of a voter, which together outlast the election timeout.</summary>
     private void SlowDownAllDisks(bool thenStopLeader)
     {
         var milliseconds = _random.Between(100, thenStopLeader ? 2_500 : 1_500);

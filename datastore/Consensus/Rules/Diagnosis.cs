@@ -22,7 +22,7 @@ internal static class Diagnosis
     /// <summary>A log write that takes this long outlasts every request, so no comparison is needed.</summary>
     private const int DiskTimeouts = 7;
 
-    /// <summary>How long a member may stay on an entry that another has applied. The duration of a large command varies by member.</summary>
+    /// <summary>How long a member may stay on an entry that another has applied. Large commands vary in duration.</summary>
     private const int StoreTimeouts = 20;
 
     /// <summary>How long log writes must be slow before the disk counts as slow, and fast before it has recovered.</summary>

@@ -44,8 +44,14 @@ internal static class LeadershipTransfer
             leader.TransferTarget = MemberId.None;
     }
 
-    public static void SendTimeoutNow(RaftState raft, MemberId target) => raft.Send(
-        new Message { Kind = MessageKind.TimeoutNow, From = raft.Id, To = target, Term = raft.CurrentTerm, Health = Diagnosis.Report(raft) });
+    public static void SendTimeoutNow(RaftState raft, MemberId target) => raft.Send(new Message
+    {
+        Kind = MessageKind.TimeoutNow,
+        From = raft.Id,
+        To = target,
+        Term = raft.CurrentTerm,
+        Health = Diagnosis.Report(raft),
+    });
 
     public static void HandleTimeoutNow(RaftState raft, Message request)
     {

@@ -2,7 +2,7 @@
 
 namespace Raft.Consensus.State;
 
-/// <summary>What a member has observed about its own progress. <c>Rules/Diagnosis.cs</c> interprets it. All of it is volatile.</summary>
+/// <summary>A member's volatile observations of its own progress. <c>Rules/Diagnosis.cs</c> interprets them.</summary>
 internal sealed class HealthState
 {
     /// <summary>How completed log writes follow started ones.</summary>

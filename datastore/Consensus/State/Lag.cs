@@ -54,6 +54,6 @@ internal sealed class Lag
         (_goal, Waiting) = _next;
     }
 
-    /// <summary>Records whether <see cref="Excess"/> is too long. A late counter recovers only at a tick at which it reaches a goal.</summary>
+    /// <summary>Records whether <see cref="Excess"/> is too long. A late counter recovers only when it reaches a goal.</summary>
     public void Judge(bool isTooLong) => IsLate = isTooLong || (IsLate && !_hasReachedGoal);
 }

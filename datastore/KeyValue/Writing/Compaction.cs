@@ -86,7 +86,7 @@ internal static class Compaction
         return state.CompactionEnd;
     }
 
-    /// <summary>Returns the store key and the size of the tombstone that a change has created, or null if the key has changed since.</summary>
+    /// <summary>Returns the store key and the size of a change's tombstone, or null if the key has changed since.</summary>
     private static (byte[] Key, long Bytes)? FindTombstone(Overlay overlay, ReadOnlySpan<byte> key, ChangePosition position)
     {
         foreach (var keyspace in (ReadOnlySpan<byte>)[KeyLayout.Deleted, KeyLayout.Current])

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using System.Diagnostics.CodeAnalysis;
 using Raft.Serving;
 using Raft.Storage.Ordered;
 
@@ -10,7 +11,7 @@ namespace Raft.Server.BackgroundTasks;
 /// the store is garbage. They run one at a time, and never need more than the free space.
 /// </summary>
 /// <param name="waitForCompaction">Completes when the compacted revisions have been removed.</param>
-[System.Diagnostics.CodeAnalysis.SuppressMessage("Design", "CA1001", Justification = "A rewrite can outlive the member, and holds the semaphore.")]
+[SuppressMessage("Design", "CA1001", Justification = "A rewrite can outlive the member, and holds the semaphore.")]
 internal sealed class StoreRewrites(
     RocksStore files, ConcurrentStore store, Func<Task> waitForCompaction, long quotaBytes, TimeProvider time, ILogger logger)
 {
@@ -99,11 +100,11 @@ internal sealed class StoreRewrites(
     }
 
     /// <summary>
-    /// Whether a rewrite is worth its cost, which is the size in use. That is so if it frees at least as much, or if the store is well on
-    /// its way to the quota, or if the volume is nearly full.
+    /// Whether a rewrite is worth its cost, which is the size in use. That is so if it frees at least as much, or if the store
+    /// approaches the quota, or if the volume is nearly full.
     /// </summary>
     /// <param name="obsolete">An upper bound for the garbage. It keeps an error in the size in use from causing endless rewrites.</param>
-    /// <param name="room">What the volume can still take.</param>
+    /// <param name="room">The free space beyond the reserve.</param>
     internal static bool IsDue(long total, long inUse, long obsolete, long quota, long room)
     {
         var (garbage, capacity) = (Math.Min(obsolete, total - inUse), Math.Min(quota, total + Math.Max(0, room)));

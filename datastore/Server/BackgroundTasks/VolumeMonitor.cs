@@ -2,7 +2,7 @@
 
 namespace Raft.Server.BackgroundTasks;
 
-/// <summary>Tells the node how much the volume can still take. The event loop cannot ask, because a sick disk may not respond.</summary>
+/// <summary>Reports the volume's free space to the node. The event loop cannot ask, because a sick disk may not respond.</summary>
 internal sealed class VolumeMonitor(Node.Node node, StoreRewrites rewrites, long reserveBytes, TimeProvider time, ILogger logger)
 {
     private static readonly TimeSpan WarningInterval = TimeSpan.FromMinutes(1);

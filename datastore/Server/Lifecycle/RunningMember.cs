@@ -194,7 +194,8 @@ internal sealed class RunningMember : IAsyncDisposable
         var tokens = new TokenCleanup(Node.Store.Tokens, options.AuthTokenTtl, time);
         var quota = new QuotaMonitor(
             Identity.MemberId, options.QuotaBackendBytes, Node.Store, () => Store.SizeBytes.Total,
-            () => Rewrites.DefragmentAsync("it exceeds its quota", CancellationToken.None), command => Node.ProposeAsync(command), time, _logger);
+            () => Rewrites.DefragmentAsync("it exceeds its quota", CancellationToken.None),
+            command => Node.ProposeAsync(command), time, _logger);
         _tasks.StartPeriodic("Logging leader changes", () =>
         {
             var status = Node.Status.Consensus;
@@ -203,7 +204,8 @@ internal sealed class RunningMember : IAsyncDisposable
         _tasks.StartPeriodic("Logging ailments", Health.LogChanges);
         _tasks.StartPeriodic("Removing expired tokens", tokens.RemoveExpired);
         _tasks.StartPeriodic(
-            "Publishing the name and client URLs", _ => HasLeader ? Attributes.PublishAsync() : Task.CompletedTask, options.HeartbeatInterval);
+            "Publishing the name and client URLs", _ => HasLeader ? Attributes.PublishAsync() : Task.CompletedTask,
+            options.HeartbeatInterval);
         _tasks.StartPeriodic("Checking the quota", () => HasLeader ? quota.CheckAsync() : Task.CompletedTask);
         var conversion = new StoreConversion(Node.Store, Store, Rewrites, Node.ConvertStoreAsync, options.QuotaBackendBytes, time, _logger);
         _tasks.StartPeriodic("Converting the store", stop => Store.Damage.IsFound ? Task.CompletedTask : conversion.RunAsync(stop));

@@ -37,7 +37,7 @@ internal sealed class ServerMetrics
         Gauge("etcd_server_is_leader", "Whether this member is the leader.", static member => member.Node.Status.IsLeader ? 1 : 0);
         Gauge("etcd_server_is_learner", "Whether this member is a learner.", static member => member.Node.Status.IsLearner ? 1 : 0);
         All.ObserveInfo(
-            "raft_server_ailment", "What is wrong with this member, or None.", "ailment", () => _host.Running?.Health.Ailment.ToString());
+            "raft_server_ailment", "The ailment of this member, or None.", "ailment", () => _host.Running?.Health.Ailment.ToString());
         Counter("etcd_server_leader_changes_seen_total", "Leader changes seen.", static member => Counters(member).LeaderChanges);
         Counter("etcd_server_proposals_failed_total", "Proposals that failed.", static member => Counters(member).ProposalsFailed);
         Gauge("etcd_server_proposals_committed_total", "Proposals committed.", static member => Status(member).Commit.Value);

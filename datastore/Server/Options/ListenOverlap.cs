@@ -18,7 +18,8 @@ internal static class ListenOverlap
         Uri[] all = [.. options.ListenClientUrls, .. options.ListenClientHttpUrls, .. options.ListenPeerUrls, .. options.ListenMetricsUrls];
         problems.AddRange(all.SelectMany((url, index) => all[..index]
             .Where(earlier => Covers(earlier, url) || Covers(url, earlier))
-            .Select(earlier => $"the listen URLs {earlier.OriginalString} and {url.OriginalString} share an address; give each its own port")));
+            .Select(earlier =>
+                $"the listen URLs {earlier.OriginalString} and {url.OriginalString} share an address; give each its own port")));
         return options;
     }
 
@@ -37,5 +38,6 @@ internal static class ListenOverlap
     private static bool Covers(Uri wide, Uri narrow) => wide.Scheme == "unix" || narrow.Scheme == "unix"
         ? wide == narrow
         : wide.Port == narrow.Port && wide.Port != 0
-            && (wide.Host == narrow.Host || wide.Host is "0.0.0.0" or "[::]" || (wide.Host, narrow.Host) is ("localhost", "127.0.0.1" or "[::1]"));
+            && (wide.Host == narrow.Host || wide.Host is "0.0.0.0" or "[::]"
+                || (wide.Host, narrow.Host) is ("localhost", "127.0.0.1" or "[::1]"));
 }

@@ -2,7 +2,7 @@
 
 namespace Raft.Server.Snapshots;
 
-/// <summary>Reads a command line as etcdutl does: a flag can stand anywhere, the last value counts, and an empty value means unset.</summary>
+/// <summary>Reads a command line as etcdutl does: flags can be anywhere, the last value counts, and an empty one means unset.</summary>
 internal static class SnapshotArguments
 {
     private static readonly string[] Switches = ["--skip-hash-check", "--mark-compacted", "--help", "-h", "-?"];

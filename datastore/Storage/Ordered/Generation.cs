@@ -29,7 +29,7 @@ internal sealed class Generation
 
     public DeletionPurge Purge { get; }
 
-    /// <summary>Whether the database has the small shape (see <see cref="RocksSettings.Shape"/>), and the family that it had then.</summary>
+    /// <summary>The latest <see cref="RocksSettings.Shape"/>, and the family of large values that it has covered.</summary>
     public (bool IsTight, nint? ValueFamily) Shape { get; set; }
 
     /// <exception cref="StoreException">RocksDB cannot open the files.</exception>

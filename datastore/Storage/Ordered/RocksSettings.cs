@@ -10,7 +10,7 @@ namespace Raft.Storage.Ordered;
 /// </summary>
 internal sealed class RocksSettings : IDisposable
 {
-    /// <summary>The size of files and write buffers while the volume has no room for large merges.</summary>
+    /// <summary>The size of files and write buffers while the volume lacks space for large merges.</summary>
     public const long TightFileBytes = 4 << 20;
 
     // A file is merged early if most of some consecutive entries are deletions, because each scan of their range has to skip them.
@@ -62,7 +62,7 @@ internal sealed class RocksSettings : IDisposable
             // Small levels and merges limit the space of deleted values, and the space that a merge needs.
             $"{Stalls};write_buffer_size={options.WriteBufferBytes / 2};level0_file_num_compaction_trigger=4;"
             + "max_bytes_for_level_base=67108864;target_file_size_base=33554432;max_compaction_bytes=268435456",
-            // Writes must not wait for a merge that has no room, because deletes are the way out.
+            // Writes must not wait for a merge that lacks space, because only deletes can free it.
             "level0_slowdown_writes_trigger=10000;level0_stop_writes_trigger=10000;level0_file_num_compaction_trigger=2;"
             + $"write_buffer_size={TightFileBytes};max_bytes_for_level_base={2 * TightFileBytes};"
             + $"target_file_size_base={TightFileBytes};max_compaction_bytes={4 * TightFileBytes}");

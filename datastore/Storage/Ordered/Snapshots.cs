@@ -96,7 +96,19 @@ internal sealed class StagedSnapshot : IReceivedSnapshot
         await CloseFileAsync().ConfigureAwait(false);
         cancellation.ThrowIfCancellationRequested();
         NativeFile.Calls.SyncDirectory(_path!);
-        await SnapshotFiles.VerifyAsync(_path!).ConfigureAwait(false);
+        try
+        {
+            await SnapshotFiles.VerifyAsync(_path!).ConfigureAwait(false);
+        }
+        catch (RocksException error) when (error.IsNewerFormat)
+        {
+            throw new Protocol.NewerDataException($"The snapshot has a file of a newer RocksDB: {error.Message}.");
+        }
+        catch (RocksException error)
+        {
+            throw new InvalidDataException($"The snapshot does not contain an intact store: {error.Message}", error);
+        }
+
         _isComplete = true;
     }
 

@@ -104,8 +104,8 @@ internal static class MessageMapping
         Room = health.Room,
     };
 
-    private static HealthReport FromWire(RaftHealth wire) =>
-        new((Ailment)wire.Ailment, wire.IsWriting, new(wire.Commit), new(wire.Applied), wire.CommitDelay, wire.IsSendingSnapshot, wire.Room);
+    private static HealthReport FromWire(RaftHealth wire) => new(
+        (Ailment)wire.Ailment, wire.IsWriting, new(wire.Commit), new(wire.Applied), wire.CommitDelay, wire.IsSendingSnapshot, wire.Room);
 
     private static LogEntry[] ReadEntries(RaftMessage wire)
     {

@@ -313,7 +313,7 @@ internal sealed class ClusterMember(Cluster cluster, MemberId id, SeededRandom r
         var holds = _stall.Holds(core, cluster.Now, heardAllAt.DefaultIfEmpty().Min());
         cluster.Check(_ => SafetyChecker.Verify(
             holds, SafetyRule.HealthyMajority,
-            $"member {id} still leads term {core.Term}, although its disk has kept clients waiting for {StalledLeaderCheck.StalledMsMax} ms",
+            $"member {id} still leads term {core.Term}, although its disk has been stalled for {StalledLeaderCheck.StalledMsMax} ms",
             id));
     }
 }

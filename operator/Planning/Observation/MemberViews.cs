@@ -21,7 +21,7 @@ internal abstract record MemberProbe
         : MemberProbe;
 }
 
-/// <summary>What is wrong with a member that is running, for example a stalled disk.</summary>
+/// <summary>The fault of a member that is running, for example a stalled disk.</summary>
 internal sealed record AilmentReport(string Name, string Description);
 
 /// <summary>The status that a member reports (etcd's <c>Maintenance.Status</c>).</summary>

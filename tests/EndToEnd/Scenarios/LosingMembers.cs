@@ -88,7 +88,8 @@ public sealed class LosingMembers(RunningCluster running) : IClassFixture<Runnin
             async client =>
             {
                 var leader = await _cluster.Membership.LeaderAsync();
-                var pod = (await _cluster.Membership.PodsAsync()).Select(pod => pod.Metadata.Name).First(name => name == leader.Name == isStore);
+                var pod = (await _cluster.Membership.PodsAsync()).Select(pod => pod.Metadata.Name)
+                    .First(name => name == leader.Name == isStore);
                 var before = await ClaimAsync(pod, "{.metadata.uid}");
                 volume = await ClaimAsync(pod, "{.spec.volumeName}");
                 await (isStore ? DamageStoreAsync(leader) : machine.DamageAsync(EndToEndEnvironment.Namespace, pod));

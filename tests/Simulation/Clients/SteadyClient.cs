@@ -52,6 +52,7 @@ internal sealed class SteadyClient(ClusterUnderTest cluster, SimulatedMember mem
     private Task<CommandResult> WriteAsync(Node.Node node)
     {
         var value = $"{member.Id}.{++_writes}".PadRight(_writes % 3 == 0 ? Sicknesses.LargeBytes : 0);
-        return node.ProposeAsync(new Command { Put = new() { Key = ByteString.CopyFromUtf8("k"), Value = ByteString.CopyFromUtf8(value) } });
+        return node.ProposeAsync(
+            new Command { Put = new() { Key = ByteString.CopyFromUtf8("k"), Value = ByteString.CopyFromUtf8(value) } });
     }
 }

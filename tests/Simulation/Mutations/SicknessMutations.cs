@@ -5,7 +5,7 @@ using Raft.Simulation.Tests.Members;
 
 namespace Raft.Simulation.Tests.Mutations;
 
-/// <summary>Mutations that break the rules for progress beside a sick member. <see cref="SickMemberSimulator"/> detects them.</summary>
+/// <summary>Mutations that break the rules for progress despite a sick member. <see cref="SickMemberSimulator"/> detects them.</summary>
 internal static class SicknessMutations
 {
     public static IReadOnlyList<Mutation> All { get; } =

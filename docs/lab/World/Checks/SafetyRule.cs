@@ -93,7 +93,7 @@ internal sealed record SafetyRule(string Name, string Explanation)
         "Progress", "After the last fault, the cluster serves all clients again within a limited time.");
 
     public static readonly SafetyRule HealthyMajority = new(
-        "Healthy Majority", "A healthy majority serves its clients beside sick members. A member that is not sick is not treated as such.");
+        "Healthy Majority", "A healthy majority serves its clients despite sick members. A healthy member is not treated as sick.");
 
     public static readonly SafetyRule InternalInvariant = new(
         "Internal Invariant", "A member stops only if a disk fails, not because its own state is inconsistent.");

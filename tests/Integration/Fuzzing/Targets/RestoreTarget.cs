@@ -19,7 +19,7 @@ internal sealed class RestoreTarget : IFuzzTarget
 
     public IEnumerable<(string Name, byte[] Input)> CreateSeeds()
     {
-        var complete = Write(("000008.sst", 700), ("MANIFEST-000005", 40), ("CURRENT", 16), ("empty", 0));
+        var complete = Write([("000008.sst", 700), .. SampleStore.Files.Select(file => (file.Key, (long)file.Value.Length)), ("empty", 0)]);
         for (byte mode = 0; mode < 3; mode++)
             yield return ($"complete-{mode}", [mode, .. complete]);
         yield return ("without-end", [1, .. complete[..^600]]);
@@ -81,7 +81,7 @@ internal sealed class RestoreTarget : IFuzzTarget
         return written.ToArray();
     }
 
-    /// <summary>A snapshot whose files contain random data.</summary>
+    /// <summary>A snapshot whose files contain random data, apart from those of the sample store.</summary>
     private sealed class Files((string Path, long LengthBytes)[] files) : IStateSnapshot
     {
         IReadOnlyList<(string Path, long LengthBytes)> IStateSnapshot.Files => files;
@@ -90,6 +90,9 @@ internal sealed class RestoreTarget : IFuzzTarget
 
         public Stream OpenFile(string path)
         {
+            if (SampleStore.Files.TryGetValue(path, out var intact))
+                return new MemoryStream(intact);
+
             var content = new byte[files.Single(file => file.Path == path).LengthBytes];
             new Random(content.Length).NextBytes(content);
             return new MemoryStream(content);

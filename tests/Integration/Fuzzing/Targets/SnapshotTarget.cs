@@ -41,7 +41,9 @@ internal sealed class SnapshotTarget : IFuzzTarget
         };
         var end = new SnapshotPart { End = true };
         SnapshotPart[] complete =
-            [start, Chunk("000008.sst", 300), Chunk("000008.sst", 50), Chunk("MANIFEST-000005", 40), Chunk("CURRENT", 16), end];
+        [
+            start, Chunk("000008.sst", 300), Chunk("000008.sst", 50), .. SampleStore.Files.Select(file => Chunk(file.Key, file.Value)), end,
+        ];
         yield return ("complete", Pack(0, complete));
         yield return ("complete-corrected", Pack(1, complete));
         yield return ("two", Pack(0, [.. complete, .. complete]));
@@ -96,6 +98,11 @@ internal sealed class SnapshotTarget : IFuzzTarget
     {
         var data = new byte[bytes];
         new Random(bytes).NextBytes(data);
+        return Chunk(file, data);
+    }
+
+    private static SnapshotPart Chunk(string file, byte[] data)
+    {
         return new() { Chunk = new() { File = file, Data = ByteString.CopyFrom(data), Checksum = Crc32C.Compute(data) } };
     }
 

@@ -50,7 +50,7 @@ public sealed class DamageTests : IAsyncDisposable
 
         await AssertFailsAsync(StatusCode.Unavailable, Kv(damaged).RangeAsync(new() { Key = Key }).ResponseAsync);
         await Kv(leader).TxnAsync(new() { Success = { new RequestOp { RequestPut = new() { Key = Key, IgnoreValue = true } } } });
-        await Until.TrueAsync("the member says what to do", () => damaged.Process!.Output.Contains("Start the members that are down"));
+        await Until.TrueAsync("the member logs the remedy", () => damaged.Process!.Output.Contains("Start the members that are down"));
         await damaged.Process!.KillAsync();
         _cluster.Restart(damaged);
         await _cluster.WaitUntilReadyAsync(leader);
@@ -77,7 +77,8 @@ public sealed class DamageTests : IAsyncDisposable
         var ended = await Assert.ThrowsAsync<RpcException>(() => watch.ResponseStream.MoveNext());
         Assert.Equal(Node.NodeError.NoLeader.Message, ended.Status.Detail);
         using var http = new HttpClient { BaseAddress = new(follower.MetricsUrl) };
-        Assert.Contains("raft_server_ailment{ailment=\"DamagedStore\"} 1", await http.GetStringAsync(new Uri("/metrics", UriKind.Relative)));
+        Assert.Contains(
+            "raft_server_ailment{ailment=\"DamagedStore\"} 1", await http.GetStringAsync(new Uri("/metrics", UriKind.Relative)));
         using var status = new MemberStatus.MemberStatusClient(_cluster.GetChannel(leader)).Watch(new() { Once = true });
         Assert.Equal("DamagedStore", Assert.Single((await status.ResponseStream.ReadAllAsync().SingleAsync()).Ailments).Name);
         await Until.TrueAsync("the leader names the follower", () => leader.Process!.Output.Contains("is sick (DamagedStore)"));

@@ -72,8 +72,10 @@ public sealed partial class FreeSpaceGuideTests
             {
                 while (Volatile.Read(ref bytes) < bytesMax)
                 {
-                    var puts = Enumerable.Range(0, Math.Clamp(100_000 / valueBytes, 1, 100)).Select(_ =>
-                        new RequestOp { RequestPut = new() { Key = ByteString.CopyFromUtf8($"{prefix}{Random.Shared.NextInt64():x}"), Value = value } });
+                    var puts = Enumerable.Range(0, Math.Clamp(100_000 / valueBytes, 1, 100)).Select(_ => new RequestOp
+                    {
+                        RequestPut = new() { Key = ByteString.CopyFromUtf8($"{prefix}{Random.Shared.NextInt64():x}"), Value = value },
+                    });
                     Interlocked.Add(ref bytes, (await kv.TxnAsync(new() { Success = { puts } })).Responses.Count * valueBytes);
                 }
             }

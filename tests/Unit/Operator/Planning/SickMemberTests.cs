@@ -12,7 +12,9 @@ public sealed class SickMemberTests
     {
         var status = WithSlowMember().Plan().Status;
 
-        Assert.Equal([("Healthy", null), ("Unhealthy", "SlowDisk"), ("Healthy", null)], status.Members!.Select(each => (each.Health, each.Ailment)));
+        Assert.Equal(
+            [("Healthy", null), ("Unhealthy", "SlowDisk"), ("Healthy", null)],
+            status.Members!.Select(each => (each.Health, each.Ailment)));
         var degraded = status.Condition(ConditionTypes.Degraded);
         Assert.Equal(("MemberSick", "store-1: the disk is slow; 2 of 3 members are healthy"), (degraded.Reason, degraded.Message));
     }
