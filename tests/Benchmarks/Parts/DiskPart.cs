@@ -30,7 +30,7 @@ internal sealed class DiskPart(BenchmarkPlan plan, CancellationToken stop)
             The mixed workload runs with {plan.Keys:N0} objects and an interval of {Interval.TotalSeconds} s. Each client waits for
             {Pause.TotalMilliseconds} ms after a write. The table shows the largest data directory of each period in MiB, including the log.
 
-            {Markdown.Table(["server", "writes", .. periods], rows)}
+            {Markdown.Table(["server", "writes", "KiB to disk per write and member", .. periods], rows)}
             """;
         return new([], text, HasFailures: false);
     }
@@ -43,6 +43,7 @@ internal sealed class DiskPart(BenchmarkPlan plan, CancellationToken stop)
         var load = new KubernetesLoad(client, plan.Keys, Interval, stop);
         await load.PrepareAsync();
 
+        var writtenBefore = cluster.WrittenBytes;
         var (running, started, sizes) = (load.RunAsync(_duration, Pause), TimeProvider.System.GetTimestamp(), new long[Periods]);
         while (await Task.WhenAny(running, Task.Delay(1000, CancellationToken.None)) != running)
         {
@@ -50,6 +51,8 @@ internal sealed class DiskPart(BenchmarkPlan plan, CancellationToken stop)
             sizes[period] = Math.Max(sizes[period], cluster.DirectoryBytes);
         }
 
-        return [kind.Name, $"{(await running).Count:N0}", .. sizes.Select(static bytes => $"{bytes >> 20:N0}")];
+        var writes = (await running).Count;
+        var perWrite = (cluster.WrittenBytes - writtenBefore) / writes / 1024;
+        return [kind.Name, $"{writes:N0}", $"{perWrite:N1}", .. sizes.Select(static bytes => $"{bytes >> 20:N0}")];
     }
 }

@@ -30,6 +30,12 @@ internal sealed class MeasuredCluster(ServerKind kind, DirectoryInfo data, int s
         Directory.EnumerateFiles(member.DataDirectory, "*", SearchOption.AllDirectories)
             .Sum(static path => new FileInfo(path) is { Exists: true } file ? file.Length : 0));
 
+    /// <summary>The number of bytes that a member has written to its disk, on average.</summary>
+    public double WrittenBytes => Members.Average(static member => long.Parse(
+        File.ReadLines($"/proc/{member.Process!.Id}/io")
+            .First(line => line.StartsWith("write_bytes", StringComparison.Ordinal)).Split(' ')[1],
+        System.Globalization.CultureInfo.InvariantCulture));
+
     public void StartUninitialized(LocalMember member) => _cluster.Start(member, "await");
 
     public void Restart(LocalMember member) => _cluster.Restart(member);
