@@ -18,7 +18,8 @@ internal sealed class MergeBudget : IDisposable
 
     private static readonly nint Environment = NativeRocks.GetDefaultEnvironment();
 
-    private readonly nint _manager = NativeRocks.CreateFileManager(Environment);
+    private readonly Lock _gate = new();
+    private nint _manager = NativeRocks.CreateFileManager(Environment);
 
     public MergeBudget(nint options)
     {
@@ -27,8 +28,22 @@ internal sealed class MergeBudget : IDisposable
     }
 
     /// <param name="bytes">The size that the files may gain from now on.</param>
-    public void Set(long bytes) => NativeRocks.SetCompactionBuffer(
-        _manager, Unreachable - NativeRocks.GetManagedBytes(_manager) - (ulong)Math.Clamp(bytes, 0, 1L << 58));
+    public void Set(long bytes)
+    {
+        lock (_gate)
+        {
+            ObjectDisposedException.ThrowIf(_manager == 0, this);
+            var distance = Unreachable - NativeRocks.GetManagedBytes(_manager) - (ulong)Math.Clamp(bytes, 0, 1L << 58);
+            NativeRocks.SetCompactionBuffer(_manager, distance);
+        }
+    }
 
-    public void Dispose() => NativeRocks.DestroyFileManager(_manager);
+    public void Dispose()
+    {
+        lock (_gate)
+        {
+            NativeRocks.DestroyFileManager(_manager);
+            _manager = 0;
+        }
+    }
 }

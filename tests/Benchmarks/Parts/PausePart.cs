@@ -49,6 +49,7 @@ internal sealed class PausePart(BenchmarkPlan plan, CancellationToken stop)
     {
         await using var run = new ClusterRun(plan, kind, _results, stop);
         await run.StartAsync();
+        var term = (await run.Cluster.GetHeaderAsync()).RaftTerm;
         var measuring = run.MeasureAsync(_load);
         while (await Task.WhenAny(measuring, Task.Delay(CompactionInterval, CancellationToken.None)) != measuring)
         {
@@ -57,5 +58,6 @@ internal sealed class PausePart(BenchmarkPlan plan, CancellationToken stop)
         }
 
         await measuring;
+        run.Print("elections", $"{(await run.Cluster.GetHeaderAsync()).RaftTerm - term,9:N0}");
     }
 }

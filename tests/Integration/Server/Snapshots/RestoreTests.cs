@@ -198,18 +198,16 @@ public sealed class RestoreTests : IDisposable
 
     [Fact]
     [Trait("Needs", "programs")]
-    public async Task Restores_only_into_an_empty_directory()
+    public async Task Does_not_restore_over_the_data_of_etcd()
     {
         await SaveAsync();
-        Directory.CreateDirectory(Target);
-        var file = Path.Combine(Target, "notes.txt");
-        await File.WriteAllTextAsync(file, "content", Stop);
+        var etcd = Directory.CreateDirectory(Path.Combine(Target, "member")).FullName;
         var (exitCode, output) = await RestoreAsync();
         Assert.Equal(ServerCommand.Failed, exitCode);
-        Assert.Contains($"'{Target}' is not empty", output, StringComparison.Ordinal);
-        Assert.Equal([file], Directory.GetFileSystemEntries(Target));
+        Assert.Contains("contains 'member'", output, StringComparison.Ordinal);
+        Assert.Equal([etcd], Directory.GetFileSystemEntries(Target));
 
-        File.Delete(file);
+        Directory.Delete(etcd);
         Assert.Equal(0, (await RestoreAsync()).ExitCode);
     }
 
@@ -218,9 +216,10 @@ public sealed class RestoreTests : IDisposable
     public async Task Replaces_the_leftovers_of_an_interrupted_restore()
     {
         await SaveAsync();
+        var leftover = Directory.CreateDirectory(Path.Combine(Target, "restoring", "store")).FullName;
+        await File.WriteAllTextAsync(Path.Combine(leftover, "CURRENT"), "half", Stop);
         Assert.Equal(0, (await RestoreAsync()).ExitCode);
-        Directory.Move(Target, Target + ".restoring");
-        Assert.Equal(0, (await RestoreAsync()).ExitCode);
+        Assert.False(Directory.Exists(leftover));
         Assert.Equal([Snapshot, Target], Directory.GetFileSystemEntries(_folder.FullName).Order());
     }
 

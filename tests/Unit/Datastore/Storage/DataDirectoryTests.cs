@@ -127,8 +127,9 @@ public sealed class DataDirectoryTests : IDisposable
 
     [Theory]
     [InlineData("log")]
-    [InlineData("photos")]
-    public void Rejects_a_directory_with_unknown_contents(string name)
+    [InlineData("store")]
+    [InlineData("member")]
+    public void Rejects_a_directory_with_the_remains_of_a_member(string name)
     {
         Directory.CreateDirectory(Path.Combine(Data, name));
         Assert.Equal(DataDirectoryProblem.UnknownContent, OpenError().Problem);

@@ -85,7 +85,7 @@ public sealed class RocksStoreTests : OrderedStoreContract, IDisposable
         using var received = store.Begin();
         await received.WriteAsync("CURRENT", B("MANIFEST-000005\n"), Stop);
         await received.WriteAsync("MANIFEST-000005", B("garbage"), Stop);
-        await Assert.ThrowsAnyAsync<IOException>(() => received.CompleteAsync(Stop).AsTask());
+        await Assert.ThrowsAsync<InvalidDataException>(() => received.CompleteAsync(Stop).AsTask());
         Assert.Equal(B("1"), store.Get(B("a")));
         Assert.Single(Generations("s"));
     }

@@ -65,7 +65,7 @@ public sealed class StoreDamageTests : IDisposable
             await received.WriteAsync(path, content, Stop);
         }
 
-        await Assert.ThrowsAnyAsync<IOException>(() => received.CompleteAsync(Stop).AsTask());
+        await Assert.ThrowsAsync<InvalidDataException>(() => received.CompleteAsync(Stop).AsTask());
 
         Assert.Throws<InvalidOperationException>(() => receiver.Install(received));
         Assert.False(receiver.Damage.IsFound);
