@@ -234,8 +234,8 @@ internal sealed class EventLoop
         Reads.Tick();
         Proposals.RetryHeld();
         _leaseExpiry.UpdateRole(_applier.Record.Last);
-        if (!_intake.IsClosed)
-            _leaseExpiry.Tick(_applier.Record.Last);
+        if (!_intake.IsClosed && !Proposals.Space.DelaysDeletes)
+            _leaseExpiry.Tick(_applier.Record.Last, Proposals.Space.DeletedBytesMax);
     }
 
     public void HandleSnapshot(ReceivedSnapshot snapshot)

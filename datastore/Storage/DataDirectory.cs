@@ -91,6 +91,10 @@ public sealed class DataDirectory : IDisposable
     /// <summary>Whether the directory belongs to a member. Does not open it.</summary>
     public static bool IsInitialized(string path) => File.Exists(System.IO.Path.Combine(path, IdentityFile.Name));
 
+    /// <summary>Whether a restore into the directory has started, but not stored all of its data.</summary>
+    public static bool HasUnfinishedRestore(string path) =>
+        System.IO.Path.Combine(path, DirectoryReplacement.Name) is var location && Directory.Exists(location) && !IsInitialized(location);
+
     /// <summary>Makes this process use the file API of systems other than Linux.</summary>
     public static void UsePortableFiles() => NativeFile.Calls = new PortableFileCalls();
 
@@ -139,7 +143,7 @@ public sealed class DataDirectory : IDisposable
             throw new DataDirectoryException(
                 DataDirectoryProblem.Inaccessible,
                 $"Cannot open the data directory '{path}': {error.Message} It must be a directory that the user {Environment.UserName} can "
-                + "read and write.",
+                + "read and write, including its contents. After a restore by another user, change their owner with chown -R.",
                 error);
         }
     }

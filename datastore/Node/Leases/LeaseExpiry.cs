@@ -86,7 +86,8 @@ internal sealed class LeaseExpiry
     }
 
     /// <summary>Proposes the revocations and the batch that are due, once the previous ones have been applied.</summary>
-    public void Tick(EntryId applied)
+    /// <param name="diskBytesMax">The disk space that the revocations may use.</param>
+    public void Tick(EntryId applied, long diskBytesMax)
     {
         if (!_deadlines.IsRunning || _isMeasuring || applied.Index < _lastProposed.Index)
             return;
@@ -94,7 +95,7 @@ internal sealed class LeaseExpiry
         {
             // Reading the keys of a large lease in the event loop would delay heartbeats.
             _isMeasuring = true;
-            _ports.RunInBackground(() => Measure(expired));
+            _ports.RunInBackground(() => Measure(expired, diskBytesMax / expired.Count));
         }
         if (_revoking.Count > 0)
             _halt.TryRun(ContinueRevocation);
@@ -131,12 +132,12 @@ internal sealed class LeaseExpiry
     }
 
     /// <summary>Creates the revocations on a background thread, and passes them or the failure to the event loop.</summary>
-    private void Measure(List<long> expired)
+    private void Measure(List<long> expired, long diskBytesMax)
     {
         try
         {
             using var view = _store.OpenView();
-            var revocations = expired.ConvertAll(lease => LeaseRevocation.Start(view, lease, Root, _options.WriteBytesMax));
+            var revocations = expired.ConvertAll(lease => LeaseRevocation.Start(view, lease, Root, _options.WriteBytesMax, diskBytesMax));
             _inbox.Post(() => ProposeMeasured(revocations));
         }
         catch (Exception error)

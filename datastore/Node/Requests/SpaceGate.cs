@@ -28,6 +28,9 @@ internal sealed class SpaceGate(NodeOptions options, ConsensusModule consensus)
     /// <summary>The disk space that one delete may take. Safe to read from any thread.</summary>
     public long DeletedBytesMax => Math.Clamp(Volatile.Read(ref _room), 0, long.MaxValue / 2) + (options.ReserveBytes / 8);
 
+    /// <summary>Whether deletes have used their part of the reserve, and must wait until space has been reclaimed.</summary>
+    public bool DelaysDeletes => consensus.QuorumRoom < -options.ReserveBytes / 4;
+
     public void Tick()
     {
         _recentBytes = _recentBytes * 3 / 4;
@@ -40,7 +43,7 @@ internal sealed class SpaceGate(NodeOptions options, ConsensusModule consensus)
     public bool Delays(Command? command, int bytes)
     {
         if (!AddsData(command))
-            return command is { DeleteRange: not null } or { Txn: not null } && consensus.QuorumRoom < -options.ReserveBytes / 4;
+            return command is { DeleteRange: not null } or { Txn: not null } or { LeaseRevoke: not null } && DelaysDeletes;
         if (Copies * Math.Max(_recentBytes, consensus.UncommittedBytes) > consensus.QuorumRoom)
             return true;
 

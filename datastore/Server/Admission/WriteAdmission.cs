@@ -83,7 +83,8 @@ internal sealed class WriteAdmission(ServerOptions options) : IDisposable
                         : view.CheckFootprint(command, limits);
             }
 
-            command.RevocationBatch = LeaseRevocation.Start(view, revoke.ID, command.Identity, limits.Bytes).RevocationBatch;
+            command.RevocationBatch =
+                LeaseRevocation.Start(view, revoke.ID, command.Identity, limits.Bytes, limits.DiskBytes).RevocationBatch;
             return null;
         }
 

@@ -17,6 +17,7 @@ internal sealed class StoreRewrites(
 {
     private static readonly TimeSpan FileCheckInterval = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan RetryDelayMin = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan FullRetryDelayMax = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan RetryDelayMax = TimeSpan.FromMinutes(16);
 
     private readonly SemaphoreSlim _turn = new(1);
@@ -45,8 +46,7 @@ internal sealed class StoreRewrites(
         lock (_fitting)
         {
             // RocksDB judges a merge by its input. If that is mostly garbage, only this class knows that the output fits.
-            var volume = files.Volume;
-            var outputFits = _isRunning && store.Live.Bytes * 5 / 4 < volume.FreeBytes - (volume.ReserveBytes / 4);
+            var outputFits = _isRunning && store.Live.Bytes * 5 / 4 < files.Volume.MergeBytes;
             Volatile.Write(ref _room, files.Fit(limitsMerges: !outputFits));
             return _room;
         }
@@ -90,12 +90,12 @@ internal sealed class StoreRewrites(
             logger.BackgroundTaskFailed("Reclaiming space", _retryDelay, error.Message);
         }
 
-        // Leave at least half of the time to requests. A compaction that frees more can let a failed rewrite succeed.
+        // Leave at least half of the time to requests. On a full volume, clients wait for the next attempt.
         await Task.Delay(time.GetElapsedTime(started), time, stop);
-        var (ended, inUse) = (time.GetTimestamp(), SizeBytes.InUse);
-        while (time.GetElapsedTime(ended) < _retryDelay && SizeBytes.InUse > inUse / 2)
+        for (var left = _retryDelay; left > TimeSpan.Zero; left -= RetryDelayMin)
         {
             await Task.Delay(RetryDelayMin, time, stop);
+            left = Volatile.Read(ref _room) <= 0 && left > FullRetryDelayMax ? FullRetryDelayMax : left;
         }
     }
 
@@ -105,11 +105,11 @@ internal sealed class StoreRewrites(
     /// </summary>
     /// <param name="obsolete">An upper bound for the garbage. It keeps an error in the size in use from causing endless rewrites.</param>
     /// <param name="room">The free space beyond the reserve.</param>
-    internal static bool IsDue(long total, long inUse, long obsolete, long quota, long room)
+    private static bool IsDue(long total, long inUse, long obsolete, long quota, long room, long reserve)
     {
         var (garbage, capacity) = (Math.Min(obsolete, total - inUse), Math.Min(quota, total + Math.Max(0, room)));
         return (garbage >= Math.Max(1 << 20, capacity / 8) && (garbage >= inUse || total >= capacity * 0.6))
-            || Math.Min(obsolete, total) >= Math.Max(1 << 20, Math.Max(2 * room, inUse / 128));
+            || Math.Min(obsolete, total) >= Math.Max(room < -reserve / 4 ? 1 : reserve / 8, 2 * room);
     }
 
     private TimeSpan NextRetryDelay => TimeSpan.FromTicks(Math.Clamp(2 * _retryDelay.Ticks, RetryDelayMin.Ticks, RetryDelayMax.Ticks));
@@ -118,7 +118,7 @@ internal sealed class StoreRewrites(
     {
         var (live, (total, inUse)) = (store.Live, SizeBytes);
         var obsolete = live == _reclaimed.Size ? live.ObsoleteBytes - _reclaimed.ObsoleteBytes : long.MaxValue;
-        if (live.Bytes is not null && IsDue(total, inUse, obsolete, quotaBytes, Volatile.Read(ref _room)))
+        if (live.Bytes is not null && IsDue(total, inUse, obsolete, quotaBytes, Volatile.Read(ref _room), files.Volume.ReserveBytes))
         {
             return DefragmentAsync("it contains garbage", stop);
         }

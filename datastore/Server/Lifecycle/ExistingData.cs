@@ -22,6 +22,14 @@ internal static class ExistingData
                 + "with --data-dir or RAFT_DATA_DIR. Nothing was changed.");
         }
 
+        // The operator repeats its own restores.
+        if (options.InitialClusterState != InitialClusterState.Await && DataDirectory.HasUnfinishedRestore(directory))
+        {
+            throw new CannotStartException(
+                $"A restore into '{directory}' has not finished. Repeat it or, to start without its data, delete the subdirectory "
+                + "'restoring'. Nothing was changed.");
+        }
+
         if (IsOfEtcd(directory))
             throw Explain(options, directory, $"{directory}.raft");
         if (options.EtcdDataDirectory is { } ofEtcd && IsOfEtcd(ofEtcd))

@@ -10,9 +10,6 @@ namespace Raft.Storage.Ordered;
 /// </summary>
 internal sealed class RocksSettings : IDisposable
 {
-    /// <summary>The size of files and write buffers while the volume lacks space for large merges.</summary>
-    public const long TightFileBytes = 4 << 20;
-
     // A file is merged early if most of some consecutive entries are deletions, because each scan of their range has to skip them.
     private const int DeletionWindow = 500;
     private const int DeletionsMax = 400;
@@ -52,7 +49,7 @@ internal sealed class RocksSettings : IDisposable
     /// <summary>RocksDB throttles and stops writes at these numbers of unmerged files.</summary>
     private const string Stalls = "level0_slowdown_writes_trigger=40;level0_stop_writes_trigger=60";
 
-    private readonly (string Keys, string Values, string Tight) _shapes;
+    private readonly (string Keys, string Values) _shapes;
 
     public RocksSettings(StoreOptions options)
     {
@@ -61,11 +58,7 @@ internal sealed class RocksSettings : IDisposable
             + "max_bytes_for_level_base=268435456;target_file_size_base=67108864;max_compaction_bytes=1677721600",
             // Small levels and merges limit the space of deleted values, and the space that a merge needs.
             $"{Stalls};write_buffer_size={options.WriteBufferBytes / 2};level0_file_num_compaction_trigger=4;"
-            + "max_bytes_for_level_base=67108864;target_file_size_base=33554432;max_compaction_bytes=268435456",
-            // Writes must not wait for a merge that lacks space, because only deletes can free it.
-            "level0_slowdown_writes_trigger=10000;level0_stop_writes_trigger=10000;level0_file_num_compaction_trigger=2;"
-            + $"write_buffer_size={TightFileBytes};max_bytes_for_level_base={2 * TightFileBytes};"
-            + $"target_file_size_base={TightFileBytes};max_compaction_bytes={4 * TightFileBytes}");
+            + "max_bytes_for_level_base=67108864;target_file_size_base=33554432;max_compaction_bytes=268435456");
         Budget = new(Keys);
         SetCache(Keys, options.BlockCacheBytes);
         Configure(
@@ -92,13 +85,18 @@ internal sealed class RocksSettings : IDisposable
     public MergeBudget Budget { get; }
 
     /// <summary>Sets the sizes of files, levels and merges. Small ones need little free space, but write more in total.</summary>
+    /// <param name="fileBytes">The size of small files, or null for the usual sizes.</param>
     /// <exception cref="RocksException">The disk is full or has failed.</exception>
-    public void Shape(RocksDatabase database, bool isTight)
+    public void Shape(RocksDatabase database, long? fileBytes)
     {
-        database.SetOptions(database.DefaultFamily, isTight ? _shapes.Tight : _shapes.Keys);
+        // Writes must not wait for a merge that lacks space, because only deletes can free it.
+        var tight = "level0_slowdown_writes_trigger=10000;level0_stop_writes_trigger=10000;level0_file_num_compaction_trigger=2;"
+            + $"write_buffer_size={fileBytes};max_bytes_for_level_base={2 * fileBytes};"
+            + $"target_file_size_base={fileBytes};max_compaction_bytes={4 * fileBytes}";
+        database.SetOptions(database.DefaultFamily, fileBytes is null ? _shapes.Keys : tight);
         if (database.ValueFamily is { } values)
         {
-            database.SetOptions(values, isTight ? _shapes.Tight : _shapes.Values);
+            database.SetOptions(values, fileBytes is null ? _shapes.Values : tight);
         }
     }
 

@@ -76,7 +76,7 @@ public sealed class RocksStore : IStateStore, ISnapshotReceiver
 
     /// <summary>Whether space is getting short, and some files are too large to be merged within the reserve.</summary>
     public bool HasOversizedFiles =>
-        Volatile.Read(ref _current).Shape.IsTight && TableFiles.Any(static file => file.Length > 4 * RocksSettings.TightFileBytes);
+        Volatile.Read(ref _current).Shape.FileBytes is > 0 and var bytes && TableFiles.Any(file => file.Length > 4 * bytes);
 
     private IEnumerable<FileInfo> TableFiles =>
         new DirectoryInfo(Volatile.Read(ref _current).Path).EnumerateFiles("*.sst").Where(static file => file.Exists);
@@ -211,10 +211,13 @@ public sealed class RocksStore : IStateStore, ISnapshotReceiver
         {
             var unflushed = generation.Database.Sum("rocksdb.cur-size-all-mem-tables");
             var needed = Math.Min(SizeBytes.Total, MergeBytesMax) + (4 * volume.ReserveBytes);
-            var isTight = volume.FreeBytes < (generation.Shape.IsTight ? 2 * needed : needed);
-            Reshape(generation, isTight);
-            _settings.Budget.Set(limitsMerges ? volume.FreeBytes - (volume.ReserveBytes / 4) : long.MaxValue);
-            return volume.FreeBytes - volume.ReserveBytes - unflushed;
+            var isTight = volume.FreeBytes < (generation.Shape.FileBytes > 0 ? 2 * needed : needed);
+            Reshape(generation, isTight ? Math.Max(256 << 10, volume.ReserveBytes / 16) : 0);
+            _settings.Budget.Set(limitsMerges ? volume.MergeBytes : long.MaxValue);
+
+            // Merges that fall behind grow, so writes must slow down while they still fit.
+            var backlog = isTight ? generation.Database.Sum("rocksdb.estimate-pending-compaction-bytes") : 0;
+            return volume.FreeBytes - volume.ReserveBytes - unflushed - Math.Min(backlog, volume.ReserveBytes / 2);
         }
         finally
         {
@@ -222,9 +225,9 @@ public sealed class RocksStore : IStateStore, ISnapshotReceiver
         }
     }
 
-    private void Reshape(Generation generation, bool isTight)
+    private void Reshape(Generation generation, long fileBytes)
     {
-        var shape = (isTight, isTight ? generation.Database.ValueFamily : null);
+        var shape = (fileBytes, fileBytes > 0 ? generation.Database.ValueFamily : null);
         if (shape == generation.Shape)
         {
             return;
@@ -233,7 +236,7 @@ public sealed class RocksStore : IStateStore, ISnapshotReceiver
         generation.Shape = shape;
         try
         {
-            _settings.Shape(generation.Database, isTight);
+            _settings.Shape(generation.Database, fileBytes > 0 ? fileBytes : null);
         }
         catch (RocksException error) when (error.Message.Contains("persist", StringComparison.Ordinal))
         {

@@ -30,7 +30,7 @@ internal sealed class Machine(string repository)
     /// <summary>Overwrites part of a datastore pod's write-ahead log, then kills its process.</summary>
     public Task DamageAsync(string ns, string pod) => RunAsync("damage", ns, pod);
 
-    /// <summary>Overwrites part of the largest store file of a datastore pod, which keeps running.</summary>
+    /// <summary>Overwrites part of each store file of a datastore pod, which keeps running.</summary>
     public Task DamageStoreAsync(string ns, string pod) => RunAsync("damage-store", ns, pod);
 
     /// <summary>Makes the syncs of a pod hang until <see cref="ResumeDiskAsync"/> is called.</summary>

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-using Google.Protobuf;
 using Grpc.Core;
 using Raft.EndToEnd.Tests.Environment;
 
@@ -105,12 +104,10 @@ public sealed class LosingMembers(RunningCluster running) : IClassFixture<Runnin
 
         async Task DamageStoreAsync(MemberConnection member)
         {
-            // No cache holds a large value, so the read meets the damage.
-            var key = ByteString.CopyFromUtf8("large");
-            await member.KeyValue.PutAsync(new() { Key = key, Value = ByteString.CopyFrom(new byte[1 << 20]) });
+            // The first defragmentation writes files, and the second one reads them.
             await member.Maintenance.DefragmentAsync(new());
             await machine.DamageStoreAsync(EndToEndEnvironment.Namespace, member.Name);
-            await Assert.ThrowsAsync<RpcException>(() => member.KeyValue.RangeAsync(new() { Key = key }).ResponseAsync);
+            await Assert.ThrowsAsync<RpcException>(() => member.Maintenance.DefragmentAsync(new()).ResponseAsync);
         }
 
         Task<string> ClaimAsync(string pod, string field) => _cluster.KubectlAsync("get", "pvc", $"data-{pod}", "-o", $"jsonpath={field}");

@@ -61,8 +61,42 @@ public sealed partial class FreeSpaceGuideTests
         }
     }
 
+    [Fact]
+    public async Task A_lease_that_fills_the_volume_can_be_revoked()
+    {
+        Assert.SkipUnless(OperatingSystem.IsLinux() && Environment.IsPrivilegedProcess, "mounting a file system needs root");
+        await using var cluster = new LocalCluster(ServerProgram.Raft, 1);
+        var member = cluster.Members[0];
+        await ShellAsync($"mkdir -p '{member.DataDirectory}'; mount -t tmpfs -o size=64m,mode=700 tmpfs '{member.DataDirectory}'");
+        try
+        {
+            cluster.StartAll();
+            await cluster.WaitForLatestVersionAsync();
+            var (kv, leases) = (new KV.KVClient(cluster.GetChannel(member)), new Lease.LeaseClient(cluster.GetChannel(member)));
+            await leases.LeaseGrantAsync(new() { ID = 1, TTL = 900 });
+            await FillAsync(cluster, "/old/", valueBytes: 500, bytesMax: 64 << 20, lease: 1);
+
+            var revoking = leases.LeaseRevokeAsync(new() { ID = 1 }).ResponseAsync;
+            var compacted = 0L;
+            await LocalCluster.WaitUntilAsync("the lease is revoked, with frequent compactions", member, async () =>
+            {
+                var revision = (await kv.RangeAsync(new() { Key = ByteString.CopyFromUtf8("any") })).Header.Revision;
+                if (revision > compacted)
+                    await kv.CompactAsync(new() { Revision = compacted = revision });
+                return revoking.IsCompleted;
+            });
+
+            await revoking;
+            await Until.TrueAsync("puts resume", async () => await FillAsync(cluster, "/new/", valueBytes: 500, bytesMax: 1 << 20) > 0);
+        }
+        finally
+        {
+            await ShellAsync($"umount --lazy '{member.DataDirectory}'");
+        }
+    }
+
     /// <summary>Returns the size of the values that were stored before a put was rejected, or the maximum was reached.</summary>
-    private static async Task<long> FillAsync(LocalCluster cluster, string prefix, int valueBytes, long bytesMax)
+    private static async Task<long> FillAsync(LocalCluster cluster, string prefix, int valueBytes, long bytesMax, long lease = 0)
     {
         var (bytes, value) = (0L, ByteString.CopyFrom(new byte[valueBytes]));
         await Task.WhenAll(cluster.Members.Concat(cluster.Members).Select(async member =>
@@ -74,7 +108,7 @@ public sealed partial class FreeSpaceGuideTests
                 {
                     var puts = Enumerable.Range(0, Math.Clamp(100_000 / valueBytes, 1, 100)).Select(_ => new RequestOp
                     {
-                        RequestPut = new() { Key = ByteString.CopyFromUtf8($"{prefix}{Random.Shared.NextInt64():x}"), Value = value },
+                        RequestPut = new() { Key = NewKey(), Value = value, Lease = lease },
                     });
                     Interlocked.Add(ref bytes, (await kv.TxnAsync(new() { Success = { puts } })).Responses.Count * valueBytes);
                 }
@@ -85,6 +119,8 @@ public sealed partial class FreeSpaceGuideTests
             }
         }));
         return bytes;
+
+        ByteString NewKey() => ByteString.CopyFromUtf8($"{prefix}{Random.Shared.NextInt64():x}");
     }
 
     private static async Task FollowGuideAsync(LocalCluster cluster)

@@ -218,6 +218,7 @@ public sealed class RestoreTests : IDisposable
         await SaveAsync();
         var leftover = Directory.CreateDirectory(Path.Combine(Target, "restoring", "store")).FullName;
         await File.WriteAllTextAsync(Path.Combine(leftover, "CURRENT"), "half", Stop);
+        Assert.Contains("has not finished", (await ServerCommand.RunAsync($"--data-dir={Target}")).Output, StringComparison.Ordinal);
         Assert.Equal(0, (await RestoreAsync()).ExitCode);
         Assert.False(Directory.Exists(leftover));
         Assert.Equal([Snapshot, Target], Directory.GetFileSystemEntries(_folder.FullName).Order());
