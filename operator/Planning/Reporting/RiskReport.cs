@@ -80,7 +80,7 @@ internal static class RiskReport
 
     private static Finding? Volumes(ClusterView view)
     {
-        // A large file system that others have filled is no risk while the rest of the quota fits.
+        // A large file system that others have filled is safe while the rest of the quota fits.
         var tight = view.Slots.Select(slot => (slot.Name, Use: slot.Identity?.Status!))
             .Where(member => member.Use is { VolumeBytes.Total: > 0 } use
                 && use.VolumeBytes.Free < use.QuotaBytes - use.StoreBytes + VolumeOverheadBytes)
