@@ -116,6 +116,9 @@ public sealed class ConsensusModule
     /// <summary>Whether commits are held up while the leader writes to its log, according to its latest report.</summary>
     public bool IsLeaderWaitingForDisk => _raft.Health.IsLeaderWaitingForDisk;
 
+    /// <summary>Whether this or another follower gets no responses from the leader.</summary>
+    public bool SuspectsLinks => _raft.Health.SuspectsLinks || _raft.Health.UnreachableLeader == Leader;
+
     /// <summary>On a leader, the total size of the entries that are not committed yet.</summary>
     public long UncommittedBytes => _raft.LeaderState?.UncommittedBytes ?? 0;
 

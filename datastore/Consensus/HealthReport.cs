@@ -8,6 +8,7 @@ namespace Raft.Consensus;
 /// <param name="CommitDelay">The number of ticks that the cluster currently needs to commit an entry.</param>
 /// <param name="IsSendingSnapshot">Whether the leader is sending the receiver a snapshot, and no earlier attempt has failed.</param>
 /// <param name="Room">The sender's <see cref="ConsensusModule.Room"/> or, from a leader, <see cref="ConsensusModule.QuorumRoom"/>.</param>
+/// <param name="SuspectsLinks">Whether any follower of this leader reports <see cref="Ailment.LeaderUnreachable"/>.</param>
 public readonly record struct HealthReport(
     Ailment Ailment, bool IsWriting = false, LogIndex Commit = default, LogIndex Applied = default, int CommitDelay = 0,
-    bool IsSendingSnapshot = false, long Room = 0);
+    bool IsSendingSnapshot = false, long Room = 0, bool SuspectsLinks = false);

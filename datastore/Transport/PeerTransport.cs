@@ -107,9 +107,10 @@ public sealed class PeerTransport : IPeers, IForwarder, IAsyncDisposable
         }
     }
 
-    public async Task<bool> PingAsync(MemberId leader) =>
+    public async Task<bool> PingAsync(MemberId leader, bool isLarge) =>
         _peers.TryGetValue(leader, out var peer) && peer.Urls.Count > 0
-        && await Task.WhenAll(peer.Writes.PingAsync(), peer.Reads.PingAsync()).ConfigureAwait(false) is [true, true];
+        && await Task.WhenAll(isLarge ? peer.Writes.PingWithPaddingAsync() : peer.Writes.PingAsync(), peer.Reads.PingAsync())
+            .ConfigureAwait(false) is [true, true];
 
     /// <summary>Asks a member for the hash of its data.</summary>
     /// <returns>The response, or a null response and an error message.</returns>

@@ -69,7 +69,7 @@ internal static class Diagnosis
     public static HealthReport? Report(RaftState raft, Progress? follower = null) => !raft.ReportsHealth ? null : new(
         Of(raft), IsWriting: raft.Writes.Completed < raft.Writes.Started, raft.CommitIndex, raft.LastApplied, raft.Health.CommitDelay,
         IsSendingSnapshot: follower is { State: ReplicationState.Snapshot, FailedSnapshots: 0 },
-        Room: raft.Role == Role.Leader ? raft.Health.QuorumRoom : raft.Health.Room);
+        Room: raft.Role == Role.Leader ? raft.Health.QuorumRoom : raft.Health.Room, raft.Health.SuspectsLinks);
 
     public static void HandleLeaderReport(RaftState raft, HealthReport? received)
     {
@@ -81,6 +81,7 @@ internal static class Diagnosis
         health.ClusterApplied = LogIndex.Max(health.ClusterApplied, report.Applied);
         health.CommitDelay = report.CommitDelay;
         health.IsLeaderWaitingForDisk = report.IsWriting && report.CommitDelay >= raft.Options.ElectionTicks;
+        health.SuspectsLinks = report.SuspectsLinks;
         health.QuorumRoom = report.Room;
         health.IsReceivingSnapshot = report.IsSendingSnapshot;
 
@@ -100,6 +101,8 @@ internal static class Diagnosis
     {
         leader.Commits.Tick(raft.CommitIndex.Value, raft.Log.Last.Index.Value);
         raft.Health.CommitDelay = Math.Max(leader.Commits.Delay, raft.Health.CommitDelay - 1); // one quick commit proves little
+
+        raft.Health.SuspectsLinks = leader.Members.Any(static member => member is { IsActive: true, Ailment: Ailment.LeaderUnreachable });
 
         var (fit, served) = (0, 1);
         foreach (var member in leader.Members)

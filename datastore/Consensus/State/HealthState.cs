@@ -40,6 +40,9 @@ internal sealed class HealthState
     /// <inheritdoc cref="ConsensusModule.IsLeaderWaitingForDisk"/>
     public bool IsLeaderWaitingForDisk { get; set; }
 
+    /// <inheritdoc cref="HealthReport.SuspectsLinks"/>
+    public bool SuspectsLinks { get; set; }
+
     public bool IsDamaged { get; set; }
 
     /// <summary>The leader that does not respond to forwarded requests, if any.</summary>

@@ -19,7 +19,8 @@ public interface IForwarder
     /// <summary>
     /// Returns true once the leader has sent any response on each connection that the other methods use, or false if a connection fails.
     /// </summary>
-    Task<bool> PingAsync(MemberId leader);
+    /// <param name="isLarge">Whether to wait for the response to a ping of several packets instead.</param>
+    Task<bool> PingAsync(MemberId leader, bool isLarge);
 }
 
 /// <summary>Thrown when forwarding a request to the leader fails.</summary>

@@ -9,6 +9,10 @@ namespace Raft.Node.Requests;
 /// Checks that the leader would respond to forwarded requests. These use other connections than heartbeats, so a firewall can block them
 /// alone. The check does not wait for client requests to fail, because an unready member gets none, and would never notice its recovery.
 /// </summary>
+/// <remarks>
+/// If a large write of one follower is lost, either end can be the cause. All followers then send large pings. If these are lost too, the
+/// leader finds that it is cut off.
+/// </remarks>
 internal sealed class LeaderProbe(ConsensusOptions options, ConsensusModule consensus, IForwarder forwarder)
 {
     private const int SilentTimeoutsMax = 3;
@@ -28,7 +32,7 @@ internal sealed class LeaderProbe(ConsensusOptions options, ConsensusModule cons
 
         var isFollowing = _leader != MemberId.None && _leader != options.Id;
         if (isFollowing && ++_silentTicks % (options.ElectionTicks / 2) == 0 && _ping is not { IsCompleted: false })
-            _ping = forwarder.PingAsync(_leader);
+            _ping = forwarder.PingAsync(_leader, isLarge: consensus.SuspectsLinks);
         consensus.LeaderResponds(_silentTicks <= SilentTimeoutsMax * options.ElectionTicks);
     }
 }

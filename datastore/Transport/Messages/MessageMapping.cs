@@ -102,10 +102,12 @@ internal static class MessageMapping
         CommitDelay = health.CommitDelay,
         IsSendingSnapshot = health.IsSendingSnapshot,
         Room = health.Room,
+        SuspectsLinks = health.SuspectsLinks,
     };
 
     private static HealthReport FromWire(RaftHealth wire) => new(
-        (Ailment)wire.Ailment, wire.IsWriting, new(wire.Commit), new(wire.Applied), wire.CommitDelay, wire.IsSendingSnapshot, wire.Room);
+        (Ailment)wire.Ailment, wire.IsWriting, new(wire.Commit), new(wire.Applied), wire.CommitDelay, wire.IsSendingSnapshot, wire.Room,
+        wire.SuspectsLinks);
 
     private static LogEntry[] ReadEntries(RaftMessage wire)
     {

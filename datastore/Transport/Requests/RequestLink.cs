@@ -41,6 +41,14 @@ internal sealed class RequestLink(MemberId peer, Func<IReadOnlyList<string>> get
     /// <inheritdoc cref="RequestConnection.PingAsync"/>
     public Task<bool> PingAsync() => GetConnection()?.PingAsync() ?? Task.FromResult(false);
 
+    /// <summary>Returns whether the peer responds to a ping that is larger than a jumbo frame.</summary>
+    public async Task<bool> PingWithPaddingAsync()
+    {
+        var response = SendAsync(new() { Padding = Google.Protobuf.UnsafeByteOperations.UnsafeWrap(new byte[16 * 1024]) });
+        await ((Task)response).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return response.Exception?.InnerException is not ForwardingException;
+    }
+
     /// <summary>Closes the connection. In-flight requests fail with an ambiguous error, because the peer may have executed them.</summary>
     public void Dispose()
     {

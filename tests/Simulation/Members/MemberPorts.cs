@@ -40,11 +40,12 @@ internal sealed class MemberPorts(ClusterUnderTest cluster, SimulatedMember memb
     public Task<LogIndex> ReadIndexAsync(MemberId leader, CancellationToken cancellation) =>
         cluster.Network.CallAsync(member.Id, leader, node => node.ReadIndexAsync(), isRead: true);
 
-    public async Task<bool> PingAsync(MemberId leader)
+    public async Task<bool> PingAsync(MemberId leader, bool isLarge)
     {
         try
         {
-            return await cluster.Network.CallAsync(member.Id, leader, static _ => Task.FromResult(true)).ConfigureAwait(false);
+            return await cluster.Network.CallAsync(member.Id, leader, static _ => Task.FromResult(true), isLarge ? 16_384 : 0)
+                .ConfigureAwait(false);
         }
         catch (ForwardingException)
         {

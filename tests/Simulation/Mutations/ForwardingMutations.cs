@@ -40,7 +40,7 @@ internal static class ForwardingMutations
         public Task<LogIndex> ReadIndexAsync(MemberId leader, CancellationToken cancellation) =>
             member.Ports.ReadIndexAsync(leader, cancellation);
 
-        public Task<bool> PingAsync(MemberId leader) => member.Ports.PingAsync(leader);
+        public Task<bool> PingAsync(MemberId leader, bool isLarge) => member.Ports.PingAsync(leader, isLarge);
     }
 
     private sealed class ReadsLocally(SimulatedMember member) : IForwarder
@@ -50,6 +50,6 @@ internal static class ForwardingMutations
 
         public Task<LogIndex> ReadIndexAsync(MemberId leader, CancellationToken cancellation) => Task.FromResult(LogIndex.Zero);
 
-        public Task<bool> PingAsync(MemberId leader) => member.Ports.PingAsync(leader);
+        public Task<bool> PingAsync(MemberId leader, bool isLarge) => member.Ports.PingAsync(leader, isLarge);
     }
 }

@@ -71,6 +71,6 @@ internal static class LeaseMutations
         public Task<LogIndex> ReadIndexAsync(MemberId leader, CancellationToken cancellation) =>
             member.Ports.ReadIndexAsync(leader, cancellation);
 
-        public Task<bool> PingAsync(MemberId leader) => member.Ports.PingAsync(leader);
+        public Task<bool> PingAsync(MemberId leader, bool isLarge) => member.Ports.PingAsync(leader, isLarge);
     }
 }

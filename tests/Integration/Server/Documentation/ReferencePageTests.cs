@@ -53,7 +53,7 @@ public sealed partial class ReferencePageTests
     {
         var store = ConstantsOf<StoreError>().Select(error => (error.Message, new[] { error.Kind.ToString() }));
         var node = ConstantsOf<NodeError>().Select(error => (error.Message, new[] { error.Kind.ToString() }));
-        new ReferencePage("errors.md").Verify(store.Concat(node));
+        new ReferencePage("errors.md").Verify(store.Concat(node).DistinctBy(error => (error.Message, error.Item2[0])));
     }
 
     /// <summary>Returns the values of all static fields of the given type in that type's assembly.</summary>

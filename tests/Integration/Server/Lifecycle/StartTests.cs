@@ -93,9 +93,9 @@ public sealed class StartTests : IDisposable
     }
 
     [Fact]
-    public async Task Rejects_a_directory_with_unrelated_files_and_leaves_it_unchanged()
+    public async Task Rejects_a_directory_with_the_remains_of_a_member_and_leaves_it_unchanged()
     {
-        var file = Path.Combine(_folder.FullName, "notes.txt");
+        var file = Path.Combine(_folder.FullName, "peers");
         await File.WriteAllTextAsync(file, "content", TestContext.Current.CancellationToken);
 
         var (exitCode, output) = await StartAsync(_folder.FullName);

@@ -102,7 +102,7 @@ internal sealed class TestMember : IPeers, IForwarder
     public Task<LogIndex> ReadIndexAsync(MemberId leader, CancellationToken cancellation) =>
         _cluster.Network.ReadIndexAsync(Id, leader);
 
-    public Task<bool> PingAsync(MemberId leader) => Task.FromResult(_cluster.Network.IsConnected(Id, leader));
+    public Task<bool> PingAsync(MemberId leader, bool isLarge) => Task.FromResult(_cluster.Network.IsConnected(Id, leader));
 
     private void RunInBackground(Action command)
     {
