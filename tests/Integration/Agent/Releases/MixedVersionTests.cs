@@ -72,7 +72,7 @@ public sealed class MixedVersionTests
         await last.Process!.TerminateAsync();
         await ReplaceAsync(cluster, last, old);
         Assert.Equal(exitCode, await last.Process.WaitForExitAsync());
-        Assert.Contains("Start the version that wrote", last.Process.Output, StringComparison.Ordinal);
+        Assert.Matches("Start the version that wrote|A newer version of this software wrote", last.Process.Output);
     }
 
     /// <summary>Restarts one member at a time with each program, and checks the data of all members after each restart.</summary>
