@@ -169,15 +169,18 @@ internal sealed class BackupScenario : IAsyncDisposable
     }
 
     /// <remarks>
-    /// A member can become ready before it publishes its client URLs. That log entry creates no revision, so it would break the tests that
-    /// derive a revision from a log index.
+    /// A member can become ready before it publishes its client URLs and raises the cluster version. These log entries create no
+    /// revision, so they would break the tests that derive a revision from a log index.
     /// </remarks>
-    private static Task WaitUntilStartupEntriesAreAppliedAsync(LocalCluster cluster) =>
-        LocalCluster.WaitUntilAsync("all members have published their client URLs", cluster.Members[0], async () =>
+    private static async Task WaitUntilStartupEntriesAreAppliedAsync(LocalCluster cluster)
+    {
+        await cluster.WaitForLatestVersionAsync();
+        await LocalCluster.WaitUntilAsync("all members have published their client URLs", cluster.Members[0], async () =>
         {
             var client = new Protocol.Etcd.Cluster.ClusterClient(cluster.GetChannel(cluster.Members[0]));
             return (await client.MemberListAsync(new())).Members.All(static member => member.ClientURLs.Count > 0);
         });
+    }
 
     private TaskRunner CreateRunner() =>
         new(new ScenarioLogger()) { Safeguards = Safeguards, CreateStore = (settings, _, _) => Bucket.Open(settings) };

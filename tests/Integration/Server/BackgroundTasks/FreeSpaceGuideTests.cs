@@ -51,6 +51,10 @@ public sealed partial class FreeSpaceGuideTests
 
             await FollowGuideAsync(cluster);
 
+            await Until.TrueAsync("the members have reported their free space", async () =>
+                (await Task.WhenAll(cluster.Members.Select(member =>
+                    new Maintenance.MaintenanceClient(cluster.GetChannel(member)).StatusAsync(new()).ResponseAsync)))
+                .All(status => status.Errors.Count == 0));
             Assert.InRange(await FillAsync(cluster, "/new/", valueBytes, bytesMax: 50 << 20), 50 << 20, long.MaxValue);
             Assert.All(cluster.Members, member => Assert.True(member.IsRunning, member.Process!.RecentOutput));
         }
