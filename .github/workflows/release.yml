@@ -11,8 +11,8 @@ jobs:
     strategy:
       matrix:
         include:
-          - {architecture: amd64, runner: ubuntu-22.04} # its glibc is the oldest on which the archive runs
-          - {architecture: arm64, runner: ubuntu-22.04-arm}
+          - {architecture: amd64, runner: ubuntu-24.04}
+          - {architecture: arm64, runner: ubuntu-24.04-arm}
     runs-on: ${{ matrix.runner }}
     timeout-minutes: 60
     steps:
@@ -26,7 +26,16 @@ jobs:
         with: {global-json-file: global.json}
       - uses: mamba-org/setup-micromamba@v2
       - run: make images TAG="${GITHUB_REF_NAME#v}-${{ matrix.architecture }}"
-      - run: make package VERSION="$GITHUB_REF_NAME"
+      - name: Build the packages on Ubuntu 22.04, whose glibc is the oldest on which the archive runs
+        run: |
+          docker run --rm --volume "$PWD:$PWD" --workdir "$PWD" --volume "$DOTNET_ROOT:/opt/dotnet:ro" \
+            --volume "$(command -v micromamba):/usr/local/bin/micromamba:ro" --env DOTNET_ROOT=/opt/dotnet \
+            --env GITHUB_REF_NAME --env GITHUB_REPOSITORY --env GITHUB_SERVER_URL --env PLUGIN_PLATFORMS --env RAFT_REGISTRY \
+            --env UseKubeOpsPackage ubuntu:22.04 bash -ec '
+              apt-get update -q
+              apt-get install -yq --no-install-recommends ca-certificates gcc git libc6-dev libicu70 make
+              git config --global --add safe.directory "$PWD"
+              PATH=$DOTNET_ROOT:$PATH make package VERSION="$GITHUB_REF_NAME"'
         env: {PLUGIN_PLATFORMS: linux/amd64 linux/arm64 darwin/amd64 darwin/arm64}
       - uses: actions/upload-artifact@v4
         with: {name: "${{ matrix.architecture }}", path: artifacts/packages}

@@ -98,6 +98,8 @@ networkPolicy: {}
 
 podLabels: {}
 podAnnotations: {}
+# Additions to the pods, for example {containers: [{name: raft, env: [{name: TZ, value: UTC}]}]}.
+podSpec: {}
 priorityClassName: ""
 
 # Whether to pause the operator for this cluster.

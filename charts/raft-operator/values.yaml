@@ -13,8 +13,8 @@ image:
 imagePullSecrets: []
 
 # Namespaces whose RaftClusters are managed, for example [team-a, team-b]. Default: all namespaces.
-# Each listed namespace gets its own Deployment. Permissions are limited to these namespaces, except for reading nodes and
-# storage classes and for patching persistent volumes to set their reclaim policy.
+# Each listed namespace gets its own Deployment. Permissions are limited to these namespaces, except for reading nodes, storage
+# classes and persistent volumes, and for patching persistent volumes to set their reclaim policy.
 watchNamespaces: []
 
 # One more namespace for watchNamespaces.
@@ -94,6 +94,7 @@ resources:
 podAnnotations: {}
 podLabels: {}
 nodeSelector: {}
+# Unless this list has the keys node.kubernetes.io/not-ready and node.kubernetes.io/unreachable, the pod leaves a dead node at once.
 tolerations: []
 affinity: {}
 priorityClassName: ""

@@ -44,7 +44,7 @@ public sealed class RecoverySpec
 {
     [Description(
         "Seconds to wait, beyond the termination grace period, before replacing the member and volume of a pod on a lost node. The "
-        + "operator does not replace a member if the cluster could lose quorum as a result.")]
+        + "operator does not replace a member if the cluster could lose quorum, or if its volume is local and no other is available.")]
     [RangeMinimum(10)]
     [DefaultValue(300)]
     public int LostPodSeconds { get; set; } = 300;

@@ -107,4 +107,7 @@ public sealed record ClusterBackupStatus
 
     [Description("Range for point-in-time recovery.")]
     public RecoverableRangeStatus? Recoverable { get; set; }
+
+    [Description("Ranges for point-in-time recovery from before the recoveries of the cluster, as of the last probe of each store.")]
+    public IList<RecoverableRangeStatus>? Former { get; set; }
 }

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using System.Text.Json;
 using k8s.Models;
 using KubeOps.Abstractions.Entities.Attributes;
 
@@ -67,8 +68,8 @@ public sealed class RaftClusterSpec
     public UpdateSpec Updates { get; set; } = new();
 
     [Description(
-        "Time at which to perform a rolling restart. If the time has already passed, the restart begins immediately. Running `kubectl "
-        + "rollout restart` on the StatefulSet has the same effect.")]
+        "Time at which to perform a rolling restart. If the time has already passed, the restart begins immediately. `kubectl raft "
+        + "restart` sets this field.")]
     public DateTime? RestartAt { get; set; }
 
     [Description("Data from which a new cluster starts. If unset, it starts empty. The field is ignored once the data has been loaded.")]
@@ -85,6 +86,12 @@ public sealed class RaftClusterSpec
 
     [Description("Additional pod annotations.")]
     public IDictionary<string, string>? PodAnnotations { get; set; }
+
+    [Description(
+        "Additions to the pods, in the format of a pod's spec: environment variables, containers, volumes and other fields. The server's "
+        + "container is named raft. A field that the operator sets or relies on cannot be changed.")]
+    [PreserveUnknownFields]
+    public IDictionary<string, JsonElement>? PodSpec { get; set; }
 
     [Description(
         "User and group IDs for the pods. If unset, all IDs are 65532. IDs omitted from this object are left to the platform. On "

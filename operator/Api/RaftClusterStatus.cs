@@ -89,7 +89,7 @@ public sealed class RaftClusterStatus
     [Description("State of authentication and of the NetworkPolicy.")]
     public AccessStatus? Access { get; set; }
 
-    [Description("Conditions of the cluster, such as Available, Progressing, Degraded, QuorumLost, QuorumAtRisk and SpecValid.")]
+    [Description("Conditions of the cluster, such as Ready, Available, Progressing, Degraded, QuorumLost, QuorumAtRisk and SpecValid.")]
     [XListType(XListType.Map)]
     [XListMapKeys("type")]
     public IList<ClusterCondition>? Conditions { get; set; }
@@ -183,6 +183,15 @@ public sealed class ClusterCondition
 /// <summary>The condition types that appear in the status.</summary>
 public static class ConditionTypes
 {
+    /// <summary>Every kind: the resource has reached its spec, and can be used.</summary>
+    public const string Ready = "Ready";
+
+    /// <summary>Every kind: the operator is working towards the spec. Absent otherwise.</summary>
+    public const string Reconciling = "Reconciling";
+
+    /// <summary>Every kind: the resource needs a user to become ready. Absent otherwise.</summary>
+    public const string Stalled = "Stalled";
+
     /// <summary>The cluster accepts reads and writes: it has a leader, a healthy quorum, and space for new data.</summary>
     public const string Available = "Available";
 

@@ -64,9 +64,10 @@ public sealed record PermissionSpec
 [Description("Observed state.")]
 public class RaftRoleStatus
 {
-    public const string Ready = "Ready";
+    [Description("Generation of the resource that this status describes.")]
+    public long? ObservedGeneration { get; set; }
 
-    [Description("The condition Ready.")]
+    [Description("The conditions Ready, Reconciling and Stalled.")]
     [XListType(XListType.Map)]
     [XListMapKeys("type")]
     public IList<ClusterCondition>? Conditions { get; set; }

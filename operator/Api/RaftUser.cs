@@ -52,4 +52,7 @@ public sealed class RaftUserStatus : RaftRoleStatus
 {
     [Description("Secret with the credentials, as the Service Binding specification defines it.")]
     public LocalReference? Binding { get; set; }
+
+    [Description("Suffix that distinguishes this user from earlier ones with its name. It survives a restore of the namespace.")]
+    public string? Identity { get; set; }
 }

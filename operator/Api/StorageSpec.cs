@@ -26,6 +26,12 @@ public sealed class StorageSpec
     [Length(maxLength: 253)]
     public string? StorageClassName { get; set; }
 
+    [Description("Additional labels of the PersistentVolumeClaims, including existing ones.")]
+    public IDictionary<string, string>? Labels { get; set; }
+
+    [Description("Additional annotations of the PersistentVolumeClaims, including existing ones.")]
+    public IDictionary<string, string>? Annotations { get; set; }
+
     [Description("Retention of volumes that are no longer used.")]
     public VolumeRetentionSpec Retention { get; set; } = new();
 }

@@ -37,6 +37,8 @@ internal static class ServiceRegistration
     {
         builder.Services
             .AddSingleton<CacheMetrics>()
+            .AddSingleton<Recoveries>()
+            .AddSingleton<Watchdog>()
             .AddSingleton<Expectations>()
             .AddSingleton<CacheService>()
             .AddHostedService(provider => provider.GetRequiredService<CacheService>())

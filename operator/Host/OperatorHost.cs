@@ -51,7 +51,8 @@ internal static class OperatorHost
         AddOperator(builder.Services, options);
 
         var application = builder.Build();
-        application.MapHealth(application.Services.GetRequiredService<CacheService>());
+        application.MapHealth(
+            application.Services.GetRequiredService<CacheService>(), application.Services.GetRequiredService<Watchdog>());
         // Register the cluster metrics now, because a standby replica never creates a controller.
         application.Services.GetRequiredService<ClusterMetrics>();
         application.MapMetrics(application.Services.GetRequiredService<MetricSet>());

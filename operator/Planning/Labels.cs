@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using k8s.Models;
 using Raft.Operator.Api;
 
 namespace Raft.Operator.Planning;
@@ -24,6 +25,15 @@ internal static class Labels
     /// could not be distinguished from an annotation added by another controller.
     /// </summary>
     public const string GivenAnnotations = "raft.io/given-annotations";
+
+    /// <summary>PVC annotation: like <see cref="GivenAnnotations"/>, but for labels.</summary>
+    public const string GivenLabels = "raft.io/given-labels";
+
+    /// <summary>RaftCluster annotation: the parts of the status that a restored namespace needs; see <c>HistoryRule</c>.</summary>
+    public const string History = "raft.io/history";
+
+    /// <summary>Annotation of a RaftUser and its Secret: the value of <c>status.identity</c>, for a restored namespace.</summary>
+    public const string Identity = "raft.io/identity";
 
     /// <summary>Pod annotation: hash of the template from which the pod was created.</summary>
     public const string TemplateHash = "raft.io/template-hash";
@@ -73,6 +83,23 @@ internal static class Labels
     /// </summary>
     public const string Joining = "raft.io/joining";
 
+    private const string ManagedBy = "app.kubernetes.io/managed-by";
+    private const string Manager = "raft-operator";
+
+    /// <summary>
+    /// Annotations of objects that outlive their cluster. Without an owner, Argo CD can take them for its own by their instance label, and
+    /// prune them.
+    /// </summary>
+    public static readonly IReadOnlyDictionary<string, string> Unpruned = new Dictionary<string, string>
+    {
+        ["argocd.argoproj.io/sync-options"] = "Prune=false,Delete=false",
+        ["argocd.argoproj.io/compare-options"] = "IgnoreExtraneous",
+    };
+
+    /// <summary>Returns the name of the RaftCluster for which the operator has created an object, or null if it has not.</summary>
+    public static string? FindCreator(IMetadata<V1ObjectMeta> target) =>
+        target.GetLabel(ManagedBy) == Manager && target.GetLabel(ClusterUid) is not null ? target.GetLabel(Cluster) : null;
+
     /// <summary>Returns the labels that select the pods.</summary>
     public static Dictionary<string, string> Selector(ClusterNames names) => new()
     {
@@ -91,7 +118,7 @@ internal static class Labels
         var names = ClusterNames.Of(cluster);
         return new(Selector(names))
         {
-            ["app.kubernetes.io/managed-by"] = "raft-operator",
+            [ManagedBy] = Manager,
             [Cluster] = names.Cluster,
             [ClusterUid] = cluster.Metadata.Uid,
         };

@@ -26,11 +26,12 @@ internal sealed record Plan(string Rule, Step Step, RaftClusterStatus Status)
     {
         Step.Wait wait => wait.RequeueAfter,
         // Poll while the NOSPACE alarm is active, because no event signals that the store has shrunk enough for the alarm to be disarmed.
-        Step.Nothing when HasNoSpace || AwaitsFreeNode => RequeueIntervals.Medium,
+        Step.Nothing when IsTrue(ConditionTypes.NoSpace) || IsTrue(ConditionTypes.Reconciling) || AwaitsFreeNode =>
+            RequeueIntervals.Medium,
         Step.Nothing when UntilRestart < RequeueIntervals.Settled => UntilRestart.Value,
         Step.Nothing => RequeueIntervals.Settled,
         _ => TimeSpan.Zero,
     };
 
-    private bool HasNoSpace => Status.Conditions?.Any(condition => condition is { Type: ConditionTypes.NoSpace, Status: "True" }) == true;
+    private bool IsTrue(string type) => Status.Conditions?.Any(condition => condition.Type == type && condition.Status == "True") == true;
 }

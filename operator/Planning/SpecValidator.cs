@@ -57,6 +57,15 @@ internal static partial class SpecValidator
         var secrets = new[] { spec.Tls.ServerSecretName, spec.Tls.PeerSecretName, spec.Tls.OperatorSecretName };
         if (secrets.Count(name => name is not null) is not (0 or 3))
             problems.Add("spec.tls must contain serverSecretName, peerSecretName and operatorSecretName together, or none of them");
+
+        var metadata = (spec.Storage.Labels?.Keys ?? []).Concat(spec.Storage.Annotations?.Keys ?? []);
+        problems.AddRange(metadata
+            .Where(name => name.StartsWith("raft.io/", StringComparison.Ordinal) || Labels.All(cluster).ContainsKey(name))
+            .Select(name => $"'{name}' in spec.storage is reserved for the operator"));
+
+        // Only a valid spec has a pod to add to.
+        if (problems.Count == 0 && spec.PodSpec is { Count: > 0 })
+            problems.AddRange(PodAdditions.Validate(PodTemplateBuilder.PodSpec(cluster, ImageName.Of(spec)), spec));
         return problems;
     }
 

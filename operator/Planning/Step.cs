@@ -3,6 +3,7 @@
 using k8s;
 using k8s.Models;
 using Raft.Operator.Planning.Certificates;
+using Raft.Operator.Planning.Objects;
 using Raft.Operator.Planning.Observation;
 
 namespace Raft.Operator.Planning;
@@ -18,6 +19,9 @@ internal abstract record Step(string Reason)
     /// Whether the step can cause data loss or downtime. Such a step is replanned against the live state, because the caches can be stale.
     /// </summary>
     public virtual bool IsDestructive => false;
+
+    /// <summary>The time after which the execution of the step counts as hanging.</summary>
+    public virtual TimeSpan TimeLimit => TimeSpan.FromMinutes(2);
 
     /// <summary>The reason field of the event that is published after the step.</summary>
     public virtual string EventReason => GetType().Name;
@@ -45,7 +49,7 @@ internal abstract record Step(string Reason)
     /// <summary>Makes the cluster the owner of an object, unless the object has changed since it was observed.</summary>
     public sealed record AdoptObject(string Reason, Ownership Target) : Step(Reason);
 
-    /// <summary>Adds PVCs to the owners of a CA's Secret, unless the Secret has changed since it was observed.</summary>
+    /// <summary>Adds PVCs to the owners of a CA's Secret and protects it from pruning, unless it has changed in the meantime.</summary>
     public sealed record RetainAuthority(string Reason, Ownership Secret, IReadOnlyList<V1OwnerReference> Owners) : Step(Reason);
 
     /// <summary>Deletes the PodDisruptionBudget.</summary>
@@ -76,6 +80,9 @@ internal abstract record Step(string Reason)
 
         /// <summary>Whether the new cluster copies its data from <c>spec.bootstrap.etcd</c>.</summary>
         public bool StartsMirror { get; init; }
+
+        /// <summary>The IDs that the cluster of a restored namespace had before its recoveries.</summary>
+        public IReadOnlyList<string> FormerIds { get; init; } = [];
 
         /// <summary>
         /// True if the cluster ID has not been recorded yet. The ID must then be confirmed against the live state, because recording it is
@@ -144,6 +151,12 @@ internal abstract record Step(string Reason)
 
     /// <summary>Adds the cluster labels to a PVC, and an owner reference if the PVC should be deleted with the cluster.</summary>
     public sealed record AdoptVolumeClaim(string Reason, string Name, string Uid, bool Owned) : Step(Reason);
+
+    /// <summary>Changes labels and annotations of a PVC.</summary>
+    public sealed record UpdateClaimMetadata(string Reason, string Name, string Uid, ClaimMetadata Change) : Step(Reason);
+
+    /// <summary>Sets the annotation <see cref="Labels.History"/> of the RaftCluster.</summary>
+    public sealed record RecordHistory(string Reason, string Value) : Step(Reason);
 
     /// <summary>Creates or updates a certificate Secret.</summary>
     public sealed record IssueCertificates(string Reason, CertificateTask Task) : Step(Reason);

@@ -13,7 +13,11 @@ internal abstract record UpgradeStep(string Reason) : Step(Reason)
 
     /// <summary>Compares the hashes of the members, and records the <see cref="CanaryVerdict"/> on the canary's PVC.</summary>
     public sealed record VerifyCanary(string Reason, PodView Canary, VolumeView Volume, ImmutableArray<PodView> Others)
-        : UpgradeStep(Reason);
+        : UpgradeStep(Reason)
+    {
+        /// <summary>Hashing a large store takes minutes.</summary>
+        public override TimeSpan TimeLimit => TimeSpan.FromMinutes(10);
+    }
 
     public sealed record RaiseClusterVersion(string Reason, PodView Leader, int Version) : UpgradeStep(Reason)
     {

@@ -18,7 +18,7 @@ internal static class PluginProgram
         var ctl = CtlCommand.Create([.. arguments.Skip(own.Length + 1)]);
         var root = new Command("kubectl-raft", "Inspects and operates RaftClusters.")
         {
-            new HelpOption(), new VersionOption(), Flags.Namespace, Flags.Context, Flags.Kubeconfig,
+            new HelpOption(), new VersionOption(), Flags.Namespace, Flags.Context, Flags.Kubeconfig, Flags.As, Flags.AsGroup, Flags.AsUid,
             StatusCommand.Create(), PlanCommand.Create(), KeyCommands.Get(), KeyCommands.Put(), KeyCommands.Watch(), ctl,
             BackupCommands.Backup(), BackupCommands.Backups(), RestoreCommand.Create(), RecoverCommand.Create(),
             MemberCommands.Restart(), MemberCommands.Replace(), ReportCommand.Create(), CompletionCommand.Create(),

@@ -122,6 +122,7 @@ package_of() {
   case $1 in
     kubectl) echo kubernetes-client=1.34.3 ;;
     helm) echo kubernetes-helm=3.17.3 ;;
+    helm4) echo kubernetes-helm=4.2.0 ;; # waits for custom resources
     kube-apiserver) echo kubernetes-server=1.20.3 ;; # the oldest version that the charts support
     minio) echo minio-server=2025.01.20.14.49.07 ;;
     actionlint) echo actionlint=1.7.12 ;;
@@ -132,7 +133,7 @@ instructions_for() {
   case $1 in
     kubectl) echo https://kubernetes.io/docs/tasks/tools/ ;;
     kube-apiserver) echo https://kubernetes.io/releases/download/ ;;
-    helm) echo https://helm.sh/docs/intro/install/ ;;
+    helm | helm4) echo https://helm.sh/docs/intro/install/ ;;
     minio) echo https://github.com/minio/minio ;;
     actionlint) echo https://github.com/rhysd/actionlint/blob/main/docs/install.md ;;
     micromamba) echo https://mamba.readthedocs.io/en/latest/installation/micromamba-installation.html ;;
@@ -156,7 +157,10 @@ cache_tool() (
 
 install_tool() {
   local folder=$raft_cache/conda-forge/$1
-  install_programs "$(package_of "$1")" "$folder" "$1" && package_of "$1" > "$folder/package"
+  # A digit at the end of a tool's name selects a second version of the program.
+  install_programs "$(package_of "$1")" "$folder" "${1%[0-9]}" || return 1
+  [ "$1" = "${1%[0-9]}" ] || mv "$folder/${1%[0-9]}" "$folder/$1"
+  package_of "$1" > "$folder/package"
 }
 
 # install_programs PACKAGE FOLDER PROGRAM...: keeps only these binaries, which do not depend on the rest of the conda environment.

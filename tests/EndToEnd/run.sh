@@ -36,6 +36,7 @@ RAFT_CLUSTER=$("$cluster" which)
 export RAFT_CLUSTER
 "$cluster" check
 need_kubernetes_tools
+cache_tool helm4
 command -v etcdctl > /dev/null || need_packages etcd-client
 [ "$RAFT_CLUSTER" != plain ] || "$repository/tests/Shared/ObjectStores/install.sh" swift
 if ! "$cluster" running && [ -z "${KEEP:-}" ]; then stop=1; fi

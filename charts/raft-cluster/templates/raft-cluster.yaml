@@ -33,7 +33,7 @@ spec:
     extraFlags: {{ toJson . }}
     {{- end }}
   {{- end }}
-  {{- range $field := list "auth" "networkPolicy" "compaction" "imagePullSecrets" "resources" "placement" "clientService" "podLabels" "podAnnotations" }}
+  {{- range $field := list "auth" "networkPolicy" "compaction" "imagePullSecrets" "resources" "placement" "clientService" "podLabels" "podAnnotations" "podSpec" }}
   {{- with index $.Values $field }}
   {{ $field }}: {{ toJson . }}
   {{- end }}

@@ -420,6 +420,8 @@ spec:
                         description: Identifies the policy and the backups to which the run applied.
                   description: Last successful retention run in each store.
               description: Observed state of the schedule, with the conditions Scheduled, Verified, RetentionApplied and Archiving. The operator writes it.
+              default:
+                observedGeneration: -1
           required:
             - spec
           description: A RaftBackupSchedule takes, verifies and expires the backups of a RaftCluster, and can archive its log between them.

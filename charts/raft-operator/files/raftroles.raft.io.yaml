@@ -81,6 +81,10 @@ spec:
             status:
               type: object
               properties:
+                observedGeneration:
+                  type: integer
+                  format: int64
+                  description: Generation of the resource that this status describes.
                 conditions:
                   type: array
                   items:
@@ -109,11 +113,13 @@ spec:
                     required:
                       - type
                       - status
-                  description: The condition Ready.
+                  description: The conditions Ready, Reconciling and Stalled.
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - type
               description: Observed state.
+              default:
+                observedGeneration: -1
           required:
             - spec
           description: A RaftRole is a set of permissions that RaftUsers can share.

@@ -95,9 +95,18 @@ spec:
       {{- with .Values.nodeSelector }}
       nodeSelector: {{- toYaml . | nindent 8 }}
       {{- end }}
-      {{- with .Values.tolerations }}
-      tolerations: {{- toYaml . | nindent 8 }}
-      {{- end }}
+      tolerations:
+        {{- $tolerated := list }}
+        {{- range .Values.tolerations }}
+        {{- $tolerated = append $tolerated .key }}
+        - {{ toJson . }}
+        {{- end }}
+        {{- /* By default, a pod stays on a dead node for five minutes. The first toleration that matches applies. */}}
+        {{- range list "node.kubernetes.io/not-ready" "node.kubernetes.io/unreachable" }}
+        {{- if not (has . $tolerated) }}
+        - {key: {{ . }}, operator: Exists, effect: NoExecute, tolerationSeconds: 1}
+        {{- end }}
+        {{- end }}
       affinity:
         {{- if .Values.affinity }}
         {{- toYaml .Values.affinity | nindent 8 }}

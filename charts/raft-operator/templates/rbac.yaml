@@ -19,7 +19,10 @@ If watchNamespaces is set, they are limited to those namespaces.
   resources: [raftclusters/finalizers]
   verbs: [update]
 - apiGroups: [raft.io]
-  resources: [raftusers, raftroles]
+  resources: [raftusers]
+  verbs: [list, watch, patch]
+- apiGroups: [raft.io]
+  resources: [raftroles]
   verbs: [list, watch]
 - apiGroups: [raft.io]
   resources: [raftusers/status, raftroles/status]
@@ -79,7 +82,7 @@ If watchNamespaces is set, they are limited to those namespaces.
   verbs: [get]
 - apiGroups: [""]
   resources: [persistentvolumes]
-  verbs: [get, patch]
+  verbs: [get, list, patch]
 {{- end }}
 {{- $name := printf "%s-%s" .Release.Namespace (include "raft-operator.name" .) }}
 {{- $subjects := list (dict "kind" "ServiceAccount" "name" (include "raft-operator.account" .) "namespace" .Release.Namespace) }}

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using System.Diagnostics.CodeAnalysis;
 using System.Text;
 using k8s.Models;
 using Raft.Operator.Api;
 using Raft.Operator.Effects.Certificates;
 using Raft.Operator.Planning;
+using Raft.Operator.Planning.Access;
 
 namespace Raft.Operator.Effects.Access;
 
@@ -17,6 +19,14 @@ internal sealed class UserSecret(RaftCluster cluster, V1Secret own, V1Secret? au
     private const string Anonymous = "raft.io:anonymous";
 
     public static string NameOf(RaftUser user) => user.Spec.SecretName ?? $"{user.Name()}-credentials";
+
+    /// <summary>
+    /// Whether the user owns the Secret, or both were restored with their namespace. A user that was deleted and created again has lost its
+    /// annotation or its Secret, so it does not get the earlier identity.
+    /// </summary>
+    public static bool BelongsTo(RaftUser user, [NotNullWhen(true)] V1Secret? secret) => secret?.GetController()?.Uid == user.Uid()
+        || (secret is { Metadata.OwnerReferences: null } && user.GetAnnotation(Labels.Identity) is { } identity
+            && secret.GetAnnotation(Labels.Identity) == identity);
 
     public static string? Text(V1Secret? secret, string key) =>
         secret?.Data?.TryGetValue(key, out var bytes) == true ? Encoding.UTF8.GetString(bytes) : null;
@@ -43,9 +53,11 @@ internal sealed class UserSecret(RaftCluster cluster, V1Secret own, V1Secret? au
         };
         secret.Data = data.Where(one => one.Value is not null).ToDictionary(one => one.Key, one => Encoding.UTF8.GetBytes(one.Value!));
         secret.SetLabel(Labels.Cluster, cluster.Name());
+        var isCurrent = secret.GetController() is not null && secret.GetAnnotation(Labels.Identity) == DeclaredAccess.IdentityOf(user);
+        secret.SetAnnotation(Labels.Identity, DeclaredAccess.IdentityOf(user));
         metadata.OwnerReferences ??=
             [new() { ApiVersion = user.ApiVersion, Kind = user.Kind, Name = user.Name(), Uid = user.Uid(), Controller = true }];
-        return data.All(one => one.Value == Text(existing, one.Key)) ? null : secret;
+        return isCurrent && data.All(one => one.Value == Text(existing, one.Key)) ? null : secret;
     }
 
     private CertificateFactory.Pair GetCertificate(V1Secret secret, V1Secret? existing, string commonName, V1Secret signing)

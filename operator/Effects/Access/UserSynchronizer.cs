@@ -21,6 +21,7 @@ internal sealed class UserSynchronizer(IKubernetesClient kubernetes, RaftCluster
 {
     private const int PasswordBytesMax = 72;
 
+    /// <param name="users">Copies of the resources. Each gets its <see cref="RaftUserStatus.Identity"/>.</param>
     /// <returns>Whether authentication is enabled, and the problems of resources by UID.</returns>
     /// <exception cref="StepRejectedException">The cluster cannot have users at present.</exception>
     public async Task<(bool IsEnabled, Dictionary<string, Finding> Problems)> RunAsync(List<RaftUser> users, List<RaftRole> roles)
@@ -29,6 +30,8 @@ internal sealed class UserSynchronizer(IKubernetesClient kubernetes, RaftCluster
         var own = await RequireAsync(names.Client).ConfigureAwait(false);
         var self = SecretReader.Read(own).CommonName ?? throw new StepRejectedException(
             $"the certificate in secret {names.Client} needs a common name, which becomes the operator's user");
+        foreach (var user in users)
+            user.Status.Identity ??= await FindIdentityAsync(user).ConfigureAwait(false);
         var declared = new DeclaredAccess(cluster, users, roles, self);
         var passwords = new Dictionary<string, string>();
         foreach (var (name, user) in declared.Users.Where(user => DeclaredAccess.UsesPassword(user.Resource)))
@@ -68,7 +71,12 @@ internal sealed class UserSynchronizer(IKubernetesClient kubernetes, RaftCluster
         return actual;
     }
 
-    private static bool Owns(RaftUser user, V1Secret? secret) => secret?.GetController()?.Uid == user.Uid();
+    /// <summary>Returns the identity of a user that has none in its status: that of its restored Secret, or else a new one.</summary>
+    private async Task<string> FindIdentityAsync(RaftUser user)
+    {
+        var secret = user.GetAnnotation(Labels.Identity) is null ? null : await FindAsync(UserSecret.NameOf(user)).ConfigureAwait(false);
+        return (UserSecret.BelongsTo(user, secret) ? secret.GetAnnotation(Labels.Identity) : null) ?? DeclaredAccess.IdentityOf(user);
+    }
 
     private async Task<V1Pod> FindLeaderAsync()
     {
@@ -93,7 +101,8 @@ internal sealed class UserSynchronizer(IKubernetesClient kubernetes, RaftCluster
         }
 
         var existing = await FindAsync(UserSecret.NameOf(user)).ConfigureAwait(false);
-        return Clean(Owns(user, existing) ? UserSecret.Text(existing, "password") : null) ?? RandomNumberGenerator.GetHexString(40);
+        return Clean(UserSecret.BelongsTo(user, existing) ? UserSecret.Text(existing, "password") : null)
+            ?? RandomNumberGenerator.GetHexString(40);
 
         // A file usually ends with a line break.
         static string? Clean(string? text) =>
@@ -105,8 +114,10 @@ internal sealed class UserSynchronizer(IKubernetesClient kubernetes, RaftCluster
         try
         {
             var existing = await FindAsync(UserSecret.NameOf(user)).ConfigureAwait(false);
-            if (existing is not null && !Owns(user, existing))
-                return new(false, "Conflict", $"secret {existing.Name()} does not belong to this user; set another spec.secretName");
+            if (existing is not null && !UserSecret.BelongsTo(user, existing))
+                return new(false, "Conflict", $"secret {existing.Name()} does not belong to this user; delete it, or set spec.secretName");
+            if (DeclaredAccess.IdentityOf(user) is var identity && user.GetAnnotation(Labels.Identity) != identity)
+                await AnnotationPatch.SetAsync(kubernetes, user, Labels.Identity, identity, stop).ConfigureAwait(false);
             if (secrets.Build(user, name, password, existing) is { } next)
                 await (existing is null ? kubernetes.CreateAsync(next, stop) : kubernetes.UpdateAsync(next, stop)).ConfigureAwait(false);
             return null;

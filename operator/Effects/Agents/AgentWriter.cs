@@ -5,6 +5,7 @@ using k8s;
 using k8s.Autorest;
 using k8s.Models;
 using KubeOps.KubernetesClient;
+using Raft.Operator.Planning.Agents;
 
 namespace Raft.Operator.Effects.Agents;
 
@@ -32,7 +33,7 @@ internal sealed class AgentWriter(IKubernetesClient kubernetes)
     {
         var (name, @namespace) = (deployment.Name(), deployment.Namespace());
         var existing = await kubernetes.GetAsync<V1Deployment>(name, @namespace, cancellationToken).ConfigureAwait(false);
-        if (existing is not null && existing.GetController()?.Uid != deployment.GetController().Uid)
+        if (existing is not null && existing.GetController()?.Uid != deployment.GetController().Uid && !IsRestored(existing, deployment))
             throw new StepRejectedException($"Deployment {name} already exists and has another owner");
         var fields = KubernetesJson.Serialize(deployment with { Metadata = deployment.Metadata with { Uid = existing?.Uid() } });
         await kubernetes.PatchAsync<V1Deployment>(
@@ -57,4 +58,8 @@ internal sealed class AgentWriter(IKubernetesClient kubernetes)
         {
         }
     }
+
+    /// <summary>Whether a Deployment was created for this resource, and has lost its owner in a restored namespace.</summary>
+    private static bool IsRestored(V1Deployment existing, V1Deployment desired) => existing.OwnerReferences() is null or []
+        && existing.GetAnnotation(AgentNames.OwnerAnnotation) == desired.GetAnnotation(AgentNames.OwnerAnnotation);
 }

@@ -48,6 +48,8 @@ internal sealed class BackupExecutor(IKubernetesClient kubernetes, AgentWriter w
             BackupStep.CreateBackup(var backup) => writer.CreateAsync(backup, cancellationToken),
             BackupStep.DeleteBackup(var name, var uid) => writer.DeleteAsync<RaftBackup>(@namespace, name, uid, cancellationToken),
             BackupStep.RequestVerification(var name, var request) => AnnotateAsync<RaftBackup>(name, BackupAnnotations.Verify, request),
+            BackupStep.RecordResult(var value) =>
+                AnnotationPatch.SetAsync(kubernetes, resource, BackupAnnotations.Result, value, cancellationToken),
             BackupStep.RequestProbe(var name, var request) => AnnotateAsync<RaftBackupStore>(name, BackupAnnotations.Probe, request),
             BackupStep.AddFinalizer(var name) => FinalizerPatch.AttachAsync(kubernetes, resource, name, cancellationToken),
             BackupStep.RemoveFinalizer(var name) => FinalizerPatch.DetachAsync(kubernetes, resource, name, cancellationToken),

@@ -39,6 +39,7 @@ internal static class SecretReader
         CommonName = Certificates(secret, "tls.crt").Take(1).SelectMany(leaf => leaf.SubjectName.EnumerateRelativeDistinguishedNames())
             .FirstOrDefault(part => !part.HasMultipleElements && part.GetSingleElementType().Value == "2.5.4.3")?.GetSingleElementValue(),
         AuthorityProblem = secret.GetAnnotation(Labels.AdoptBy) is null ? null : AuthorityValidator.FindProblem(secret),
+        CanBePruned = Labels.Unpruned.Keys.Any(name => secret.GetAnnotation(name) is null),
         Ownership = Ownership.Of(secret),
     };
 

@@ -20,7 +20,7 @@ namespace Raft.Operator.Effects.Execution;
 /// Pod addresses come from the cache. At worst, a stale address causes a request to fail: a member list is accepted only if its cluster ID
 /// matches, and a leadership transfer names its target by member ID.
 /// </remarks>
-internal sealed class MembershipExecutor(MemberClients clients, MemberObserver observer, PodReader podReader, IObjectReader objects)
+internal sealed class MembershipExecutor(MemberClients clients, MemberObserver observer, IObjectReader objects)
 {
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan RestartTimeout = TimeSpan.FromMinutes(1);
@@ -122,7 +122,7 @@ internal sealed class MembershipExecutor(MemberClients clients, MemberObserver o
     public async Task MoveLeaderAsync(RaftCluster cluster, Step.MoveLeader step, CancellationToken cancellationToken)
     {
         var credentials = await clients.ReadCredentialsAsync(cluster, cancellationToken).ConfigureAwait(false);
-        var pods = await podReader.ReadAsync(ClusterNames.Of(cluster), objects, cancellationToken).ConfigureAwait(false);
+        var pods = await PodReader.ReadAsync(ClusterNames.Of(cluster), objects, cancellationToken).ConfigureAwait(false);
         if (pods.FirstOrDefault(pod => pod.Name == step.FromPod)?.Ip is not { } address)
             throw new StepRejectedException($"pod {step.FromPod} has no IP address");
         await clients.GetOrCreate(cluster, step.FromPod, address, credentials).Maintenance.MoveLeaderAsync(
@@ -159,7 +159,7 @@ internal sealed class MembershipExecutor(MemberClients clients, MemberObserver o
         RaftCluster cluster, CancellationToken cancellationToken)
     {
         var credentials = await clients.ReadCredentialsAsync(cluster, cancellationToken).ConfigureAwait(false);
-        var pods = await podReader.ReadAsync(ClusterNames.Of(cluster), objects, cancellationToken).ConfigureAwait(false);
+        var pods = await PodReader.ReadAsync(ClusterNames.Of(cluster), objects, cancellationToken).ConfigureAwait(false);
         var problem = "no pod has an IP address";
         var candidates = pods.Where(pod => pod is { Ip: not null, Terminating: false });
         foreach (var pod in candidates.OrderByDescending(pod => pod.Ready).ThenBy(pod => pod.Ordinal))

@@ -95,14 +95,15 @@ internal sealed class ObjectWriter(IKubernetesClient kubernetes, LiveObjects liv
         };
     }
 
-    /// <summary>Replaces the owners of a Secret. Fails if it has changed since it was read.</summary>
-    public Task SetOwnersAsync(
+    /// <summary>Replaces the owners of a Secret, and protects it from pruning. Fails if it has changed since it was read.</summary>
+    public Task RetainAsync(
         string @namespace, Ownership secret, IEnumerable<V1OwnerReference> owners, CancellationToken cancellationToken)
     {
         var metadata = new JsonObject
         {
             ["resourceVersion"] = secret.ResourceVersion,
             ["ownerReferences"] = JsonNode.Parse(KubernetesJson.Serialize(owners)),
+            ["annotations"] = JsonNode.Parse(KubernetesJson.Serialize(Labels.Unpruned)),
         };
         return MergeAsync<V1Secret>(secret.Name, @namespace, new JsonObject { ["metadata"] = metadata }, cancellationToken);
     }

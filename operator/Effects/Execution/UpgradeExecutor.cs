@@ -17,7 +17,7 @@ internal sealed class UpgradeExecutor(MemberClients clients, VolumeWriter volume
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(10);
 
     /// <summary>A hash reads the whole store.</summary>
-    private static readonly TimeSpan HashTimeout = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan HashTimeout = TimeSpan.FromMinutes(9);
 
     public Task ExecuteAsync(RaftCluster cluster, UpgradeStep step, CancellationToken cancellationToken) => step switch
     {

@@ -22,9 +22,9 @@ internal sealed class CachedObjects(IEnumerable<IInformer> informers, LiveObject
         where T : IKubernetesObject<V1ObjectMeta> => CacheOf<T>().Get(new ObjectKey(names.Namespace, names.Cluster), name)
         ?? await live.GetAsync<T>(names, name, cancellationToken).ConfigureAwait(false);
 
-    public bool Contains<T>(ClusterNames names, string name)
-        where T : IKubernetesObject<V1ObjectMeta> =>
-        CacheOf<T>().GetVersion(new ObjectKey(names.Namespace, names.Cluster), name) is not null;
+    /// <inheritdoc cref="ObjectCache{T}.GetVersion"/>
+    public string? GetVersion<T>(ClusterNames names, string name)
+        where T : IKubernetesObject<V1ObjectMeta> => CacheOf<T>().GetVersion(new ObjectKey(names.Namespace, names.Cluster), name);
 
     private ObjectCache<T> CacheOf<T>()
         where T : IKubernetesObject<V1ObjectMeta> => ((Informer<T>)_informers[typeof(T)]).Cache;

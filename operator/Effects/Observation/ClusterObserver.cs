@@ -29,7 +29,8 @@ internal sealed class ClusterObserver(
     Expectations expectations,
     SecretStore secrets,
     KubernetesFeatureReader featureReader,
-    PodReader podReader,
+    OutageReader outages,
+    CacheAudit audit,
     NodeReader nodes,
     WarningReader warnings,
     MemberObserver memberObserver,
@@ -55,6 +56,9 @@ internal sealed class ClusterObserver(
     public Task<bool> WaitForCachesAsync(RaftCluster cluster, CancellationToken cancellationToken) =>
         expectations.WaitAsync(ObjectKey.Of(cluster), CacheTimeout, cancellationToken);
 
+    public Task<bool> AuditCachesAsync(RaftCluster cluster, CancellationToken cancellationToken) =>
+        audit.RunIfDueAsync(cluster, cancellationToken);
+
     public bool IsWatched(RaftCluster cluster) => leaderWatches.FindConnection(ObjectKey.Of(cluster)) is not null;
 
     public void CloseIdleConnections(RaftCluster cluster) =>
@@ -67,6 +71,7 @@ internal sealed class ClusterObserver(
         expectations.Forget(ObjectKey.Of(cluster));
         secrets.Forget(cluster);
         warnings.Forget(cluster);
+        audit.Forget(cluster);
     }
 
     private async Task<ClusterObservation> ObserveAsync(
@@ -76,7 +81,7 @@ internal sealed class ClusterObserver(
         var features = await featureReader.ReadAsync(cancellationToken).ConfigureAwait(false);
 
         // Read the pods before the PVCs. Otherwise, a new pod's PVC could be missing from the result and appear to have been deleted.
-        var pods = await podReader.ReadAsync(names, objects, cancellationToken).ConfigureAwait(false);
+        var pods = await PodReader.ReadAsync(names, objects, cancellationToken).ConfigureAwait(false);
         var observingMembers = memberObserver.ObserveAsync(cluster, pods, cancellationToken);
         var readingStatefulSet = GetAsync<V1StatefulSet>(names, names.StatefulSet, objects, previous, cancellationToken);
         var readingVolumes = ReadVolumesAsync(cluster, names, objects, cancellationToken);
@@ -98,6 +103,7 @@ internal sealed class ClusterObserver(
             Features = features,
             FreshIdentity = new FreshIdentity(new ClusterId(CreateId()), new MemberId(CreateId())),
         };
+        observation = await outages.CompleteAsync(cluster, observation, cancellationToken).ConfigureAwait(false);
         observation = await recoveryObserver.CompleteAsync(cluster, observation, cancellationToken).ConfigureAwait(false);
         return observation with
         {
@@ -179,7 +185,7 @@ internal sealed class ClusterObserver(
     private bool MayExist<T>(ClusterNames names, string name, ClusterObservation? previous)
         where T : IKubernetesObject<V1ObjectMeta> =>
         previous is null
-        || cached.Contains<T>(names, name)
+        || cached.GetVersion<T>(names, name) is not null
         || previous.StatefulSet is T
         || previous.Objects.Any(existing => existing is T && existing.Metadata.Name == name)
         || previous.Secrets.Any(secret => secret.Name == name);

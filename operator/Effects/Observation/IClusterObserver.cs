@@ -26,6 +26,9 @@ internal interface IClusterObserver
     /// <summary>Waits briefly for the caches to reflect the operator's own writes. Returns false if they still lag behind.</summary>
     Task<bool> WaitForCachesAsync(RaftCluster cluster, CancellationToken cancellationToken);
 
+    /// <inheritdoc cref="CacheAudit.RunIfDueAsync"/>
+    Task<bool> AuditCachesAsync(RaftCluster cluster, CancellationToken cancellationToken);
+
     /// <summary>Closes the connections to a cluster's members, except the one that carries the leader's status stream.</summary>
     void CloseIdleConnections(RaftCluster cluster);
 

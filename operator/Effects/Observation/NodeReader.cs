@@ -25,14 +25,16 @@ internal sealed class NodeReader(IKubernetes kubernetes, TimeProvider time) : ID
     private ImmutableArray<NodeView> _nodes = [];
     private DateTimeOffset _listedAt;
 
-    public async Task<ImmutableArray<NodeView>> ReadAsync(
-        RaftCluster cluster, IEnumerable<PodView> pods, CancellationToken cancellationToken)
+    public Task<ImmutableArray<NodeView>> ReadAsync(RaftCluster cluster, IEnumerable<PodView> pods, CancellationToken cancellationToken) =>
+        ReadAsync(
+            PlacementRule.AwaitsFreeNode(cluster) || pods.Any(pod => pod.Node is { } name && _nodes.All(node => node.Name != name)),
+            cancellationToken);
+
+    public async Task<ImmutableArray<NodeView>> ReadAsync(bool isUrgent, CancellationToken cancellationToken)
     {
         await _listing.WaitAsync(cancellationToken).ConfigureAwait(false);
         try
         {
-            var isUrgent = PlacementRule.AwaitsFreeNode(cluster)
-                || pods.Any(pod => pod.Node is { } name && _nodes.All(node => node.Name != name));
             if (time.GetUtcNow() - _listedAt >= (isUrgent ? UrgentAgeMax : AgeMax))
             {
                 _listedAt = time.GetUtcNow();

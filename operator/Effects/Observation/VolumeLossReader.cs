@@ -40,7 +40,8 @@ internal sealed class VolumeLossReader(IKubernetesClient kubernetes)
         }
     }
 
-    private static V1NodeSelectorRequirement? FindMachine(V1PersistentVolume volume) =>
+    /// <summary>Returns the requirement that ties a volume to one machine, or null if there is none.</summary>
+    public static V1NodeSelectorRequirement? FindMachine(V1PersistentVolume volume) =>
         volume.Spec.NodeAffinity?.Required?.NodeSelectorTerms is [{ MatchExpressions: { } requirements }]
             ? requirements.FirstOrDefault(requirement => requirement.OperatorProperty == "In"
                 && MachineLabels.Any(ending => requirement.Key.EndsWith(ending, StringComparison.Ordinal)))

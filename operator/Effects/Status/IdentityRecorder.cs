@@ -62,6 +62,8 @@ internal sealed class IdentityRecorder(IKubernetesClient kubernetes)
         status["bootstrapped"] = true;
         if (step.StartsMirror)
             status["mirroring"] = true;
+        if (step.FormerIds.Count > 0)
+            status["formerClusterIds"] = ToJson(step.FormerIds);
         await WriteAsync(live, status, cancellationToken).ConfigureAwait(false);
     }
 

@@ -11,7 +11,7 @@ internal sealed class CacheMetrics(MetricSet metrics)
         "raft_operator_watch_restarts_total", "API server watches that failed and were restarted.", "type", "reason");
 
     private readonly MetricFamily<Counter> _expiredExpectations = metrics.Counters(
-        "raft_operator_expectations_expired_total", "Writes that the operator's caches did not reflect within 30 seconds.", "type");
+        "raft_operator_expectations_expired_total", "Changes that the operator's caches did not reflect in time.", "type");
 
     public void WatchRestarted(string type, string reason) => _watchRestarts.With(type, reason).Add(1);
 

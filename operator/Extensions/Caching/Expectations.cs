@@ -4,23 +4,27 @@ using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using k8s;
 using k8s.Models;
+using Raft.Operator.Extensions.Reconciliation;
 
 namespace Raft.Operator.Extensions.Caching;
 
 /// <summary>
 /// Tracks the operator's own writes until the caches reflect them. Otherwise, the operator could plan from stale state and repeat a step.
 /// </summary>
-internal sealed class Expectations(IEnumerable<IInformer> informers, CacheMetrics metrics, TimeProvider time)
+internal sealed class Expectations(IEnumerable<IInformer> informers, CacheMetrics metrics, Recoveries recoveries, TimeProvider time)
 {
     /// <summary>How long to wait for the watch to report a write before relisting the objects.</summary>
     public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
+
+    /// <summary>Like <see cref="Timeout"/>, but for a change that may already be old.</summary>
+    private static readonly TimeSpan MissedTimeout = TimeSpan.FromSeconds(10);
 
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(10);
 
     private readonly Dictionary<Type, IInformer> _informers = informers.ToDictionary(informer => informer.ObjectType);
     private readonly ConcurrentDictionary<ObjectKey, ImmutableList<Expectation>> _pending = new();
 
-    private sealed record Expectation(IInformer Informer, long Since, Func<IInformer, bool> HasBeenSeen)
+    private sealed record Expectation(IInformer Informer, string Name, long Since, TimeSpan Timeout, Func<IInformer, bool> HasBeenSeen)
     {
         // A list request that started after the write also fulfills the expectation, even if it returned a later version of the object.
         public bool IsFulfilled => Informer.ListedAt > Since || HasBeenSeen(Informer);
@@ -30,12 +34,17 @@ internal sealed class Expectations(IEnumerable<IInformer> informers, CacheMetric
     public void AddWritten(ObjectKey owner, IKubernetesObject<V1ObjectMeta> written)
     {
         var (name, version) = (written.Metadata.Name, written.Metadata.ResourceVersion);
-        Add(owner, written.GetType(), informer => informer.HasSeen(owner, name, version));
+        Add(owner, written.GetType(), name, Timeout, informer => informer.HasSeen(owner, name, version));
     }
 
     /// <summary>Records an expectation for a deletion.</summary>
     public void AddDeleted<T>(ObjectKey owner, string name, string uid)
-        where T : IKubernetesObject<V1ObjectMeta> => Add(owner, typeof(T), informer => informer.HasSeenDeletion(owner, name, uid));
+        where T : IKubernetesObject<V1ObjectMeta> =>
+        Add(owner, typeof(T), name, Timeout, informer => informer.HasSeenDeletion(owner, name, uid));
+
+    /// <summary>Records an expectation for an object that differs between the API server and the cache.</summary>
+    public void AddMissed<T>(ObjectKey owner, string name, Func<bool> hasArrived) =>
+        Add(owner, typeof(T), name, MissedTimeout, _ => hasArrived());
 
     /// <summary>Waits until the caches reflect all writes to the owner's objects. Returns false if the timeout expires first.</summary>
     public async Task<bool> WaitAsync(ObjectKey owner, TimeSpan timeout, CancellationToken cancellationToken)
@@ -57,10 +66,15 @@ internal sealed class Expectations(IEnumerable<IInformer> informers, CacheMetric
         if (!_pending.TryGetValue(owner, out var pending))
             return true;
         var remaining = pending.RemoveAll(expectation => expectation.IsFulfilled);
-        foreach (var expired in remaining.Where(expectation => time.GetElapsedTime(expectation.Since) >= Timeout))
+        foreach (var expired in remaining.Where(expectation => time.GetElapsedTime(expectation.Since) >= expectation.Timeout))
         {
-            metrics.ExpectationExpired(expired.Informer.ObjectType.Name);
-            await expired.Informer.RefreshAsync(cancellationToken).ConfigureAwait(false);
+            if (!expired.IsFulfilled) // by the reload for another expectation
+            {
+                metrics.ExpectationExpired(expired.Informer.ObjectType.Name);
+                recoveries.MissedEvent(expired.Informer.ObjectType, owner with { Name = expired.Name });
+                await expired.Informer.RefreshAsync(cancellationToken).ConfigureAwait(false);
+            }
+
             remaining = remaining.Remove(expired);
         }
 
@@ -75,11 +89,11 @@ internal sealed class Expectations(IEnumerable<IInformer> informers, CacheMetric
     /// <summary>Discards a deleted owner's expectations.</summary>
     public void Forget(ObjectKey owner) => _pending.TryRemove(owner, out _);
 
-    private void Add(ObjectKey owner, Type type, Func<IInformer, bool> hasBeenSeen)
+    private void Add(ObjectKey owner, Type type, string name, TimeSpan timeout, Func<IInformer, bool> hasBeenSeen)
     {
         if (!_informers.TryGetValue(type, out var informer))
             return;
-        var expectation = new Expectation(informer, time.GetTimestamp(), hasBeenSeen);
+        var expectation = new Expectation(informer, name, time.GetTimestamp(), timeout, hasBeenSeen);
         _pending.AddOrUpdate(owner, [expectation], (_, pending) => pending.Add(expectation));
     }
 }

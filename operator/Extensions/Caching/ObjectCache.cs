@@ -38,6 +38,9 @@ internal sealed class ObjectCache<T>(Func<T, string?> getOwner, TimeProvider tim
     /// </summary>
     public event Action<T>? Removed;
 
+    /// <summary>Raised with each new version of an object. Like <see cref="Removed"/>, it blocks the watch.</summary>
+    public event Action<T>? Stored;
+
     /// <summary>Returns the owner's object with the given name, or null if it is not cached.</summary>
     public T? Get(ObjectKey owner, string name) => OfOwner(owner).TryGetValue(name, out var entry) ? entry.Read() : default;
 
@@ -119,6 +122,7 @@ internal sealed class ObjectCache<T>(Func<T, string?> getOwner, TimeProvider tim
                 Compress(target), target.Metadata.Uid, target.Metadata.ResourceVersion, target.Metadata.DeletionTimestamp is not null));
             if (next != previous)
                 changed.Add(next);
+            Stored?.Invoke(target);
         }
 
         return changed;

@@ -34,6 +34,10 @@ internal static class SchemaConstraints
             case RangeMaximumAttribute maximum:
                 Range(schema, "maximum", maximum.Maximum, "exclusiveMaximum", maximum.ExclusiveMaximum);
                 break;
+            case PreserveUnknownFieldsAttribute when schema["additionalProperties"] is JsonObject { Count: 0 }:
+                schema.Remove("additionalProperties");
+                schema["x-kubernetes-preserve-unknown-fields"] = true;
+                break;
             case PreserveUnknownFieldsAttribute when schema["additionalProperties"] is not null:
                 schema["additionalProperties"] = new JsonObject { ["x-kubernetes-preserve-unknown-fields"] = true }; // values of any type
                 break;

@@ -34,6 +34,10 @@ internal static class StructuralSchema
         foreach (var (name, property) in SchemaProperties.Of(entity))
             if (!properties.ContainsKey(name))
                 properties[name] = OfProperty(property);
+        // Tools that follow kstatus take a resource without a status for ready.
+        if (properties["status"] is JsonObject status && status["properties"]?["observedGeneration"] is not null)
+            status["default"] = new JsonObject { ["observedGeneration"] = -1 };
+
         var schema = new JsonObject { ["type"] = "object", ["properties"] = properties };
         // A spec with a required field or a validation rule is itself required, because an empty default could be invalid.
         if (properties["spec"] is JsonObject spec && (spec["required"] ?? spec["x-kubernetes-validations"]) is not null)
@@ -69,6 +73,8 @@ internal static class StructuralSchema
 
         if (type == typeof(IntOrString) || type == typeof(ResourceQuantity))
             return new JsonObject { ["x-kubernetes-int-or-string"] = true };
+        if (type == typeof(System.Text.Json.JsonElement))
+            return [];
         if (type.IsEnum)
             return new JsonObject { ["type"] = "string", ["enum"] = Json.Strings(Enum.GetNames(type)) };
         if (Argument(type, typeof(IDictionary<,>)) is [_, var value])

@@ -19,7 +19,7 @@ internal sealed record OwnedCache<TOwner>(IInformer Informer);
 /// <summary>Triggers reconciliations periodically and when an owned object changes. KubeOps does neither.</summary>
 internal sealed class EntityTriggers<T>(
     Informer<T> entities, IEnumerable<OwnedCache<T>> owned, EntityQueue<T> queue, Leadership leadership, ResyncPeriod resync,
-    TimeProvider time) : BackgroundService
+    Watchdog watchdog, TimeProvider time) : BackgroundService
     where T : IKubernetesObject<V1ObjectMeta>
 {
     /// <summary>Debounce delay that coalesces bursts of changes, such as updates to a StatefulSet's pods.</summary>
@@ -33,6 +33,7 @@ internal sealed class EntityTriggers<T>(
     {
         if (leadership.IsHeld && entities.Cache.Find(key) is { } entity)
         {
+            watchdog.Expect(entity, delay);
             _ = queue(
                 entity, ReconciliationType.Modified, ReconciliationTriggerSource.Operator, delay, retryCount: 0, CancellationToken.None);
         }
@@ -45,22 +46,35 @@ internal sealed class EntityTriggers<T>(
     {
         foreach (var cache in owned)
             cache.Informer.Changed += OnChanged;
+        entities.Cache.Stored += watchdog.ExpectChange;
+        entities.Cache.Removed += entity => watchdog.Expect(entity, TimeSpan.Zero); // so that it is forgotten
+
         // Requeue all entities after an outage, because KubeOps drops an entity from its queue after failing to read it for about a minute.
         entities.Reconnected += () => EnqueueAll(RecoveryPeriod);
         return base.StartAsync(cancellationToken);
     }
 
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    protected override Task ExecuteAsync(CancellationToken stoppingToken) => Task.WhenAll(
+        RepeatAsync(resync.Period, () => EnqueueAll(resync.Period), stoppingToken),
+        RepeatAsync(Watchdog.DelayMax / 5, EnqueueOverdue, stoppingToken));
+
+    private async Task RepeatAsync(TimeSpan period, Action action, CancellationToken stoppingToken)
     {
-        using var timer = new PeriodicTimer(resync.Period, time);
+        using var timer = new PeriodicTimer(period, time);
         try
         {
             while (await timer.WaitForNextTickAsync(stoppingToken).ConfigureAwait(false))
-                EnqueueAll(resync.Period);
+                action();
         }
         catch (OperationCanceledException) when (stoppingToken.IsCancellationRequested)
         {
         }
+    }
+
+    private void EnqueueOverdue()
+    {
+        foreach (var key in watchdog.TakeOverdue<T>(key => entities.Cache.Find(key) is { Metadata.DeletionTimestamp: null }))
+            Enqueue(key);
     }
 
     private void EnqueueAll(TimeSpan period)

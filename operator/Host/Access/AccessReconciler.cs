@@ -16,7 +16,8 @@ using Raft.Operator.Planning.Reporting;
 namespace Raft.Operator.Host.Access;
 
 /// <summary>Reconciles who can access a cluster: its NetworkPolicy, authentication, users and roles.</summary>
-[EntityRbac(typeof(RaftUser), typeof(RaftRole), Verbs = RbacVerb.List | RbacVerb.Watch)]
+[EntityRbac(typeof(RaftUser), Verbs = RbacVerb.List | RbacVerb.Watch | RbacVerb.Patch)]
+[EntityRbac(typeof(RaftRole), Verbs = RbacVerb.List | RbacVerb.Watch)]
 [EntityRbac(typeof(V1NetworkPolicy), Verbs = RbacVerb.Get | RbacVerb.Create | RbacVerb.Update | RbacVerb.Delete)]
 [GenericRbac(Groups = [RaftCluster.Group], Resources = ["raftusers/status", "raftroles/status"], Verbs = RbacVerb.Patch)]
 internal sealed class AccessReconciler(IKubernetesClient kubernetes, OperatorOptions options, TimeProvider time)
@@ -29,6 +30,7 @@ internal sealed class AccessReconciler(IKubernetesClient kubernetes, OperatorOpt
             ? new Finding(false, "ClusterNotFound", "the RaftCluster in spec.clusterRef does not exist")
             : new Finding(null, "Paused", "the RaftCluster is paused or being deleted");
         Dictionary<string, Finding> problems = [];
+        var userStatuses = users.ConvertAll(user => KubernetesJson.Serialize(user.Status));
         var status = (cluster?.Status?.Access ?? new()) with { Problem = null };
         if (cluster is { Spec.Paused: false, Metadata.DeletionTimestamp: null })
         {
@@ -41,23 +43,30 @@ internal sealed class AccessReconciler(IKubernetesClient kubernetes, OperatorOpt
             common = userProblem is not null ? new(null, "NotApplied", userProblem)
                 : new(true, "Applied", status.AuthEnabled == true ? "permissions apply" : "authentication is off; access is unlimited");
             status.Problem = policyProblem ?? userProblem;
-            await WriteAsync(cluster, "/status/access", cluster.Status?.Access, status, stop);
+            var before = cluster.Status?.Access is { } known ? KubernetesJson.Serialize(known) : "";
+            await WriteAsync(cluster, "/status/access", before, status, stop);
         }
 
         foreach (var role in roles)
-            await WriteAsync(role, "/status", role.Status, new RaftRoleStatus { Conditions = [Ready(role, role.Status)] }, stop);
-        foreach (var user in users)
+            await WriteAsync(role, "/status", KubernetesJson.Serialize(role.Status), Report(role, role.Status), stop);
+        foreach (var (user, previous) in users.Zip(userStatuses))
         {
-            var ready = Ready(user, user.Status);
-            var binding = ready.Status == "True" ? new() { Name = UserSecret.NameOf(user) } : user.Status?.Binding;
-            await WriteAsync(user, "/status", user.Status, new RaftUserStatus { Conditions = [ready], Binding = binding }, stop);
+            if (Report(user, user.Status).Conditions![0].Status == "True")
+                user.Status.Binding = new() { Name = UserSecret.NameOf(user) };
+            await WriteAsync(user, "/status", previous, user.Status, stop);
         }
 
         return status.Problem is null;
 
-        ClusterCondition Ready(IKubernetesObject<V1ObjectMeta> resource, RaftRoleStatus? previous) =>
-            problems.GetValueOrDefault(resource.Uid(), common)
-                .ToCondition(RaftRoleStatus.Ready, previous?.Conditions, resource.Generation(), time.GetUtcNow().UtcDateTime);
+        RaftRoleStatus Report(IKubernetesObject<V1ObjectMeta> resource, RaftRoleStatus updated)
+        {
+            // The other problems end by themselves when another object arrives.
+            var ready = problems.GetValueOrDefault(resource.Uid(), common);
+            var readiness = Readiness.Of(ready, isStalled: ready.Reason is "InvalidName" or "InvalidPermission" or "Conflict");
+            updated.Conditions = [.. readiness.ToConditions(updated.Conditions, resource.Generation(), time.GetUtcNow().UtcDateTime)];
+            updated.ObservedGeneration = resource.Generation();
+            return updated;
+        }
     }
 
     private static async Task<string?> TryAsync(Func<Task> apply, CancellationToken stop)
@@ -76,7 +85,8 @@ internal sealed class AccessReconciler(IKubernetesClient kubernetes, OperatorOpt
     private async Task<bool?> ApplyPolicyAsync(RaftCluster cluster, CancellationToken stop)
     {
         var existing = await kubernetes.GetAsync<V1NetworkPolicy>(cluster.Name(), cluster.Namespace(), stop);
-        var isOwned = existing is not null && Ownership.Of(existing).IsOwnedBy(cluster);
+        var isAdopted = existing is not null && Ownership.Of(existing).CanBeAdoptedBy(cluster);
+        var isOwned = isAdopted || (existing is not null && Ownership.Of(existing).IsOwnedBy(cluster));
         if (cluster.Spec.NetworkPolicy?.Enabled != true)
         {
             if (isOwned)
@@ -85,21 +95,23 @@ internal sealed class AccessReconciler(IKubernetesClient kubernetes, OperatorOpt
         }
 
         var desired = NetworkPolicyBuilder.Build(cluster, options.OwnNamespace);
-        desired.Metadata = existing?.Metadata ?? desired.Metadata;
+        desired.Metadata = existing is null ? desired.Metadata
+            : isAdopted ? desired.Metadata with { ResourceVersion = existing.ResourceVersion() }
+            : existing.Metadata;
         if (existing is null)
             await kubernetes.CreateAsync(desired, stop);
         else if (!isOwned)
             throw new StepRejectedException($"NetworkPolicy {cluster.Name()} does not belong to this RaftCluster; rename or delete it");
-        else if (KubernetesJson.Serialize(existing.Spec) != KubernetesJson.Serialize(desired.Spec))
+        else if (isAdopted || KubernetesJson.Serialize(existing.Spec) != KubernetesJson.Serialize(desired.Spec))
             await kubernetes.UpdateAsync(desired, stop);
         return true;
     }
 
-    private async Task WriteAsync<T>(T resource, string path, object? previous, object status, CancellationToken stop)
+    private async Task WriteAsync<T>(T resource, string path, string previous, object status, CancellationToken stop)
         where T : IKubernetesObject<V1ObjectMeta>
     {
         var json = KubernetesJson.Serialize(status);
-        if (previous is not null && json == KubernetesJson.Serialize(previous))
+        if (json == previous)
             return;
 
         var patch = $$"""

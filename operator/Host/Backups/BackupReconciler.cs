@@ -11,7 +11,7 @@ using Raft.Operator.Api;
 using Raft.Operator.Effects;
 using Raft.Operator.Effects.Backups;
 using Raft.Operator.Extensions.Events;
-using Raft.Operator.Extensions.LeaderElection;
+using Raft.Operator.Extensions.Reconciliation;
 using Raft.Operator.Host.Controllers;
 using Raft.Operator.Host.Metrics;
 using Raft.Operator.Planning.Backups;
@@ -30,7 +30,7 @@ namespace Raft.Operator.Host.Backups;
     Groups = [RaftCluster.Group], Resources = ["raftbackupstores/status", "raftbackups/status", "raftbackupschedules/status"],
     Verbs = RbacVerb.Patch)]
 internal sealed class BackupReconciler(
-    BackupExecutor executor, EventThrottle events, Leadership leadership, RetryBackoff backoff, ClusterMetrics metrics, TimeProvider time,
+    BackupExecutor executor, EventThrottle events, Watchdog watchdog, RetryBackoff backoff, ClusterMetrics metrics, TimeProvider time,
     ILogger<BackupReconciler> logger)
 {
     private const RbacVerb Read = RbacVerb.Get | RbacVerb.List | RbacVerb.Watch;
@@ -42,7 +42,7 @@ internal sealed class BackupReconciler(
         T resource, Func<CancellationToken, Task<BackupPlan<TStatus>>> plan, CancellationToken cancellationToken)
         where T : IKubernetesObject<V1ObjectMeta>, IStatus<TStatus>
         where TStatus : JobOwnerStatus =>
-        leadership.RunAsync(resource, (_, leading) => RunAsLeaderAsync(resource, plan, leading), cancellationToken);
+        watchdog.RunAsync(resource, (_, leading) => RunAsLeaderAsync(resource, plan, leading), cancellationToken);
 
     public Task<ReconciliationResult<T>> ForgetAsync<T>(T resource)
         where T : IKubernetesObject<V1ObjectMeta>

@@ -11,7 +11,7 @@ using Raft.Operator.Api;
 using Raft.Operator.Effects.Execution;
 using Raft.Operator.Effects.Observation;
 using Raft.Operator.Effects.Status;
-using Raft.Operator.Extensions.LeaderElection;
+using Raft.Operator.Extensions.Reconciliation;
 using Raft.Operator.Host.Metrics;
 using Raft.Operator.Planning;
 using Raft.Operator.Planning.Observation;
@@ -41,7 +41,7 @@ namespace Raft.Operator.Host.Controllers;
 [EntityRbac(typeof(V1PersistentVolumeClaim), Verbs = RbacVerb.Get | RbacVerb.List | RbacVerb.Watch | RbacVerb.Patch | RbacVerb.Delete)]
 [EntityRbac(typeof(V1Node), Verbs = RbacVerb.Get | RbacVerb.List)]
 [EntityRbac(typeof(V1StorageClass), Verbs = RbacVerb.Get)]
-[EntityRbac(typeof(V1PersistentVolume), Verbs = RbacVerb.Get | RbacVerb.Patch)]
+[EntityRbac(typeof(V1PersistentVolume), Verbs = RbacVerb.Get | RbacVerb.List | RbacVerb.Patch)]
 [EntityRbac(typeof(Corev1Event), Verbs = RbacVerb.Get | RbacVerb.List | RbacVerb.Create | RbacVerb.Update | RbacVerb.Patch)]
 internal sealed class RaftClusterController(
     IKubernetesClient client,
@@ -53,7 +53,7 @@ internal sealed class RaftClusterController(
     ClusterMetrics metrics,
     RetryBackoff backoff,
     StepHistories histories,
-    Leadership leadership,
+    Watchdog watchdog,
     RolloutLimiter rollouts,
     TimeProvider time,
     ILogger<RaftClusterController> logger) : IEntityController<RaftCluster>
@@ -73,7 +73,7 @@ internal sealed class RaftClusterController(
     private static readonly TimeSpan BusyInterval = TimeSpan.FromSeconds(2);
 
     public Task<ReconciliationResult<RaftCluster>> ReconcileAsync(RaftCluster entity, CancellationToken cancellationToken) =>
-        leadership.RunAsync(entity, ReconcileAsLeaderAsync, cancellationToken);
+        watchdog.RunAsync(entity, ReconcileAsLeaderAsync, cancellationToken);
 
     private async Task<ReconciliationResult<RaftCluster>> ReconcileAsLeaderAsync(RaftCluster entity, CancellationToken cancellationToken)
     {
@@ -147,7 +147,7 @@ internal sealed class RaftClusterController(
             if (plan.Step is Step.Nothing)
                 observer.CloseIdleConnections(entity);
             if (!plan.Step.Changes)
-                return (null, GetInterval(entity, plan));
+                return (null, await observer.AuditCachesAsync(entity, cancellationToken) ? GetInterval(entity, plan) : BusyInterval);
             if (IsAvailable(plan.Status) && !IsAvailable(entity.Status))
             {
                 // The cluster now serves clients. Move it to the end of the queue, behind the clusters that may still be unavailable.
@@ -204,6 +204,7 @@ internal sealed class RaftClusterController(
     /// <summary>Executes the planned step. Returns the error message, or null if the step succeeded.</summary>
     private async Task<string?> ExecuteAsync(RaftCluster entity, Plan plan, CancellationToken cancellationToken)
     {
+        watchdog.Allow(entity, plan.Step.TimeLimit);
         var error = await executor.ExecuteAsync(entity, plan.Step, cancellationToken);
         var isRetry = plan.History.Find(plan.Step) is { IsStuck: true };
         histories.Set(entity, plan.History.Add(plan.Step, error, time.GetUtcNow()));

@@ -47,9 +47,12 @@ internal sealed class DeclaredAccess
     public static bool UsesPassword(RaftUser user) =>
         user.Spec is { Authentication: RaftUserSpec.Password } or { Authentication: null, PasswordSecretRef: not null };
 
+    /// <inheritdoc cref="RaftUserStatus.Identity"/>
+    public static string IdentityOf(RaftUser user) => user.Status?.Identity ?? user.Uid().Split('-')[0];
+
     private static string MakeUnique(string name, RaftUser user)
     {
-        var suffix = $":{user.Uid().Split('-')[0]}";
+        var suffix = $":{IdentityOf(user)}";
         return name[..Math.Min(name.Length, NameLengthMax - suffix.Length)] + suffix;
     }
 

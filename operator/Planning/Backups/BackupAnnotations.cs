@@ -16,6 +16,9 @@ internal static class BackupAnnotations
     /// </summary>
     public const string Schedule = "raft.io/schedule";
 
+    /// <summary>On a RaftBackup: a copy of its status, for a restored namespace.</summary>
+    public const string Result = "raft.io/result";
+
     /// <summary>On a RaftBackup: the time at which it was due.</summary>
     public const string ScheduledAt = "raft.io/scheduled-at";
 

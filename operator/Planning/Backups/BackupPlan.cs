@@ -50,6 +50,8 @@ internal abstract record BackupStep
 
     public sealed record RequestVerification(string Backup, string Request) : BackupStep;
 
+    public sealed record RecordResult(string Value) : BackupStep;
+
     public sealed record RequestProbe(string Store, string Request) : BackupStep;
 
     public sealed record AddFinalizer(string Name) : BackupStep;

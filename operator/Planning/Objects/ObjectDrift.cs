@@ -18,7 +18,14 @@ internal static class ObjectDrift
     /// the template hash instead.
     /// </summary>
     private static readonly HashSet<string> KeyedLists =
-        ["containers", "env", "imagePullSecrets", "ownerReferences", "ports", "topologySpreadConstraints", "volumeMounts", "volumes"];
+    [
+        "containers", "env", "hostAliases", "imagePullSecrets", "initContainers", "ownerReferences", "ports", "topologySpreadConstraints",
+        "volumeMounts", "volumes",
+    ];
+
+    /// <summary>The fields of a pod that the API server omits if they are false or 0.</summary>
+    private static readonly HashSet<string> OmittedIfZero =
+        ["hostIPC", "hostPID", "hostPort", "initialDelaySeconds", "readOnly", "stdin", "stdinOnce", "tty"];
 
     /// <summary>Whether any desired field is missing from the existing object or has a different value.</summary>
     public static bool Differs(IKubernetesObject<V1ObjectMeta> desired, IKubernetesObject<V1ObjectMeta> existing)
@@ -64,7 +71,7 @@ internal static class ObjectDrift
             if (!actual.TryGetProperty(field.Name, out var value))
             {
                 // The API server omits empty fields, but keeps the empty values of labels and annotations.
-                if (!isMap && IsEmpty(field.Value))
+                if (!isMap && (IsEmpty(field.Value) || (OmittedIfZero.Contains(field.Name) && field.Value.GetRawText() is "false" or "0")))
                     continue;
                 return false;
             }
@@ -72,7 +79,8 @@ internal static class ObjectDrift
             var matches = field.Value.ValueKind == JsonValueKind.Array && KeyedLists.Contains(field.Name)
                 ? ContainsKeyedItems(value, field.Value)
                 : Contains(
-                    value, field.Value, isQuantity || field.Name is "requests" or "limits", isMap: field.Name is "labels" or "annotations");
+                    value, field.Value, isQuantity || field.Name is "requests" or "limits" or "sizeLimit" or "divisor",
+                    isMap: field.Name is "labels" or "annotations");
             if (!matches)
                 return false;
         }

@@ -12,6 +12,8 @@ namespace Raft.Operator.Planning.Objects;
 /// <summary>Builds the members' pod template, which complies with the <c>restricted</c> Pod Security Standard.</summary>
 internal static class PodTemplateBuilder
 {
+    public static readonly TimeSpan GracePeriod = TimeSpan.FromSeconds(30);
+
     /// <summary>Builds the template and adds its hash as an annotation.</summary>
     /// <param name="restartRequest">The latest request to restart all members; see <see cref="RestartRequest"/>.</param>
     public static V1PodTemplateSpec Build(RaftCluster cluster, string? restartRequest = null, string? image = null)
@@ -26,7 +28,7 @@ internal static class PodTemplateBuilder
                 Labels = labels,
                 Annotations = new Dictionary<string, string>(cluster.Spec.PodAnnotations ?? new Dictionary<string, string>()),
             },
-            Spec = PodSpec(cluster, image ?? ImageName.Of(cluster.Spec)),
+            Spec = PodAdditions.Apply(PodSpec(cluster, image ?? ImageName.Of(cluster.Spec)), cluster.Spec),
         };
         if (restartRequest is not null)
             template.Metadata.Annotations[Labels.RestartedAt] = restartRequest;
@@ -55,7 +57,8 @@ internal static class PodTemplateBuilder
         return Convert.ToHexStringLower(bytes)[..16];
     }
 
-    private static V1PodSpec PodSpec(RaftCluster cluster, string image)
+    /// <summary>Builds the pod without <see cref="PodAdditions"/>.</summary>
+    public static V1PodSpec PodSpec(RaftCluster cluster, string image)
     {
         var spec = cluster.Spec;
         return new V1PodSpec
@@ -63,7 +66,7 @@ internal static class PodTemplateBuilder
             ServiceAccountName = ClusterNames.Of(cluster).Cluster,
             AutomountServiceAccountToken = false,
             EnableServiceLinks = false,
-            TerminationGracePeriodSeconds = 30,
+            TerminationGracePeriodSeconds = (long)GracePeriod.TotalSeconds,
             PriorityClassName = spec.PriorityClassName,
             ImagePullSecrets = NullIfEmpty(spec.ImagePullSecrets),
             Affinity = PodPlacement.Affinity(cluster),

@@ -40,14 +40,14 @@ internal static class StatefulSetBuilder
     /// <summary>Returns the storage class in the claim template of an existing StatefulSet.</summary>
     public static string? StorageClass(V1StatefulSet statefulSet) => FindClaimTemplate(statefulSet)?.Spec?.StorageClassName;
 
-    private static V1PersistentVolumeClaim? FindClaimTemplate(V1StatefulSet statefulSet) =>
+    public static V1PersistentVolumeClaim? FindClaimTemplate(V1StatefulSet statefulSet) =>
         statefulSet.Spec?.VolumeClaimTemplates?.FirstOrDefault(claim => claim.Metadata?.Name == ClusterNames.ClaimTemplate);
 
     private static V1PersistentVolumeClaim ClaimTemplate(RaftCluster cluster, ResourceQuantity size) => new()
     {
         ApiVersion = "v1",
         Kind = "PersistentVolumeClaim",
-        Metadata = new V1ObjectMeta { Name = ClusterNames.ClaimTemplate, Labels = Labels.All(cluster) },
+        Metadata = ClaimMetadata.Template(cluster),
         Spec = new V1PersistentVolumeClaimSpec
         {
             AccessModes = ["ReadWriteOnce"],

@@ -51,6 +51,9 @@ internal sealed record ClusterObservation
     /// <summary>The warning events that explain why a pod is missing or does not start, by ordinal.</summary>
     public ImmutableDictionary<int, string> Warnings { get; init; } = ImmutableDictionary<int, string>.Empty;
 
+    /// <summary>The lost nodes, by the ordinals of their members.</summary>
+    public ImmutableDictionary<int, NodeOutage> Outages { get; init; } = ImmutableDictionary<int, NodeOutage>.Empty;
+
     public KubernetesFeatures Features { get; init; } = new();
 
     /// <summary>Whether the operator-wide limit on concurrent rolling updates allows this cluster to start its update.</summary>

@@ -18,6 +18,16 @@ internal sealed record NodeView(string Name, IDictionary<string, string> Labels,
     public bool Accepts(PlacementSpec? placement) => IsSelectedBy(placement)
         && Taints.All(taint => taint.Effect == "PreferNoSchedule" || placement?.Tolerations?.Any(each => Tolerates(each, taint)) == true);
 
+    public bool Satisfies(V1NodeSelectorRequirement requirement) =>
+        (requirement.OperatorProperty, Labels.TryGetValue(requirement.Key, out var value)) switch
+        {
+            ("In", var exists) => exists && requirement.Values.Contains(value),
+            ("NotIn", var exists) => !exists || !requirement.Values.Contains(value),
+            ("Exists", var exists) => exists,
+            ("DoesNotExist", var exists) => !exists,
+            _ => false,
+        };
+
     private static bool Tolerates(V1Toleration toleration, V1Taint taint) =>
         (string.IsNullOrEmpty(toleration.Key) || toleration.Key == taint.Key)
         && (string.IsNullOrEmpty(toleration.Effect) || toleration.Effect == taint.Effect)

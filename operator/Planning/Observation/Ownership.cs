@@ -28,10 +28,16 @@ internal sealed record Ownership(
     /// <summary>The reason the object is unsuitable for adoption, or null if no problem is known.</summary>
     public string? Problem { get; init; }
 
+    /// <inheritdoc cref="Labels.FindCreator"/>
+    public string? CreatedFor { get; init; }
+
     public static Ownership Of(IKubernetesObject<V1ObjectMeta> target) => new(
         target.ApiVersion, target.GetType().GetCustomAttribute<KubernetesEntityAttribute>()!.Kind, target.Metadata.Name, target.Metadata.Uid,
         target.Metadata.ResourceVersion, [.. target.Metadata.OwnerReferences ?? []], target.GetAnnotation(Labels.AdoptBy),
-        target.Metadata.DeletionTimestamp is not null);
+        target.Metadata.DeletionTimestamp is not null)
+    {
+        CreatedFor = Labels.FindCreator(target),
+    };
 
     public bool IsOwnedBy(RaftCluster cluster) => Controller?.Uid == cluster.Metadata.Uid;
 
@@ -39,6 +45,10 @@ internal sealed record Ownership(
     public bool IsLeftoverOf(RaftCluster cluster) =>
         Controller is { Kind: RaftCluster.KindName } owner && owner.Name == cluster.Metadata.Name && owner.Uid != cluster.Metadata.Uid;
 
-    /// <summary>Whether the object is usable, has no controller and is annotated for adoption by this cluster.</summary>
-    public bool CanBeAdoptedBy(RaftCluster cluster) => Problem is null && Controller is null && AdoptBy == cluster.Metadata.Name;
+    /// <summary>
+    /// Whether the object is usable, and either is annotated for adoption by this cluster, or was created for a cluster with this name and
+    /// has lost its owners, as in a restored namespace.
+    /// </summary>
+    public bool CanBeAdoptedBy(RaftCluster cluster) =>
+        Problem is null && Controller is null && (AdoptBy ?? (Owners.IsEmpty ? CreatedFor : null)) == cluster.Metadata.Name;
 }

@@ -16,6 +16,12 @@ internal static class PodTrouble
     /// <summary>Returns null if the pod is ready or starts normally.</summary>
     public static string? Describe(V1Pod pod, V1ContainerStatus? container, string? problem)
     {
+        if (ListContainers(pod).FirstOrDefault(HasFailed) is { Name: not ClusterNames.Container } added)
+        {
+            var detail = added.State.Waiting?.Message ?? added.State.Terminated?.Message;
+            return $"{problem} of container {added.Name} ({Shorten(detail)}); correct it in spec.podSpec";
+        }
+
         var waiting = container?.State?.Waiting;
         var unscheduled = pod.Status?.Conditions?.FirstOrDefault(condition => condition is { Type: "PodScheduled", Status: "False" });
         return (problem, FindCrash(container)) switch
@@ -30,11 +36,22 @@ internal static class PodTrouble
             (null, _) => null,
             _ when unscheduled?.Message?.Contains("PersistentVolumeClaim", StringComparison.Ordinal) == true =>
                 $"{problem} ({Shorten(unscheduled.Message)}); check spec.storage.storageClassName and its provisioner",
+            _ when unscheduled?.Message?.Contains("available persistent volumes", StringComparison.Ordinal) == true =>
+                $"{problem} ({Shorten(unscheduled.Message)}); create a persistent volume, or empty a released one and remove its claimRef",
             _ when unscheduled is not null =>
                 $"{problem} ({Shorten(unscheduled.Message)}); add a node, or correct spec.placement or spec.resources.requests",
             _ => $"{problem} ({Shorten(waiting?.Message ?? pod.Status?.Message)})",
         };
     }
+
+    /// <summary>Returns the containers, the server first, without the init containers that have completed.</summary>
+    public static IEnumerable<V1ContainerStatus> ListContainers(V1Pod pod) =>
+        (pod.Status?.ContainerStatuses ?? []).OrderBy(one => one.Name != ClusterNames.Container)
+            .Concat((pod.Status?.InitContainerStatuses ?? []).Where(one => one.State?.Terminated?.ExitCode != 0));
+
+    /// <summary>ContainerCreating and PodInitializing are part of a normal startup.</summary>
+    public static bool HasFailed(V1ContainerStatus container) =>
+        container.State is { Terminated: not null } or { Waiting.Reason: not (null or "ContainerCreating" or "PodInitializing") };
 
     /// <summary>Returns the failure of a container that has not started successfully since then.</summary>
     public static V1ContainerStateTerminated? FindCrash(V1ContainerStatus? container) =>

@@ -32,6 +32,9 @@ internal sealed record PodView
     /// <summary>Whether the node does not exist or is not ready; null if unknown.</summary>
     public bool? NodeLost { get; init; }
 
+    /// <summary>How long the pod stays on a lost node before Kubernetes evicts it, or null if it stays indefinitely.</summary>
+    public TimeSpan? OutageToleration { get; init; }
+
     public bool Ready { get; init; }
 
     public DateTimeOffset? ReadyChangedAt { get; init; }
@@ -65,7 +68,7 @@ internal sealed record PodView
     public bool Terminating => DeletionTimestamp is not null;
 
     /// <summary>Creates the view of a pod. Returns null if the pod does not belong to this cluster.</summary>
-    public static PodView? From(V1Pod pod, ClusterNames names, bool? nodeLost)
+    public static PodView? From(V1Pod pod, ClusterNames names)
     {
         if (names.PodOrdinal(pod.Metadata.Name) is not { } ordinal)
             return null;
@@ -82,7 +85,9 @@ internal sealed record PodView
             Image = pod.Spec?.Containers?.FirstOrDefault(container => container.Name == ClusterNames.Container)?.Image,
             Ip = pod.Status?.PodIP,
             Node = pod.Spec?.NodeName,
-            NodeLost = nodeLost,
+            OutageToleration = pod.Spec?.Tolerations?.FirstOrDefault(ToleratesOutage) is not { } toleration ? TimeSpan.Zero
+                : toleration.TolerationSeconds is { } seconds ? TimeSpan.FromSeconds(Math.Min(seconds, int.MaxValue))
+                : null,
             Ready = ready?.Status == "True",
             ReadyChangedAt = Utc(ready?.LastTransitionTime),
             CreatedAt = Utc(pod.Metadata.CreationTimestamp) ?? default,
@@ -97,21 +102,18 @@ internal sealed record PodView
         };
     }
 
-    private static DateTimeOffset? Utc(DateTime? time) =>
+    public static bool ToleratesOutage(V1Toleration toleration) =>
+        toleration is { Key: null or "" or "node.kubernetes.io/unreachable", Effect: null or "" or "NoExecute" };
+
+    public static DateTimeOffset? Utc(DateTime? time) =>
         time is { } known ? new DateTimeOffset(DateTime.SpecifyKind(known, DateTimeKind.Utc)) : null;
 
     private static string? ProblemOf(V1Pod pod)
     {
         if (pod.Status?.Phase is "Failed" or "Succeeded")
             return pod.Status.Reason ?? pod.Status.Phase;
-        foreach (var status in pod.Status?.ContainerStatuses ?? [])
-        {
-            // ContainerCreating and PodInitializing are part of a normal startup.
-            if (status.State?.Waiting?.Reason is { } waiting and not ("ContainerCreating" or "PodInitializing"))
-                return waiting;
-            if (status.State?.Terminated is { } terminated)
-                return terminated.Reason ?? "Terminated";
-        }
+        if (PodTrouble.ListContainers(pod).FirstOrDefault(PodTrouble.HasFailed)?.State is { } failed)
+            return failed.Waiting?.Reason ?? failed.Terminated.Reason ?? "Terminated";
 
         return pod.Status?.Conditions?.FirstOrDefault(condition => condition is { Type: "PodScheduled", Status: "False" })?.Reason;
     }

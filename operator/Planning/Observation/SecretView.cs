@@ -30,6 +30,9 @@ internal sealed record SecretView
     /// <summary>Why the Secret cannot be used as a CA. Set only for Secrets that are annotated for adoption.</summary>
     public string? AuthorityProblem { get; init; }
 
+    /// <summary>Whether the Secret lacks the annotations in <see cref="Labels.Unpruned"/>.</summary>
+    public bool CanBePruned { get; init; }
+
     public required Ownership Ownership { get; init; }
 }
 

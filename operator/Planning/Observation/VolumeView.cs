@@ -2,6 +2,7 @@
 
 using k8s.Models;
 using Raft.Operator.Api;
+using Raft.Operator.Planning.Objects;
 
 namespace Raft.Operator.Planning.Observation;
 
@@ -56,6 +57,8 @@ internal sealed record VolumeView
 
     public bool Terminating { get; init; }
 
+    public ClaimMetadata? Metadata { get; init; }
+
     /// <summary>UID of the RaftCluster that owns the PVC. Kubernetes deletes the PVC together with its owner.</summary>
     public string? OwnerUid { get; init; }
 
@@ -76,6 +79,7 @@ internal sealed record VolumeView
             Capacity = claim.Status?.Capacity?.TryGetValue("storage", out var capacity) == true ? capacity : null,
             StorageClass = claim.Spec?.StorageClassName,
             PersistentVolume = claim.Status?.Phase is "Bound" or "Lost" ? claim.Spec?.VolumeName : null,
+            Metadata = ClaimMetadata.Of(claim.Metadata),
             Terminating = claim.Metadata.DeletionTimestamp is not null,
             OwnerUid = claim.Metadata.OwnerReferences?.FirstOrDefault(owner => owner.Kind == RaftCluster.KindName)?.Uid,
         };

@@ -17,8 +17,7 @@ internal sealed record PlanPreview(IReadOnlyList<PreviewedStep> Steps, int Lowes
 {
     private const int StepsMax = 500;
 
-    /// <summary>The rules that need no access to Secrets.</summary>
-    private static readonly ImmutableArray<Rule> KnownRules = [.. Planner.Rules.Where(rule => rule.Name != "certificates")];
+    private static readonly ImmutableArray<Rule> KnownRules = [.. Planner.Rules.Where(rule => !rule.ReadsSecrets)];
 
     public int Restarts => Steps.Count(step => step.Action == nameof(Step.DeletePod));
 

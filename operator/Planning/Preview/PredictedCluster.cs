@@ -75,6 +75,8 @@ internal sealed class PredictedCluster(RaftCluster cluster, ClusterObservation o
             case Step.AdoptVolumeClaim adopt:
                 Change(adopt.Name, volume => volume with { ClusterUid = cluster.Uid(), OwnerUid = adopt.Owned ? cluster.Uid() : null });
                 break;
+            case Step.UpdateClaimMetadata update: Change(update.Name, volume => volume with { Metadata = null }); break;
+            case Step.RecordHistory history: cluster.SetAnnotation(Labels.History, history.Value); break;
             case UpgradeStep.VerifyCanary verify:
                 Change(verify.Volume.Name, volume => volume with { Verification = $"{verify.Canary.Uid} {CanaryVerdict.Agrees}" });
                 break;
@@ -109,7 +111,7 @@ internal sealed class PredictedCluster(RaftCluster cluster, ClusterObservation o
                 continue;
             _volumes.TryAdd(claim, new() { Ordinal = ordinal, Name = claim, Uid = $"{++_lastId}", ClusterUid = cluster.Uid() });
             var metadata = new V1ObjectMeta { Name = name, Uid = $"{++_lastId}", Annotations = template.Annotations };
-            var pod = PodView.From(new() { Metadata = metadata, Spec = spec.Template.Spec }, _names, nodeLost: null)!;
+            var pod = PodView.From(new() { Metadata = metadata, Spec = spec.Template.Spec }, _names)!;
             _pods[name] = pod with { Ready = _volumes[claim].MemberId is not null, CreatedAt = now };
         }
     }

@@ -19,7 +19,8 @@ internal static class BootstrapCheckRule
 
     public static AgentProblem? FindExistingData(ClusterView view)
     {
-        if (view.ClusterId is not null || view.Desired.Cluster.Spec.Bootstrap is null or { Backup.Optional: true })
+        if (view.ClusterId is not null || view.Desired.Cluster.Spec.Bootstrap is null or { Backup.Optional: true }
+            || HistoryRule.HasBootstrapped(view))
             return null;
         var names = view.Desired.Names;
         var used = view.Slots.FirstOrDefault(

@@ -42,6 +42,14 @@ internal sealed record BackupSummary(ClusterBackupStatus Status)
         };
     }
 
+    /// <summary>Returns what the stores have archived before the cluster's recoveries, or null if there is nothing.</summary>
+    public static List<RecoverableRangeStatus>? FindFormerRanges(ClusterView view) =>
+        view.Observation.Backups.Stores.SelectMany(store => store.Status.Clusters ?? [])
+            .Where(stored => stored.Namespace == view.Desired.Names.Namespace)
+            .Where(stored => view.Status.FormerClusterIds?.Contains(stored.ClusterId) == true)
+            .Select(stored => stored.Recoverable).OfType<RecoverableRangeStatus>().Distinct().OrderBy(range => range.From).ToList()
+            is { Count: > 0 } ranges ? ranges : null;
+
     public IEnumerable<ClusterCondition> CreateConditions(RaftCluster cluster, DateTime now)
     {
         var (previous, generation) = (cluster.Status?.Conditions, cluster.Metadata.Generation);

@@ -127,6 +127,8 @@ internal static class ConditionReport
             view.Slots.Where(slot => slot.Ailment is not null).Select(slot => $"{slot.Name}: {slot.Ailment!.Description}; "));
         if (quorumProblem is not null)
             return new Finding(true, "NoQuorum", sick + quorumProblem);
+        if (QuorumRule.DescribeOutages(view) is { } outages)
+            return new Finding(true, "NodeDown", $"{sick}{CountHealthy(view)}; {outages}");
         if (sick.Length > 0)
             return new Finding(true, "MemberSick", sick + CountHealthy(view));
         if (incomplete.Count == 0)

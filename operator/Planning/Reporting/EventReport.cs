@@ -24,9 +24,12 @@ internal static class EventReport
         ConditionTypes.EarlierBackups, ConditionTypes.VolumeAtRisk,
     ];
 
-    // Every step already publishes its own event, so events for these conditions would be redundant.
-    private static readonly HashSet<string> CoveredBySteps =
-        [ConditionTypes.Progressing, ConditionTypes.Restoring, ConditionTypes.RecoveryProposed, ConditionTypes.UpToDate];
+    // The events of steps and of other conditions already cover these conditions.
+    private static readonly HashSet<string> Redundant =
+    [
+        ConditionTypes.Progressing, ConditionTypes.Restoring, ConditionTypes.RecoveryProposed, ConditionTypes.UpToDate,
+        ConditionTypes.Ready, ConditionTypes.Reconciling, ConditionTypes.Stalled,
+    ];
 
     /// <summary>Returns the events for the condition changes between two successive statuses.</summary>
     public static IEnumerable<ClusterEvent> Compare(RaftClusterStatus? before, RaftClusterStatus after)
@@ -36,7 +39,7 @@ internal static class EventReport
 
         foreach (var condition in after.Conditions ?? [])
         {
-            if (CoveredBySteps.Contains(condition.Type))
+            if (Redundant.Contains(condition.Type))
                 continue;
             var previous = before?.Conditions?.FirstOrDefault(other => other.Type == condition.Type);
             if (!IsWorthAnEvent(previous, condition) || IsExpected(condition, after.Phase))

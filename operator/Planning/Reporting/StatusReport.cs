@@ -12,6 +12,8 @@ internal static class StatusReport
     public static RaftClusterStatus Create(ClusterView view, Rule rule, Step step)
     {
         var conditions = ConditionReport.Create(view, rule, step);
+        conditions.AddRange(ReadinessReport.Create(view, rule, step, conditions)
+            .ToConditions(view.Status.Conditions, view.Desired.Cluster.Metadata.Generation, view.Now.UtcDateTime));
         var backups = BackupSummary.Create(view.Observation.Backups, view.Status.ClusterId);
         conditions.AddRange(backups?.CreateConditions(view.Desired.Cluster, view.Now.UtcDateTime) ?? []);
         var upgrade = UpgradeRule.Advance(view);
@@ -42,8 +44,8 @@ internal static class StatusReport
                 : view.Upgrade.CurrentImage,
             ClusterVersion = view.Upgrade.ClusterVersion,
             Upgrade = upgrade,
-            RebalancedAt = PlacementRule.FindRoundStart(view, restartsMember: rule.Decide == PlacementRule.Rebalance),
-            Backup = backups?.Status,
+            RebalancedAt = PlacementRule.FindRoundStart(view, restartsMember: rule.MovesMembers),
+            Backup = backups is null ? null : backups.Status with { Former = BackupSummary.FindFormerRanges(view) },
             Conditions = conditions,
         };
     }

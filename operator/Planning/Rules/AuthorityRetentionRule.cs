@@ -22,7 +22,7 @@ internal static class AuthorityRetentionRule
             from secret in view.Observation.Secrets
             let owners = secret.Ownership.Owners
             let missing = volumes.FindAll(volume => owners.All(owner => owner.Uid != volume.Uid))
-            where IsAuthority(view, secret.Name) && missing.Count > 0
+            where IsAuthority(view, secret.Name) && (missing.Count > 0 || secret.CanBePruned)
             select new Step.RetainAuthority(
                 $"{secret.Name} will be retained with the volumes", secret.Ownership, [.. owners, .. missing.Select(ToOwner)]));
     }

@@ -57,6 +57,7 @@ internal static class BootstrapRule
             $"cluster {identity.ClusterId} exists", identity.ClusterId, MemberId.Parse(view.Status.FirstMemberId) ?? identity.MemberId)
         {
             IsNewIdentity = view.ClusterId is null,
+            FormerIds = HistoryRule.FindFormerIds(view, identity.ClusterId),
             StartsMirror = view.Desired.Cluster.Spec.Bootstrap?.Etcd is not null && view is { ClusterId: not null, Status.Bootstrap: null },
         };
     }

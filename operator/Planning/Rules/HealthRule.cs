@@ -13,7 +13,7 @@ internal static class HealthRule
             && slot is not { IsVoter: true, Healthy: true, CaughtUp: true });
         if (unhealthy is null)
             return null;
-        var problem = unhealthy.Ailment?.Description ?? unhealthy.Trouble ?? unhealthy.Pod switch
+        var problem = LostPodRule.DescribeOutage(view, unhealthy) ?? unhealthy.Ailment?.Description ?? unhealthy.Trouble ?? unhealthy.Pod switch
         {
             null => "the pod does not exist",
             { Ready: false } => "the pod is not ready",

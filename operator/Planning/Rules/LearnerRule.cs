@@ -31,7 +31,8 @@ internal static class LearnerRule
 
         if (slot.Identity is not { } identity)
         {
-            var problem = slot.Trouble ?? (slot.Probe as MemberProbe.Unreachable)?.Reason ?? "its pod is being deleted";
+            var problem = LostPodRule.DescribeOutage(view, slot)
+                ?? slot.Trouble ?? (slot.Probe as MemberProbe.Unreachable)?.Reason ?? "its pod is being deleted";
             return LostPodRule.IsLost(view, slot)
                 ? Remove(learner, slot, "was on a lost node")
                 : new Step.Wait($"learner {slot.Name} is not responding: {problem}", RequeueIntervals.Short);

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using Raft.Operator.Planning.Objects;
+using Raft.Operator.Planning.Observation;
+
 namespace Raft.Operator.Planning.Rules;
 
 /// <summary>
@@ -10,7 +13,7 @@ internal static class LostPodRule
 {
     public static Step? Decide(ClusterView view)
     {
-        if (view.Slots.FirstOrDefault(slot => IsLost(view, slot)) is not { Pod: { } pod } lost)
+        if (view.Slots.FirstOrDefault(slot => IsLost(view, slot) && !IsLeftToOthers(view, slot)) is not { Pod: { } pod } lost)
             return null;
         if (lost.Member is { } member)
         {
@@ -26,8 +29,46 @@ internal static class LostPodRule
             : new Step.DeletePod($"{lost.Name} is on the lost node {pod.Node}", pod.Name, pod.Uid, Force: true);
     }
 
-    /// <summary>Whether the pod's node is lost and its deletion is overdue by at least <c>spec.recovery.lostPodSeconds</c>.</summary>
-    public static bool IsLost(ClusterView view, MemberSlot slot) =>
-        slot.Pod is { DeletionTimestamp: { } deletion, NodeLost: true }
-        && view.Now >= deletion + TimeSpan.FromSeconds(view.Desired.Cluster.Spec.Recovery.LostPodSeconds);
+    /// <summary>
+    /// Whether the pod's node is lost, and either its deletion is overdue by <c>spec.recovery.lostPodSeconds</c> or a user has requested the
+    /// replacement.
+    /// </summary>
+    public static bool IsLost(ClusterView view, MemberSlot slot) => slot.Pod is { NodeLost: true } pod
+        && (pod.ReplacementRequested || view.Now >= pod.DeletionTimestamp + Patience(view));
+
+    /// <summary>Says that the slot's node is down, what happens next, and how to speed that up. Returns null if it is not down.</summary>
+    public static string? DescribeOutage(ClusterView view, MemberSlot slot)
+    {
+        if (FindOutage(view, slot) is not { } outage)
+            return null;
+
+        var replace = $"kubectl raft replace -n {view.Desired.Names.Namespace} {slot.Name}";
+        var shortcut = outage.HasLocalVolume || outage.Since is null
+            ? view.CanRemove(slot) ? $". To replace it now: {replace}" : ""
+            : ". If you are sure that the node is powered off, the pod can move now and keep its volume: "
+                + $"kubectl taint node {outage.Node} node.kubernetes.io/out-of-service=nodeshutdown:NoExecute";
+        var replacesAt = (slot.Pod?.DeletionTimestamp ?? outage.EvictsAt + PodTemplateBuilder.GracePeriod) + Patience(view);
+        var next = slot switch
+        {
+            { Member: null } when view.MembersKnown => "the pod has no member, and waits for the node",
+            _ when !view.CanRemove(slot) => "too few other members are healthy to replace the member, so the operator waits for the node",
+            _ when outage.LacksSpareVolume =>
+                "its volume is local, and no other node can provide one, so the operator waits for the node or a spare volume",
+            { Pod.Node: null } => "its volume is local, so the operator waits for the node",
+            _ when replacesAt is null => "the pod tolerates this, so the operator waits for the node",
+            _ => $"unless it returns, the operator replaces the member and its volume at about {replacesAt:u}",
+        };
+        return $"node {outage.Node} {(outage.Since is { } since ? $"has been down since {since:u}" : "no longer exists")}; {next}{shortcut}";
+    }
+
+    private static TimeSpan Patience(ClusterView view) => TimeSpan.FromSeconds(view.Desired.Cluster.Spec.Recovery.LostPodSeconds);
+
+    private static NodeOutage? FindOutage(ClusterView view, MemberSlot slot) => view.Observation.Outages.GetValueOrDefault(slot.Ordinal);
+
+    /// <summary>
+    /// <see cref="DamagedMemberRule"/> removes a member on request, because it first retains the volume. A member that cannot be replaced
+    /// stays, because its data counts towards the quorum again when the node returns.
+    /// </summary>
+    private static bool IsLeftToOthers(ClusterView view, MemberSlot slot) => slot.Member is not null
+        && (slot.Pod!.ReplacementRequested || (slot.Ordinal < view.Desired.Replicas && FindOutage(view, slot)?.LacksSpareVolume == true));
 }

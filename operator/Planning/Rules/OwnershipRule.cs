@@ -21,7 +21,7 @@ internal static class OwnershipRule
         {
             null => null,
             { Terminating: false } adoptable when adoptable.CanBeAdoptedBy(cluster) => new Step.AdoptObject(
-                $"adopting {adoptable.Kind} {adoptable.Name}, which is annotated or retained for this cluster", adoptable),
+                $"adopting {adoptable.Kind} {adoptable.Name}, which is meant for this cluster", adoptable),
             var leftover => new Step.Wait($"the previous {leftover.Kind} {leftover.Name} is still being deleted", RequeueIntervals.Short),
         };
     }

@@ -10,11 +10,21 @@ internal static class QuorumRule
     public static Step? Decide(ClusterView view) =>
         FindProblem(view) is { } problem ? new Step.Wait(problem, RequeueIntervals.Short) : null;
 
+    /// <summary>Describes the members whose nodes are down, or returns null if there are none.</summary>
+    public static string? DescribeOutages(ClusterView view) => view.Observation.Outages.IsEmpty ? null : string.Join("; ",
+        from slot in view.Slots
+        let outage = LostPodRule.DescribeOutage(view, slot)
+        where outage is not null
+        select $"{slot.Name}: {outage}");
+
     /// <summary>Returns the reason the cluster has no quorum, or null if it has one.</summary>
     public static string? FindProblem(ClusterView view)
     {
         if (view.Observation.Members is MemberList.Unknown unknown)
         {
+            if (DescribeOutages(view) is { } outages)
+                return outages;
+
             return view.Slots.FirstOrDefault(slot => slot.Trouble is not null) is { } down
                 ? $"{down.Name} is not running: {down.Trouble}"
                 : $"the member list is unavailable: {unknown.Reason}";

@@ -65,6 +65,7 @@ internal static class ScaleOutRule
 
     private static string DescribeProblem(MemberSlot vacant, ClusterView view) => vacant switch
     {
+        _ when LostPodRule.DescribeOutage(view, vacant) is { } outage => outage,
         { Trouble: { } trouble } => trouble,
         { Pod: null } => "the pod does not exist",
         { Volume.Terminating: true } => "its previous volume is being deleted",

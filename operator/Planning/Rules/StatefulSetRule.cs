@@ -43,7 +43,7 @@ internal static class StatefulSetRule
 
         Step? Update(V1PodTemplateSpec template)
         {
-            // Keep the existing size, because the claim template is immutable. VolumeExpansionRule recreates the StatefulSet to change it.
+            // Keep the existing size, because the claim template is immutable. ClaimRule recreates the StatefulSet to change it.
             var size = StatefulSetBuilder.ClaimSize(existing) ?? desired.StorageSize;
             var target = desired.StatefulSet(view.StatefulSetReplicas, WithFencing(template), size);
             return Differs(target, existing)

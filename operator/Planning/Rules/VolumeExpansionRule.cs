@@ -1,13 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 
-using Raft.Operator.Planning.Objects;
 using Raft.Operator.Planning.Observation;
 
 namespace Raft.Operator.Planning.Rules;
 
 /// <summary>
 /// Expands the volumes. This rule does not require a quorum, because a full disk may have caused the outage. The PVCs are expanded one by
-/// one, and then the StatefulSet is recreated so that future PVCs get the new size. The process can safely be interrupted at any point.
+/// one, and then <see cref="ClaimRule"/> gives future PVCs the new size. The process can safely be interrupted at any point.
 /// </summary>
 internal static class VolumeExpansionRule
 {
@@ -17,17 +16,6 @@ internal static class VolumeExpansionRule
         return view.Deferred.FirstDue(FindSmallClaims(view).Where(volume => volume.Expandable != false).Select(
             claim => new Step.ResizeVolume($"expanding {claim.Name} from {claim.Requested} to {size}", claim.Name, claim.Uid, size)));
     }
-
-    /// <summary>Recreates the StatefulSet to change its immutable claim template. The pods are orphaned and keep running.</summary>
-    public static Step? ReplaceClaimTemplate(ClusterView view) =>
-        view.Observation.StatefulSet is { } existing
-        && StatefulSetBuilder.ClaimSize(existing) is { } size
-        && size.ToDecimal() < view.Desired.StorageSize.ToDecimal()
-        && !FindSmallClaims(view).Any()
-            ? new Step.RecreateStatefulSet(
-                $"recreating the StatefulSet with a volume size of {view.Desired.StorageSize}; the pods continue to run",
-                existing.Metadata.Name, existing.Metadata.Uid)
-            : null;
 
     /// <summary>Returns the PVCs that request less storage than the spec requires.</summary>
     public static IEnumerable<VolumeView> FindSmallClaims(ClusterView view) => view.Observation.Volumes.Where(volume =>

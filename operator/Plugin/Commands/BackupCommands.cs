@@ -2,6 +2,7 @@
 
 using System.CommandLine;
 using k8s.Models;
+using Raft.AgentApi;
 using Raft.Operator.Api;
 using Raft.Operator.Planning.Reporting;
 using Raft.Operator.Plugin.Runtime;
@@ -51,11 +52,37 @@ internal static class BackupCommands
         var name = call.Get(Flags.Cluster);
         var backups = (await call.Api.ListAsync<RaftBackup>()).Where(backup => name is null || backup.Spec.ClusterRef.Name == name)
             .OrderBy(backup => backup.CreationTimestamp()).ToList();
-        if (backups.Count == 0 && name is not null)
+        var stores = await call.Api.TryListAsync<RaftBackupStore>();
+        var stored = StoredState.List(stores).FindAll(state => name is null || state.Cluster.Name == name);
+        foreach (var store in stores.Where(store => store.Status.ProbedAt is null))
+            await Console.Error.WriteLineAsync($"warning: store {store.Name()} is not listed yet; see `kubectl get raftbackupstores`");
+        if (backups.Count + stored.Count == 0 && name is not null)
             await call.GetClusterAsync(); // reports a wrong name
-        if (call.TryPrint(new { ApiVersion = "v1", Kind = "List", Items = backups }))
+        if (call.TryPrint(new { ApiVersion = "v1", Kind = "List", Items = backups, Stored = stored is [] ? null : stored }))
             return;
 
+        // The stores also have the backups whose resources are gone.
+        var known = backups.Select(backup => (backup.Status.Store, BackupLocation.TryParse(backup.Status.Path)?.Cluster)).ToList();
+        stored.RemoveAll(state => state.Cluster.Backups <= known.Count(one =>
+            one == (state.Store, new ClusterLocation(state.Cluster.Namespace, state.Cluster.Name, state.Cluster.ClusterId))));
+        if (backups.Count > 0 || stored.Count == 0)
+            PrintResources(backups);
+        if (backups.Count > 0 && stored.Count > 0)
+            Console.WriteLine();
+        if (stored.Count > 0)
+            PrintStored(stored);
+    }
+
+    private static void PrintStored(List<StoredState> stored) => Terminal.Table(
+        ["STORE", "NAMESPACE", "CLUSTER", "ID", "BACKUPS", "NEWEST", "KEYS", "RECOVERABLE"],
+        stored.Select(one => new object?[]
+        {
+            one.Store, one.Cluster.Namespace, one.Cluster.Name, one.Cluster.ClusterId, one.Cluster.Backups,
+            TimeText.Format(one.Cluster.LastBackupAt), one.Cluster.Keys, one.Cluster.Problem ?? TimeText.Format(one.Cluster.Recoverable),
+        }));
+
+    private static void PrintResources(List<RaftBackup> backups)
+    {
         Terminal.Table(["NAME", "CLUSTER", "STORE", "COMPLETED", "REVISION", "KEYS", "SIZE", "STATE"], backups.Select(one => new object?[]
         {
             one.Name(), one.Spec.ClusterRef.Name, one.Spec.StoreRef.Name, TimeText.Format(one.Status.CompletedAt),

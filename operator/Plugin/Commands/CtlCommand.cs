@@ -11,7 +11,7 @@ internal static class CtlCommand
     private static readonly (string Variable, string File)[] Files = [("CACERT", "ca.crt"), ("CERT", "tls.crt"), ("KEY", "tls.key")];
 
     public static Command Create(string[] arguments) =>
-        new Command("ctl", "Run etcdctl with the arguments after --, connected to the leader.") { Flags.Cluster, MemberTunnel.SecretFlag }
+        new Command("ctl", "Run etcdctl with the arguments after --, connected to a member.") { Flags.Cluster, MemberTunnel.SecretFlag }
             .Running(call => RunAsync(call, arguments));
 
     private static async Task RunAsync(Invocation call, string[] arguments)
@@ -21,7 +21,8 @@ internal static class CtlCommand
 
         using var tunnel = await MemberTunnel.OpenAsync(call, await call.GetClusterAsync());
         var start = new ProcessStartInfo("etcdctl", arguments);
-        start.Environment["ETCDCTL_ENDPOINTS"] = $"{(tunnel.Secret is null ? "http" : "https")}://127.0.0.1:{tunnel.Forward.Port}";
+        using var relay = tunnel.Secret is null ? null : new TlsRelay(tunnel, call.Stop);
+        start.Environment["ETCDCTL_ENDPOINTS"] = $"{(relay is null ? "http" : "https")}://127.0.0.1:{relay?.Port ?? tunnel.Forward.Port}";
         if (tunnel.Login is var (user, password))
             start.Environment["ETCDCTL_USER"] = $"{user}:{password}";
 
@@ -31,13 +32,13 @@ internal static class CtlCommand
             foreach (var (variable, file) in Files)
             {
                 start.Environment.Remove($"ETCDCTL_{variable}");
-                if (tunnel.Secret?.Data[file] is not { } content)
+                if (relay?.Files[file] is not { } content)
                     continue;
                 var path = start.Environment[$"ETCDCTL_{variable}"] = Path.Combine(folder.FullName, file);
                 await File.WriteAllBytesAsync(path, content, call.Stop);
             }
 
-            using var process = ResourceApi.Start(start);
+            using var process = Kubectl.Start(start);
             await using var interruption = call.Stop.Register(process.Kill);
             await process.WaitForExitAsync(CancellationToken.None);
             call.ExitCode = process.ExitCode;

@@ -45,6 +45,8 @@ internal static class MemberCommands
         if (others == 0)
             throw new PluginException($"no other healthy member has the data of {name}; add or repair members first");
 
+        if (Invocation.Condition(cluster, ConditionTypes.Degraded) is { Reason: "NodeDown" } outage)
+            await Console.Error.WriteLineAsync($"warning: {Terminal.Clean(outage.Message.Split(". To replace it now")[0])}");
         call.Confirm($"{name} loses its PVC, and copies the data from the other members. Healthy other members: {others}.");
         if (await call.AnnotateAsync<V1Pod>(name, Labels.Replace, "true"))
             await WaitAsync(call, cluster, member => member.Id == id, $"{name} has been replaced.");

@@ -142,7 +142,7 @@ internal static class PlanCommand
         {
             StatefulSet = await api.FindAsync<V1StatefulSet>(names.StatefulSet),
             Objects = [.. objects.OfType<IKubernetesObject<V1ObjectMeta>>()],
-            Pods = [.. pods.Select(pod => PodView.From(pod, names, nodeLost: null)).OfType<PodView>()],
+            Pods = [.. pods.Select(pod => PodView.From(pod, names)).OfType<PodView>()],
             Volumes = [.. claims.Select(claim => VolumeView.From(claim, names)).OfType<VolumeView>()],
             Features = new(PolicyV1: true, UnhealthyPodEvictionPolicy: budget?.Spec.UnhealthyPodEvictionPolicy is not null),
         };

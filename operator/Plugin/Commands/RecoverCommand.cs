@@ -42,12 +42,17 @@ internal static class RecoverCommand
 
         await call.WaitAsync<RaftCluster>(name, current => current.Status.Recovery?.State switch
         {
+            RecoveryStates.Rebuilding when Invocation.Condition(current, ConditionTypes.Available)?.Status == true => null,
             RecoveryStates.Done => null,
             null or RecoveryStates.None or RecoveryStates.Proposed when current.GetAnnotation(Labels.ApproveRecovery) is null =>
                 throw new PluginException("the cluster has changed since the proposal; run the command again"),
             _ => Invocation.Activity(current),
         });
-        call.Say($"{name} has recovered. Restart applications that hold locks or leases, and take a backup.");
+        call.Say($"{name} accepts writes again. Restart applications that hold locks or leases, and take a backup.");
+        call.Say("Waiting for the other members. You can interrupt this; the operator continues.");
+        await call.WaitAsync<RaftCluster>(
+            name, current => current.Status.Recovery?.State == RecoveryStates.Done ? null : Invocation.Activity(current));
+        call.Say($"{name} has recovered.");
     }
 
     /// <summary>Returns the proposal once the condition describes it.</summary>

@@ -79,9 +79,8 @@ internal sealed class ReportCommand(Invocation call, RaftCluster cluster, ZipArc
 
     private async Task<string> ReadOperatorLogAsync()
     {
-        var pods = await call.Api.Client.CoreV1.ListPodForAllNamespacesAsync(
-            labelSelector: "app.kubernetes.io/name=raft-operator", cancellationToken: call.Stop);
-        var lines = (await Task.WhenAll(pods.Items.Select(ReadLogsAsync))).SelectMany(log => log.Split('\n'));
+        var pods = await OperatorPods.FindAsync(call) ?? throw new PluginException("you may not list the pods of all namespaces");
+        var lines = (await Task.WhenAll(pods.Select(ReadLogsAsync))).SelectMany(log => log.Split('\n'));
         return string.Join('\n', lines.Where(line => line.Contains($"{cluster.Namespace()}/{cluster.Name()}", StringComparison.Ordinal)));
     }
 

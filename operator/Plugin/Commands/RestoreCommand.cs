@@ -1,22 +1,26 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using System.CommandLine;
+using System.Text.RegularExpressions;
 using k8s.Models;
 using Raft.Operator.Api;
+using Raft.Operator.Planning;
 using Raft.Operator.Plugin.Runtime;
 
 namespace Raft.Operator.Plugin.Commands;
 
-internal static class RestoreCommand
+internal static partial class RestoreCommand
 {
     private static readonly Option<string> To = new("--to") { Description = "The time to restore: \"5m ago\" or 2026-12-17T01:30:00Z." };
     private static readonly Option<long?> Revision = new("--revision") { Description = "The last revision to restore." };
     private static readonly Option<string> Backup = new("--backup") { Description = "The RaftBackup to start from." };
+    private static readonly Option<string> ClusterId = new("--cluster-id") { Description = "An ID from `kubectl raft backups`." };
+    private static readonly Option<string> Image = new("--image") { Description = "The image and tag. Default: those of the original." };
     private static readonly Option<string> Name = new("--name") { Description = "The new RaftCluster. Default: CLUSTER-restored." };
 
     public static Command Create() => new Command("restore", "Restore a cluster's data into a new one. The original does not change.")
     {
-        Flags.Cluster, To, Revision, Backup, Name, Flags.Store, Flags.Yes,
+        Flags.Cluster, To, Revision, Backup, ClusterId, Image, Name, Flags.Store, Flags.Yes,
     }.Changing(RunAsync);
 
     private static async Task RunAsync(Invocation call)
@@ -25,25 +29,28 @@ internal static class RestoreCommand
         if (time is not null && call.Get(Revision) is not null)
             throw new PluginException("give either --to or --revision");
 
-        var source = await call.GetClusterAsync();
-        var name = call.Get(Name) ?? $"{source.Name()}-restored";
+        var backup = call.Get(Backup) is { } named ? await call.Api.GetAsync<RaftBackup>(named) : null;
+        var source = await FindSourceAsync(call, call.Get(Flags.Cluster) ?? backup?.Spec.ClusterRef.Name);
+        var origins = new RestoreOrigins(call, time, call.Get(ClusterId));
+        var origin = backup is not null ? new BackupBootstrapSpec { Name = backup.Name() }
+            : source is not null ? await origins.FindAsync(source)
+            : await origins.FindLostAsync(call.Get(Flags.Cluster));
+        var name = call.Get(Name) ?? $"{source?.Name() ?? origin.ClusterName ?? backup?.Spec.ClusterRef.Name}-restored";
         if (!call.Get(Flags.DryRun) && await call.Api.FindAsync<RaftCluster>(name) is not null)
             throw new PluginException($"RaftCluster {name} exists, and a restore never overwrites data; choose another --name");
-        if (time is not null && call.Get(Backup) is null && call.Get(Flags.Store) is null)
-            await AwaitArchiveAsync(call, source, time.Value);
 
-        var origin = call.Get(Backup) is { } backup
-            ? new BackupBootstrapSpec { Name = (await call.Api.GetAsync<RaftBackup>(backup)).Name() }
-            : new()
-            {
-                StoreRef = await BackupCommands.SelectStoreAsync(call, source),
-                ClusterName = source.Name(),
-                ClusterId = source.Status.ClusterId,
-            };
         origin.Target = time is null && call.Get(Revision) is null ? null : new() { Time = time, Revision = call.Get(Revision) };
 
         // The copy must not take over the addresses of the original, and its members need certificates for their own names.
-        var spec = source.Spec;
+        var spec = source?.Spec ?? new();
+        if ((call.Get(Image) ?? (source is null ? await GuessImageAsync(call) : null)) is { } image)
+        {
+            spec.Version = ImageName.VersionOf(image) ?? throw new PluginException($"the image '{image}' needs a tag");
+            spec.Image = image[..^(spec.Version.Length + 1)];
+        }
+
+        if (source is null)
+            await Console.Error.WriteLineAsync($"warning: {name} gets default settings and {ImageName.Of(spec)}; see --dry-run");
         (spec.Bootstrap, spec.Paused, spec.RestartAt, spec.ClientService) = (new() { Backup = origin }, false, null, null);
         spec.Tls = new() { Enabled = spec.Tls.Enabled, CertificateDays = spec.Tls.CertificateDays, AuthorityDays = spec.Tls.AuthorityDays };
         if (!await call.CreateAsync<RaftCluster>(name, spec))
@@ -57,18 +64,19 @@ internal static class RestoreCommand
         call.Say($"{name} is available at {name}-client:2379{state}. {restored.Status.Bootstrap?.Warning}");
     }
 
-    /// <summary>Checks that the archive covers a time. The status lags behind, so a recent time gets a moment to appear in it.</summary>
-    private static Task<RaftCluster> AwaitArchiveAsync(Invocation call, RaftCluster source, DateTime time) =>
-        call.WaitAsync<RaftCluster>(source.Name(), cluster =>
-        {
-            var isArchiving = Invocation.Condition(cluster, BackupConditionTypes.Archiving)?.Status == true;
-            return cluster.Status.Backup?.Recoverable switch
-            {
-                { } range when range.From <= time && time <= range.To => null,
-                var range when isArchiving && !(time < range?.From) => "waiting for the log archive to reach that time",
-                { From: not null } range => throw new PluginException(
-                    $"{TimeText.Format(time)} is outside the archive: {TimeText.Format(range.From)} to {TimeText.Format(range.To)}"),
-                _ => throw new PluginException($"{source.Name()} has no log archive; use --backup, or name an archive's --store"),
-            };
-        });
+    /// <summary>Returns null if the cluster no longer exists.</summary>
+    private static async Task<RaftCluster?> FindSourceAsync(Invocation call, string? name) =>
+        name is not null ? await call.Api.FindAsync<RaftCluster>(name)
+        : await call.Api.ListAsync<RaftCluster>() is [] ? null
+        : await call.GetClusterAsync();
+
+    /// <summary>Backups do not name an image. A released operator has the same registry and tag as its datastore.</summary>
+    private static async Task<string> GuessImageAsync(Invocation call) =>
+        (await call.Api.ListAsync<RaftCluster>()).Select(cluster => ImageName.Of(cluster.Spec)).FirstOrDefault()
+        ?? (await OperatorPods.FindAsync(call) ?? []).SelectMany(pod => pod.Spec.Containers)
+            .Select(one => ReleasedOperator().Match(one.Image)).FirstOrDefault(match => match.Success)?.Result("${1}raft-datastore:$2")
+        ?? throw new PluginException("the cluster is gone, so give the image of the new one with --image REPOSITORY:TAG");
+
+    [GeneratedRegex(@"^(.*)raft-operator:([0-9]+\.[0-9]+\.[0-9]+[^@]*)$")]
+    private static partial Regex ReleasedOperator();
 }

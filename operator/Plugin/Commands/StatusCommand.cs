@@ -42,14 +42,17 @@ internal static class StatusCommand
 
     private static void Print(ClusterSummary summary)
     {
-        var range = summary.Recoverable;
+        var phase = summary.Stale == true ? $"unknown; last reported as {summary.Phase ?? "nothing"}"
+            : summary.Activity is null ? summary.Phase
+            : $"{summary.Phase}: {summary.Activity}";
+        var ranges = (summary.FormerRecoverable ?? []).Append(summary.Recoverable).Where(range => range?.From is not null).DefaultIfEmpty();
         Console.WriteLine($"""
             Cluster:           {summary.Namespace}/{summary.Name}
-            Phase:             {Terminal.Clean(summary.Activity is null ? summary.Phase : $"{summary.Phase}: {summary.Activity}")}
+            Phase:             {Terminal.Clean(phase)}
             Fault tolerance:   {DescribeTolerance(summary.Tolerance)}
             Authentication:    {summary.AuthEnabled switch { true => "enabled", false => "disabled", null => "not managed" }}
             Verified backup:   {TimeText.Format(summary.LastVerifiedBackup)}
-            Recoverable:       {(range?.From is null ? "-" : $"{TimeText.Format(range.From)} to {TimeText.Format(range.To)}")}
+            Recoverable:       {string.Join(", ", ranges.Select(TimeText.Format))}
 
             """);
         Terminal.Table(["MEMBER", "ROLE", "HEALTH", "NODE", "VERSION", "LAG", "SIZE"], summary.Members.Select(member => new object?[]

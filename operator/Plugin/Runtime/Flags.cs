@@ -10,6 +10,9 @@ internal static class Flags
     public static readonly Option<string> Namespace = new("--namespace", "-n") { Description = "The namespace.", Recursive = true };
     public static readonly Option<string> Context = new("--context") { Description = "The kubeconfig context.", Recursive = true };
     public static readonly Option<string> Kubeconfig = new("--kubeconfig") { Description = "The kubeconfig file.", Recursive = true };
+    public static readonly Option<string> As = new("--as") { Description = "The user to impersonate.", Recursive = true };
+    public static readonly Option<string[]> AsGroup = new("--as-group") { Description = "A group to impersonate.", Recursive = true };
+    public static readonly Option<string> AsUid = new("--as-uid") { Description = "The UID to impersonate.", Recursive = true };
     public static readonly Option<bool> Yes = new("--yes", "-y") { Description = "Do not ask for confirmation." };
     public static readonly Option<string> Store = new("--store") { Description = "The RaftBackupStore, if several are possible." };
 

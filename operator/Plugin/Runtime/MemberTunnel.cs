@@ -6,37 +6,106 @@ using k8s.Models;
 using Raft.Operator.Api;
 using Raft.Operator.Effects.Access;
 using Raft.Operator.Effects.Members;
+using Raft.Operator.Effects.Observation;
 using Raft.Operator.Planning;
 using Raft.Operator.Planning.Certificates;
+using Raft.Operator.Planning.Observation;
 
 namespace Raft.Operator.Plugin.Runtime;
 
-/// <summary>A connection to a member through a forwarded port.</summary>
+/// <summary>A connection through a forwarded port to a member that has answered.</summary>
+/// <param name="Host">The name in the member's certificate.</param>
 /// <param name="Secret">The credentials, or null without TLS.</param>
-internal sealed record MemberTunnel(PortForward Forward, V1Secret? Secret, MemberClient Client) : IDisposable
+internal sealed record MemberTunnel(PortForward Forward, string Host, V1Secret? Secret, MemberClient Client) : IDisposable
 {
     public static readonly Option<string> SecretFlag = new("--secret")
     {
         Description = "The Secret with the credentials, such as that of a RaftUser. Default: the operator's, which has full access.",
     };
 
+    /// <summary>How long a member may take before the next one is tried as well.</summary>
+    private static readonly TimeSpan HeadStart = TimeSpan.FromSeconds(1.5);
+
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(20);
+
+    /// <summary>The member's answer when the tunnel was opened.</summary>
+    public required MemberProbe Probe { get; init; }
+
     public (string User, string Password)? Login =>
         UserSecret.Text(Secret, "password") is { } password ? (UserSecret.Text(Secret, "username") ?? "", password) : null;
 
-    /// <param name="pod">The member, or null for the leader.</param>
-    public static async Task<MemberTunnel> OpenAsync(Invocation call, RaftCluster cluster, string? pod = null)
+    /// <summary>Connects to any member that has a leader, starting with the leader in the status, which may be out of date.</summary>
+    public static async Task<MemberTunnel> OpenAsync(Invocation call, RaftCluster cluster)
     {
-        var names = ClusterNames.Of(cluster);
-        pod ??= cluster.Status?.Leader ?? names.Pod(0);
-        var secret = cluster.Spec.Tls.Enabled
-            ? await call.Api.GetAsync<V1Secret>(call.Get(SecretFlag) ?? CertificateNames.Of(cluster).Client)
-            : null;
-        if (secret is not null && CredentialSecrets.Keys.Any(key => UserSecret.Text(secret, key) is null))
-            throw new PluginException($"secret {secret.Name()} must contain {string.Join(", ", CredentialSecrets.Keys)}");
+        var secret = await ReadSecretAsync(call, cluster);
+        var pods = new Queue<string>(Enumerable.Range(0, cluster.Spec.Replicas).Select(ClusterNames.Of(cluster).Pod)
+            .Union((cluster.Status.Members ?? []).Select(member => member.Name)).OrderBy(pod => pod != cluster.Status.Leader));
+        using var found = CancellationTokenSource.CreateLinkedTokenSource(call.Stop);
+        List<Task<MemberTunnel>> attempts = [];
+        while (!attempts.Exists(IsServing) && (pods.Count > 0 || attempts.Exists(one => !one.IsCompleted)))
+        {
+            var running = attempts.FindAll(one => !one.IsCompleted);
+            if (pods.TryDequeue(out var pod))
+            {
+                attempts.Add(OpenAsync(call, cluster, secret, pod, Timeout, found.Token));
+                running.Add(attempts[^1]);
+            }
 
-        var forward = await PortForward.StartAsync(call.Api, pod, call.Stop);
-        var credentials = TlsCredentials.Parse(secret?.Data);
-        return new(forward, secret, new MemberClient(names.Host(pod), "127.0.0.1", forward.Port, credentials, responseBytesMax: null));
+            await Task.WhenAny([.. running, Task.Delay(HeadStart, CancellationToken.None)]);
+        }
+
+        await found.CancelAsync();
+        await ((Task)Task.WhenAll(attempts)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+        // Without a quorum, a member still serves commands such as `endpoint status`.
+        var opened = attempts.FindAll(one => one.IsCompletedSuccessfully);
+        var best = opened.Find(IsServing) ?? opened.FirstOrDefault() ?? attempts[0];
+        foreach (var unused in opened.Where(one => one != best))
+            (await unused).Dispose();
+        return await best;
+
+        static bool IsServing(Task<MemberTunnel> attempt) => attempt is
+        {
+            IsCompletedSuccessfully: true,
+            Result.Probe: MemberProbe.Initialized { Status: { Leader: not null, IsLearner: false } report } member,
+        }
+        && !report.Ailments.ContainsKey(member.MemberId);
+    }
+
+    /// <exception cref="PluginException">The member cannot be reached in time.</exception>
+    public static async Task<MemberTunnel> OpenAsync(
+        Invocation call, RaftCluster cluster, V1Secret? secret, string pod, TimeSpan timeout, CancellationToken stop)
+    {
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        limit.CancelAfter(timeout);
+        var (forward, client) = ((PortForward?)null, (MemberClient?)null);
+        try
+        {
+            forward = await PortForward.StartAsync(call.Api, pod, limit.Token, call.Stop);
+            var host = ClusterNames.Of(cluster).Host(pod);
+            client = new MemberClient(host, "127.0.0.1", forward.Port, TlsCredentials.Parse(secret?.Data), responseBytesMax: null);
+            return new(forward, host, secret, client) { Probe = await MemberProber.ProbeAsync(client, new(null, null, limit.Token)) };
+        }
+        catch (Exception error)
+        {
+            client?.Dispose();
+            forward?.Dispose();
+            throw new PluginException($"cannot connect to {pod}: " + (limit.IsCancellationRequested
+                ? "it does not answer; its node may be down"
+                : PluginException.Describe(error)));
+        }
+    }
+
+    /// <summary>Returns null if the cluster does not use TLS.</summary>
+    public static async Task<V1Secret?> ReadSecretAsync(Invocation call, RaftCluster cluster)
+    {
+        if (!cluster.Spec.Tls.Enabled)
+            return null;
+
+        var secret = await call.Api.GetAsync<V1Secret>(call.Get(SecretFlag) ?? CertificateNames.Of(cluster).Client);
+        return CredentialSecrets.Keys.Any(key => UserSecret.Text(secret, key) is null)
+            ? throw new PluginException($"secret {secret.Name()} must contain {string.Join(", ", CredentialSecrets.Keys)}")
+            : secret;
     }
 
     /// <summary>Logs in if the credentials include a password.</summary>

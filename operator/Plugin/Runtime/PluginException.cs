@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-using System.Net.WebSockets;
 using System.Text.Json;
 using Grpc.Core;
 using k8s;
@@ -16,8 +15,12 @@ internal sealed class PluginException(string message) : Exception(message)
     {
         HttpOperationException { Response.StatusCode: System.Net.HttpStatusCode.Unauthorized } =>
             "the API server does not accept your credentials; log in again",
-        HttpOperationException rejection => ReadMessage(rejection.Response.Content) ?? rejection.Message,
-        HttpRequestException or TaskCanceledException or WebSocketException =>
+        HttpOperationException rejection when ReadMessage(rejection.Response.Content) is { } message => message,
+
+        // kubectl proxy reports its own failures as plain text.
+        HttpOperationException { Response: { StatusCode: >= System.Net.HttpStatusCode.InternalServerError } failure } =>
+            $"cannot reach the API server: {failure.Content?.Trim()}; check the context, your login and the network",
+        HttpRequestException or TaskCanceledException =>
             $"cannot reach the API server: {error.InnerException?.Message ?? error.Message}; check the context and the network",
         RpcException rejection => rejection.Status.Detail,
         _ => error.Message,

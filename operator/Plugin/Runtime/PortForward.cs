@@ -1,49 +1,63 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
 using System.Net.WebSockets;
 using k8s;
-using k8s.Autorest;
 using Raft.Operator.Planning;
 
 namespace Raft.Operator.Plugin.Runtime;
 
-/// <summary>Forwards a loopback port to the client port of a pod, with one WebSocket to the API server per connection.</summary>
-/// <remarks>The client library's demultiplexer has only blocking streams with unbounded buffers.</remarks>
-internal sealed class PortForward : IDisposable
+/// <summary>Forwards a loopback port to the client port of a pod.</summary>
+/// <remarks>
+/// <c>kubectl port-forward</c> also reads the pod. For a caller who may only forward ports, each connection is a WebSocket through
+/// <c>kubectl proxy</c> instead, which ignores <c>proxy-url</c> for these.
+/// </remarks>
+internal sealed class PortForward(IDisposable server, int port) : IDisposable
 {
     private const int BufferBytes = 32 * 1024;
 
-    private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
+    public int Port => port;
 
-    public int Port => ((IPEndPoint)_listener.LocalEndpoint).Port;
-
-    public static async Task<PortForward> StartAsync(ResourceApi api, string pod, CancellationToken stop)
+    /// <param name="starting">Limits the time for the start. Only <paramref name="stop"/> ends the connections.</param>
+    public static async Task<PortForward> StartAsync(ResourceApi api, string pod, CancellationToken starting, CancellationToken stop)
     {
-        // Open the first connection now, so that a missing permission is reported as such.
-        var first = await OpenAsync();
-        var forward = new PortForward();
-        forward._listener.Start();
-        _ = forward.AcceptAsync(first, OpenAsync, stop);
-        return forward;
-
-        async Task<WebSocket> OpenAsync()
+        try
         {
-            try
-            {
-                return await api.Client.WebSocketNamespacedPodPortForwardAsync(
-                    pod, api.Namespace, [ClusterNames.ClientPort], WebSocketProtocol.V4BinaryWebsocketProtocol, cancellationToken: stop);
-            }
-            catch (Exception error) when (error is WebSocketException or HttpOperationException)
-            {
-                throw new PluginException(
-                    $"cannot connect to {pod}; it must be running, and you need get and create on pods/portforward ({error.Message})");
-            }
+            var kubectl = await api.Kubectl.ServeAsync(
+                ["port-forward", $"--namespace={api.Namespace}", "--address=127.0.0.1", $"pod/{pod}", $":{ClusterNames.ClientPort}"],
+                starting);
+            return new(kubectl, int.Parse(kubectl.Banner.Split(':', ' ')[3], CultureInfo.InvariantCulture)); // Forwarding from IP:PORT
+        }
+        catch (PluginException error) when (error.Message.Contains("cannot get resource \"pods\"", StringComparison.Ordinal))
+        {
+            // Open the first connection now, so that a missing permission is reported as such.
+            var first = await OpenAsync(api, pod, starting);
+            var listener = new TcpListener(IPAddress.Loopback, 0);
+            listener.Start();
+            _ = AcceptAsync(listener, first, () => OpenAsync(api, pod, stop), stop);
+            return new(listener, ((IPEndPoint)listener.LocalEndpoint).Port);
         }
     }
 
-    public void Dispose() => _listener.Dispose();
+    public void Dispose() => server.Dispose();
+
+    private static async Task<WebSocket> OpenAsync(ResourceApi api, string pod, CancellationToken stop)
+    {
+        var socket = new ClientWebSocket();
+        socket.Options.AddSubProtocol(WebSocketProtocol.V4BinaryWebsocketProtocol);
+        var path = $"api/v1/namespaces/{api.Namespace}/pods/{Uri.EscapeDataString(pod)}/portforward?ports={ClusterNames.ClientPort}";
+        try
+        {
+            await socket.ConnectAsync(new Uri($"ws://localhost/{path}"), api.Client.HttpClient, stop);
+            return socket;
+        }
+        catch (WebSocketException error)
+        {
+            throw new PluginException($"it must be running, and you need get and create on pods/portforward ({error.Message})");
+        }
+    }
 
     private static async Task RelayAsync(TcpClient client, Task<WebSocket> opening, CancellationToken stop)
     {
@@ -73,12 +87,12 @@ internal sealed class PortForward : IDisposable
         }
     }
 
-    private async Task AcceptAsync(WebSocket first, Func<Task<WebSocket>> openAsync, CancellationToken stop)
+    private static async Task AcceptAsync(TcpListener listener, WebSocket first, Func<Task<WebSocket>> openAsync, CancellationToken stop)
     {
         using (first)
         {
             for (var isFirst = true; ; isFirst = false)
-                _ = RelayAsync(await _listener.AcceptTcpClientAsync(stop), isFirst ? Task.FromResult(first) : openAsync(), stop);
+                _ = RelayAsync(await listener.AcceptTcpClientAsync(stop), isFirst ? Task.FromResult(first) : openAsync(), stop);
         }
     }
 }

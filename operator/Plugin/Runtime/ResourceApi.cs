@@ -1,10 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using System.CommandLine;
-using System.ComponentModel;
-using System.Diagnostics;
 using System.Net;
-using System.Text;
+using System.Net.Sockets;
 using System.Text.Json.Nodes;
 using k8s;
 using k8s.Autorest;
@@ -13,44 +11,39 @@ using Raft.Operator.Api;
 
 namespace Raft.Operator.Plugin.Runtime;
 
-/// <summary>Reads and changes the objects of one namespace, as the caller.</summary>
-internal sealed class ResourceApi(Kubernetes client, string @namespace, CancellationToken stop) : IDisposable
+/// <summary>Reads and changes the objects of one namespace, as the caller, through <c>kubectl proxy</c>.</summary>
+internal sealed class ResourceApi(
+    Kubectl kubectl, KubectlServer proxy, DirectoryInfo folder, Kubernetes client, string @namespace, CancellationToken stop) : IDisposable
 {
+    public Kubectl Kubectl => kubectl;
+
     public Kubernetes Client => client;
 
     public string Namespace => @namespace;
 
-    /// <summary>Lets kubectl resolve the configuration, so that both merge files and select the context in the same way.</summary>
     public static async Task<ResourceApi> ConnectAsync(ParseResult parsed, CancellationToken stop)
     {
-        var flags = new[] { Flags.Context, Flags.Kubeconfig }.Where(flag => parsed.GetValue(flag) is not null)
-            .Select(flag => $"{flag.Name}={parsed.GetValue(flag)}").ToList();
-        var kubectl = Environment.GetEnvironmentVariable("KUBECTL_PATH") ?? "kubectl";
-        using var process = Start(new(kubectl, ["config", "view", "--minify", "--flatten", .. flags])
-        {
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-        });
-        var output = await Task.WhenAll(process.StandardOutput.ReadToEndAsync(stop), process.StandardError.ReadToEndAsync(stop));
-        await process.WaitForExitAsync(stop);
-
-        using var text = new MemoryStream(Encoding.UTF8.GetBytes(output[0]));
-        var configuration = process.ExitCode == 0 ? await KubernetesClientConfiguration.BuildConfigFromConfigFileAsync(text)
-            : flags.Count == 0 && KubernetesClientConfiguration.IsInCluster() ? KubernetesClientConfiguration.InClusterConfig()
-            : throw new PluginException($"kubectl has no usable context; check KUBECONFIG and --context ({output[1].Trim()})");
-        configuration.HttpClientTimeout = TimeSpan.FromSeconds(30);
-        return new(new Kubernetes(configuration), parsed.GetValue(Flags.Namespace) ?? configuration.Namespace ?? "default", stop);
-    }
-
-    public static Process Start(ProcessStartInfo start)
-    {
+        var kubectl = new Kubectl(parsed);
+        var (@namespace, hasServerPath) = await kubectl.ReadContextAsync(stop);
+        var folder = Directory.CreateTempSubdirectory("kubectl-raft-"); // only the caller can open the socket
+        var socket = Path.Combine(folder.FullName, "api");
         try
         {
-            return Process.Start(start)!;
+            var proxy = await kubectl.ServeAsync(
+                ["proxy", $"--unix-socket={socket}", .. hasServerPath ? ["--append-server-path"] : Array.Empty<string>()], stop);
+            var client = new Kubernetes(new KubernetesClientConfiguration
+            {
+                Host = "http://localhost",
+                HttpClientTimeout = TimeSpan.FromSeconds(Console.IsInputRedirected ? 30 : 180), // a person may have to log in
+                FirstMessageHandlerSetup = handler =>
+                    (handler.UseProxy, handler.ConnectCallback) = (false, (_, token) => ConnectAsync(socket, token)),
+            });
+            return new(kubectl, proxy, folder, client, parsed.GetValue(Flags.Namespace) ?? @namespace, stop);
         }
-        catch (Win32Exception)
+        catch
         {
-            throw new PluginException($"cannot run {start.FileName}; install it, and add it to PATH");
+            folder.Delete(recursive: true);
+            throw;
         }
     }
 
@@ -98,6 +91,20 @@ internal sealed class ResourceApi(Kubernetes client, string @namespace, Cancella
         }
     }
 
+    /// <summary>Like <see cref="ListAsync"/>, but for optional details: without the permission, the list is empty.</summary>
+    public async Task<IList<T>> TryListAsync<T>()
+        where T : IKubernetesObject<V1ObjectMeta>
+    {
+        try
+        {
+            return await ListAsync<T>();
+        }
+        catch (HttpOperationException error) when (error.Response.StatusCode == HttpStatusCode.Forbidden)
+        {
+            return [];
+        }
+    }
+
     public Task CreateAsync<T>(JsonNode resource) => client.CustomObjects.CreateNamespacedCustomObjectAsync(
         resource, RaftCluster.Group, RaftCluster.Version, @namespace, TypeOf<T>().PluralName, cancellationToken: stop);
 
@@ -106,7 +113,27 @@ internal sealed class ResourceApi(Kubernetes client, string @namespace, Cancella
             new V1Patch(change.ToJsonString(), V1Patch.PatchType.MergePatch), TypeOf<T>().Group, TypeOf<T>().ApiVersion, @namespace,
             TypeOf<T>().PluralName, name, dryRun: isDryRun ? "All" : null, fieldValidation: "Strict", cancellationToken: stop);
 
-    public void Dispose() => client.Dispose();
+    public void Dispose()
+    {
+        client.Dispose();
+        proxy.Dispose();
+        folder.Delete(recursive: true);
+    }
+
+    private static async ValueTask<Stream> ConnectAsync(string path, CancellationToken stop)
+    {
+        var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
+        try
+        {
+            await socket.ConnectAsync(new UnixDomainSocketEndPoint(path), stop);
+            return new NetworkStream(socket, ownsSocket: true);
+        }
+        catch
+        {
+            socket.Dispose();
+            throw;
+        }
+    }
 
     private static KubernetesEntityAttribute TypeOf<T>() => typeof(T).GetKubernetesTypeMetadata();
 

@@ -2,6 +2,7 @@
 
 using System.Globalization;
 using System.Text.RegularExpressions;
+using Raft.Operator.Api;
 
 namespace Raft.Operator.Plugin.Runtime;
 
@@ -9,6 +10,8 @@ internal static partial class TimeText
 {
     public static string Format(DateTime? time) =>
         time?.ToUniversalTime().ToString("yyyy-MM-ddTHH:mm:ssZ", CultureInfo.InvariantCulture) ?? "-";
+
+    public static string Format(RecoverableRangeStatus? range) => range?.From is null ? "-" : $"{Format(range.From)} to {Format(range.To)}";
 
     /// <summary>Parses a time such as <c>5m ago</c>, or one with a date and a time zone.</summary>
     public static DateTime ParseTime(string text, DateTime now)

@@ -7,7 +7,7 @@ namespace Raft.EndToEnd.Tests.Environment;
 /// <summary>Keeps nodes out of service until this object is disposed.</summary>
 internal sealed class NodeOutage(KubernetesAccess kubernetes, params string[] nodes) : IAsyncDisposable
 {
-    /// <summary>Cordons the nodes and moves the operator off them, because Kubernetes would evict it only after five minutes.</summary>
+    /// <summary>Cordons the nodes and moves the operator off them, so that it observes the whole outage.</summary>
     public async Task EvacuateOperatorAsync()
     {
         await kubernetes.KubectlAsync(["cordon", .. nodes]);

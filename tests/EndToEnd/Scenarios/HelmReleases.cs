@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using Raft.EndToEnd.Tests.Environment;
+
 namespace Raft.EndToEnd.Tests.Scenarios;
 
 /// <summary>Installs, upgrades and uninstalls both charts while clients use a cluster.</summary>
@@ -52,5 +54,55 @@ public sealed class HelmReleases(RunningCluster running) : IClassFixture<Running
             "--namespace", EndToEndEnvironment.Namespace, "--wait", "--timeout", "3m",
             "--set", $"replicas={replicas},image={_environment.Registry}/raft-datastore,version={_environment.FirstTag}",
             "--set", "storage.size=1Gi,storage.retention.whenDeleted=Delete,resources.requests.cpu=10m,resources.requests.memory=64Mi");
+    }
+
+    [Fact]
+    [Trait("Duration", "quick")]
+    public async Task Helm_4_waits_until_a_customized_cluster_accepts_writes()
+    {
+        var cluster = new RaftClusterUnderTest(_environment, "awaited");
+        var helm = Processes.ToolCache.GetPath("conda-forge/helm4/helm4", "make e2e");
+        var image = $"{_environment.Registry}/raft-datastore";
+        try
+        {
+            var failure = await Assert.ThrowsAsync<CommandFailedException>(() => InstallAsync("missing", "10s"));
+            Assert.Contains("RaftCluster", failure.Message);
+
+            await InstallAsync(_environment.FirstTag, "3m");
+
+            Assert.Equal("OK\n", await cluster.PluginAsync("put", "key", "value"));
+            Assert.Contains("etcdctl version", await cluster.KubectlAsync("exec", "awaited-0", "-c", "tool", "--", "/etcdctl", "version"));
+            Assert.Equal("a", await cluster.KubectlAsync("get", "pvc", "data-awaited-0", "--output=jsonpath={.metadata.labels.team}"));
+            Assert.Null(RaftClusterUnderTest.Condition(await cluster.ResourceAsync(), "StepFailing"));
+        }
+        finally
+        {
+            await Command.RunAsync(helm, ["uninstall", cluster.Name, "--namespace", EndToEndEnvironment.Namespace]);
+            await cluster.DeleteAsync();
+        }
+
+        Task InstallAsync(string version, string timeout) => Command.RunAsync(
+            helm,
+            [
+                "upgrade", "--install", cluster.Name, Path.Combine(_environment.Kubernetes.Repository, "charts/raft-cluster"),
+                "--namespace", EndToEndEnvironment.Namespace, "--wait", "--timeout", timeout, "--values", "-",
+            ],
+            $$"""
+            replicas: 1
+            image: {{image}}
+            version: {{version}}
+            imagePullPolicy: Never
+            storage: {size: 1Gi, labels: {team: a}, retention: {whenDeleted: Delete} }
+            resources: {requests: {cpu: 10m, memory: 64Mi} }
+            podSpec:
+              containers:
+              - {name: raft, env: [{name: TZ, value: UTC}]}
+              - name: tool
+                image: {{image}}:{{_environment.FirstTag}}-etcdctl
+                command: [/etcdctl, watch, idle, "--endpoints=127.0.0.1:1", --dial-timeout=1h]
+                securityContext: {allowPrivilegeEscalation: false, capabilities: {drop: [ALL]} }
+                volumeMounts: [{name: scratch, mountPath: /scratch, readOnly: false}]
+              volumes: [{name: scratch, emptyDir: {sizeLimit: 1024Ki} }]
+            """);
     }
 }

@@ -50,13 +50,46 @@ public sealed class UsingPlugin(EndToEndEnvironment environment) : RunningCluste
         await Command.RunAsync("kubectl", ["raft", "replace", $"{Cluster.Name}-2", "--yes", "-n", EndToEndEnvironment.Namespace]);
 
         Assert.Equal("key\nlater\n", await Cluster.PluginAsync("ctl", "--", "get", "key"));
-        Assert.Matches(@"(?s)Fault tolerance: +1 member.*Leader +Healthy.*MiB of", await Cluster.PluginAsync("status"));
+        Assert.Matches(@"(?s)Fault tolerance: +1 member.*Leader +Healthy.*iB of", await Cluster.PluginAsync("status"));
         var path = Path.Combine(Environment.Artifacts, "report.zip");
         await Cluster.PluginAsync("report", "--file", path);
         using var report = ZipFile.OpenRead(path);
         Assert.NotNull(report.GetEntry($"{Cluster.Name}-0.log"));
         Assert.All(report.Entries, entry =>
             Assert.DoesNotMatch("confidential|PRIVATE KEY|LS0tLS1CRUdJTi|not collected", new StreamReader(entry.Open()).ReadToEnd()));
+    }
+
+    [Fact]
+    public async Task A_caller_who_may_not_read_pods_can_use_etcdctl_with_own_certificates()
+    {
+        var own = new RaftClusterUnderTest(Environment, "own");
+        var authority = Directory.CreateTempSubdirectory("raft-own-");
+        try
+        {
+            await Command.RunAsync("bash", ["-ec", $$"""
+                cd {{authority}}
+                openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=ca -keyout ca.key -out ca.crt
+                openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=own -keyout tls.key -out tls.crt \
+                  -CA ca.crt -CAkey ca.key -addext basicConstraints=CA:FALSE \
+                  -addext 'subjectAltName=DNS:*.own-peers.{{EndToEndEnvironment.Namespace}}.svc'
+                k() { kubectl -n {{EndToEndEnvironment.Namespace}} "$@"; }
+                k create secret generic own --from-file=ca.crt --from-file=tls.crt --from-file=tls.key
+                k create role own --verb=get,create --resource=raftclusters,secrets,pods/portforward
+                k create rolebinding own --role=own --user=guest
+                """]);
+            await Environment.Kubernetes.ApplyAsync(
+                $"{own.Manifest(1)}\n  tls: {{serverSecretName: own, peerSecretName: own, operatorSecretName: own}}");
+            await own.KubectlAsync("wait", "raftcluster/own", "--for=condition=Ready", "--timeout=3m");
+
+            Assert.Equal("OK\n", await own.PluginAsync("ctl", "--", "put", "key", "value"));
+            Assert.Equal("key\nvalue\n", await own.PluginAsync("ctl", "--as", "guest", "--", "get", "key"));
+        }
+        finally
+        {
+            authority.Delete(recursive: true);
+            await own.DeleteAsync();
+            await own.KubectlAsync("delete", "secret/own", "role/own", "rolebinding/own", "--ignore-not-found");
+        }
     }
 
     private async Task AssertPlanAsync(int replicas, string version, int lowestTolerance)

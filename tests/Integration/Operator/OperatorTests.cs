@@ -58,6 +58,11 @@ public sealed class OperatorTests(ApiServer server) : IAsyncLifetime
             && Clusters.Condition(cluster, ConditionTypes.Available) == "False");
     }
 
+    /// <summary>Tools that follow kstatus take a resource without <c>observedGeneration</c> for ready.</summary>
+    [Fact]
+    public async Task A_resource_is_not_current_before_the_operator_has_seen_it() =>
+        Assert.Equal(-1, (await _clusters.CreateAsync("db")).Status.ObservedGeneration);
+
     [Fact]
     public async Task Reverts_external_changes()
     {

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-using System.Diagnostics;
 using System.Globalization;
 using Raft.Operator.Host.Tests.Kubernetes;
 using Raft.Operator.Plugin.Runtime;
@@ -79,6 +78,44 @@ public sealed class PluginTests(ApiServer server) : IAsyncLifetime
     }
 
     [Theory]
+    [InlineData("sample", "01:30", "clusterId: a1")]
+    [InlineData("sample", "02:30", "between two archives")]
+    [InlineData("sample", "03:30", "clusterId: b2")]
+    [InlineData("lost", "00:30", "outside the archive")]
+    [InlineData("lost", "01:30", "clusterId: a1")]
+    [InlineData("lost", "03:30", "clusterId: b2")]
+    public async Task A_restore_finds_the_state_from_before_a_recovery_or_of_a_deleted_cluster(string cluster, string time, string expected)
+    {
+        await AddStoreAsync(cluster);
+        await PatchStatusAsync("raftcluster/sample", """{"clusterId": "b2", "formerClusterIds": ["a1"]}""");
+
+        var (_, output, errors) = await RunAsync(server.Kubeconfig, $"restore {cluster} --to 2026-01-01T{time}:00Z --dry-run");
+
+        Assert.Contains(expected, output + errors);
+    }
+
+    [Fact]
+    public async Task The_list_of_backups_needs_only_the_store()
+    {
+        await AddStoreAsync("lost");
+
+        Assert.Matches("kept .* lost +a1 +1 .*01:00:00Z to", (await RunAsync(server.Kubeconfig, "backups lost")).Output);
+    }
+
+    [Fact]
+    public async Task A_report_that_the_pods_contradict_is_shown_as_stale()
+    {
+        await PatchStatusAsync("raftcluster/sample", """
+            {"phase": "Running", "leader": "sample-0", "readyReplicas": 1,
+             "members": [{"name": "sample-0", "id": "1", "role": "Leader", "health": "Healthy"}]}
+            """);
+
+        var (_, output, _) = await RunAsync(server.Kubeconfig, "status");
+
+        Assert.Matches("(?s)Phase: +unknown.*no quorum.*sample-0 +Unknown +Unknown.*StatusStale", output);
+    }
+
+    [Theory]
     [InlineData("5m ago", "11:55")]
     [InlineData(" 1 hour 30 minutes ago", "10:30")]
     [InlineData("2026-12-17 11:00 UTC", "11:00")]
@@ -115,17 +152,25 @@ public sealed class PluginTests(ApiServer server) : IAsyncLifetime
         Assert.Contains(expected, Assert.Single(errors.TrimEnd().Split('\n')));
     }
 
-    private async Task<(int Code, string Output, string Errors)> RunAsync(string kubeconfig, string command)
+    private Task<(int Code, string Output, string Errors)> RunAsync(string kubeconfig, string command) =>
+        PluginProcess.RunAsync(kubeconfig, $"{command} -n {_namespace}");
+
+    private Task<string> PatchStatusAsync(string resource, string status) => server.KubectlAsync(
+        ["patch", resource, "-n", _namespace, "--subresource=status", "--type=merge", "--patch", $$"""{"status": {{status}} }"""]);
+
+    /// <summary>Adds a store with the archives of two cluster IDs: a1 from 01:00 to 02:00, and b2 from 03:00 to 04:00.</summary>
+    private async Task AddStoreAsync(string cluster)
     {
-        var program = Path.Combine(AppContext.BaseDirectory, "Raft.Operator.Plugin");
-        using var process = Process.Start(new ProcessStartInfo(program, $"{command} -n {_namespace}")
-        {
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-            Environment = { ["KUBECONFIG"] = kubeconfig, ["KUBECTL_PATH"] = Tool.Find("kubectl") },
-        })!;
-        var streams = await Task.WhenAll(process.StandardOutput.ReadToEndAsync(), process.StandardError.ReadToEndAsync());
-        await process.WaitForExitAsync();
-        return (process.ExitCode, streams[0], streams[1]);
+        await server.KubectlAsync(
+            ["apply", "-n", _namespace, "-f", "-"],
+            "apiVersion: raft.io/v1alpha1\nkind: RaftBackupStore\nmetadata: {name: kept}\nspec: {volume: {claimName: kept}}");
+        await PatchStatusAsync("raftbackupstore/kept", $$"""{"probedAt": {{At(5)}}, "clusters": [{{Stored("b2", 3)}}, {{Stored("a1", 1)}}]}""");
+
+        static string At(int hour) => $"\"2026-01-01T0{hour}:00:00Z\"";
+
+        string Stored(string id, int hour) => $$"""
+            {"namespace": "{{_namespace}}", "name": "{{cluster}}", "clusterId": "{{id}}", "backups": 1, "firstBackupAt": {{At(hour)}},
+             "lastBackupAt": {{At(hour)}}, "recoverable": {"from": {{At(hour)}}, "to": {{At(hour + 1)}} } }
+            """;
     }
 }

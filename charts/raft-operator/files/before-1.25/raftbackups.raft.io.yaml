@@ -345,6 +345,8 @@ spec:
                     type: string
                   description: RaftBackupStores from which the objects have been removed while this resource is being deleted.
               description: Observed state of the backup, with the conditions Completed, Verified and Copied. The operator writes it.
+              default:
+                observedGeneration: -1
           required:
             - spec
           description: A RaftBackup is one full backup of a RaftCluster. It remains when the cluster is deleted.

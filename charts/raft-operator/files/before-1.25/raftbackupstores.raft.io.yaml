@@ -437,6 +437,8 @@ spec:
                   format: int32
                   description: Number of further clusters that do not fit into the list.
               description: Observed state of the store, with the condition Reachable. The operator writes it.
+              default:
+                observedGeneration: -1
           required:
             - spec
           description: A RaftBackupStore is a bucket or volume that holds the backups of RaftClusters in the same namespace.

@@ -79,6 +79,16 @@ spec:
                       type: string
                       description: Storage class of the volumes. If unset, the default class of the Kubernetes cluster applies. It cannot be changed later.
                       maxLength: 253
+                    labels:
+                      type: object
+                      additionalProperties:
+                        type: string
+                      description: Additional labels of the PersistentVolumeClaims, including existing ones.
+                    annotations:
+                      type: object
+                      additionalProperties:
+                        type: string
+                      description: Additional annotations of the PersistentVolumeClaims, including existing ones.
                     retention:
                       type: object
                       properties:
@@ -800,7 +810,7 @@ spec:
                 restartAt:
                   type: string
                   format: date-time
-                  description: Time at which to perform a rolling restart. If the time has already passed, the restart begins immediately. Running `kubectl rollout restart` on the StatefulSet has the same effect.
+                  description: Time at which to perform a rolling restart. If the time has already passed, the restart begins immediately. `kubectl raft restart` sets this field.
                 bootstrap:
                   type: object
                   properties:
@@ -954,7 +964,7 @@ spec:
                     lostPodSeconds:
                       type: integer
                       format: int32
-                      description: Seconds to wait, beyond the termination grace period, before replacing the member and volume of a pod on a lost node. The operator does not replace a member if the cluster could lose quorum as a result.
+                      description: Seconds to wait, beyond the termination grace period, before replacing the member and volume of a pod on a lost node. The operator does not replace a member if the cluster could lose quorum, or if its volume is local and no other is available.
                       minimum: 10
                       default: 300
                     keepLostVolumes:
@@ -1011,6 +1021,10 @@ spec:
                   additionalProperties:
                     type: string
                   description: Additional pod annotations.
+                podSpec:
+                  type: object
+                  description: "Additions to the pods, in the format of a pod's spec: environment variables, containers, volumes and other fields. The server's container is named raft. A field that the operator sets or relies on cannot be changed."
+                  x-kubernetes-preserve-unknown-fields: true
                 securityContext:
                   type: object
                   properties:
@@ -1343,6 +1357,20 @@ spec:
                           format: date-time
                           description: Latest time to which the cluster can be restored.
                       description: Range for point-in-time recovery.
+                    former:
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          from:
+                            type: string
+                            format: date-time
+                            description: Start of the most recent continuous recovery window.
+                          to:
+                            type: string
+                            format: date-time
+                            description: Latest time to which the cluster can be restored.
+                      description: Ranges for point-in-time recovery from before the recoveries of the cluster, as of the last probe of each store.
                   description: Backups of the cluster. With a RaftBackupSchedule, the cluster also has the conditions BackedUp and Archiving.
                   x-kubernetes-map-type: atomic
                 quorumMissingSince:
@@ -1390,11 +1418,13 @@ spec:
                     required:
                       - type
                       - status
-                  description: Conditions of the cluster, such as Available, Progressing, Degraded, QuorumLost, QuorumAtRisk and SpecValid.
+                  description: Conditions of the cluster, such as Ready, Available, Progressing, Degraded, QuorumLost, QuorumAtRisk and SpecValid.
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - type
               description: Observed state of the cluster. The operator writes it.
+              default:
+                observedGeneration: -1
           required:
             - spec
           description: A RaftCluster is a replicated key-value store with the etcd v3 API. The operator creates its members, updates them and replaces them when they fail.

@@ -112,6 +112,10 @@ spec:
             status:
               type: object
               properties:
+                observedGeneration:
+                  type: integer
+                  format: int64
+                  description: Generation of the resource that this status describes.
                 conditions:
                   type: array
                   items:
@@ -140,7 +144,7 @@ spec:
                     required:
                       - type
                       - status
-                  description: The condition Ready.
+                  description: The conditions Ready, Reconciling and Stalled.
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - type
@@ -155,7 +159,12 @@ spec:
                   required:
                     - name
                   description: Secret with the credentials, as the Service Binding specification defines it.
+                identity:
+                  type: string
+                  description: Suffix that distinguishes this user from earlier ones with its name. It survives a restore of the namespace.
               description: Observed state.
+              default:
+                observedGeneration: -1
           required:
             - spec
           description: A RaftUser gives an application access to a RaftCluster, through a Secret that the operator renews.

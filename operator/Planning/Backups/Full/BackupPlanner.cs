@@ -21,11 +21,15 @@ internal static class BackupPlanner
     public static BackupPlan<RaftBackupStatus> Plan(BackupView view)
     {
         var jobs = view.IsDeleting ? Deletion : Regular;
-        var plan = FinalizerRule.Decide(view)
+        var plan = ResultRule.Restore(view)
+            ?? FinalizerRule.Decide(view)
             ?? jobs.Decide(view)
             ?? SuspectStoreRule.Decide(view)
             ?? TimeToLiveRule.Decide(view)
             ?? view.Status.ToPlan();
+        if (plan.Steps is [] && ResultRule.Record(view) is { } record)
+            plan = plan with { Steps = [record] };
+
         return (plan with { Status = BackupReport.Create(view, plan.Status) })
             .RequeueAtEarliest(view.Now, jobs.NextCheck(view), TimeToLiveRule.ExpiresAt(view), FinalizerRule.GiveUpAt(view));
     }

@@ -14,9 +14,20 @@ internal static class BackupReport
 
     public static RaftBackupStatus Create(BackupView view, RaftBackupStatus status) => view.WithConditions(
         status with { Phase = Phase(status) },
+        Ready(view, status),
         (BackupConditionTypes.Completed, Completed(view, status)),
         (BackupConditionTypes.Verified, status.CompletedAt is null ? null : Verified(view, status)),
         (BackupConditionTypes.Copied, status.CompletedAt is null || !view.CopyStoreNames.Any() ? null : Copied(view, status)));
+
+    /// <summary>A backup is ready after its first verification, if it has one. Later ones matter only if they find damage.</summary>
+    private static Readiness Ready(BackupView view, RaftBackupStatus status) => status switch
+    {
+        { CompletedAt: null } => Readiness.Of(Completed(view, status), isStalled: status.FailedAt is not null),
+        { Verification.Result: BackupVerificationStatus.Damaged } => Readiness.Stalled(Verified(view, status)),
+        { Verification.Result: not BackupVerificationStatus.Verified } or { Verification: null } when view.Spec.Verify =>
+            Readiness.Reconciling(Verified(view, status)),
+        _ => new(Completed(view, status)),
+    };
 
     private static string Phase(RaftBackupStatus status) => status switch
     {

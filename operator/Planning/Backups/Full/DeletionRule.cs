@@ -10,8 +10,9 @@ namespace Raft.Operator.Planning.Backups.Full;
 /// <summary>Removes the objects of a deleted RaftBackup from all of its stores, including those of an incomplete upload.</summary>
 internal sealed class DeletionRule() : JobRule<BackupView, RaftBackupStatus>("delete")
 {
+    /// <summary>The copy of a RaftBackup in another namespace does not own the objects.</summary>
     public static IEnumerable<string> FindRemainingStores(BackupView view) =>
-        view.Location is null || view.Spec.DeletionPolicy != RaftBackupSpec.Delete
+        view.Location?.Cluster.Namespace != view.Backup.Metadata.NamespaceProperty || view.Spec.DeletionPolicy != RaftBackupSpec.Delete
             ? []
             : StoreReferences.Of(view.Backup).Except(view.Status.DeletedFrom ?? []);
 

@@ -53,13 +53,14 @@ internal abstract class JobOwnerView<TStatus>(IKubernetesObject<V1ObjectMeta> ow
     }
 
     /// <summary>Adds the conditions to a status. A condition without a finding does not apply and is omitted.</summary>
-    public TStatus WithConditions(TStatus planned, params (string Type, Finding? Finding)[] findings) => planned with
+    public TStatus WithConditions(TStatus planned, Readiness readiness, params (string Type, Finding? Finding)[] findings) => planned with
     {
         ObservedGeneration = owner.Generation(),
         Conditions =
         [
             .. findings.Select(each => each.Finding?.ToCondition(each.Type, status.Conditions, owner.Generation(), Now))
                 .OfType<ClusterCondition>(),
+            .. readiness.ToConditions(status.Conditions, owner.Generation(), Now),
         ],
     };
 

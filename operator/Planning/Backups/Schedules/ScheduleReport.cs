@@ -2,6 +2,7 @@
 
 using k8s.Models;
 using Raft.Operator.Api;
+using Raft.Operator.Planning.Agents;
 using Raft.Operator.Planning.Observation;
 using Raft.Operator.Planning.Reporting;
 
@@ -30,11 +31,15 @@ internal static class ScheduleReport
             plan = plan.WithWarning(archiving.Reason, archiving.Message);
         }
 
+        var scheduled = Scheduled(view);
         return plan with
         {
             Status = view.WithConditions(
                 status,
-                (BackupConditionTypes.Scheduled, Scheduled(view)),
+                Readiness.Of(
+                    scheduled with { Status = scheduled.Status == true || scheduled.Reason == "Suspended" },
+                    isStalled: scheduled.Reason is "InvalidSpec" or StoreValidator.Invalid),
+                (BackupConditionTypes.Scheduled, scheduled),
                 (BackupConditionTypes.Verified, view.Spec.Verification.Enabled ? Verified(view) : null),
                 (BackupConditionTypes.RetentionApplied, RetentionApplied(view, status)),
                 (BackupConditionTypes.Archiving, archiving)),

@@ -41,14 +41,16 @@ internal sealed class ScheduleView(RaftBackupSchedule schedule, IEnumerable<Raft
     public IReadOnlyList<RaftBackup> Created => field ??=
     [
         .. backups.Where(backup => backup.GetAnnotation(BackupAnnotations.Schedule) == Owner.Name() && backup.DeletionTimestamp() is null)
-            .OrderBy(backup => backup.CreationTimestamp()).ThenBy(backup => backup.FinishedAt()),
+            .OrderBy(backup => new[] { backup.CreationTimestamp(), backup.FinishedAt() }.Min()) // a restored namespace has new timestamps
+            .ThenBy(backup => backup.FinishedAt()),
     ];
 
     /// <summary>The backups for the current cluster ID and store, oldest first. Backups that have not started are included.</summary>
     public IReadOnlyList<RaftBackup> Current => field ??=
     [
         .. Created.Where(backup => backup.Spec.StoreRef == Spec.StoreRef
-            && (backup.FinishedAt() is null || BackupLocation.TryParse(backup.Status.Path)?.Cluster.ClusterId == ClusterId)),
+            && (backup.FinishedAt() is null || (BackupLocation.TryParse(backup.Status.Path)?.Cluster is { } cluster
+                && (cluster.Namespace, cluster.ClusterId) == (Owner.Namespace(), ClusterId)))),
     ];
 
     public RaftBackup? Unfinished => Current.FirstOrDefault(backup => backup.FinishedAt() is null);

@@ -2,6 +2,7 @@
 
 using k8s.Models;
 using Raft.Operator.Api;
+using Raft.Operator.Planning.Agents;
 using Raft.Operator.Planning.Backups.Jobs;
 using Raft.Operator.Planning.Reporting;
 
@@ -15,7 +16,11 @@ internal static class StorePlanner
     public static BackupPlan<RaftBackupStoreStatus> Plan(BackupStoreView view)
     {
         var plan = Sequence.Decide(view) ?? view.Status.ToPlan();
-        return (plan with { Status = view.WithConditions(plan.Status, (BackupConditionTypes.Reachable, Reachable(view, plan.Status))) })
+        var reachable = Reachable(view, plan.Status);
+        var isStalled = reachable.Reason == StoreValidator.Invalid
+            || (plan.Status.FindFailure(ProbeRule.Name, view.Owner.Name()) is { Count: >= 3 } failure && failure.Trigger == view.Trigger);
+        var status = view.WithConditions(plan.Status, Readiness.Of(reachable, isStalled), (BackupConditionTypes.Reachable, reachable));
+        return (plan with { Status = status })
             .RequeueAtEarliest(
                 view.Now, Sequence.NextCheck(view), ProbeRule.NextProbe(view.Owner.Metadata.Name, view.Backups, plan.Status));
     }

@@ -144,6 +144,20 @@ public sealed class AccessTests : IAsyncLifetime
         Assert.Same(_user, Assert.Single(declared.Users).Resource);
     }
 
+    [Theory]
+    [InlineData("app", true)]
+    [InlineData("another", false)]
+    [InlineData(null, false)]
+    public void A_Secret_without_an_owner_belongs_only_to_a_user_that_was_restored_with_it(string? annotation, bool belongs)
+    {
+        var secret = Issue(DateTimeOffset.UtcNow, existing: null)!;
+        secret.Metadata.OwnerReferences = null;
+        _user.Metadata.Uid = "new";
+        _user.SetAnnotation(Labels.Identity, annotation);
+
+        Assert.Equal(belongs, UserSecret.BelongsTo(_user, secret));
+    }
+
     private static V1ObjectMeta Named(string name) => new() { Name = name, NamespaceProperty = "test", Uid = name };
 
     private static async Task PutAsync(MemberClient client, string key) =>

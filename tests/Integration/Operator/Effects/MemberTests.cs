@@ -38,8 +38,8 @@ public sealed class MemberTests
         using var watches = new LeaderWatches(TimeProvider.System);
         var observer = new MemberObserver(clients, watches);
         var objects = new LiveObjects(kubernetes, new KubernetesFeatureReader(kubernetes));
-        var membership = new MembershipExecutor(clients, observer, new PodReader(kubernetes), objects);
-        var pod = PodView.From(Pod(address), ClusterNames.Of(cluster), null)!;
+        var membership = new MembershipExecutor(clients, observer, objects);
+        var pod = PodView.From(Pod(address), ClusterNames.Of(cluster))!;
 
         await Until(async () => await Probe() is MemberProbe.Uninitialized);
         Assert.IsType<MemberList.Unknown>((await observer.ObserveAsync(cluster, [pod], cancellation)).Members);
@@ -180,8 +180,8 @@ public sealed class MemberTests
             $"http://{Address}:2379", new() { HttpHandler = new SocketsHttpHandler { UseProxy = false }, DisposeHttpClient = true });
         var observer = new MemberObserver(clients, watches);
         var objects = new LiveObjects(kubernetes, new KubernetesFeatureReader(kubernetes));
-        var membership = new MembershipExecutor(clients, observer, new PodReader(kubernetes), objects);
-        var observation = new ClusterObservation { Pods = [PodView.From(Pod(Address), ClusterNames.Of(cluster), null)!] };
+        var membership = new MembershipExecutor(clients, observer, objects);
+        var observation = new ClusterObservation { Pods = [PodView.From(Pod(Address), ClusterNames.Of(cluster))!] };
 
         await ObserveUntil(probe => probe is MemberProbe.Uninitialized);
         await membership.InitializeAsync(cluster, new("test", "store-0", "", "", "", Id, First, FormNewCluster: true), Address, default);

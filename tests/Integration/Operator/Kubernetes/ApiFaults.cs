@@ -21,6 +21,9 @@ internal sealed class ApiFaults : DelegatingHandler
     /// <summary>The delay that is added to every watch event.</summary>
     public TimeSpan WatchDelay { get; set; }
 
+    /// <summary>Selects the watch events that are never delivered.</summary>
+    public Func<string, bool> DropsEvent { get; set; } = _ => false;
+
     /// <summary>
     /// Identical writes that succeeded more than once. PodDisruptionBudgets are excluded, because their limit changes with each membership
     /// change.
@@ -110,6 +113,8 @@ internal sealed class ApiFaults : DelegatingHandler
                     var previous = Task.CompletedTask;
                     while (!isClosed && await reader.ReadLineAsync(connection) is { } line)
                     {
+                        if (DropsEvent(line))
+                            continue;
                         var (before, delay) = (previous, Task.Delay(WatchDelay, connection));
                         previous = DeliverAsync(before, delay, line);
                     }

@@ -2,6 +2,7 @@
 
 using System.Reflection;
 using k8s.Models;
+using KubeOps.Abstractions.Builder;
 using KubeOps.Abstractions.Reconciliation;
 using KubeOps.KubernetesClient;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -12,6 +13,7 @@ using Raft.Operator.Effects.Observation;
 using Raft.Operator.Effects.Status;
 using Raft.Operator.Extensions.Events;
 using Raft.Operator.Extensions.LeaderElection;
+using Raft.Operator.Extensions.Reconciliation;
 using Raft.Operator.Host.Controllers;
 using Raft.Operator.Host.Metrics;
 using Raft.Operator.Host.Options;
@@ -58,7 +60,9 @@ public sealed class RaftClusterControllerTests : IClusterObserver, IStepExecutor
         _controller = new RaftClusterController(
             client, this, this, this, new VolumeGuard(client), events,
             new ClusterMetrics(new(), () => true),
-            new RetryBackoff(), new StepHistories(), leadership, new RolloutLimiter(client, new OperatorOptions(), TimeProvider.System), _time,
+            new RetryBackoff(), new StepHistories(),
+            new Watchdog(leadership, new OperatorSettingsBuilder().Build(), new(new(), NullLogger<Recoveries>.Instance), TimeProvider.System),
+            new RolloutLimiter(client, new OperatorOptions(), TimeProvider.System), _time,
             NullLogger<RaftClusterController>.Instance);
     }
 
@@ -223,6 +227,8 @@ public sealed class RaftClusterControllerTests : IClusterObserver, IStepExecutor
     void IClusterObserver.CloseIdleConnections(RaftCluster cluster)
     {
     }
+
+    Task<bool> IClusterObserver.AuditCachesAsync(RaftCluster cluster, CancellationToken cancellationToken) => Task.FromResult(true);
 
     bool IClusterObserver.IsWatched(RaftCluster cluster) => true;
 

@@ -36,6 +36,7 @@ public sealed class MirrorRuleTests
         _builder.Cluster.Status.Mirroring = false;
         _builder.PlanStep<BootstrapStep.DeleteMirror>();
         _builder.Bootstrap = _builder.Bootstrap with { Mirror = null, Progress = null };
+        _builder.Cluster.SetAnnotation(Labels.History, _builder.PlanStep<Step.RecordHistory>().Value);
         _builder.PlanStep<Step.Nothing>();
         Assert.Equal("Completed", _builder.Plan().Status.Condition(ConditionTypes.Restoring).Reason);
     }
@@ -43,6 +44,7 @@ public sealed class MirrorRuleTests
     [Fact]
     public void Does_not_copy_data_into_an_existing_cluster()
     {
+        _builder.Cluster.SetAnnotation(Labels.History, _builder.PlanStep<Step.RecordHistory>().Value);
         _builder.PlanStep<Step.Nothing>();
         Assert.Equal("Ignored", _builder.Plan().Status.Condition(ConditionTypes.Restoring).Reason);
     }

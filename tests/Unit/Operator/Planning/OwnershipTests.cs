@@ -41,6 +41,37 @@ public sealed class OwnershipTests
         Assert.Equal("True", _builder.Plan().Status.Condition(ConditionTypes.ObjectsOwned).Status);
     }
 
+    [Theory]
+    [InlineData("store", false, typeof(Step.AdoptObject))]
+    [InlineData("store", true, typeof(Step.Wait))]
+    [InlineData("another", false, typeof(Step.Wait))]
+    public void Adopts_only_its_own_objects_from_a_restored_namespace(string createdFor, bool hasOwner, Type expected)
+    {
+        var (service, original) = (AddService("store-client", owner: null), TestResources.Cluster());
+        (original.Metadata.Name, original.Metadata.Uid) = (createdFor, "before the restore");
+        service.Metadata.Labels = Labels.All(original);
+        service.Metadata.OwnerReferences = hasOwner ? [new V1OwnerReference { Kind = "Shop", Name = "store", Uid = "shop" }] : null;
+
+        Assert.IsType(expected, _builder.Plan().Step);
+    }
+
+    [Theory]
+    [InlineData("nightly", typeof(Step.RecordBootstrapped))]
+    [InlineData("another", typeof(Step.Wait))]
+    public void A_restored_resource_keeps_its_former_IDs_and_does_not_apply_the_same_bootstrap_again(string backup, Type expected)
+    {
+        var cluster = _builder.Cluster;
+        (cluster.Spec.Bootstrap, cluster.Status.FormerClusterIds) = (new() { Backup = new() { Name = "nightly" } }, ["b0"]);
+        _builder.StatefulSet!.Spec.Template = Objects.PodTemplateBuilder.WithFencedClusters(_builder.Desired.Template, ["b0"]);
+        cluster.SetAnnotation(Labels.History, _builder.PlanStep<Step.RecordHistory>().Value);
+
+        (cluster.Status, cluster.Spec.Bootstrap.Backup.Name) = (new(), backup);
+        var step = _builder.WithVolume(0, volume => volume with { ClusterUid = "before the restore" }).Plan().Step;
+
+        Assert.IsType(expected, step);
+        Assert.Equal(["b0"], (step as Step.RecordBootstrapped)?.FormerIds ?? ["b0"]);
+    }
+
     /// <summary>An object can have only one controller.</summary>
     [Fact]
     public void Does_not_adopt_an_object_with_another_controller()

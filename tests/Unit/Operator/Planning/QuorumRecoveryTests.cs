@@ -398,7 +398,7 @@ public sealed class QuorumRecoveryTests
         _simulation.Approve(LoseQuorum());
         _simulation.Settle();
 
-        Assert.Equal(["RecoveryDone", "ReleaseVolume", "ReleaseVolume"], Changes.TakeLast(3));
+        Assert.Equal(["RecoveryDone", "ReleaseVolume", "ReleaseVolume", "RecordHistory"], Changes.TakeLast(4));
     }
 
     [Fact]

@@ -2,8 +2,10 @@
 
 using k8s;
 using k8s.Models;
+using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 using Raft.Operator.Extensions.Caching;
+using Raft.Operator.Extensions.Reconciliation;
 
 namespace Raft.Operator.Extensions.Tests.Caching;
 
@@ -19,7 +21,7 @@ public sealed class ExpectationsTests
     public ExpectationsTests()
     {
         _informer = new DelayedInformer(_time);
-        _expectations = new Expectations([_informer], new CacheMetrics(new()), _time);
+        _expectations = new Expectations([_informer], new CacheMetrics(new()), new(new(), NullLogger<Recoveries>.Instance), _time);
     }
 
     private static CancellationToken Stop => TestContext.Current.CancellationToken;

@@ -29,7 +29,7 @@ public sealed class BackupPlannerTests
 
         Assert.Equal([typeof(BackupTask), typeof(VerifyTask), typeof(CopyTask)], _world.Tasks.Skip(2).Select(task => task.GetType()));
         Assert.Equal(["BackupStarted", "BackupCompleted", "BackupVerified", "BackupCopied"], _world.Events);
-        Assert.Equal(["True", "True", "True"], backup.Status.Conditions!.Select(condition => condition.Status));
+        Assert.Equal(["True", "True", "True", "True"], backup.Status.Conditions!.Select(condition => condition.Status));
         Assert.Equal((1, "c1"), (backup.Status.Attempts, backup.Status.Position?.ClusterId));
         Assert.Empty(_world.All<V1Job>());
     }

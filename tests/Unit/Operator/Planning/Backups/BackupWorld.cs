@@ -91,6 +91,17 @@ internal sealed class BackupWorld
         return Add(new RaftBackupSchedule { Metadata = { Name = "hourly" }, Spec = spec });
     }
 
+    /// <summary>Recreates the backups in reverse order, without their UIDs and their status.</summary>
+    public void RestoreBackups(Action<RaftBackup>? change = null)
+    {
+        foreach (var backup in Enumerable.Reverse(All<RaftBackup>()))
+        {
+            _objects.Remove(backup);
+            var copy = Add(new RaftBackup { Metadata = backup.Metadata, Spec = backup.Spec });
+            change?.Invoke(copy);
+        }
+    }
+
     public void Delete(string uid)
     {
         var target = _objects.Single(each => each.Uid() == uid);
@@ -182,6 +193,7 @@ internal sealed class BackupWorld
                 if (resource.RemoveFinalizer(name) && resource.DeletionTimestamp() is not null)
                     Delete(resource.Uid());
                 break;
+            case BackupStep.RecordResult(var value): resource.SetAnnotation(BackupAnnotations.Result, value); break;
             case BackupStep.AddFinalizer(var name): resource.AddFinalizer(name); break;
             case BackupStep.CreateBackup(var backup): Add(backup); break;
             case BackupStep.DeleteJob(_, var uid): Delete(uid); break;

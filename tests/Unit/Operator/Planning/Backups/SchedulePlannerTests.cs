@@ -34,7 +34,7 @@ public sealed class SchedulePlannerTests
         Assert.Equal("manual initial 0200 0300", History);
         Assert.Equal(4, _world.Tasks.Count(task => task is BackupTask { Schedule: "hourly" }));
         Assert.Equal(("hourly-20260101-0300", 4), (schedule.Status.LastCompleted, schedule.Status.NextAt?.Hour));
-        Assert.Equal(["True", "True", "True"], schedule.Status.Conditions!.Select(condition => condition.Status));
+        Assert.Equal(["True", "True", "True", "True"], schedule.Status.Conditions!.Select(condition => condition.Status));
         Assert.Single(_world.Events, "RetentionDeleted");
     }
 

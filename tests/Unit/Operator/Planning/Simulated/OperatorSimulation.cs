@@ -279,6 +279,9 @@ internal sealed class OperatorSimulation
             case UpgradeStep.CreateUpgradeBackup create:
                 Agent.Backups.Add(create.Backup);
                 break;
+            case Step.RecordHistory history:
+                Cluster.SetAnnotation(Labels.History, history.Value);
+                break;
             case Step.MoveLeader move:
                 Raft.TransferLeadership(move.To);
                 break;

@@ -1,0 +1,40 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using k8s;
+using Raft.Operator.Planning.Preview;
+using Raft.Operator.Planning.Tests.Simulated;
+
+namespace Raft.Operator.Planning.Tests;
+
+/// <summary>Compares the predictions of <c>kubectl raft plan</c> with the simulation.</summary>
+public sealed class PreviewTests
+{
+    private static readonly string[] Compared =
+        ["AddLearner", "PromoteLearner", "RemoveMember", "MoveLeader", "DeletePod", "ResizeVolume", "RecreateStatefulSet"];
+
+    [Theory]
+    [InlineData(3, 5, "1", "8Gi")]
+    [InlineData(5, 3, "1", "8Gi")]
+    [InlineData(3, 1, "1", "8Gi")]
+    [InlineData(1, 3, "2", "8Gi")]
+    [InlineData(3, 3, "2", "9Gi")]
+    [InlineData(5, 3, "2", "9Gi")]
+    public void The_operator_takes_the_predicted_steps(int before, int after, string version, string size)
+    {
+        var run = new OperatorSimulation(seed: 1, TestResources.Cluster(before));
+        run.Settle();
+        run.ChangeSpec(spec => (spec.Replicas, spec.Version, spec.Storage.Size) = (after, version, size));
+        var objects = run.Observe() with { StatefulSet = Copy(run.Kubernetes.StatefulSet!) };
+
+        var preview = PlanPreview.Create(Copy(run.Cluster), objects, run.Kubernetes.Now);
+        run.Steps.Clear();
+        run.Settle();
+
+        Assert.Null(preview.Obstacle);
+        Assert.Equal(
+            run.Steps.Select(step => step.EventReason).Where(Compared.Contains),
+            preview.Steps.Select(step => step.Action).Where(Compared.Contains));
+    }
+
+    private static T Copy<T>(T value) => KubernetesJson.Deserialize<T>(KubernetesJson.Serialize(value!));
+}

@@ -1,0 +1,95 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using Raft.AgentApi;
+using Raft.Operator.Api;
+using Raft.Operator.Planning.Tests.Backups;
+using Raft.Operator.Planning.Tests.Simulated;
+
+namespace Raft.Operator.Planning.Tests;
+
+/// <summary>Judges resources by the rules of kstatus.</summary>
+public sealed class ReadinessTests
+{
+    private const string Current = "Current", InProgress = "InProgress", Failed = "Failed";
+
+    private readonly OperatorSimulation _run = new(seed: 1, TestResources.Cluster());
+
+    private string Verdict => _run.Cluster.Status.ObservedGeneration != _run.Cluster.Metadata.Generation
+        ? InProgress
+        : Judge(_run.Cluster.Status.Conditions);
+
+    [Fact]
+    public void A_cluster_is_current_only_once_it_matches_its_spec()
+    {
+        _run.RunUntil(() => Verdict != InProgress);
+        Assert.Equal((Current, 3), (Verdict, _run.Raft.Voters.Count(_run.Raft.IsRunning)));
+
+        _run.ChangeSpec(spec => (spec.Replicas, spec.Version) = (5, "new"));
+        _run.RunUntil(() => Verdict != InProgress);
+        Assert.Equal((Current, 5, "new"), (Verdict, _run.Raft.Voters.Count(_run.Raft.IsRunning), _run.Cluster.Status.CurrentVersion));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_missing_image_fails_until_it_is_corrected(bool isUpgrade)
+    {
+        if (isUpgrade)
+            _run.Settle();
+
+        _run.ChangeSpec(spec => spec.Version = "bad");
+        _run.RunUntil(() => Verdict != InProgress, secondsMax: 120);
+        Assert.Equal(Failed, Verdict);
+
+        _run.ChangeSpec(spec => spec.Version = "1");
+        _run.RunUntil(() => Verdict == Current);
+    }
+
+    [Fact]
+    public void A_cluster_stays_current_during_a_repair()
+    {
+        _run.Settle();
+        _run.Kubernetes.Claims[2].Disk.ExitCode = 74;
+
+        _run.RunUntil(() => Verdict != Current || _run.Steps.OfType<Step.PromoteLearner>().Count() == 3);
+
+        Assert.Equal(Current, Verdict);
+    }
+
+    [Fact]
+    public void A_cluster_is_not_current_before_authentication_is_on()
+    {
+        _run.ChangeSpec(spec => spec.Auth = new() { Enabled = true });
+        _run.Settle();
+        Assert.Equal(InProgress, Verdict);
+
+        _run.Cluster.Status.Access = new() { AuthEnabled = true };
+        _run.Plan();
+        Assert.Equal(Current, Verdict);
+    }
+
+    [Theory]
+    [InlineData(null, Current, Current)]
+    [InlineData(AgentFailureReason.AccessDenied, Failed, Failed)]
+    public void Stores_and_backups_end_as_current_or_failed(AgentFailureReason? failure, string store, string backup)
+    {
+        var world = new BackupWorld { Hangs = _ => true };
+        var (taken, schedule) = (world.AddBackup(spec => spec.DeadlineSeconds = 60), world.AddSchedule(spec => spec.Suspend = true));
+        world.Run(seconds: 1);
+        Assert.Equal((InProgress, InProgress), (Judge(world.Store.Status.Conditions), Judge(taken.Status.Conditions)));
+
+        (world.Hangs, world.Fails) = (_ => false, _ => failure);
+        world.Run(minutes: 30);
+
+        Assert.Equal((store, backup), (Judge(world.Store.Status.Conditions), Judge(taken.Status.Conditions)));
+        Assert.Equal(Current, Judge(schedule.Status.Conditions));
+    }
+
+    private static string Judge(IList<ClusterCondition>? conditions) =>
+        conditions!.Where(one => one.Status == "True").Select(one => one.Type).ToList() switch
+        {
+            var types when types.Contains("Reconciling") => InProgress,
+            var types when types.Contains("Stalled") => Failed,
+            _ => conditions!.Single(one => one.Type == "Ready").Status == "True" ? Current : InProgress,
+        };
+}
