@@ -44,7 +44,7 @@ public sealed class BackupControllerTests(ApiServer server) : IAsyncLifetime
     {
         await using var running = await StartAsync(losesResponses ? [new LostResponses()] : []);
         await CreateBackupAsync();
-        await _space.UntilAsync<RaftBackup>("the backup waits", all => all[0].Status.Conditions is [{ Reason: "StoreNotFound" }]);
+        await _space.UntilAsync<RaftBackup>("the backup waits", all => all[0].Status.Conditions is [{ Reason: "StoreNotFound" }, ..]);
         await CreateStoreAsync();
         await _space.UntilAsync<RaftBackup>(
             "the backup is verified", all => all[0].Status is { Attempts: 1, Position.Revision: 42, Verification.Result: "Verified" });

@@ -40,7 +40,10 @@ public sealed class OperatorChartTests(ApiServer server)
     {
         var objects = await RenderAsync("watchNamespaces={only}");
         Assert.Equal(
-            ["nodes get", "nodes list", "persistentvolumes get", "persistentvolumes patch", "storage.k8s.io/storageclasses get"],
+            [
+                "nodes get", "nodes list", "persistentvolumes get", "persistentvolumes list", "persistentvolumes patch",
+                "storage.k8s.io/storageclasses get",
+            ],
             objects.OfType<V1ClusterRole>().Single().Rules.SelectMany(Permissions).Order(StringComparer.Ordinal));
         Assert.Contains("--namespace=only", Pod(objects).Containers.Single().Args);
     }
