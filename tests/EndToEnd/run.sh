@@ -3,7 +3,7 @@
 
 # Starts the cluster, builds and loads the images, and runs the scenarios. Prints the results table and saves it in artifacts/e2e/,
 # together with the logs of each failed scenario.
-#   run.sh [FILTER]     only the test classes or methods whose name contains FILTER
+#   run.sh [FILTER...]  only the test classes or methods whose name contains a FILTER
 # STORE=raft stores Kubernetes objects in three members of this datastore, and kills their leader every 150 seconds.
 # QUICK=1 runs only the core scenarios, which have the trait Duration=quick.
 # LONG=1 adds the slow backup and recovery scenarios, and runs the others at full size.
@@ -72,7 +72,7 @@ rm -rf "$results"
 mkdir -p "$results"
 dotnet build "$here/Raft.EndToEnd.Tests.csproj" -c Release --nologo -v quiet
 filter=()
-if [ $# -gt 0 ]; then filter=(-method "*$1*"); fi
+for name in "$@"; do filter+=(-method "*$name*"); done
 [ "${LONG:-}" = 1 ] || filter+=(-trait- Duration=long)
 if [ -n "$releases" ]; then filter+=(-trait Needs=releases); else filter+=(-trait- Needs=releases); fi
 [ "${QUICK:-}" != 1 ] || filter+=(-trait Duration=quick)
