@@ -11,7 +11,7 @@
 # NEEDS selects tests by their trait Needs, and installs what they need. It lists one or more of:
 #   sdk        no trait
 #   programs   etcd and its clients, kube-apiserver, Helm, Prometheus, MinIO, Swift, network namespaces
-#   extras     a browser, Go, Node.js, further object stores
+#   extras     a browser, Go, Node.js, Patroni, further object stores
 #   releases   the released versions, built from the git history
 # NATIVE=1 compiles the server ahead of time, as for the image, and tests that binary. This adds two minutes to the build, but the members
 # start faster.

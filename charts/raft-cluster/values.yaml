@@ -44,8 +44,10 @@ compaction: {}
 serverOptions: {}
 
 tls:
-  # Whether members require TLS with client certificates. This cannot be changed later.
+  # Whether members use TLS. This cannot be changed later.
   enabled: true
+  # What clients need: Mutual (the default), ServerOnly or Plaintext. The last two require auth.enabled to be set.
+  # clientMode: Mutual
   # To use your own certificates instead of operator-managed certificates, set all three Secret names.
   # serverSecretName: ""
   # peerSecretName: ""
@@ -90,7 +92,7 @@ securityContext:
 # Time at which to perform a rolling restart, for example "2026-12-31T02:00:00Z".
 restartAt: ""
 
-# Authentication of users, for example {enabled: true}. RaftUsers declare who has access.
+# Authentication of users, for example {enabled: true, rootPasswordSecretRef: {name: etcd, key: password}}. RaftUsers declare others.
 auth: {}
 
 # Limits on which pods can connect, for example {enabled: true, clients: [{podSelector: {matchLabels: {app: shop}}}]}.

@@ -28,7 +28,7 @@ public static class ClusterVersion
     public static uint RequiredBy(Command command) => command.OperationCase switch
     {
         Command.OperationOneofCase.RaiseClusterVersion => Math.Max(3, command.RaiseClusterVersion.Version),
-        _ when command.Origin is not null => OriginsAndHealth,
+        _ when command.Origin is not null || command.PermitsPassword => OriginsAndHealth,
         _ => Initial,
     };
 }

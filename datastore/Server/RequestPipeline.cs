@@ -5,8 +5,10 @@ using Grpc.AspNetCore.Server;
 using Grpc.Core;
 using Microsoft.AspNetCore.Http.Features;
 using Raft.Server.Admission;
+using Raft.Server.Authentication;
 using Raft.Server.Connections;
 using Raft.Server.Gateway;
+using Raft.Server.Lifecycle;
 using Raft.Server.Metrics;
 using Raft.Server.Rpc;
 using Raft.Server.Services;
@@ -46,6 +48,23 @@ internal sealed class RequestPipeline
         pipeline.RequireListener(listeners, otherwise: _notFound);
         pipeline.UseBrowserProtection(endpoint);
         pipeline.UseGatewayWebSockets(endpoint);
+
+        // The JSON gateway asks the gate itself.
+        if (method is not null && listeners != Listeners.Peer && Get<AuthGate>() is { IsUsed: true } gate)
+        {
+            var host = Get<MemberHost>();
+            pipeline.Use(next => context =>
+            {
+                if (gate.Admits(host.Running?.Node.Store.Auth, context))
+                {
+                    return next(context);
+                }
+
+                Get<GrpcMetrics>().Rejected(endpoint, AuthGate.Closed.StatusCode);
+                EarlyRejection.Respond(context, AuthGate.Closed);
+                return Task.CompletedTask;
+            });
+        }
 
         // Calls from peers are exempt from the limit. The JSON gateway applies the limit itself.
         if (method is not null && listeners != Listeners.Peer)

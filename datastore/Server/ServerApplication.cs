@@ -75,7 +75,9 @@ internal static class ServerApplication
         services.AddSingleton(TimeProvider.System);
         services.AddCors();
         services.AddSingleton<PasswordHashing>();
+        services.AddSingleton<AuthGate>();
         services.AddSingleton<CallerAuthenticator>();
+        services.AddSingleton<AuthService>();
         services.AddSingleton<MemberHost>();
         services.AddSingleton<CallLimiter>();
         services.AddSingleton<RequestBudget>();
@@ -128,6 +130,7 @@ internal static class ServerApplication
             .AddServiceOptions<SessionsService>(ErrorInterceptor.Use)
             .AddServiceOptions<MemberStatusService>(ErrorInterceptor.Use)
             .AddServiceOptions<AuthService>(ErrorInterceptor.Use)
+            .AddServiceOptions<PasswordsService>(ErrorInterceptor.Use)
             .AddServiceOptions<GrpcHealthService>(ErrorInterceptor.Use)
             .AddServiceOptions<GrpcHealthService>(LimitLibraryRequests)
             .AddServiceOptions<ReflectionServiceImpl>(LimitLibraryRequests)
@@ -156,6 +159,7 @@ internal static class ServerApplication
         clients.MapGrpcService<MemberStatusService>();
         clients.MapGrpcService<ArchiveService>();
         clients.MapGrpcService<AuthService>();
+        clients.MapGrpcService<PasswordsService>();
         clients.MapGrpcService<GrpcHealthService>();
         clients.MapGrpcReflectionService();
 

@@ -27,6 +27,7 @@ public sealed class ConcurrentStore : IDisposable
     private volatile KeyCounter _keys;
     private volatile LiveSize _live;
     private AuthState _auth;
+    private TaskCompletionSource _authChange = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     /// <summary>
     /// The commit count, used to detect stale views. A view opened before the last commit must not be shared with new readers.
@@ -66,6 +67,9 @@ public sealed class ConcurrentStore : IDisposable
 
     /// <summary>The current users and roles.</summary>
     public AuthState Auth => Volatile.Read(ref _auth);
+
+    /// <summary>Completes when <see cref="Auth"/> changes next.</summary>
+    public Task NextAuthChange => Volatile.Read(ref _authChange).Task;
 
     /// <summary>The tokens of authenticated users.</summary>
     public TokenTable Tokens { get; } = new();
@@ -144,7 +148,8 @@ public sealed class ConcurrentStore : IDisposable
     /// <summary>Makes the new state visible to readers.</summary>
     private void PublishState()
     {
-        Volatile.Write(ref _auth, _store.Auth);
+        if (Interlocked.Exchange(ref _auth, _store.Auth) != _store.Auth)
+            Interlocked.Exchange(ref _authChange, new(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
         Interlocked.Increment(ref _commits);
         Interlocked.Exchange(ref _view, null)?.Release();
     }

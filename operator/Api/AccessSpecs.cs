@@ -5,10 +5,17 @@ using KubeOps.Abstractions.Entities.Attributes;
 
 namespace Raft.Operator.Api;
 
+[ValidationRule("has(self.enabled) || !has(self.rootPasswordSecretRef)", message: NeedsEnabled)]
 public sealed class AuthSpec
 {
-    [Description("Whether users and roles limit access. It requires TLS. If unset, the operator neither enables nor disables this.")]
+    public const string NeedsEnabled = "spec.auth.rootPasswordSecretRef has no effect by itself; also set spec.auth.enabled to true";
+
+    [Description(
+        "Whether users and roles limit access. It requires spec.tls.enabled. If unset, the operator neither enables nor disables this.")]
     public bool? Enabled { get; set; }
+
+    [Description("Password of the user root. Removing this field removes the password.")]
+    public SecretKeyReference? RootPasswordSecretRef { get; set; }
 }
 
 public sealed class NetworkPolicySpec
@@ -27,6 +34,9 @@ public sealed record AccessStatus
 {
     [Description("Whether authentication is enabled.")]
     public bool? AuthEnabled { get; set; }
+
+    [Description("Whether root has the password from spec.auth.rootPasswordSecretRef.")]
+    public bool? RootPassword { get; set; }
 
     [Description("Whether the operator has created the NetworkPolicy.")]
     public bool? NetworkPolicy { get; set; }

@@ -8,6 +8,9 @@ namespace Raft.Operator.Api;
 
 /// <summary>The desired state of a cluster.</summary>
 [Description("Desired state of the cluster.")]
+[ValidationRule(
+    "!has(self.tls) || !has(self.tls.clientMode) || self.tls.clientMode == 'Mutual' || (has(self.auth) && has(self.auth.enabled))",
+    message: ClientModes.NeedsAuthChoice)]
 public sealed class RaftClusterSpec
 {
     /// <summary>The largest supported number of members.</summary>

@@ -245,6 +245,9 @@ public static class ConditionTypes
     /// <summary>A volume is nearly full, or smaller than the quota. Absent until this first happens.</summary>
     public const string VolumeAtRisk = "VolumeAtRisk";
 
+    /// <summary>The client mode admits clients without credentials. Absent until this first happens.</summary>
+    public const string OpenAccess = "OpenAccess";
+
     /// <summary>A new cluster was not restored, although backups exist under its name. Absent for other clusters.</summary>
     public const string EarlierBackups = "EarlierBackups";
 }

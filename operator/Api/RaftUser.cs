@@ -45,6 +45,21 @@ public sealed class RaftUserSpec : RaftRoleSpec
     [Length(maxLength: 253)]
     [Pattern(LocalReference.NamePattern)]
     public string? SecretName { get; set; }
+
+    [Description("Additions to the Secret.")]
+    public UserSecretSpec? Secret { get; set; }
+}
+
+public sealed class UserSecretSpec
+{
+    [Description("Additional keys, each with the standard key whose value it gets. Example: etcd-client.crt: tls.crt.")]
+    public IDictionary<string, string>? Keys { get; set; }
+
+    [Description("Additional labels of the Secret.")]
+    public IDictionary<string, string>? Labels { get; set; }
+
+    [Description("Additional annotations of the Secret.")]
+    public IDictionary<string, string>? Annotations { get; set; }
 }
 
 [Description("Observed state.")]

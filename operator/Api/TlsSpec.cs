@@ -11,11 +11,18 @@ namespace Raft.Operator.Api;
 [ValidationRule(
     "has(self.serverSecretName) == has(self.peerSecretName) && has(self.serverSecretName) == has(self.operatorSecretName)",
     message: "set serverSecretName, peerSecretName and operatorSecretName together, or none of them")]
+[ValidationRule("self.enabled || !has(self.clientMode)", message: ClientModes.NeedsTls)]
 public sealed class TlsSpec
 {
-    [Description("Whether members require TLS with client certificates. It cannot be changed later.")]
+    [Description("Whether members use TLS, with each other and, subject to clientMode, with clients. It cannot be changed later.")]
     [DefaultValue(true)]
     public bool Enabled { get; set; } = true;
+
+    [Description(
+        "What clients need at least: Mutual (TLS with a client certificate), ServerOnly (TLS) or Plaintext (nothing). The last two "
+        + "require spec.auth.enabled to be set. Clients with a certificate work in every mode. Default: Mutual.")]
+    [EnumValues(ClientModes.Mutual, ClientModes.ServerOnly, ClientModes.Plaintext)]
+    public string? ClientMode { get; set; }
 
     [Description(
         "Secret (tls.crt, tls.key, ca.crt) with the server certificate that members present to clients. If unset, the operator issues "

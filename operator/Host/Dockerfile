@@ -21,6 +21,7 @@ COPY datastore/AgentApi/ datastore/AgentApi/
 COPY datastore/Consensus/ datastore/Consensus/
 COPY datastore/Metrics/ datastore/Metrics/
 COPY datastore/Protocol/ datastore/Protocol/
+COPY datastore/Server/Authentication/DeclaredRoles.cs datastore/Server/Authentication/
 COPY operator/ operator/
 # Reset the timestamps, so that the layer digest depends only on the file contents.
 RUN dotnet publish operator/Host -c Release -p:ForImage=true -p:UseKubeOpsPackage=${UseKubeOpsPackage} --no-restore --output /image/app \

@@ -26,8 +26,11 @@ internal static class Labels
     /// </summary>
     public const string GivenAnnotations = "raft.io/given-annotations";
 
-    /// <summary>PVC annotation: like <see cref="GivenAnnotations"/>, but for labels.</summary>
+    /// <summary>PVC and Secret annotation: like <see cref="GivenAnnotations"/>, but for labels.</summary>
     public const string GivenLabels = "raft.io/given-labels";
+
+    /// <summary>Secret annotation: the additional keys from the RaftUser, separated by commas.</summary>
+    public const string GivenKeys = "raft.io/given-keys";
 
     /// <summary>RaftCluster annotation: the parts of the status that a restored namespace needs; see <c>HistoryRule</c>.</summary>
     public const string History = "raft.io/history";

@@ -58,6 +58,13 @@ internal static partial class SpecValidator
         if (secrets.Count(name => name is not null) is not (0 or 3))
             problems.Add("spec.tls must contain serverSecretName, peerSecretName and operatorSecretName together, or none of them");
 
+        if (spec.Tls is { Enabled: false, ClientMode: not null })
+            problems.Add(ClientModes.NeedsTls);
+        else if (ClientModes.IsRelaxed(spec.Tls.ClientMode) && spec.Auth?.Enabled is null)
+            problems.Add(ClientModes.NeedsAuthChoice);
+        if (spec.Auth is { Enabled: null, RootPasswordSecretRef: not null })
+            problems.Add(AuthSpec.NeedsEnabled);
+
         var metadata = (spec.Storage.Labels?.Keys ?? []).Concat(spec.Storage.Annotations?.Keys ?? []);
         problems.AddRange(metadata
             .Where(name => name.StartsWith("raft.io/", StringComparison.Ordinal) || Labels.All(cluster).ContainsKey(name))

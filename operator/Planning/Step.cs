@@ -153,7 +153,7 @@ internal abstract record Step(string Reason)
     public sealed record AdoptVolumeClaim(string Reason, string Name, string Uid, bool Owned) : Step(Reason);
 
     /// <summary>Changes labels and annotations of a PVC.</summary>
-    public sealed record UpdateClaimMetadata(string Reason, string Name, string Uid, ClaimMetadata Change) : Step(Reason);
+    public sealed record UpdateClaimMetadata(string Reason, string Name, string Uid, GivenMetadata Change) : Step(Reason);
 
     /// <summary>Sets the annotation <see cref="Labels.History"/> of the RaftCluster.</summary>
     public sealed record RecordHistory(string Reason, string Value) : Step(Reason);

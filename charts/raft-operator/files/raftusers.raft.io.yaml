@@ -109,6 +109,25 @@ spec:
                   description: 'Secret that receives the endpoints and credentials. Default: the name of this resource, followed by -credentials.'
                   maxLength: 253
                   pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                secret:
+                  type: object
+                  properties:
+                    keys:
+                      type: object
+                      additionalProperties:
+                        type: string
+                      description: 'Additional keys, each with the standard key whose value it gets. Example: etcd-client.crt: tls.crt.'
+                    labels:
+                      type: object
+                      additionalProperties:
+                        type: string
+                      description: Additional labels of the Secret.
+                    annotations:
+                      type: object
+                      additionalProperties:
+                        type: string
+                      description: Additional annotations of the Secret.
+                  description: Additions to the Secret.
               required:
                 - clusterRef
               description: Desired credentials and permissions.

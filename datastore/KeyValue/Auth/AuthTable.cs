@@ -64,7 +64,7 @@ internal sealed class AuthTable(Overlay overlay, AuthState state)
         Command.OperationOneofCase.AuthDisable => Disable(),
         Command.OperationOneofCase.AuthUserAdd => Add(command.AuthUserAdd),
         Command.OperationOneofCase.AuthUserDelete => DeleteUser(command.AuthUserDelete.Name),
-        Command.OperationOneofCase.AuthUserChangePassword => ChangePassword(command.AuthUserChangePassword),
+        Command.OperationOneofCase.AuthUserChangePassword => ChangePassword(command.AuthUserChangePassword, command.PermitsPassword),
         Command.OperationOneofCase.AuthUserGrantRole => Grant(command.AuthUserGrantRole),
         Command.OperationOneofCase.AuthUserRevokeRole => Revoke(command.AuthUserRevokeRole),
         Command.OperationOneofCase.AuthRoleAdd => AddRole(command.AuthRoleAdd.Name),
@@ -146,14 +146,15 @@ internal sealed class AuthTable(Overlay overlay, AuthState state)
 
     /// <summary>
     /// Changes a user's password and revokes the user's tokens. As in etcd, the request succeeds without setting a password if the user was
-    /// created without a password.
+    /// created without a password, unless <paramref name="permitsPassword"/> is set.
     /// </summary>
-    private StoreError? ChangePassword(AuthUserChangePasswordRequest request)
+    private StoreError? ChangePassword(AuthUserChangePasswordRequest request, bool permitsPassword)
     {
         if (State.FindUser(request.Name) is not { } user)
             return AuthError.UserNotFound;
         var changed = user.Clone();
-        if (!user.NoPassword)
+        changed.NoPassword &= !permitsPassword;
+        if (!changed.NoPassword)
         {
             if (!TryDecode(request.HashedPassword, out var hash))
                 return AuthError.NoPasswordUser;

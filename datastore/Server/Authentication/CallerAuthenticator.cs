@@ -17,7 +17,7 @@ namespace Raft.Server.Authentication;
 /// Identifies the user who sent a request, based on the auth token or the common name in the client certificate. The store checks
 /// permissions later: when a write is applied, or against the view that serves a read.
 /// </summary>
-internal sealed class CallerAuthenticator(ServerOptions options, TokenSigning tokens, TimeProvider time)
+internal sealed class CallerAuthenticator(ServerOptions options, AuthGate gate, TokenSigning tokens, TimeProvider time)
 {
     /// <summary>The metadata key in which gRPC clients send their token.</summary>
     private const string TokenKey = "token";
@@ -35,7 +35,7 @@ internal sealed class CallerAuthenticator(ServerOptions options, TokenSigning to
     /// <summary>Returns the user who sent the request, or null if the user is unknown or authentication is disabled.</summary>
     /// <exception cref="RpcException">UNAUTHENTICATED: the token is invalid.</exception>
     public ValueTask<AuthIdentity?> AuthenticateAsync(RunningMember member, HttpContext context) =>
-        member.Node.Store.Auth.IsEnabled ? ResolveAsync(member, context) : default;
+        IsEnabled(member, context) ? ResolveAsync(member, context) : default;
 
     /// <inheritdoc cref="AuthenticateAsync(RunningMember, HttpContext)"/>
     public ValueTask<AuthIdentity?> AuthenticateAsync(RunningMember member, ServerCallContext context) =>
@@ -47,7 +47,7 @@ internal sealed class CallerAuthenticator(ServerOptions options, TokenSigning to
     /// <exception cref="RpcException">The caller does not have the root role.</exception>
     public async ValueTask RequireRootAsync(RunningMember member, ServerCallContext context)
     {
-        if (member.Node.Store.Auth.IsEnabled)
+        if (IsEnabled(member, context.GetHttpContext()))
         {
             var identity = await ResolveAsync(member, context.GetHttpContext());
             RpcErrors.ThrowIfError(member.Node.Store.Auth.CheckRoot(identity));
@@ -60,16 +60,26 @@ internal sealed class CallerAuthenticator(ServerOptions options, TokenSigning to
     /// <exception cref="RpcException">The caller is not a known user.</exception>
     public async ValueTask RequireUserAsync(RunningMember member, ServerCallContext context)
     {
-        if (member.Node.Store.Auth.IsEnabled)
+        if (IsEnabled(member, context.GetHttpContext()))
         {
             var identity = await ResolveAsync(member, context.GetHttpContext());
             RpcErrors.ThrowIfError(member.Node.Store.Auth.CheckUser(identity));
         }
     }
 
+    /// <summary>Returns the token with which the caller logs in, or null.</summary>
+    public static string? FindCredentials(HttpContext context) => context.FindMetadata(TokenKey) ?? context.FindMetadata(GatewayTokenKey);
+
+    /// <summary>Checks the gate again, because authentication may have been disabled since a stream or a slow request passed it.</summary>
+    private bool IsEnabled(RunningMember member, HttpContext context)
+    {
+        var auth = member.Node.Store.Auth;
+        return gate.Admits(auth, context) ? auth.IsEnabled : throw new RpcException(AuthGate.Closed);
+    }
+
     private async ValueTask<AuthIdentity?> ResolveAsync(RunningMember member, HttpContext context)
     {
-        if ((context.FindMetadata(TokenKey) ?? context.FindMetadata(GatewayTokenKey)) is { } credentials)
+        if (FindCredentials(context) is { } credentials)
         {
             var token = credentials.StartsWith(BearerScheme, StringComparison.OrdinalIgnoreCase)
                 ? credentials[BearerScheme.Length..].TrimStart(' ')

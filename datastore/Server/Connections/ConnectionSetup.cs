@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using System.Net.Security;
+using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
@@ -72,6 +73,16 @@ internal static class ConnectionSetup
                 await AnnounceEndAsync(connection.Features.GetRequiredFeature<ISslStreamFeature>().SslStream);
             }
         });
+    }
+
+    /// <summary>Serves connections with and without TLS on one port.</summary>
+    public static void UseOptionalTls(this ListenOptions listen, Func<SslServerAuthenticationOptions> options)
+    {
+        // Kestrel builds the middleware from the last to the first, so the plain path is known when the first one is built.
+        ConnectionDelegate? plain = null;
+        listen.Use(tls => connection => HttpPreface.DetectAsync(connection, plain!, tls));
+        listen.UseTls(options);
+        listen.Use(next => plain = next);
     }
 
     private static async Task AnnounceEndAsync(SslStream stream)

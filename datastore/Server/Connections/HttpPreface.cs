@@ -17,12 +17,16 @@ namespace Raft.Server.Connections;
 /// </summary>
 internal static class HttpPreface
 {
+    /// <summary>The type of the first record that a TLS client sends (RFC 8446, section 5.1). No HTTP request starts with this byte.</summary>
+    private const byte TlsHandshake = 22;
+
     /// <summary>Timeout for receiving the connection preface, which prevents clients from holding idle connections open.</summary>
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
 
     private static ReadOnlySpan<byte> Start => "PRI "u8;
 
-    public static async Task DetectAsync(ConnectionContext connection, ConnectionDelegate next)
+    /// <param name="tls">Serves connections that start with a TLS handshake, if the port also accepts TLS.</param>
+    public static async Task DetectAsync(ConnectionContext connection, ConnectionDelegate next, ConnectionDelegate? tls = null)
     {
         var closing = connection.Features.Get<IConnectionLifetimeNotificationFeature>()?.ConnectionClosedRequested ?? default;
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(connection.ConnectionClosed, closing);
@@ -42,7 +46,11 @@ internal static class HttpPreface
 
             var buffer = read.Buffer;
             var isDecided = buffer.Length >= Start.Length || read.IsCompleted || !StartsWithPreface(buffer);
-            if (isDecided && buffer.Length >= Start.Length && StartsWithPreface(buffer))
+            if (tls is not null && buffer.FirstSpan is [TlsHandshake, ..])
+            {
+                next = tls;
+            }
+            else if (isDecided && buffer.Length >= Start.Length && StartsWithPreface(buffer))
             {
                 var feature = new NegotiatedHttp2();
                 connection.Features.Set<ITlsConnectionFeature>(feature);

@@ -26,14 +26,14 @@ internal static class ListenerConfiguration
         // The stream limit also bounds the number of small, unread responses per connection. CallLimiter no longer counts those calls,
         // because they have completed.
         kestrel.Limits.Http2.MaxStreamsPerConnection = Math.Min(options.MaxConcurrentStreams, options.Memory.OpenCalls);
-        foreach (var url in options.ListenClientUrls)
+        foreach (var (url, alsoServesHttp) in ListenOverlap.Bind(options.ListenClientUrls))
         {
-            Listen(kestrel, url, Listeners.Client, client, HttpProtocols.Http1AndHttp2);
+            Listen(kestrel, url, Listeners.Client, client, HttpProtocols.Http1AndHttp2, alsoServesHttp);
         }
 
-        foreach (var url in options.ListenClientHttpUrls)
+        foreach (var (url, alsoServesHttp) in ListenOverlap.Bind(options.ListenClientHttpUrls))
         {
-            Listen(kestrel, url, Listeners.ClientHttp, client, HttpProtocols.Http1AndHttp2);
+            Listen(kestrel, url, Listeners.ClientHttp, client, HttpProtocols.Http1AndHttp2, alsoServesHttp);
         }
 
         foreach (var url in options.ListenPeerUrls)
@@ -48,7 +48,8 @@ internal static class ListenerConfiguration
     }
 
     private static void Listen(
-        KestrelServerOptions kestrel, Uri url, Listeners listener, CertificateFiles? certificates, HttpProtocols protocols)
+        KestrelServerOptions kestrel, Uri url, Listeners listener, CertificateFiles? certificates, HttpProtocols protocols,
+        bool alsoServesHttp = false)
     {
         void Configure(ListenOptions listen)
         {
@@ -56,7 +57,11 @@ internal static class ListenerConfiguration
             var limit = kestrel.ApplicationServices.GetRequiredService<ConnectionLimiter>().Limit(listen, listener);
             listen.UseGracefulClose();
             listen.Mark(listener);
-            if (url.Scheme == "https")
+            if (alsoServesHttp)
+            {
+                listen.UseOptionalTls(() => certificates!.ForServer(protocols));
+            }
+            else if (url.Scheme == "https")
             {
                 listen.UseTls(() => certificates!.ForServer(protocols));
             }

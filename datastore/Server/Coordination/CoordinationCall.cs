@@ -2,11 +2,15 @@
 
 using Google.Protobuf;
 using Grpc.Core;
+using Raft.KeyValue.Auth;
 using Raft.Protocol.Etcd;
 using Raft.Server.Admission;
+using Raft.Server.Authentication;
 using Raft.Server.Lifecycle;
 using Raft.Server.Rpc;
 using Raft.Server.Services;
+using Raft.Server.Watching;
+using Raft.Serving.Watching;
 
 namespace Raft.Server.Coordination;
 
@@ -21,8 +25,8 @@ namespace Raft.Server.Coordination;
 /// <param name="context">The client's call.</param>
 /// <param name="ended">Canceled when the client cancels the call or this member stops.</param>
 internal sealed class CoordinationCall(
-    RunningMember member, KvService kv, Lease.LeaseBase leases, WatchScheduler watches, ServerCallContext context,
-    CancellationToken ended)
+    RunningMember member, KvService kv, Lease.LeaseBase leases, WatchScheduler watches, CallerAuthenticator callers,
+    ServerCallContext context, CancellationToken ended)
 {
     /// <summary>
     /// The TTL of the lease that the server grants if the client did not specify one, in seconds (as in etcd). This lease is not renewed.
@@ -81,6 +85,23 @@ internal sealed class CoordinationCall(
     /// <see cref="ReadQueueAsync"/>.
     /// </summary>
     public KeyWatch Watch() => new(member.Node.Watches, watches, context.GetHttpContext());
+
+    /// <summary>Returns a check that throws once a <see cref="DeclaredUser"/> can no longer read the range.</summary>
+    /// <exception cref="RpcException">The request was rejected.</exception>
+    public Task<Action> CreateAccessCheckAsync(RangeRequest range) => SendAsync<Action>(async () =>
+    {
+        var identity = await callers.AuthenticateAsync(member, context);
+        var user = DeclaredUser.Find(member.Node.Store.Auth, identity?.User, context.GetHttpContext());
+        return () =>
+        {
+            var auth = member.Node.Store.Auth;
+            user?.ThrowIfLoggedOut(auth);
+            if (user?.CanRead(auth, WatchedRange.Create(range.Key, range.RangeEnd)) == false)
+            {
+                throw RpcErrors.Create(AuthError.PermissionDenied);
+            }
+        };
+    });
 
     /// <summary>Creates a header for a revision that this member has applied.</summary>
     public ResponseHeader HeaderAt(long revision) => member.CompleteHeader(new ResponseHeader { Revision = revision });

@@ -4,6 +4,7 @@ using Grpc.Core;
 using Raft.Node;
 using Raft.Protocol.Etcd;
 using Raft.Server.Admission;
+using Raft.Server.Authentication;
 using Raft.Server.Lifecycle;
 using Raft.Server.Options;
 using Raft.Server.Rpc;
@@ -13,7 +14,7 @@ namespace Raft.Server.Coordination;
 
 /// <summary>Runs lock and election calls, which can block while waiting for other clients.</summary>
 internal sealed class CoordinationCalls(
-    MemberHost host, KvService kv, Lease.LeaseBase leases, WatchScheduler watches, ServerOptions options)
+    MemberHost host, KvService kv, Lease.LeaseBase leases, WatchScheduler watches, CallerAuthenticator callers, ServerOptions options)
 {
     /// <summary>Runs a call until it completes or this member stops.</summary>
     /// <exception cref="RpcException">The request was rejected, or this member is shutting down.</exception>
@@ -25,7 +26,7 @@ internal sealed class CoordinationCalls(
         using var leaderless = LeaderMonitor.Start(member, context, options, ended);
         try
         {
-            return await body(new CoordinationCall(member, kv, leases, watches, context, ended.Token));
+            return await body(new CoordinationCall(member, kv, leases, watches, callers, context, ended.Token));
         }
         catch (OperationCanceledException) when (!context.CancellationToken.IsCancellationRequested)
         {

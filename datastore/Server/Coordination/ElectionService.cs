@@ -65,18 +65,25 @@ internal sealed class ElectionService(CoordinationCalls calls) : Protocol.Etcd.E
         calls.RunAsync<LeaderResponse>(context, async call =>
         {
             var queue = new WaiterQueue(call, request.Name);
+            var checkAccess = await call.CreateAccessCheckAsync(queue.First);
+            Task SendAsync(ResponseHeader header, Protocol.Etcd.KeyValue leader)
+            {
+                checkAccess();
+                return responseStream.WriteAsync(new LeaderResponse { Header = header, Kv = leader }, call.Ended);
+            }
+
             while (true)
             {
                 var found = await call.ReadQueueAsync(queue.First);
                 var leader = found.Responses[0].ResponseRange.Kvs.FirstOrDefault();
                 if (leader is not null)
                 {
-                    await responseStream.WriteAsync(new LeaderResponse { Header = found.Header, Kv = leader }, call.Ended);
-                    await FollowAsync(call, leader.Key, found.Header.Revision + 1, responseStream);
+                    await SendAsync(found.Header, leader);
+                    await FollowAsync(call, leader.Key, found.Header.Revision + 1, SendAsync);
                 }
-                else if (await SendFirstCandidateAsync(call, queue, found.Header.Revision + 1, responseStream) is var (key, revision))
+                else if (await SendFirstCandidateAsync(call, queue, found.Header.Revision + 1, SendAsync) is var (key, revision))
                 {
-                    await FollowAsync(call, key, revision + 1, responseStream);
+                    await FollowAsync(call, key, revision + 1, SendAsync);
                 }
             }
         });
@@ -101,7 +108,7 @@ internal sealed class ElectionService(CoordinationCalls calls) : Protocol.Etcd.E
 
     /// <summary>Waits for the first candidate in an election and sends it. Returns null if the caller must read the queue again.</summary>
     private static async Task<(ByteString Key, long Revision)?> SendFirstCandidateAsync(
-        CoordinationCall call, WaiterQueue queue, long fromRevision, IServerStreamWriter<LeaderResponse> responses)
+        CoordinationCall call, WaiterQueue queue, long fromRevision, Func<ResponseHeader, Protocol.Etcd.KeyValue, Task> send)
     {
         // The watch holds the memory reservation for the value, so it must stay open until the value has been sent.
         await using var watch = call.Watch();
@@ -111,7 +118,7 @@ internal sealed class ElectionService(CoordinationCalls calls) : Protocol.Etcd.E
             return null;
         }
 
-        await responses.WriteAsync(new LeaderResponse { Header = call.HeaderAt(candidate.ModRevision), Kv = candidate }, call.Ended);
+        await send(call.HeaderAt(candidate.ModRevision), candidate);
         return (candidate.Key, candidate.ModRevision);
     }
 
@@ -119,13 +126,13 @@ internal sealed class ElectionService(CoordinationCalls calls) : Protocol.Etcd.E
     /// Streams the values that a leader proclaims until the leader's key is deleted or the next revision to watch has been compacted.
     /// </summary>
     private static async Task FollowAsync(
-        CoordinationCall call, ByteString key, long fromRevision, IServerStreamWriter<LeaderResponse> responses)
+        CoordinationCall call, ByteString key, long fromRevision, Func<ResponseHeader, Protocol.Etcd.KeyValue, Task> send)
     {
         await using var watch = call.Watch();
         await watch.AddAsync(key, ByteString.Empty, fromRevision);
         while (await watch.NextAsync(call.Ended) is { Type: Event.Types.EventType.Put } change)
         {
-            await responses.WriteAsync(new LeaderResponse { Header = call.HeaderAt(change.Kv.ModRevision), Kv = change.Kv }, call.Ended);
+            await send(call.HeaderAt(change.Kv.ModRevision), change.Kv);
         }
     }
 }

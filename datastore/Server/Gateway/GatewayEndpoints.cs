@@ -7,6 +7,8 @@ using Google.Protobuf;
 using Google.Protobuf.Reflection;
 using Grpc.Core;
 using Raft.Server.Admission;
+using Raft.Server.Authentication;
+using Raft.Server.Lifecycle;
 using Raft.Server.Metrics;
 using Raft.Server.Options;
 
@@ -62,10 +64,14 @@ internal static class GatewayEndpoints
             return;
         }
 
-        if (!calls.TryStart())
+        // As in etcd, the gateway disregards client certificates.
+        var services = context.RequestServices;
+        var auth = services.GetRequiredService<MemberHost>().Running?.Node.Store.Auth;
+        var isAdmitted = services.GetRequiredService<AuthGate>().Admits(auth, context: null);
+        if (!isAdmitted || !calls.TryStart())
         {
-            var rejection = AdmissionErrors.TooManyCalls;
-            context.RequestServices.GetRequiredService<GrpcMetrics>().Rejected(target.Endpoint, rejection.StatusCode);
+            var rejection = isAdmitted ? AdmissionErrors.TooManyCalls : AuthGate.Closed;
+            services.GetRequiredService<GrpcMetrics>().Rejected(target.Endpoint, rejection.StatusCode);
             await FailAsync(context, method, rejection);
             return;
         }

@@ -44,6 +44,9 @@ internal static class OptionsCheck
             options = options.WithNotice("TLS is configured, but the http URLs accept connections without a certificate");
         }
 
+        problems.Require(
+            !options.RequiresAuth || (options.ClientTls.DemandsCertificate && options.ListenClientUrls.Any(url => url.Scheme == "https")),
+            "--require-auth requires --trusted-ca-file and https in --listen-client-urls, or no client could enable authentication");
         CheckTls(problems, "peer-", "peer-", "--listen-peer-urls", options.PeerTls, options.ListenPeerUrls);
 
         // The initial cluster matters only at the first start.
@@ -107,7 +110,7 @@ internal static class OptionsCheck
     }
 
     private static bool IsUnprotected(TlsFiles tls, IEnumerable<Uri> urls) =>
-        (tls.DemandsCertificate || tls.IsAutomatic) && urls.Any(url => url.Scheme == "http");
+        (tls.DemandsCertificate || tls.IsAutomatic) && !tls.IsCertificateOptional && urls.Any(url => url.Scheme == "http");
 
     private static bool IsWildcard(Uri url) => url.Host is "0.0.0.0" or "[::]";
 

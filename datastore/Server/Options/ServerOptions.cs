@@ -133,6 +133,9 @@ internal sealed record ServerOptions
     /// <summary>The host names allowed in the Host header of plain HTTP requests. "*" allows any host.</summary>
     public IReadOnlyList<string> HostWhitelist { get; init; } = ["*"];
 
+    /// <inheritdoc cref="Authentication.AuthGate"/>
+    public bool RequiresAuth { get; init; }
+
     public TokenSettings AuthToken { get; init; } = TokenSettings.Simple;
 
     /// <summary>Idle time after which a simple token expires.</summary>

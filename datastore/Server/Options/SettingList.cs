@@ -192,6 +192,12 @@ internal static class SettingList
             "Require client certificates. If a request has no token, the certificate's common name is used as the user name.",
             (o, v) => o with { ClientTls = o.ClientTls with { RequireClientCertificate = Flag(v) } }),
         new(
+            "client-cert-optional", "false", "Also accept clients without a certificate. A certificate that is presented must be valid.",
+            (o, v) => o with { ClientTls = o.ClientTls with { IsCertificateOptional = Flag(v) } }),
+        new(
+            "require-auth", "false", "While authentication is off, serve only gRPC clients with a certificate. They can then enable it.",
+            (o, v) => o with { RequiresAuth = Flag(v) }),
+        new(
             "client-cert-allowed-hostname", "",
             "Comma-separated host names or IP addresses. A client certificate must be valid for one of them. Default: no restriction.",
             (o, v) => o with { ClientTls = o.ClientTls with { Allowed = o.ClientTls.Allowed with { HostNames = HostNames(v) } } }),

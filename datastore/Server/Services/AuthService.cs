@@ -132,6 +132,31 @@ internal sealed class AuthService(
             new Command { AuthUserChangePassword = request }, context, static (response, header) => response.Header = header);
     }
 
+    /// <summary>Changes a user's password only if it differs, and returns whether it did.</summary>
+    public async Task<bool> EnsurePasswordAsync(string name, string password, ServerCallContext context)
+    {
+        var (_, auth, identity) = await ReadAsync(context);
+        RpcErrors.ThrowIfError(auth.CheckRoot(identity));
+        var user = auth.FindUser(name) ?? throw RpcErrors.Create(AuthError.UserNotFound);
+        var isCurrent = password.Length == 0 || user.PasswordHash.IsEmpty
+            ? password.Length == 0 && user.PasswordHash.IsEmpty
+            : await WaitForHashAsync(
+                passwords.MatchesAsync(password, user.PasswordHash.Memory, GetClient(context), context.CancellationToken));
+        if (isCurrent)
+        {
+            return false;
+        }
+
+        var hash = password.Length == 0 ? "" : await HashAsync(password, context);
+        var command = new Command
+        {
+            AuthUserChangePassword = new() { Name = name, HashedPassword = hash },
+            PermitsPassword = user.NoPassword,
+        };
+        await ChangeAsync<AuthUserChangePasswordResponse>(command, context, static (response, header) => response.Header = header);
+        return true;
+    }
+
     public override Task<AuthUserGrantRoleResponse> UserGrantRole(AuthUserGrantRoleRequest request, ServerCallContext context) =>
         ChangeAsync<AuthUserGrantRoleResponse>(
             new Command { AuthUserGrantRole = request }, context, static (response, header) => response.Header = header);

@@ -24,9 +24,12 @@ internal sealed record TlsFiles(string CertificateFile, string KeyFile, string T
     /// <summary>Whether the certificate has been generated. The peers' certificates then cannot be verified without a CA file.</summary>
     public bool IsGenerated { get; init; }
 
+    /// <summary>Whether callers may omit the certificate for which the listener asks.</summary>
+    public bool IsCertificateOptional { get; init; }
+
     public bool IsEnabled => CertificateFile.Length > 0;
 
-    /// <summary>Whether callers must present a certificate. As in etcd, setting a trusted CA file implies this requirement.</summary>
+    /// <summary>Whether the listener asks for certificates and verifies them. As in etcd, a trusted CA file implies this.</summary>
     public bool DemandsCertificate => RequireClientCertificate || TrustedCaFile.Length > 0;
 
     /// <summary>The paths of all configured files.</summary>

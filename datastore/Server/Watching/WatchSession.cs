@@ -25,8 +25,7 @@ internal sealed class WatchSession : IAsyncDisposable
     private readonly IAsyncStreamReader<WatchRequest> _requests;
     private readonly WatchWriter _responses;
     private readonly WatchScheduler _scheduler;
-    private readonly Func<WatchCreateRequest, ValueTask<string?>> _getRejection;
-    private readonly DeclaredUser _user;
+    private readonly WatchAccess _access;
     private readonly WatchChannel _stream;
     private readonly WakeUpQueue.Signal _work;
 
@@ -43,11 +42,10 @@ internal sealed class WatchSession : IAsyncDisposable
         IAsyncStreamReader<WatchRequest> requests,
         WatchWriter responses,
         WatchScheduler scheduler,
-        Func<WatchCreateRequest, ValueTask<string?>> getRejection,
-        DeclaredUser user)
+        WatchAccess access)
     {
-        (_member, _options, _requests, _responses, _getRejection) = (member, options, requests, responses, getRejection);
-        (_scheduler, _work, _user) = (scheduler, scheduler.CreateSignal(), user);
+        (_member, _options, _requests, _responses, _access) = (member, options, requests, responses, access);
+        (_scheduler, _work) = (scheduler, scheduler.CreateSignal());
         _stream = member.Node.Watches.OpenChannel(_work.Set);
     }
 
@@ -59,6 +57,7 @@ internal sealed class WatchSession : IAsyncDisposable
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         var writing = WriteAsync(ended.Token);
         var reading = ReadAsync(ended.Token);
+        var announcing = _access.AnnounceChangesAsync(_work.Set, ended.Token);
         var first = await Task.WhenAny(writing, reading);
         if (first == writing || !reading.IsCompletedSuccessfully)
         {
@@ -66,6 +65,8 @@ internal sealed class WatchSession : IAsyncDisposable
         }
 
         await Task.WhenAll(writing, reading).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await ended.CancelAsync();
+        await announcing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await first; // rethrow the original error rather than the other task's cancellation
         await writing;
         await reading;
@@ -84,7 +85,9 @@ internal sealed class WatchSession : IAsyncDisposable
             var request = _requests.Current;
             switch (request.RequestUnionCase)
             {
-                case WatchRequest.RequestUnionOneofCase.CreateRequest when await _getRejection(request.CreateRequest) is { } reason:
+                case WatchRequest.RequestUnionOneofCase.CreateRequest
+                when await _access.GetRejectionAsync(WatchedRange.Create(request.CreateRequest.Key, request.CreateRequest.RangeEnd))
+                    is { } reason:
                     await _scheduler.CallHubAsync(() => _stream.Reject(reason));
                     break;
                 case WatchRequest.RequestUnionOneofCase.CreateRequest:
@@ -115,9 +118,13 @@ internal sealed class WatchSession : IAsyncDisposable
         while (true)
         {
             await _work.WaitAsync(cancellation);
+            await _access.EndRevokedAsync(_stream);
             while (_stream.TryTake(out var message))
             {
-                await WriteAsync(message, moreFollows: _stream.PendingCount > 0, cancellation);
+                if (await _access.PermitsAsync(_stream, message))
+                {
+                    await WriteAsync(message, moreFollows: _stream.PendingCount > 0, cancellation);
+                }
             }
 
             _sent.Writer.TryWrite(true);
@@ -126,7 +133,6 @@ internal sealed class WatchSession : IAsyncDisposable
 
     private async Task WriteAsync(WatchMessage message, bool moreFollows, CancellationToken cancellation)
     {
-        _user.ThrowIfDeleted();
         var from = 0;
         do
         {

@@ -70,15 +70,21 @@ internal sealed class ChannelWatchers(
     /// <summary>Queues a message reporting that a watcher could not be created.</summary>
     public void Reject(string reason) => Reject(reason, ReadRevision());
 
-    /// <summary>Cancels a watcher at the client's request. As in etcd, unknown IDs are ignored.</summary>
-    public void Cancel(long watchId)
+    /// <summary>Cancels a watcher. As in etcd, unknown IDs are ignored.</summary>
+    public void Cancel(long watchId, string reason = "")
     {
         if (!_watchers.Remove(watchId, out var watcher))
             return;
         Release(watcher);
-        queue.Enqueue(new() { WatchId = watchId, IsCanceled = true, Revision = ReadRevision() }, watcher);
+        queue.Enqueue(new() { WatchId = watchId, IsCanceled = true, CancelReason = reason, Revision = ReadRevision() }, watcher);
         wake();
         TrySendProgress();
+    }
+
+    public void CancelWhere(Func<WatchedRange, bool> isSelected, string reason)
+    {
+        foreach (var watcher in _watchers.Values.Where(watcher => isSelected(watcher.Range)).ToList())
+            Cancel(watcher.Id, reason);
     }
 
     /// <summary>Cancels a watcher whose next revision has already been compacted.</summary>

@@ -32,6 +32,9 @@ public sealed class WatchChannel : IDisposable
     /// <summary>Cancels a watcher. As in etcd, unknown IDs are ignored.</summary>
     public void Cancel(long watchId) => _hub.Cancel(_watchers, watchId);
 
+    /// <summary>Cancels the watchers of the selected ranges.</summary>
+    public void CancelWhere(Func<WatchedRange, bool> isSelected, string reason) => _hub.CancelWhere(_watchers, isSelected, reason);
+
     /// <summary>
     /// Requests a progress notification for all watchers on this channel, with the ID <see cref="WatchMessage.NoWatch"/>. The notification
     /// is sent once every watcher has received all events up to the reported revision.

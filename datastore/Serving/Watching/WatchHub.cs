@@ -204,6 +204,12 @@ public sealed class WatchHub
             channel.Cancel(watchId);
     }
 
+    internal void CancelWhere(ChannelWatchers channel, Func<WatchedRange, bool> isSelected, string reason)
+    {
+        lock (_lock)
+            channel.CancelWhere(isSelected, reason);
+    }
+
     internal void RequestProgress(ChannelWatchers channel)
     {
         // Dispatch pending events first, because the notification reports the last dispatched revision, which should be up to date.

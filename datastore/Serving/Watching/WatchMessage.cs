@@ -41,6 +41,9 @@ public sealed class WatchMessage
     /// <summary>The size of the events, in bytes.</summary>
     public int EventBytes { get; private set; }
 
+    /// <summary>The keys that the watcher watches, or null if the message has no events.</summary>
+    public WatchedRange? Range => Watcher?.Range;
+
     /// <summary>The watcher that receives the events, or null if the message has no events.</summary>
     internal Watcher? Watcher { get; init; }
 

@@ -12,12 +12,15 @@ namespace Raft.Serving.Watching;
 /// <param name="First">The first key in the range.</param>
 /// <param name="End">The exclusive end, or null if there is none.</param>
 /// <param name="IsSingleKey">Whether the range consists of a single key.</param>
-internal readonly record struct WatchedRange(ByteString First, ByteString? End, bool IsSingleKey)
+public readonly record struct WatchedRange(ByteString First, ByteString? End, bool IsSingleKey)
 {
     private static readonly ByteString Zero = ByteString.CopyFrom(0);
 
     /// <summary>The size of the key and the range end, in bytes.</summary>
     public int Bytes => First.Length + (End?.Length ?? 0);
+
+    /// <summary>The end as it appears in a range request.</summary>
+    public ByteString RangeEnd => End ?? Zero;
 
     public bool IsEmpty => !IsSingleKey && End is { } end && First.Span.SequenceCompareTo(end.Span) >= 0;
 

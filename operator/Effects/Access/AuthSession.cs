@@ -4,6 +4,7 @@ using System.Diagnostics;
 using Google.Protobuf;
 using Grpc.Core;
 using Raft.Operator.Api;
+using Raft.Operator.Effects.Members;
 using Raft.Operator.Planning.Access;
 using Raft.Protocol.Etcd;
 using static Raft.Operator.Planning.Access.AccessStep;
@@ -12,21 +13,29 @@ namespace Raft.Operator.Effects.Access;
 
 /// <summary>Reads and changes the users and roles of a cluster.</summary>
 /// <param name="passwords">The passwords of the users that have one.</param>
-internal sealed class AuthSession(Auth.AuthClient auth, IReadOnlyDictionary<string, string> passwords, CancellationToken cancellationToken)
+internal sealed class AuthSession(
+    MemberClient member, IReadOnlyDictionary<string, string> passwords, ConfirmedPasswords confirmed, CancellationToken cancellationToken)
 {
     /// <summary>The kinds of access, in the order of <see cref="Permission.Types.Type"/>.</summary>
     private static readonly string[] Kinds = [PermissionSpec.Read, PermissionSpec.Write, PermissionSpec.ReadWrite];
+
+    private readonly Auth.AuthClient _auth = member.Auth;
+
+    /// <summary>The users whose passwords may differ from those in the cluster, as of the last read.</summary>
+    public IEnumerable<string> Unconfirmed => passwords.Where(one => !confirmed.Contains(one.Key, one.Value)).Select(one => one.Key);
 
     private CallOptions Options => new(deadline: DateTime.UtcNow.AddSeconds(10), cancellationToken: cancellationToken);
 
     public async Task<AccessState> ReadAsync()
     {
-        var state = new AccessState((await auth.AuthStatusAsync(new(), Options).ConfigureAwait(false)).Enabled, [], []);
-        foreach (var user in (await auth.UserListAsync(new(), Options).ConfigureAwait(false)).Users)
-            state.Users[user] = (await auth.UserGetAsync(new() { Name = user }, Options).ConfigureAwait(false)).Roles;
-        foreach (var role in (await auth.RoleListAsync(new(), Options).ConfigureAwait(false)).Roles)
+        var status = await _auth.AuthStatusAsync(new(), Options).ConfigureAwait(false);
+        confirmed.Observe(status.Header.ClusterId, status.AuthRevision);
+        var state = new AccessState(status.Enabled, [], []);
+        foreach (var user in (await _auth.UserListAsync(new(), Options).ConfigureAwait(false)).Users)
+            state.Users[user] = (await _auth.UserGetAsync(new() { Name = user }, Options).ConfigureAwait(false)).Roles;
+        foreach (var role in (await _auth.RoleListAsync(new(), Options).ConfigureAwait(false)).Roles)
         {
-            var permissions = (await auth.RoleGetAsync(new() { Role = role }, Options).ConfigureAwait(false)).Perm;
+            var permissions = (await _auth.RoleGetAsync(new() { Role = role }, Options).ConfigureAwait(false)).Perm;
             state.Roles[role] = [.. permissions.Select(one => new KeyGrant(
                 Convert.ToHexString(one.Key.Span), Convert.ToHexString(one.RangeEnd.Span),
                 Kinds.ElementAtOrDefault((int)one.PermType) ?? ""))];
@@ -35,38 +44,72 @@ internal sealed class AuthSession(Auth.AuthClient auth, IReadOnlyDictionary<stri
         return state;
     }
 
-    public Task ExecuteAsync(AccessStep step) => step switch
+    public async Task ExecuteAsync(AccessStep step)
+    {
+        var isChange = step != new SetAuthentication(true); // as in etcd, this step keeps the auth revision
+        if (step is EnsurePassword ensure)
+            isChange = await EnsureAsync(ensure.User, passwords[ensure.User]).ConfigureAwait(false);
+        else
+            await SendAsync(step).ConfigureAwait(false);
+
+        if (isChange)
+            confirmed.CountOwnChange();
+        if (((step as AddUser)?.User ?? (step as EnsurePassword)?.User) is { } user && passwords.TryGetValue(user, out var password))
+            confirmed.Add(user, password);
+        else if (((step as DeleteUser)?.User ?? (step as RemovePassword)?.User) is { } former)
+            confirmed.Remove(former);
+    }
+
+    private Task SendAsync(AccessStep step) => step switch
     {
         AddUser(var user) when passwords.TryGetValue(user, out var password) =>
-            auth.UserAddAsync(new() { Name = user, Password = password }, Options).ResponseAsync,
-        AddUser(var user) => auth.UserAddAsync(new() { Name = user, Options = new() { NoPassword = true } }, Options).ResponseAsync,
-        DeleteUser(var user) => auth.UserDeleteAsync(new() { Name = user }, Options).ResponseAsync,
-        GrantRole(var user, var role) => auth.UserGrantRoleAsync(new() { User = user, Role = role }, Options).ResponseAsync,
-        RevokeRole(var user, var role) => auth.UserRevokeRoleAsync(new() { Name = user, Role = role }, Options).ResponseAsync,
-        AddRole(var role) => auth.RoleAddAsync(new() { Name = role }, Options).ResponseAsync,
-        DeleteRole(var role) => auth.RoleDeleteAsync(new() { Role = role }, Options).ResponseAsync,
+            _auth.UserAddAsync(new() { Name = user, Password = password }, Options).ResponseAsync,
+        AddUser(var user) => _auth.UserAddAsync(new() { Name = user, Options = new() { NoPassword = true } }, Options).ResponseAsync,
+        DeleteUser(var user) => _auth.UserDeleteAsync(new() { Name = user }, Options).ResponseAsync,
+        RemovePassword(var user) => _auth.UserChangePasswordAsync(new() { Name = user }, Options).ResponseAsync,
+        GrantRole(var user, var role) => _auth.UserGrantRoleAsync(new() { User = user, Role = role }, Options).ResponseAsync,
+        RevokeRole(var user, var role) => _auth.UserRevokeRoleAsync(new() { Name = user, Role = role }, Options).ResponseAsync,
+        AddRole(var role) => _auth.RoleAddAsync(new() { Name = role }, Options).ResponseAsync,
+        DeleteRole(var role) => _auth.RoleDeleteAsync(new() { Role = role }, Options).ResponseAsync,
         GrantKeys(var role, var keys) =>
-            auth.RoleGrantPermissionAsync(new() { Name = role, Perm = ToMessage(keys) }, Options).ResponseAsync,
+            _auth.RoleGrantPermissionAsync(new() { Name = role, Perm = ToMessage(keys) }, Options).ResponseAsync,
         RevokeKeys(var role, var keys) =>
-            auth.RoleRevokePermissionAsync(new() { Role = role, Key = Bytes(keys.Key), RangeEnd = Bytes(keys.End) }, Options).ResponseAsync,
-        SetAuthentication(true) => auth.AuthEnableAsync(new(), Options).ResponseAsync,
-        SetAuthentication(false) => auth.AuthDisableAsync(new(), Options).ResponseAsync,
+            _auth.RoleRevokePermissionAsync(new() { Role = role, Key = Bytes(keys.Key), RangeEnd = Bytes(keys.End) }, Options)
+                .ResponseAsync,
+        SetAuthentication(true) => _auth.AuthEnableAsync(new(), Options).ResponseAsync,
+        SetAuthentication(false) => _auth.AuthDisableAsync(new(), Options).ResponseAsync,
         _ => throw new UnreachableException($"unknown step {step}"),
     };
 
-    /// <summary>Sets only the passwords that the cluster rejects, because a change logs out the user. Needs authentication.</summary>
-    public async Task UpdatePasswordsAsync()
+    /// <summary>Changes a password only if it differs, because a change logs out the user. Returns whether it did.</summary>
+    private async Task<bool> EnsureAsync(string user, string password)
     {
-        foreach (var (user, password) in passwords)
+        try
         {
-            try
-            {
-                await auth.AuthenticateAsync(new() { Name = user, Password = password }, Options).ConfigureAwait(false);
-            }
-            catch (RpcException error) when (error.StatusCode == StatusCode.InvalidArgument)
-            {
-                await auth.UserChangePasswordAsync(new() { Name = user, Password = password }, Options).ConfigureAwait(false);
-            }
+            return (await member.Passwords.EnsureAsync(new() { User = user, Password = password }, Options).ConfigureAwait(false)).Changed;
+        }
+        catch (RpcException error) when (error.StatusCode == StatusCode.Unimplemented && user == AccessPlanner.Root)
+        {
+            throw new StepRejectedException("spec.auth.rootPasswordSecretRef needs members of release 0.3.0 or later");
+        }
+        catch (RpcException error) when (error.StatusCode == StatusCode.Unimplemented)
+        {
+            return await EnsureByLoginAsync(user, password).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>For members before release 0.3.0. A login costs a log entry, and fails while authentication is off.</summary>
+    private async Task<bool> EnsureByLoginAsync(string user, string password)
+    {
+        try
+        {
+            await _auth.AuthenticateAsync(new() { Name = user, Password = password }, Options).ConfigureAwait(false);
+            return false;
+        }
+        catch (RpcException error) when (error.StatusCode is StatusCode.InvalidArgument or StatusCode.FailedPrecondition)
+        {
+            await _auth.UserChangePasswordAsync(new() { Name = user, Password = password }, Options).ConfigureAwait(false);
+            return true;
         }
     }
 

@@ -2,11 +2,14 @@
 
 using System.Diagnostics.CodeAnalysis;
 using System.Text;
+using k8s;
 using k8s.Models;
 using Raft.Operator.Api;
 using Raft.Operator.Effects.Certificates;
 using Raft.Operator.Planning;
 using Raft.Operator.Planning.Access;
+using Raft.Operator.Planning.Objects;
+using Raft.Operator.Planning.Reporting;
 
 namespace Raft.Operator.Effects.Access;
 
@@ -15,10 +18,8 @@ namespace Raft.Operator.Effects.Access;
 /// <param name="authority">The Secret with the CA, or null if the operator does not issue the certificates.</param>
 internal sealed class UserSecret(RaftCluster cluster, V1Secret own, V1Secret? authority, DateTimeOffset now)
 {
-    /// <summary>Every client needs a certificate to connect. For those that log in with a password, it names no user.</summary>
+    /// <summary>The common name for a client that logs in with a password, but needs a certificate to connect.</summary>
     private const string Anonymous = "raft.io:anonymous";
-
-    public static string NameOf(RaftUser user) => user.Spec.SecretName ?? $"{user.Name()}-credentials";
 
     /// <summary>
     /// Whether the user owns the Secret, or both were restored with their namespace. A user that was deleted and created again has lost its
@@ -32,32 +33,56 @@ internal sealed class UserSecret(RaftCluster cluster, V1Secret own, V1Secret? au
         secret?.Data?.TryGetValue(key, out var bytes) == true ? Encoding.UTF8.GetString(bytes) : null;
 
     /// <summary>Returns the Secret to write, or null if the existing one is up to date.</summary>
-    public V1Secret? Build(RaftUser user, string name, string? password, V1Secret? existing)
+    /// <param name="mistake">A mistake in <c>spec.secret</c>. The credentials are still renewed, but the metadata stays as it is.</param>
+    public V1Secret? Build(RaftUser user, string name, string? password, V1Secret? existing, out Finding? mistake)
     {
-        var host = $"{ClusterNames.Of(cluster).ClientService}.{cluster.Namespace()}.svc";
-        var metadata = existing?.Metadata ?? new() { Name = NameOf(user), NamespaceProperty = user.Namespace() };
+        var before = existing is null ? null : KubernetesJson.Serialize(existing.Metadata);
+        var metadata = existing?.Metadata ?? new() { Name = SecretLayout.NameOf(user), NamespaceProperty = user.Namespace() };
         var secret = new V1Secret { ApiVersion = "v1", Kind = V1Secret.KubeKind, Type = "servicebinding.io/etcd", Metadata = metadata };
-        var pair = authority is null ? null : GetCertificate(secret, existing, password is null ? name : Anonymous, authority);
+        var layout = SecretLayout.Of(cluster, user, existing?.Data?.Keys ?? []);
+        var pair = authority is null || !layout.HasCertificate
+            ? null
+            : GetCertificate(secret, existing, password is null ? name : Anonymous, authority);
+        var host = $"{ClusterNames.Of(cluster).ClientService}.{cluster.Namespace()}.svc";
         var data = new Dictionary<string, string?>
         {
             ["type"] = "etcd",
             ["provider"] = RaftCluster.Group,
             ["host"] = host,
             ["port"] = $"{ClusterNames.ClientPort}",
-            ["endpoints"] = $"https://{host}:{ClusterNames.ClientPort}",
+            ["endpoints"] = $"{(layout.HasAuthority ? "https" : "http")}://{host}:{ClusterNames.ClientPort}",
             ["username"] = name,
             ["password"] = password,
-            ["ca.crt"] = Text(own, "ca.crt"),
+            ["ca.crt"] = layout.HasAuthority ? Text(own, "ca.crt") : null,
             ["tls.crt"] = pair?.CertificatePem,
             ["tls.key"] = pair?.KeyPem,
-        };
-        secret.Data = data.Where(one => one.Value is not null).ToDictionary(one => one.Key, one => Encoding.UTF8.GetBytes(one.Value!));
-        secret.SetLabel(Labels.Cluster, cluster.Name());
-        var isCurrent = secret.GetController() is not null && secret.GetAnnotation(Labels.Identity) == DeclaredAccess.IdentityOf(user);
+        }.Where(one => one.Value is not null).ToDictionary(one => one.Key, one => one.Value!);
+
+        mistake = SecretLayout.Check(user, data.Keys);
+        foreach (var (key, source) in layout.Copies.Where(copy => data.ContainsKey(copy.Value)).ToList())
+            data.TryAdd(key, data[source]);
+        if (mistake is null)
+            ApplyMetadata(secret, user.Spec.Secret ?? new());
+
+        // With this list, a removed key is a change, and keys that others have added are not.
+        secret.SetAnnotation(Labels.GivenKeys, layout.Copies.Count == 0 ? null : string.Join(',', layout.Copies.Keys.Order()));
         secret.SetAnnotation(Labels.Identity, DeclaredAccess.IdentityOf(user));
+        secret.SetLabel(Labels.Cluster, cluster.Name());
         metadata.OwnerReferences ??=
             [new() { ApiVersion = user.ApiVersion, Kind = user.Kind, Name = user.Name(), Uid = user.Uid(), Controller = true }];
-        return isCurrent && data.All(one => one.Value == Text(existing, one.Key)) ? null : secret;
+        secret.Data = data.ToDictionary(one => one.Key, one => Encoding.UTF8.GetBytes(one.Value));
+        var isCurrent = before == KubernetesJson.Serialize(metadata) && password == Text(existing, "password")
+            && data.All(one => one.Value == Text(existing, one.Key));
+        return isCurrent ? null : secret;
+    }
+
+    private static void ApplyMetadata(V1Secret secret, UserSecretSpec spec)
+    {
+        var change = GivenMetadata.Of(spec.Labels, spec.Annotations).Except(GivenMetadata.Of(secret.Metadata));
+        foreach (var (label, value) in change.Labels)
+            secret.SetLabel(label, value);
+        foreach (var (annotation, value) in change.Annotations)
+            secret.SetAnnotation(annotation, value);
     }
 
     private CertificateFactory.Pair GetCertificate(V1Secret secret, V1Secret? existing, string commonName, V1Secret signing)

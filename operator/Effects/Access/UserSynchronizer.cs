@@ -2,6 +2,7 @@
 
 using System.Security.Cryptography;
 using System.Text;
+using Grpc.Core;
 using k8s.Autorest;
 using k8s.Models;
 using KubeOps.KubernetesClient;
@@ -16,37 +17,50 @@ using Raft.Operator.Planning.Reporting;
 
 namespace Raft.Operator.Effects.Access;
 
+/// <summary>The result of applying the users and roles of a cluster.</summary>
+/// <param name="Problems">The problems of resources, by UID.</param>
+/// <param name="RootProblem">Why the password of root cannot be used, or null.</param>
+internal sealed record AppliedUsers(bool IsAuthEnabled, Dictionary<string, Finding> Problems, string? RootProblem);
+
 /// <summary>Applies the declared users and roles to one cluster, and then publishes their credentials.</summary>
-internal sealed class UserSynchronizer(IKubernetesClient kubernetes, RaftCluster cluster, DateTimeOffset now, CancellationToken stop)
+/// <param name="executed">Called after each step.</param>
+internal sealed class UserSynchronizer(
+    IKubernetesClient kubernetes, RaftCluster cluster, ConfirmedPasswords confirmed, Action<AccessStep> executed, DateTimeOffset now,
+    CancellationToken stop)
 {
     private const int PasswordBytesMax = 72;
 
     /// <param name="users">Copies of the resources. Each gets its <see cref="RaftUserStatus.Identity"/>.</param>
-    /// <returns>Whether authentication is enabled, and the problems of resources by UID.</returns>
-    /// <exception cref="StepRejectedException">The cluster cannot have users at present.</exception>
-    public async Task<(bool IsEnabled, Dictionary<string, Finding> Problems)> RunAsync(List<RaftUser> users, List<RaftRole> roles)
+    /// <exception cref="StepRejectedException">A step has failed, or something that it needs is missing.</exception>
+    public async Task<AppliedUsers> RunAsync(List<RaftUser> users, List<RaftRole> roles)
     {
-        var (leader, names) = (await FindLeaderAsync().ConfigureAwait(false), CertificateNames.Of(cluster));
+        var names = CertificateNames.Of(cluster);
         var own = await RequireAsync(names.Client).ConfigureAwait(false);
         var self = SecretReader.Read(own).CommonName ?? throw new StepRejectedException(
             $"the certificate in secret {names.Client} needs a common name, which becomes the operator's user");
         foreach (var user in users)
             user.Status.Identity ??= await FindIdentityAsync(user).ConfigureAwait(false);
+
         var declared = new DeclaredAccess(cluster, users, roles, self);
-        var passwords = new Dictionary<string, string>();
+        var (passwords, rootProblem) = (new Dictionary<string, string>(), (string?)null);
         foreach (var (name, user) in declared.Users.Where(user => DeclaredAccess.UsesPassword(user.Resource)))
             passwords[name] = await ChoosePasswordAsync(user, declared.Problems).ConfigureAwait(false);
+        if (cluster.Spec.Auth?.RootPasswordSecretRef is { } source)
+        {
+            if (await ReadPasswordAsync(source).ConfigureAwait(false) is { } password)
+                passwords[AccessPlanner.Root] = password;
+            else
+                rootProblem = $"spec.auth.rootPasswordSecretRef: {DescribeMissing(source)}";
+        }
 
-        using var member = new MemberClient(
-            ClusterNames.Of(cluster).Host(leader.Name()), leader.Status.PodIP, ClusterNames.ClientPort, TlsCredentials.Parse(own.Data));
-        var actual = await ApplyAsync(new AuthSession(member.Auth, passwords, stop), declared.State, self).ConfigureAwait(false);
-
+        using var leader = await ConnectAsync(own).ConfigureAwait(false);
+        var actual = await ApplyAsync(new AuthSession(leader, passwords, confirmed, stop), declared.State, self).ConfigureAwait(false);
         var authority = names.IssuedByOperator ? await RequireAsync(names.Authority).ConfigureAwait(false) : null;
         var secrets = new UserSecret(cluster, own, authority, now);
         foreach (var (name, user) in declared.Users)
         {
             // Without authentication, any certificate gives full access.
-            var problem = actual.IsEnabled == false && declared.State.IsEnabled is null
+            var problem = actual.IsEnabled == false && cluster.Spec.Auth?.Enabled is null
                 ? new(false, "AuthDisabled", $"permissions need authentication; set spec.auth.enabled in RaftCluster {cluster.Name()}")
                 : await PublishAsync(secrets, user, name, passwords.GetValueOrDefault(name)).ConfigureAwait(false);
             if (user.Spec.Roles?.Except(actual.Roles.Keys).FirstOrDefault() is { } role)
@@ -55,72 +69,80 @@ internal sealed class UserSynchronizer(IKubernetesClient kubernetes, RaftCluster
                 declared.Problems.TryAdd(user.Uid(), problem);
         }
 
-        return (actual.IsEnabled == true, declared.Problems);
+        return new(actual.IsEnabled == true, declared.Problems, rootProblem);
     }
 
-    private static async Task<AccessState> ApplyAsync(AuthSession session, AccessState desired, string self)
+    private static string DescribeMissing(SecretKeyReference source) =>
+        $"secret {source.Name} needs the key {source.Key} with 1 to {PasswordBytesMax} bytes";
+
+    /// <summary>Returns null for an invalid password. A file usually ends with a line break.</summary>
+    private static string? Clean(string? text) =>
+        text?.Trim('\uFEFF', '\r', '\n') is [_, ..] clean && Encoding.UTF8.GetByteCount(clean) <= PasswordBytesMax ? clean : null;
+
+    private async Task<AccessState> ApplyAsync(AuthSession session, AccessState desired, string self)
     {
         var actual = await session.ReadAsync().ConfigureAwait(false);
-        var steps = AccessPlanner.Plan(desired, actual, self);
+        var steps = AccessPlanner.Plan(desired, actual, self, session.Unconfirmed);
         foreach (var step in steps)
-            await session.ExecuteAsync(step).ConfigureAwait(false);
-        if (steps.Count > 0)
-            actual = await session.ReadAsync().ConfigureAwait(false); // also proves that the operator still has access
-        if (actual.IsEnabled == true)
-            await session.UpdatePasswordsAsync().ConfigureAwait(false);
-        return actual;
+        {
+            try
+            {
+                await session.ExecuteAsync(step).ConfigureAwait(false);
+            }
+            catch (RpcException error) when (!stop.IsCancellationRequested)
+            {
+                throw new StepRejectedException($"{step} failed: {error.Status.Detail}");
+            }
+
+            executed(step);
+        }
+
+        // Reading again also proves that the operator still has access.
+        return steps.Count == 0 ? actual : await session.ReadAsync().ConfigureAwait(false);
     }
 
     /// <summary>Returns the identity of a user that has none in its status: that of its restored Secret, or else a new one.</summary>
     private async Task<string> FindIdentityAsync(RaftUser user)
     {
-        var secret = user.GetAnnotation(Labels.Identity) is null ? null : await FindAsync(UserSecret.NameOf(user)).ConfigureAwait(false);
+        var secret = user.GetAnnotation(Labels.Identity) is null ? null : await FindAsync(SecretLayout.NameOf(user)).ConfigureAwait(false);
         return (UserSecret.BelongsTo(user, secret) ? secret.GetAnnotation(Labels.Identity) : null) ?? DeclaredAccess.IdentityOf(user);
     }
 
-    private async Task<V1Pod> FindLeaderAsync()
-    {
-        if (!cluster.Spec.Tls.Enabled)
-            throw new StepRejectedException("users need spec.tls.enabled, because the operator authenticates with its certificate");
-        if (cluster.Status?.Mirroring == true)
-            throw new StepRejectedException("users are applied after the cutover from etcd");
-        return cluster.Status is { Bootstrapped: true, Leader: { } name }
-            && await kubernetes.GetAsync<V1Pod>(name, cluster.Namespace(), stop).ConfigureAwait(false) is { Status.PodIP: not null } pod
-                ? pod
-                : throw new StepRejectedException($"users are applied once RaftCluster {cluster.Name()} has a leader");
-    }
+    private async Task<MemberClient> ConnectAsync(V1Secret own) =>
+        await kubernetes.GetAsync<V1Pod>(cluster.Status.Leader!, cluster.Namespace(), stop).ConfigureAwait(false)
+            is { Status.PodIP: { } address } pod
+            ? new(ClusterNames.Of(cluster).Host(pod.Name()), address, ClusterNames.ClientPort, TlsCredentials.Parse(own.Data))
+            : throw new StepRejectedException($"the leader {cluster.Status.Leader} is not running");
+
+    private async Task<string?> ReadPasswordAsync(SecretKeyReference source) =>
+        Clean(UserSecret.Text(await FindAsync(source.Name).ConfigureAwait(false), source.Key));
 
     private async Task<string> ChoosePasswordAsync(RaftUser user, Dictionary<string, Finding> problems)
     {
         if (user.Spec.PasswordSecretRef is { } source)
         {
-            if (Clean(UserSecret.Text(await FindAsync(source.Name).ConfigureAwait(false), source.Key)) is { } given)
+            if (await ReadPasswordAsync(source).ConfigureAwait(false) is { } given)
                 return given;
-            problems[user.Uid()] = new(
-                false, "InvalidPassword", $"secret {source.Name} needs the key {source.Key} with 1 to {PasswordBytesMax} bytes");
+            problems[user.Uid()] = new(false, "InvalidPassword", DescribeMissing(source));
         }
 
-        var existing = await FindAsync(UserSecret.NameOf(user)).ConfigureAwait(false);
+        var existing = await FindAsync(SecretLayout.NameOf(user)).ConfigureAwait(false);
         return Clean(UserSecret.BelongsTo(user, existing) ? UserSecret.Text(existing, "password") : null)
             ?? RandomNumberGenerator.GetHexString(40);
-
-        // A file usually ends with a line break.
-        static string? Clean(string? text) =>
-            text?.Trim('\uFEFF', '\r', '\n') is [_, ..] clean && Encoding.UTF8.GetByteCount(clean) <= PasswordBytesMax ? clean : null;
     }
 
     private async Task<Finding?> PublishAsync(UserSecret secrets, RaftUser user, string name, string? password)
     {
         try
         {
-            var existing = await FindAsync(UserSecret.NameOf(user)).ConfigureAwait(false);
+            var existing = await FindAsync(SecretLayout.NameOf(user)).ConfigureAwait(false);
             if (existing is not null && !UserSecret.BelongsTo(user, existing))
                 return new(false, "Conflict", $"secret {existing.Name()} does not belong to this user; delete it, or set spec.secretName");
             if (DeclaredAccess.IdentityOf(user) is var identity && user.GetAnnotation(Labels.Identity) != identity)
                 await AnnotationPatch.SetAsync(kubernetes, user, Labels.Identity, identity, stop).ConfigureAwait(false);
-            if (secrets.Build(user, name, password, existing) is { } next)
+            if (secrets.Build(user, name, password, existing, out var mistake) is { } next)
                 await (existing is null ? kubernetes.CreateAsync(next, stop) : kubernetes.UpdateAsync(next, stop)).ConfigureAwait(false);
-            return null;
+            return mistake;
         }
         catch (HttpOperationException error)
         {

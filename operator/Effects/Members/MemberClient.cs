@@ -34,6 +34,8 @@ internal sealed class MemberClient(string host, string address, int port, TlsCre
 
     public Protocol.Etcd.Auth.AuthClient Auth => new(_channel);
 
+    public Protocol.V1.Passwords.PasswordsClient Passwords => new(_channel);
+
     public Protocol.Etcd.KV.KVClient Keys => new(_channel);
 
     public Protocol.Etcd.Watch.WatchClient Watches => new(_channel);

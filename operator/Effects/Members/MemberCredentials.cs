@@ -24,7 +24,8 @@ internal sealed record CredentialSecrets(IDictionary<string, byte[]>? Client, ID
 }
 
 /// <summary>A client certificate with its key and intermediate certificates, and the CAs that may sign the server's certificate.</summary>
-internal sealed record TlsCredentials(SslStreamCertificateContext Certificate, X509Certificate2Collection Authorities)
+/// <param name="Certificate">Null for a client that logs in with only a password.</param>
+internal sealed record TlsCredentials(SslStreamCertificateContext? Certificate, X509Certificate2Collection Authorities)
 {
     private const string EndOfCertificate = "-----END CERTIFICATE-----";
 
@@ -34,7 +35,12 @@ internal sealed record TlsCredentials(SslStreamCertificateContext Certificate, X
     {
         if (data is null)
             return null;
-        var chain = Encoding.UTF8.GetString(data["tls.crt"]);
+        var authorities = new X509Certificate2Collection();
+        authorities.ImportFromPem(Encoding.UTF8.GetString(data["ca.crt"]));
+        if (!data.TryGetValue("tls.crt", out var chainBytes))
+            return new(null, authorities);
+
+        var chain = Encoding.UTF8.GetString(chainBytes);
         var certificate = X509Certificate2.CreateFromPem(chain, Encoding.UTF8.GetString(data["tls.key"]));
         // Windows and macOS cannot use an ephemeral key loaded from PEM for TLS. Work around this with a (slow) PKCS#12 round trip.
         if (!OperatingSystem.IsLinux())
@@ -45,8 +51,6 @@ internal sealed record TlsCredentials(SslStreamCertificateContext Certificate, X
 
         var intermediates = new X509Certificate2Collection();
         intermediates.ImportFromPem(chain.AsSpan(chain.IndexOf(EndOfCertificate, StringComparison.Ordinal) + EndOfCertificate.Length));
-        var authorities = new X509Certificate2Collection();
-        authorities.ImportFromPem(Encoding.UTF8.GetString(data["ca.crt"]));
         return new TlsCredentials(SslStreamCertificateContext.Create(certificate, intermediates, offline: true), authorities);
     }
 

@@ -15,6 +15,7 @@ internal sealed class Leadership
     private readonly Lock _lock = new();
     private CancellationTokenSource? _leading;
     private TaskCompletionSource? _idle;
+    private TaskCompletionSource? _acquired;
     private int _running;
 
     public bool IsHeld
@@ -29,7 +30,17 @@ internal sealed class Leadership
     public void Acquire()
     {
         lock (_lock)
+        {
             _leading ??= new CancellationTokenSource();
+            _acquired?.SetResult();
+            _acquired = null;
+        }
+    }
+
+    public Task WaitUntilHeldAsync()
+    {
+        lock (_lock)
+            return _leading is null ? (_acquired ??= new(TaskCreationOptions.RunContinuationsAsynchronously)).Task : Task.CompletedTask;
     }
 
     /// <summary>Cancels all running reconciliations and rejects new ones.</summary>

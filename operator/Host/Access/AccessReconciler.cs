@@ -3,15 +3,16 @@
 using Grpc.Core;
 using k8s;
 using k8s.Models;
+using KubeOps.Abstractions.Events;
 using KubeOps.Abstractions.Rbac;
 using KubeOps.KubernetesClient;
 using Raft.Operator.Api;
-using Raft.Operator.Effects;
 using Raft.Operator.Effects.Access;
+using Raft.Operator.Extensions.Caching;
+using Raft.Operator.Extensions.Events;
+using Raft.Operator.Host.Metrics;
 using Raft.Operator.Host.Options;
 using Raft.Operator.Planning.Access;
-using Raft.Operator.Planning.Observation;
-using Raft.Operator.Planning.Reporting;
 
 namespace Raft.Operator.Host.Access;
 
@@ -20,55 +21,35 @@ namespace Raft.Operator.Host.Access;
 [EntityRbac(typeof(RaftRole), Verbs = RbacVerb.List | RbacVerb.Watch)]
 [EntityRbac(typeof(V1NetworkPolicy), Verbs = RbacVerb.Get | RbacVerb.Create | RbacVerb.Update | RbacVerb.Delete)]
 [GenericRbac(Groups = [RaftCluster.Group], Resources = ["raftusers/status", "raftroles/status"], Verbs = RbacVerb.Patch)]
-internal sealed class AccessReconciler(IKubernetesClient kubernetes, OperatorOptions options, TimeProvider time)
+internal sealed class AccessReconciler(
+    IKubernetesClient kubernetes, EventThrottle events, ClusterMetrics metrics, OperatorOptions options, TimeProvider time,
+    ILogger<AccessReconciler> logger)
 {
-    /// <param name="cluster">Null if the cluster does not exist.</param>
-    /// <returns>False if the reconciliation should be repeated soon.</returns>
-    public async Task<bool> RunAsync(RaftCluster? cluster, List<RaftUser> users, List<RaftRole> roles, CancellationToken stop)
+    private readonly AccessWriter _writer = new(kubernetes);
+
+    /// <returns>False if something has failed, so that the reconciliation should be repeated soon.</returns>
+    public async Task<bool> RunAsync(ObjectKey key, AccessScope scope, ConfirmedPasswords confirmed, CancellationToken stop)
     {
-        var common = cluster is null
-            ? new Finding(false, "ClusterNotFound", "the RaftCluster in spec.clusterRef does not exist")
-            : new Finding(null, "Paused", "the RaftCluster is paused or being deleted");
-        Dictionary<string, Finding> problems = [];
-        var userStatuses = users.ConvertAll(user => KubernetesJson.Serialize(user.Status));
-        var status = (cluster?.Status?.Access ?? new()) with { Problem = null };
-        if (cluster is { Spec.Paused: false, Metadata.DeletionTimestamp: null })
+        var failure = (string?)null;
+        var statusFailure = await TryAsync(async () =>
         {
-            var policyProblem = await TryAsync(async () => status.NetworkPolicy = await ApplyPolicyAsync(cluster, stop), stop);
-            var hasUsers = users.Count + roles.Count > 0 || cluster.Spec.Auth?.Enabled is not null || status.AuthEnabled is not null;
-            var synchronizer = new UserSynchronizer(kubernetes, cluster, time.GetUtcNow(), stop);
-            var userProblem = hasUsers
-                ? await TryAsync(async () => (status.AuthEnabled, problems) = await synchronizer.RunAsync(users, roles), stop)
-                : null;
-            common = userProblem is not null ? new(null, "NotApplied", userProblem)
-                : new(true, "Applied", status.AuthEnabled == true ? "permissions apply" : "authentication is off; access is unlimited");
-            status.Problem = policyProblem ?? userProblem;
-            var before = cluster.Status?.Access is { } known ? KubernetesJson.Serialize(known) : "";
-            await WriteAsync(cluster, "/status/access", before, status, stop);
-        }
+            var previous = scope.Users.ConvertAll(user => KubernetesJson.Serialize(user.Status));
+            AccessReport report;
+            (report, failure) = scope.Suspension is { } cause ? (AccessReport.Of(cause), null) : await ApplyAsync(scope, confirmed, stop);
+            foreach (var role in scope.Roles)
+                await ReportAsync(role, role.Status, KubernetesJson.Serialize(role.Status), report, stop);
+            foreach (var (user, before) in scope.Users.Zip(previous))
+                await ReportAsync(user, user.Status, before, report, stop);
+        }, stop);
 
-        foreach (var role in roles)
-            await WriteAsync(role, "/status", KubernetesJson.Serialize(role.Status), Report(role, role.Status), stop);
-        foreach (var (user, previous) in users.Zip(userStatuses))
-        {
-            if (Report(user, user.Status).Conditions![0].Status == "True")
-                user.Status.Binding = new() { Name = UserSecret.NameOf(user) };
-            await WriteAsync(user, "/status", previous, user.Status, stop);
-        }
-
-        return status.Problem is null;
-
-        RaftRoleStatus Report(IKubernetesObject<V1ObjectMeta> resource, RaftRoleStatus updated)
-        {
-            // The other problems end by themselves when another object arrives.
-            var ready = problems.GetValueOrDefault(resource.Uid(), common);
-            var readiness = Readiness.Of(ready, isStalled: ready.Reason is "InvalidName" or "InvalidPermission" or "Conflict");
-            updated.Conditions = [.. readiness.ToConditions(updated.Conditions, resource.Generation(), time.GetUtcNow().UtcDateTime)];
-            updated.ObservedGeneration = resource.Generation();
-            return updated;
-        }
+        failure ??= statusFailure;
+        metrics.Reconciled(failure is null ? "success" : "failure");
+        if (failure is not null)
+            logger.LogWarning("Failed to reconcile the access to {Cluster}: {Error}", key, failure);
+        return failure is null;
     }
 
+    /// <summary>Returns the error message, or null.</summary>
     private static async Task<string?> TryAsync(Func<Task> apply, CancellationToken stop)
     {
         try
@@ -82,44 +63,51 @@ internal sealed class AccessReconciler(IKubernetesClient kubernetes, OperatorOpt
         }
     }
 
-    private async Task<bool?> ApplyPolicyAsync(RaftCluster cluster, CancellationToken stop)
+    /// <summary>Applies the NetworkPolicy and the users. A failure of one does not hold up the other.</summary>
+    private async Task<(AccessReport, string? Failure)> ApplyAsync(AccessScope scope, ConfirmedPasswords confirmed, CancellationToken stop)
     {
-        var existing = await kubernetes.GetAsync<V1NetworkPolicy>(cluster.Name(), cluster.Namespace(), stop);
-        var isAdopted = existing is not null && Ownership.Of(existing).CanBeAdoptedBy(cluster);
-        var isOwned = isAdopted || (existing is not null && Ownership.Of(existing).IsOwnedBy(cluster));
-        if (cluster.Spec.NetworkPolicy?.Enabled != true)
+        var cluster = scope.Cluster!;
+        var (before, obstacle) = (cluster.Status.Access, scope.HasUsers ? scope.Obstacle : null);
+        var status = (before ?? new()) with { };
+        var policyFailure = await TryAsync(async () =>
         {
-            if (isOwned)
-                await kubernetes.DeleteAsync<V1NetworkPolicy>(cluster.Name(), cluster.Namespace(), stop);
-            return null;
-        }
+            var existing = await _writer.FindPolicyAsync(cluster, stop);
+            await _writer.ExecuteAsync(cluster, NetworkPolicyPlanner.Plan(cluster, existing, options.OwnNamespace), stop);
+            status.NetworkPolicy = cluster.Spec.NetworkPolicy?.Enabled == true ? true : null;
+        }, stop);
 
-        var desired = NetworkPolicyBuilder.Build(cluster, options.OwnNamespace);
-        desired.Metadata = existing is null ? desired.Metadata
-            : isAdopted ? desired.Metadata with { ResourceVersion = existing.ResourceVersion() }
-            : existing.Metadata;
-        if (existing is null)
-            await kubernetes.CreateAsync(desired, stop);
-        else if (!isOwned)
-            throw new StepRejectedException($"NetworkPolicy {cluster.Name()} does not belong to this RaftCluster; rename or delete it");
-        else if (isAdopted || KubernetesJson.Serialize(existing.Spec) != KubernetesJson.Serialize(desired.Spec))
-            await kubernetes.UpdateAsync(desired, stop);
-        return true;
+        AppliedUsers? applied = null;
+        var userFailure = !scope.HasUsers || obstacle is not null ? null : await TryAsync(async () =>
+        {
+            var synchronizer = new UserSynchronizer(kubernetes, cluster, confirmed, step => Log(cluster, step), time.GetUtcNow(), stop);
+            applied = await synchronizer.RunAsync(scope.Users, scope.Roles);
+            status.AuthEnabled = applied.IsAuthEnabled;
+            status.RootPassword = cluster.Spec.Auth?.RootPasswordSecretRef is null ? null : applied.RootProblem is null;
+        }, stop);
+
+        var failure = userFailure ?? applied?.RootProblem ?? policyFailure;
+        status.Problem = failure ?? obstacle;
+        await _writer.WriteStatusAsync(cluster, "/status/access", before is null ? null : KubernetesJson.Serialize(before), status, stop);
+
+        // Only a repeated failure is a warning, because each change of the leader can cause one.
+        var severity = failure == before?.Problem ? EventType.Warning : EventType.Normal;
+        if (failure is not null)
+            await events.PublishAsync(cluster, "AccessFailed", failure, severity, stop);
+        var report = applied is null
+            ? AccessReport.NotApplied(userFailure ?? obstacle ?? "")
+            : AccessReport.Applied(applied.IsAuthEnabled, applied.Problems);
+        return (report, failure);
     }
 
-    private async Task WriteAsync<T>(T resource, string path, string previous, object status, CancellationToken stop)
+    private async Task ReportAsync<T>(T resource, RaftRoleStatus status, string previous, AccessReport report, CancellationToken stop)
         where T : IKubernetesObject<V1ObjectMeta>
     {
-        var json = KubernetesJson.Serialize(status);
-        if (json == previous)
-            return;
-
-        var patch = $$"""
-            [{"op": "test", "path": "/metadata/uid", "value": "{{resource.Uid()}}"}, {"op": "add", "path": "{{path}}", "value": {{json}} }]
-            """;
-        await kubernetes.ApiClient.CustomObjects.PatchNamespacedCustomObjectStatusAsync(
-            new V1Patch(patch, V1Patch.PatchType.JsonPatch), RaftCluster.Group, RaftCluster.Version, resource.Namespace(),
-            typeof(T).GetKubernetesTypeMetadata().PluralName, resource.Name(), fieldManager: "raft-operator-access",
-            cancellationToken: stop);
+        var problem = report.Update(resource, status, time.GetUtcNow().UtcDateTime);
+        await _writer.WriteStatusAsync(resource, "/status", previous, status, stop);
+        if (problem is not null)
+            await events.PublishAsync(resource, problem.Reason, problem.Message, EventType.Warning, stop);
     }
+
+    private void Log(RaftCluster cluster, AccessStep step) =>
+        logger.LogInformation("Executed {Step} for {Namespace}/{Cluster}", step, cluster.Namespace(), cluster.Name());
 }

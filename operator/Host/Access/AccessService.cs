@@ -1,13 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 
-using System.Collections.Concurrent;
 using k8s;
 using k8s.Models;
 using KubeOps.Abstractions.Reconciliation;
 using Raft.Operator.Api;
+using Raft.Operator.Effects.Access;
 using Raft.Operator.Extensions.Caching;
 using Raft.Operator.Extensions.LeaderElection;
+using Raft.Operator.Extensions.Reconciliation;
+using Raft.Operator.Host.Controllers;
 using Raft.Operator.Host.Options;
+using Raft.Operator.Planning.Access;
 
 namespace Raft.Operator.Host.Access;
 
@@ -18,76 +21,60 @@ namespace Raft.Operator.Host.Access;
 /// </remarks>
 internal sealed class AccessService(
     IServiceProvider services, Informer<RaftCluster> clusters, Informer<V1Secret> secrets, AccessReconciler reconciler,
-    Leadership leadership, OperatorOptions options, TimeProvider time, ILogger<AccessService> logger) : BackgroundService
+    Leadership leadership, OperatorOptions options, TimeProvider time) : BackgroundService
 {
-    private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(250);
-    private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan Interval = TimeSpan.FromMinutes(1);
 
-    private readonly ConcurrentDictionary<ObjectKey, DateTimeOffset> _due = new();
     private readonly Informer<RaftUser> _users = Watch<RaftUser>(services, options, user => user.Spec.ClusterRef.Name);
     private readonly Informer<RaftRole> _roles = Watch<RaftRole>(services, options, role => role.Spec.ClusterRef.Name);
 
-    protected override Task ExecuteAsync(CancellationToken stoppingToken)
+    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
+        var watching = Task.WhenAll(_users.RunAsync(stoppingToken), _roles.RunAsync(stoppingToken));
+
+        // A user that is missing from an incomplete cache would be deleted.
+        await Task.WhenAll(clusters.Synchronized, _users.Synchronized, _roles.Synchronized).WaitAsync(stoppingToken);
+        using var loops = new KeyedLoops<LoopState>(ReconcileAsync, options.Parallel, time, stoppingToken);
         foreach (var informer in (IInformer[])[clusters, secrets, _users, _roles])
-            informer.Changed += cluster => _due[cluster] = default;
-        return Task.WhenAll(_users.RunAsync(stoppingToken), _roles.RunAsync(stoppingToken), DispatchAsync(stoppingToken));
+            informer.Changed += loops.Trigger;
+        var referenced = _users.Cache.ListAll().Select(user => new ObjectKey(user.Namespace(), user.Spec.ClusterRef.Name))
+            .Concat(_roles.Cache.ListAll().Select(role => new ObjectKey(role.Namespace(), role.Spec.ClusterRef.Name)));
+        foreach (var cluster in clusters.Cache.ListAll().Select(cluster => ObjectKey.Of(cluster)).Union(referenced))
+            loops.Trigger(cluster);
+        await watching;
     }
 
     private static Informer<T> Watch<T>(IServiceProvider services, OperatorOptions options, Func<T, string?> getCluster)
         where T : IKubernetesObject<V1ObjectMeta> => ActivatorUtilities.CreateInstance<Informer<T>>(
             services, new ObjectSource<T>(services.GetRequiredService<IKubernetes>(), new ObjectScope(options.Namespace)), getCluster);
 
-    private async Task DispatchAsync(CancellationToken stop)
+    /// <summary>Returns the delay until the next reconciliation, or null if only a change calls for one.</summary>
+    private async Task<TimeSpan?> ReconcileAsync(ObjectKey key, LoopState state, CancellationToken stop)
     {
-        // A user that is missing from an incomplete cache would be deleted.
-        await Task.WhenAll(clusters.Synchronized, _users.Synchronized, _roles.Synchronized).WaitAsync(stop);
-        foreach (var cluster in clusters.Cache.ListAll())
-            _due[ObjectKey.Of(cluster)] = default;
-
-        var running = new Dictionary<ObjectKey, Task>();
-        using var timer = new PeriodicTimer(Tick, time);
-        while (await timer.WaitForNextTickAsync(stop))
-        {
-            running = running.Where(one => !one.Value.IsCompleted).ToDictionary();
-            foreach (var (cluster, _) in _due.Where(one => leadership.IsHeld && one.Value <= time.GetUtcNow()).OrderBy(one => one.Value))
-            {
-                if (running.Count < options.Parallel && !running.ContainsKey(cluster) && _due.TryRemove(cluster, out _)
-                    && ReconcileAsync(cluster, stop) is { IsCompleted: false } task)
-                {
-                    running[cluster] = task;
-                }
-            }
-        }
-    }
-
-    private async Task ReconcileAsync(ObjectKey key, CancellationToken stop)
-    {
-        var cluster = clusters.Cache.Find(key);
-        var users = _users.Cache.List(key).Where(user => user.DeletionTimestamp() is null).ToList();
-        var roles = _roles.Cache.List(key).Where(role => role.DeletionTimestamp() is null).ToList();
-        var isUsed = users.Count + roles.Count > 0
-            || cluster is { Spec.Auth.Enabled: not null } or { Spec.NetworkPolicy.Enabled: true } or { Status.Access: not null };
-        if (!isUsed || cluster is { Status: null or { Phase: null } })
-            return;
+        await leadership.WaitUntilHeldAsync().WaitAsync(stop);
+        var scope = new AccessScope(
+            clusters.Cache.Find(key),
+            [.. _users.Cache.List(key).Where(user => user.DeletionTimestamp() is null)],
+            [.. _roles.Cache.List(key).Where(role => role.DeletionTimestamp() is null)]);
+        if (!scope.HasWork)
+            return null;
 
         var isComplete = false;
-        try
-        {
-            await leadership.RunAsync(cluster ?? new(), ApplyAsync, stop);
-        }
-        catch (Exception error) when (!stop.IsCancellationRequested)
-        {
-            logger.LogWarning("Failed to reconcile the access to {Cluster}: {Error}", key, error.Message);
-        }
-
-        _due.TryAdd(key, time.GetUtcNow() + (isComplete ? Interval : RetryInterval));
+        await leadership.RunAsync(scope.Cluster ?? new(), ApplyAsync, stop);
+        state.Failures = isComplete ? 0 : state.Failures + 1;
+        return isComplete ? Interval : RetryBackoff.DelayAfter(state.Failures);
 
         async Task<ReconciliationResult<RaftCluster>> ApplyAsync(RaftCluster entity, CancellationToken leading)
         {
-            isComplete = await reconciler.RunAsync(cluster, users, roles, leading);
+            isComplete = await reconciler.RunAsync(key, scope, state.Passwords, leading);
             return ReconciliationResult<RaftCluster>.Success(entity);
         }
+    }
+
+    private sealed class LoopState
+    {
+        public ConfirmedPasswords Passwords { get; } = new();
+
+        public int Failures { get; set; }
     }
 }

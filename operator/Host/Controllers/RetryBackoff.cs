@@ -17,13 +17,16 @@ internal sealed class RetryBackoff
 
     private readonly ConcurrentDictionary<string, int> _failures = new(StringComparer.Ordinal);
 
-    /// <summary>Records a failure and returns the delay until the next attempt.</summary>
-    public TimeSpan NextDelay(IMetadata<V1ObjectMeta> resource)
+    /// <summary>Returns the delay after a number of consecutive failures.</summary>
+    public static TimeSpan DelayAfter(int failures)
     {
-        var failures = _failures.AddOrUpdate(resource.Metadata.Uid, 1, (_, count) => Math.Min(count + 1, 10));
-        var exponential = Initial * Math.Pow(2, failures - 1);
+        var exponential = Initial * Math.Pow(2, Math.Min(failures, 10) - 1);
         return (exponential < Maximum ? exponential : Maximum) * (0.5 + Random.Shared.NextDouble() / 2);
     }
+
+    /// <summary>Records a failure and returns the delay until the next attempt.</summary>
+    public TimeSpan NextDelay(IMetadata<V1ObjectMeta> resource) =>
+        DelayAfter(_failures.AddOrUpdate(resource.Metadata.Uid, 1, (_, count) => count + 1));
 
     public void Reset(IMetadata<V1ObjectMeta> resource) => _failures.TryRemove(resource.Metadata.Uid, out _);
 }

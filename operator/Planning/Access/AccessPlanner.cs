@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using Raft.Server.Authentication;
+
 using static Raft.Operator.Planning.Access.AccessStep;
 
 namespace Raft.Operator.Planning.Access;
@@ -23,27 +25,41 @@ internal static class AccessPlanner
     /// <summary>A user without credentials, whose roles are the declared ones.</summary>
     public const string RoleMarker = "raft.io:roles";
 
+    /// <summary>The own role of root, while its password is declared.</summary>
+    public const string RootMarker = DeclaredRoles.OwnRolePrefix + Root;
+
     /// <param name="desired">The declared users, whose first roles are their marker and their own role, and the declared roles.</param>
     /// <param name="self">The operator's user.</param>
-    public static List<AccessStep> Plan(AccessState desired, AccessState actual, string self)
+    /// <param name="unconfirmed">The users whose declared passwords may differ from those in the cluster.</param>
+    public static List<AccessStep> Plan(AccessState desired, AccessState actual, string self, IEnumerable<string> unconfirmed)
     {
         var obsoleteRoles = actual.Users.GetValueOrDefault(RoleMarker, []).Except(desired.Roles.Keys).Except([Root]).ToList();
         var roles = actual.Roles.Keys.Except(obsoleteRoles).Union(desired.Roles.Keys).Union([Root, CertificateMarker, PasswordMarker]);
         var obsoleteUsers = actual.Users.Where(user => user.Value.Any(role => role is CertificateMarker or PasswordMarker))
             .Select(user => user.Key).Except(desired.Users.Keys).Except([self, Root]);
+        var keys = desired.Roles.SelectMany(role => ChangeRole(role.Key, role.Value, actual.Roles.GetValueOrDefault(role.Key, [])))
+            .ToLookup(step => step is RevokeKeys);
+        var rootRoles = actual.Users.GetValueOrDefault(Root) ?? (self == Root ? [] : null);
         List<AccessStep> steps =
         [
             .. Grant(self, [Root], actual.Users.GetValueOrDefault(self)),
             .. obsoleteUsers.Select(user => new DeleteUser(user)),
+            .. obsoleteRoles.Contains(RootMarker) && rootRoles is not null ? [new RemovePassword(Root)] : (AccessStep[])[],
             .. obsoleteRoles.Select(role => new DeleteRole(role)),
             .. roles.Except(actual.Roles.Keys).Select(role => new AddRole(role)),
             .. Grant(RoleMarker, desired.Roles.Keys, actual.Users.GetValueOrDefault(RoleMarker)),
-            .. desired.Roles.SelectMany(role => ChangeRole(role.Key, role.Value, actual.Roles.GetValueOrDefault(role.Key, []))),
+            .. keys[false],
             .. desired.Users.SelectMany(user => ChangeUser(
                 user.Key, [.. user.Value.Intersect(roles)], actual.Users.GetValueOrDefault(user.Key)?.Except(obsoleteRoles).ToList())),
+            .. keys[true], // last, so that a client keeps its watches if a permission moves to another of its roles
         ];
-        if (desired.IsEnabled == true && self != Root)
-            steps.AddRange(Grant(Root, [Root], actual.Users.GetValueOrDefault(Root)));
+        if (desired.Roles.ContainsKey(RootMarker))
+            steps.AddRange(Grant(Root, self == Root ? [RootMarker] : [RootMarker, Root], rootRoles));
+        else if (desired.IsEnabled == true && self != Root)
+            steps.AddRange(Grant(Root, [Root], rootRoles));
+
+        // A new user already gets its password.
+        steps.AddRange([.. unconfirmed.Where(user => !steps.Contains(new AddUser(user))).Select(user => new EnsurePassword(user))]);
         if (desired.IsEnabled is { } isEnabled && isEnabled != actual.IsEnabled)
             steps.Add(new SetAuthentication(isEnabled));
         return steps;
@@ -57,7 +73,6 @@ internal static class AccessPlanner
             yield return new GrantRole(user, role);
     }
 
-    /// <summary>Grants before it revokes, so that a client keeps the access that both versions of the role permit.</summary>
     private static AccessStep[] ChangeRole(string role, IReadOnlyList<KeyGrant> desired, IReadOnlyList<KeyGrant> actual) =>
     [
         .. desired.Except(actual).Select(keys => new GrantKeys(role, keys)),

@@ -2,12 +2,17 @@
 
 namespace Raft.Operator.Planning.Access;
 
-/// <summary>One request of etcd's Auth service.</summary>
+/// <summary>One change to the users and roles of a cluster.</summary>
 internal abstract record AccessStep
 {
     public sealed record AddUser(string User) : AccessStep;
 
     public sealed record DeleteUser(string User) : AccessStep;
+
+    /// <summary>Gives the user its declared password, unless it already has it.</summary>
+    public sealed record EnsurePassword(string User) : AccessStep;
+
+    public sealed record RemovePassword(string User) : AccessStep;
 
     public sealed record GrantRole(string User, string Role) : AccessStep;
 

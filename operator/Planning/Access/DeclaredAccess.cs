@@ -5,6 +5,7 @@ using k8s.Models;
 using Raft.Operator.Api;
 using Raft.Operator.Planning.Certificates;
 using Raft.Operator.Planning.Reporting;
+using Raft.Server.Authentication;
 
 namespace Raft.Operator.Planning.Access;
 
@@ -17,19 +18,21 @@ internal sealed class DeclaredAccess
     /// <param name="self">The operator's user.</param>
     public DeclaredAccess(RaftCluster cluster, IEnumerable<RaftUser> users, IEnumerable<RaftRole> roles, string self)
     {
-        State = new(cluster.Spec.Auth?.Enabled, [], []);
-        foreach (var (name, role) in Accept(roles, role => role.Spec, [AccessPlanner.Root]))
+        State = new(MustKeepAuthentication(cluster) ? null : cluster.Spec.Auth?.Enabled, [], []);
+        if (cluster.Spec.Auth?.RootPasswordSecretRef is not null)
+            State.Roles[AccessPlanner.RootMarker] = [];
+        foreach (var (name, role) in Accept(roles, role => role.Spec, reserved: AccessPlanner.Root))
             State.Roles[name] = ReadPermissions(role, role.Spec);
         Users =
         [
-            .. Accept(users, user => user.Spec, [AccessPlanner.Root, self]).Select(user =>
+            .. Accept(users, user => user.Spec, reserved: self).Select(user =>
                 user.Resource.Spec.Name is null && !UsesPassword(user.Resource) && CertificateNames.Of(cluster).IssuedByOperator
                     ? user with { Name = MakeUnique(user.Name, user.Resource) } // certificates cannot be revoked
                     : user),
         ];
         foreach (var (name, user) in Users)
         {
-            var own = $"raft.io:user:{MakeUnique(user.Name(), user)}";
+            var own = DeclaredRoles.OwnRolePrefix + MakeUnique(user.Name(), user);
             var marker = UsesPassword(user) ? AccessPlanner.PasswordMarker : AccessPlanner.CertificateMarker;
             State.Roles[own] = ReadPermissions(user, user.Spec);
             State.Users[name] = [marker, own, .. user.Spec.Roles ?? []];
@@ -50,20 +53,28 @@ internal sealed class DeclaredAccess
     /// <inheritdoc cref="RaftUserStatus.Identity"/>
     public static string IdentityOf(RaftUser user) => user.Status?.Identity ?? user.Uid().Split('-')[0];
 
+    /// <summary>Members that still run with <c>--require-auth</c> would reject their clients if authentication were disabled.</summary>
+    private static bool MustKeepAuthentication(RaftCluster cluster) =>
+        cluster is { Spec.Auth.Enabled: false, Status.Access.AuthEnabled: true } && ClientModes.IsRelaxed(cluster.Spec.Tls.ClientMode)
+        && cluster.Status.Conditions?.Any(one =>
+            one is { Type: ConditionTypes.UpToDate, Status: "True" } && one.ObservedGeneration == cluster.Generation()) != true;
+
     private static string MakeUnique(string name, RaftUser user)
     {
         var suffix = $":{IdentityOf(user)}";
         return name[..Math.Min(name.Length, NameLengthMax - suffix.Length)] + suffix;
     }
 
-    private IEnumerable<(string Name, T Resource)> Accept<T>(IEnumerable<T> resources, Func<T, RaftRoleSpec> getSpec, string[] reserved)
+    private IEnumerable<(string Name, T Resource)> Accept<T>(IEnumerable<T> resources, Func<T, RaftRoleSpec> getSpec, string reserved)
         where T : IKubernetesObject<V1ObjectMeta>
     {
         var owners = new Dictionary<string, string>();
         foreach (var resource in resources.OrderBy(one => one.CreationTimestamp()).ThenBy(one => one.Name(), StringComparer.Ordinal))
         {
             var name = getSpec(resource).Name ?? resource.Name();
-            if (reserved.Contains(name) || name.Length > NameLengthMax)
+            if (name == AccessPlanner.Root && resource is RaftUser)
+                Problems[resource.Uid()] = new(false, "InvalidName", "to give root a password, set spec.auth.rootPasswordSecretRef");
+            else if (name == reserved || name.Length > NameLengthMax)
                 Problems[resource.Uid()] = new(false, "InvalidName", $"'{name}' is reserved or too long; set spec.name to another name");
             else if (!owners.TryAdd(name, resource.Name()))
                 Problems[resource.Uid()] = new(false, "Conflict", $"the older {resource.Kind} {owners[name]} declares the name '{name}'");

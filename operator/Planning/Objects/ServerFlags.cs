@@ -20,6 +20,7 @@ internal static class ServerFlags
         "client-cert-allowed-hostname", "peer-cert-file", "peer-key-file", "peer-trusted-ca-file", "peer-client-cert-auth", "peer-auto-tls",
         "heartbeat-interval", "election-timeout", "snapshot-count", "quota-backend-bytes", "log-level", "fenced-cluster-ids",
         "hold-cluster-version", "listen-client-http-urls", "client-cert-allowed-cn", "peer-client-cert-file", "peer-client-key-file",
+        "client-cert-optional", "require-auth",
     ], StringComparer.Ordinal);
 
     /// <summary>The dual-stack wildcard address. On nodes without IPv6, the server falls back to IPv4.</summary>
@@ -38,14 +39,24 @@ internal static class ServerFlags
         var host = names.Host("$(POD_NAME)").Replace($".{names.Namespace}.svc", ".$(POD_NAMESPACE).svc", StringComparison.Ordinal);
         yield return "--name=$(POD_NAME)";
         yield return $"--data-dir={VolumePath}/data";
-        yield return $"--listen-client-urls={scheme}://{AnyAddress}:{ClusterNames.ClientPort}";
-        yield return $"--advertise-client-urls={string.Join(',', ClientUrls(cluster, scheme, host))}";
+
+        // In the plaintext mode, the same port also serves TLS, which the operator and all clients with a certificate use.
+        string[] clientSchemes = cluster.Spec.Tls.ClientMode == ClientModes.Plaintext ? ["http", scheme] : [scheme];
+        var listenUrls = clientSchemes.Select(one => $"{one}://{AnyAddress}:{ClusterNames.ClientPort}");
+        yield return $"--listen-client-urls={string.Join(',', listenUrls)}";
+        yield return $"--advertise-client-urls={string.Join(',', ClientUrls(cluster, clientSchemes[0], host))}";
         yield return $"--listen-peer-urls={scheme}://{AnyAddress}:{ClusterNames.PeerPort}";
         yield return $"--initial-advertise-peer-urls={scheme}://{host}:{ClusterNames.PeerPort}";
         yield return $"--listen-metrics-urls=http://{AnyAddress}:{ClusterNames.MetricsPort}";
         yield return "--initial-cluster-state=await";
         foreach (var flag in cluster.Spec.Tls.Enabled ? Certificates() : [])
             yield return flag;
+        if (ClientModes.IsRelaxed(cluster.Spec.Tls.ClientMode))
+        {
+            yield return "--client-cert-optional=true";
+            yield return $"--require-auth={(cluster.Spec.Auth?.Enabled == false ? "false" : "true")}";
+        }
+
         foreach (var flag in cluster.Spec.ServerOptions is { } options ? Options(options) : [])
             yield return flag;
         if (cluster.Spec.Compaction is { } compaction)

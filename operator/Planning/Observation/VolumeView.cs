@@ -57,7 +57,7 @@ internal sealed record VolumeView
 
     public bool Terminating { get; init; }
 
-    public ClaimMetadata? Metadata { get; init; }
+    public GivenMetadata? Metadata { get; init; }
 
     /// <summary>UID of the RaftCluster that owns the PVC. Kubernetes deletes the PVC together with its owner.</summary>
     public string? OwnerUid { get; init; }
@@ -79,7 +79,7 @@ internal sealed record VolumeView
             Capacity = claim.Status?.Capacity?.TryGetValue("storage", out var capacity) == true ? capacity : null,
             StorageClass = claim.Spec?.StorageClassName,
             PersistentVolume = claim.Status?.Phase is "Bound" or "Lost" ? claim.Spec?.VolumeName : null,
-            Metadata = ClaimMetadata.Of(claim.Metadata),
+            Metadata = GivenMetadata.Of(claim.Metadata),
             Terminating = claim.Metadata.DeletionTimestamp is not null,
             OwnerUid = claim.Metadata.OwnerReferences?.FirstOrDefault(owner => owner.Kind == RaftCluster.KindName)?.Uid,
         };

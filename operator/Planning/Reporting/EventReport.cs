@@ -21,7 +21,7 @@ internal static class EventReport
     [
         ConditionTypes.Degraded, ConditionTypes.BootstrapFailed, ConditionTypes.QuorumLost, ConditionTypes.NoSpace,
         ConditionTypes.UpgradeBlocked, ConditionTypes.QuorumAtRisk, ConditionTypes.StepFailing, ConditionTypes.NearQuota,
-        ConditionTypes.EarlierBackups, ConditionTypes.VolumeAtRisk,
+        ConditionTypes.EarlierBackups, ConditionTypes.VolumeAtRisk, ConditionTypes.OpenAccess,
     ];
 
     // The events of steps and of other conditions already cover these conditions.

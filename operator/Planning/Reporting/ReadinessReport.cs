@@ -56,7 +56,9 @@ internal static class ReadinessReport
         && !previous.Any(one => one.Type is ConditionTypes.Reconciling or ConditionTypes.Stalled);
 
     private static Finding? FindPendingAccess(ClusterView view) =>
-        view.Desired.Cluster.Spec is { Auth.Enabled: { } isEnabled, Paused: false } && isEnabled != (view.Status.Access?.AuthEnabled == true)
+        view.Desired.Cluster.Spec is { Auth: { Enabled: { } isEnabled } auth, Paused: false }
+        && (isEnabled != (view.Status.Access?.AuthEnabled == true)
+            || (isEnabled && auth.RootPasswordSecretRef is not null && view.Status.Access?.RootPassword != true))
             ? new(false, "AccessPending", view.Status.Access?.Problem ?? "spec.auth has not been applied yet")
             : null;
 }

@@ -30,6 +30,7 @@ internal static class RiskReport
             (ConditionTypes.StepFailing, StuckSteps(view.Deferred.Remaining(step))),
             (ConditionTypes.NearQuota, Quota(view)),
             (ConditionTypes.VolumeAtRisk, Volumes(view)),
+            (ConditionTypes.OpenAccess, OpenAccess(view.Desired.Cluster.Spec)),
             (ConditionTypes.EarlierBackups, EarlierBackups(view)),
         ];
         foreach (var (type, problem) in warnings)
@@ -66,6 +67,11 @@ internal static class RiskReport
             ? null
             : new Finding(true, stuck.Exists(step => step.Error is not null) ? "Rejected" : "NoEffect", string.Join("; ", problems));
     }
+
+    private static Finding? OpenAccess(RaftClusterSpec spec) => ClientModes.IsRelaxed(spec.Tls.ClientMode) && spec.Auth?.Enabled == false
+        ? new(true, "NoAuthentication", "anybody who can reach the client port has full access; set spec.auth.enabled to true, or limit "
+            + "the clients with spec.networkPolicy")
+        : null;
 
     private static Finding? Quota(ClusterView view)
     {

@@ -21,7 +21,7 @@ internal static class CtlCommand
 
         using var tunnel = await MemberTunnel.OpenAsync(call, await call.GetClusterAsync());
         var start = new ProcessStartInfo("etcdctl", arguments);
-        using var relay = tunnel.Secret is null ? null : new TlsRelay(tunnel, call.Stop);
+        using var relay = tunnel.Credentials is null ? null : new TlsRelay(tunnel, call.Stop);
         start.Environment["ETCDCTL_ENDPOINTS"] = $"{(relay is null ? "http" : "https")}://127.0.0.1:{relay?.Port ?? tunnel.Forward.Port}";
         if (tunnel.Login is var (user, password))
             start.Environment["ETCDCTL_USER"] = $"{user}:{password}";

@@ -18,6 +18,7 @@ internal static class Remedies
         [(ConditionTypes.QuorumLost, "True")] = "bring the members back; if they are gone for good, use `kubectl raft recover`",
         [(ConditionTypes.RecoveryProposed, "True")] = "review and approve it with `kubectl raft recover`",
         [(ConditionTypes.BootstrapFailed, "True")] = "correct spec.bootstrap or the store",
+        [(ConditionTypes.OpenAccess, "True")] = FollowMessage,
         [(ConditionTypes.NoSpace, "True")] = FollowMessage,
         [(ConditionTypes.VolumeAtRisk, "True")] = "increase spec.storage.size; the operator then expands the volumes",
         [(ConditionTypes.NearQuota, "True")] = "set spec.compaction, delete keys, or raise spec.serverOptions.quotaBackendBytes",

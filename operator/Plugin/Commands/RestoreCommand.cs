@@ -52,7 +52,8 @@ internal static partial class RestoreCommand
         if (source is null)
             await Console.Error.WriteLineAsync($"warning: {name} gets default settings and {ImageName.Of(spec)}; see --dry-run");
         (spec.Bootstrap, spec.Paused, spec.RestartAt, spec.ClientService) = (new() { Backup = origin }, false, null, null);
-        spec.Tls = new() { Enabled = spec.Tls.Enabled, CertificateDays = spec.Tls.CertificateDays, AuthorityDays = spec.Tls.AuthorityDays };
+        (spec.Tls.ServerSecretName, spec.Tls.PeerSecretName, spec.Tls.OperatorSecretName) = (null, null, null);
+        spec.Tls.ExtraSubjectNames = null;
         if (!await call.CreateAsync<RaftCluster>(name, spec))
             return;
 

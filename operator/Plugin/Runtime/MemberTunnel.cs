@@ -34,6 +34,9 @@ internal sealed record MemberTunnel(PortForward Forward, string Host, V1Secret? 
     public (string User, string Password)? Login =>
         UserSecret.Text(Secret, "password") is { } password ? (UserSecret.Text(Secret, "username") ?? "", password) : null;
 
+    /// <summary>Null if the connection does not use TLS.</summary>
+    public TlsCredentials? Credentials => CredentialsIn(Secret);
+
     /// <summary>Connects to any member that has a leader, starting with the leader in the status, which may be out of date.</summary>
     public static async Task<MemberTunnel> OpenAsync(Invocation call, RaftCluster cluster)
     {
@@ -83,7 +86,7 @@ internal sealed record MemberTunnel(PortForward Forward, string Host, V1Secret? 
         {
             forward = await PortForward.StartAsync(call.Api, pod, limit.Token, call.Stop);
             var host = ClusterNames.Of(cluster).Host(pod);
-            client = new MemberClient(host, "127.0.0.1", forward.Port, TlsCredentials.Parse(secret?.Data), responseBytesMax: null);
+            client = new MemberClient(host, "127.0.0.1", forward.Port, CredentialsIn(secret), responseBytesMax: null);
             return new(forward, host, secret, client) { Probe = await MemberProber.ProbeAsync(client, new(null, null, limit.Token)) };
         }
         catch (Exception error)
@@ -103,8 +106,14 @@ internal sealed record MemberTunnel(PortForward Forward, string Host, V1Secret? 
             return null;
 
         var secret = await call.Api.GetAsync<V1Secret>(call.Get(SecretFlag) ?? CertificateNames.Of(cluster).Client);
-        return CredentialSecrets.Keys.Any(key => UserSecret.Text(secret, key) is null)
-            ? throw new PluginException($"secret {secret.Name()} must contain {string.Join(", ", CredentialSecrets.Keys)}")
+        var required = (cluster.Spec.Tls.ClientMode, UserSecret.Text(secret, "tls.crt")) switch
+        {
+            (ClientModes.Plaintext, null) => ["username", "password"],
+            (ClientModes.ServerOnly, null) => ["username", "password", "ca.crt"],
+            _ => CredentialSecrets.Keys,
+        };
+        return required.Any(key => UserSecret.Text(secret, key) is null)
+            ? throw new PluginException($"secret {secret.Name()} must contain {string.Join(", ", required)}")
             : secret;
     }
 
@@ -122,4 +131,7 @@ internal sealed record MemberTunnel(PortForward Forward, string Host, V1Secret? 
         Client.Dispose();
         Forward.Dispose();
     }
+
+    private static TlsCredentials? CredentialsIn(V1Secret? secret) =>
+        UserSecret.Text(secret, "ca.crt") is null ? null : TlsCredentials.Parse(secret!.Data);
 }

@@ -29,7 +29,7 @@ internal sealed class TlsRelay : IDisposable
             ["tls.key"] = Encoding.UTF8.GetBytes(leaf.KeyPem),
         };
         _listener.Start();
-        _ = AcceptAsync(tunnel, TlsCredentials.Parse(Files)!, TlsCredentials.Parse(tunnel.Secret!.Data)!, stop);
+        _ = AcceptAsync(tunnel, TlsCredentials.Parse(Files)!, tunnel.Credentials!, stop);
     }
 
     public int Port => ((IPEndPoint)_listener.LocalEndpoint).Port;

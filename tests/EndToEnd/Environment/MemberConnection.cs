@@ -10,7 +10,7 @@ using Raft.Protocol.V1;
 namespace Raft.EndToEnd.Tests.Environment;
 
 /// <summary>The client certificate and the trusted CAs. The operator stores both in a Secret.</summary>
-internal sealed record ClientIdentity(X509Certificate2 Certificate, X509Certificate2Collection Authorities)
+internal sealed record ClientIdentity(X509Certificate2? Certificate, X509Certificate2Collection Authorities)
 {
     public static ClientIdentity From(V1Secret secret)
     {
@@ -39,7 +39,7 @@ internal sealed class MemberConnection : IDisposable
     private const int ClientPort = 2379;
     private readonly GrpcChannel _channel;
 
-    public MemberConnection(V1Pod pod, string dnsName, ClientIdentity? identity, PodDialer dialer)
+    public MemberConnection(V1Pod pod, string dnsName, ClientIdentity? identity, PodDialer dialer, int port = ClientPort)
     {
         Name = pod.Name();
         var handler = new SocketsHttpHandler
@@ -47,19 +47,19 @@ internal sealed class MemberConnection : IDisposable
             ConnectTimeout = TimeSpan.FromSeconds(1),
             KeepAlivePingDelay = TimeSpan.FromSeconds(1),
             KeepAlivePingTimeout = TimeSpan.FromSeconds(1),
-            ConnectCallback = (_, stop) => dialer.DialAsync(pod, ClientPort, stop),
+            ConnectCallback = (_, stop) => dialer.DialAsync(pod, port, stop),
         };
         if (identity is not null)
         {
             handler.SslOptions = new SslClientAuthenticationOptions
             {
-                ClientCertificates = [identity.Certificate],
+                ClientCertificates = identity.Certificate is null ? [] : [identity.Certificate],
                 RemoteCertificateValidationCallback = (_, certificate, _, errors) => identity.Trusts(certificate, errors),
             };
         }
 
         _channel = GrpcChannel.ForAddress(
-            $"{(identity is null ? "http" : "https")}://{dnsName}:{ClientPort}",
+            $"{(identity is null ? "http" : "https")}://{dnsName}:{port}",
             new GrpcChannelOptions
             {
                 HttpHandler = handler,
@@ -90,6 +90,8 @@ internal sealed class MemberConnection : IDisposable
     public Lease.LeaseClient Leases => new(_channel);
 
     public Sessions.SessionsClient Sessions => new(_channel);
+
+    public Bootstrap.BootstrapClient Bootstrap => new(_channel);
 
     public Archive.ArchiveClient Archive => new(_channel);
 

@@ -598,8 +598,15 @@ spec:
                   properties:
                     enabled:
                       type: boolean
-                      description: Whether members require TLS with client certificates. It cannot be changed later.
+                      description: Whether members use TLS, with each other and, subject to clientMode, with clients. It cannot be changed later.
                       default: true
+                    clientMode:
+                      type: string
+                      description: 'What clients need at least: Mutual (TLS with a client certificate), ServerOnly (TLS) or Plaintext (nothing). The last two require spec.auth.enabled to be set. Clients with a certificate work in every mode. Default: Mutual.'
+                      enum:
+                        - Mutual
+                        - ServerOnly
+                        - Plaintext
                     serverSecretName:
                       type: string
                       description: Secret (tls.crt, tls.key, ca.crt) with the server certificate that members present to clients. If unset, the operator issues and renews the certificate.
@@ -641,7 +648,24 @@ spec:
                   properties:
                     enabled:
                       type: boolean
-                      description: Whether users and roles limit access. It requires TLS. If unset, the operator neither enables nor disables this.
+                      description: Whether users and roles limit access. It requires spec.tls.enabled. If unset, the operator neither enables nor disables this.
+                    rootPasswordSecretRef:
+                      type: object
+                      properties:
+                        name:
+                          type: string
+                          description: Name of the Secret.
+                          maxLength: 253
+                          pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                        key:
+                          type: string
+                          description: Key within the Secret.
+                          maxLength: 253
+                          pattern: ^[-._a-zA-Z0-9]+$
+                      required:
+                        - name
+                        - key
+                      description: Password of the user root. Removing this field removes the password.
                   description: Authentication of users. RaftUsers and RaftRoles declare who has access.
                 networkPolicy:
                   type: object
@@ -1383,6 +1407,9 @@ spec:
                     authEnabled:
                       type: boolean
                       description: Whether authentication is enabled.
+                    rootPassword:
+                      type: boolean
+                      description: Whether root has the password from spec.auth.rootPasswordSecretRef.
                     networkPolicy:
                       type: boolean
                       description: Whether the operator has created the NetworkPolicy.

@@ -23,7 +23,7 @@ public sealed class LosingNamespace(SampleCluster shared) : RecoveryScenario(sha
         await Sample.WaitUntilStableAsync(3);
         var client = ClientIdentity.From(await Kubernetes.Client.CoreV1.ReadNamespacedSecretAsync("sample-client-tls", Namespace));
         await (await Sample.Membership.LeaderAsync())
-            .EnableAuthenticationAsync("root", client.Certificate.GetNameInfo(X509NameType.SimpleName, forIssuer: false));
+            .EnableAuthenticationAsync("root", client.Certificate!.GetNameInfo(X509NameType.SimpleName, forIssuer: false));
         await Schedule.WaitForConditionAsync("Archiving");
         await UnderLoadAsync("write, before the namespace is deleted", _ => Task.CompletedTask);
         var writes = await WaitUntilArchivedAsync();

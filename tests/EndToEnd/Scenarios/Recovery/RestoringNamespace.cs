@@ -43,6 +43,7 @@ public sealed class RestoringNamespace(SampleCluster shared) : RecoveryScenario(
             Assert.Null((await Resource(Sample).GetStatusAsync())["access"]!["problem"]);
             await WaitUntilArchivedAsync();
 
+            await Sample.KubectlAsync("delete", "raftusers", "--all");
             await DiscardSampleAsync();
             await Sample.KubectlAsync("delete", "raftbackupschedules,raftbackups", "--all");
             var copy = Track("sample-restored");

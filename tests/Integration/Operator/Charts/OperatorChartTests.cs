@@ -23,7 +23,7 @@ public sealed class OperatorChartTests(ApiServer server)
     public async Task Grants_exactly_the_permissions_that_the_controllers_declare(string setting, bool hasBackups)
     {
         var objects = await RenderAsync(setting);
-        var granted = objects.OfType<V1ClusterRole>().SelectMany(role => role.Rules)
+        var granted = BoundRoles(objects).SelectMany(role => role.Rules)
             .Concat(
                 objects.OfType<V1Role>()
                     .Where(role => !role.Metadata.Name.EndsWith("-lease", StringComparison.Ordinal))
@@ -36,6 +36,13 @@ public sealed class OperatorChartTests(ApiServer server)
     }
 
     [Fact]
+    public async Task Lets_Service_Binding_controllers_read_only_the_users()
+    {
+        var role = (await RenderAsync("")).OfType<V1ClusterRole>().Single(one => one.GetLabel("servicebinding.io/controller") == "true");
+        Assert.Equal(["raft.io/raftusers get", "raft.io/raftusers list", "raft.io/raftusers watch"], role.Rules.SelectMany(Permissions));
+    }
+
+    [Fact]
     public async Task Limits_the_permissions_to_the_watched_namespace_except_for_cluster_scoped_resources()
     {
         var objects = await RenderAsync("watchNamespaces={only}");
@@ -44,7 +51,7 @@ public sealed class OperatorChartTests(ApiServer server)
                 "nodes get", "nodes list", "persistentvolumes get", "persistentvolumes list", "persistentvolumes patch",
                 "storage.k8s.io/storageclasses get",
             ],
-            objects.OfType<V1ClusterRole>().Single().Rules.SelectMany(Permissions).Order(StringComparer.Ordinal));
+            BoundRoles(objects).Single().Rules.SelectMany(Permissions).Order(StringComparer.Ordinal));
         Assert.Contains("--namespace=only", Pod(objects).Containers.Single().Args);
     }
 
@@ -55,7 +62,7 @@ public sealed class OperatorChartTests(ApiServer server)
     {
         var objects = await RenderAsync(setting);
         Assert.Contains("--namespace=only", Pod(objects).Containers.Single().Args);
-        Assert.DoesNotContain("secrets get", objects.OfType<V1ClusterRole>().Single().Rules.SelectMany(Permissions));
+        Assert.DoesNotContain("secrets get", BoundRoles(objects).Single().Rules.SelectMany(Permissions));
     }
 
     [Fact]
@@ -229,6 +236,9 @@ public sealed class OperatorChartTests(ApiServer server)
 
     private Task<string> HelmAsync(string space, params string[] arguments) =>
         Helm.RunAsync([.. arguments, "--kubeconfig", server.Kubeconfig, "--namespace", space]);
+
+    private static IEnumerable<V1ClusterRole> BoundRoles(IReadOnlyList<object> objects) => objects.OfType<V1ClusterRole>()
+        .Where(role => objects.OfType<V1ClusterRoleBinding>().Any(binding => binding.RoleRef.Name == role.Name()));
 
     private static async Task<List<object>> RenderAsync(string setting)
     {

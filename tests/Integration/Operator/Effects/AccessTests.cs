@@ -10,6 +10,7 @@ using Raft.Operator.Effects.Members;
 using Raft.Operator.Planning;
 using Raft.Operator.Planning.Access;
 using Raft.Processes;
+using Raft.Protocol.Etcd;
 
 namespace Raft.Operator.Effects.Tests;
 
@@ -26,6 +27,7 @@ public sealed class AccessTests : IAsyncLifetime
     private readonly RaftUser _user = new() { Metadata = Named("app"), Spec = { Roles = ["writers"] } };
     private readonly RaftRole _role =
         new() { Metadata = Named("writers"), Spec = { Permissions = [new() { Prefix = "a/", Access = "ReadWrite" }] } };
+    private ConfirmedPasswords _confirmed = new();
     private IssuedSecrets _secrets = null!;
     private ChildProcess _server = null!;
     private MemberClient _operator = null!;
@@ -34,7 +36,7 @@ public sealed class AccessTests : IAsyncLifetime
 
     private static CallOptions Options => new(deadline: DateTime.UtcNow.AddSeconds(30), cancellationToken: Stop);
 
-    private AuthSession Session => new(_operator.Auth, _passwords, Stop);
+    private AuthSession Session => new(_operator, _passwords, _confirmed, Stop);
 
     public async ValueTask InitializeAsync()
     {
@@ -45,6 +47,7 @@ public sealed class AccessTests : IAsyncLifetime
         [
             $"--data-dir={_folder}/data", $"--listen-client-urls=https://127.0.0.1:{_port}", "--listen-peer-urls=http://127.0.0.1:0",
             $"--cert-file={_folder}/tls.crt", $"--key-file={_folder}/tls.key", $"--trusted-ca-file={_folder}/ca.crt", "--client-cert-auth",
+            "--bcrypt-cost=4",
         ]);
         await Until.TrueAsync("the member is ready", () => _server.Output.Contains("ready to serve", StringComparison.Ordinal));
         _operator = Connect(_secrets.Client);
@@ -99,14 +102,112 @@ public sealed class AccessTests : IAsyncLifetime
         await ApplyAsync([_user], [_role]);
         _passwords["app"] = "second";
 
-        await Session.UpdatePasswordsAsync();
+        await ApplyAsync([_user], [_role]);
 
         using var app = Connect(Issue(DateTimeOffset.UtcNow, existing: null)!);
         await AssertDeniedAsync(PutAsync(app, "a/1"));
         await AssertDeniedAsync(PutAsync(earlier, "a/1"));
         var token = (await app.Auth.AuthenticateAsync(new() { Name = "app", Password = "second" }, Options)).Token;
-        await Session.UpdatePasswordsAsync(); // must not log the user out
+        _confirmed = new();
+        await ApplyAsync([_user], [_role]); // a new operator must not log the user out
         await app.Keys.PutAsync(new() { Key = ByteString.CopyFromUtf8("a/1") }, Options.WithHeaders(new() { { "token", token } }));
+    }
+
+    [Fact]
+    public async Task Removing_a_permission_ends_only_the_watches_that_need_it()
+    {
+        _user.Spec.Permissions = [new() { Prefix = "b/", Access = "Read" }, new() { Prefix = "c/", Access = "Read" }];
+        await ApplyAsync([_user], [_role]);
+        using var app = Connect(Issue(DateTimeOffset.UtcNow, existing: null)!);
+        using var watch = await WatchAsync(app, Options, "b/1", "c/1");
+
+        // The permission for c/ only moves to the other role.
+        _user.Spec.Permissions = [];
+        _role.Spec.Permissions = [new() { Prefix = "c/", Access = "Read" }];
+        await ApplyAsync([_user], [_role]);
+
+        var canceled = await NextAsync(watch);
+        Assert.Equal((0, true), (canceled.WatchId, canceled.Canceled));
+        Assert.EndsWith("permission denied", canceled.CancelReason, StringComparison.Ordinal);
+        await PutAsync(_operator, "b/1");
+        await PutAsync(_operator, "c/1");
+        Assert.Equal("c/1", Assert.Single((await NextAsync(watch)).Events).Kv.Key.ToStringUtf8());
+    }
+
+    [Fact]
+    public async Task A_client_that_lags_receives_no_event_from_after_the_removal_of_its_permission()
+    {
+        await ApplyAsync([_user], [_role]);
+        using var app = Connect(Issue(DateTimeOffset.UtcNow, existing: null)!);
+        using var watch = await WatchAsync(app, Options, "a/1");
+        var large = new PutRequest { Key = ByteString.CopyFromUtf8("a/1"), Value = ByteString.CopyFrom(new byte[1 << 20]) };
+        for (var count = 0; count < 4; count++)
+            await _operator.Keys.PutAsync(large, Options);
+
+        await ApplyAsync([_user], []);
+        await PutAsync(_operator, "a/1");
+
+        while (await NextAsync(watch) is { Canceled: false } response)
+            Assert.All(response.Events, change => Assert.False(change.Kv.Value.IsEmpty));
+    }
+
+    [Fact]
+    public async Task Changing_a_password_ends_the_watches_of_a_declared_user_but_not_of_others()
+    {
+        (_user.Spec.Authentication, _passwords["app"]) = (RaftUserSpec.Password, "first");
+        await ApplyAsync([_user], [_role]);
+        await _operator.Auth.UserAddAsync(new() { Name = "manual", Password = "first" }, Options);
+        await Session.ExecuteAsync(new AccessStep.GrantRole("manual", "writers"));
+        using var declared = await WatchAsync(_operator, await LogInAsync("app", "first"), "a/1");
+        using var manual = await WatchAsync(_operator, await LogInAsync("manual", "first"), "a/1");
+
+        _passwords["app"] = "second";
+        await ApplyAsync([_user], [_role]);
+        await _operator.Auth.UserChangePasswordAsync(new() { Name = "manual", Password = "second" }, Options);
+        await Session.ExecuteAsync(new AccessStep.RevokeRole("manual", "writers"));
+
+        Assert.Equal(StatusCode.Unauthenticated, (await Assert.ThrowsAsync<RpcException>(() => NextAsync(declared))).StatusCode);
+        await PutAsync(_operator, "a/1");
+        Assert.Single((await NextAsync(manual)).Events);
+    }
+
+    [Fact]
+    public async Task Root_gets_and_loses_a_password_in_a_cluster_that_already_has_authentication()
+    {
+        await ApplyAsync([], []);
+        (_cluster.Spec.Auth!.RootPasswordSecretRef, _passwords["root"]) = (new(), "secret");
+        await ApplyAsync([], []);
+        await _operator.Auth.UserListAsync(new(), await LogInAsync("root", "secret"));
+
+        _cluster.Spec.Auth.RootPasswordSecretRef = null;
+        _passwords.Clear();
+        await ApplyAsync([], []);
+        await Assert.ThrowsAsync<RpcException>(() => LogInAsync("root", "secret"));
+        await Assert.ThrowsAsync<RpcException>(() => LogInAsync("root", ""));
+    }
+
+    [Fact]
+    public async Task A_hundred_idle_password_users_cost_no_log_entries_but_a_changed_password_is_repaired()
+    {
+        var users = Enumerable.Range(0, 100).Select(number => new RaftUser { Metadata = Named($"user{number}") }).ToList();
+        users.ForEach(user => (user.Spec.Authentication, _passwords[user.Name()]) = (RaftUserSpec.Password, "secret"));
+        var desired = new DeclaredAccess(_cluster, users, [], Self).State;
+        async Task<ulong> ReconcileAsync()
+        {
+            foreach (var step in await PlanAsync(desired))
+                await Session.ExecuteAsync(step);
+            return (await _operator.Maintenance.StatusAsync(new(), Options)).RaftIndex;
+        }
+
+        var index = await ReconcileAsync();
+        Assert.Empty(await PlanAsync(desired));
+        _confirmed = new(); // as after a restart of the operator
+        Assert.Equal(index, await ReconcileAsync());
+        Assert.Empty(await PlanAsync(desired));
+
+        await _operator.Auth.UserChangePasswordAsync(new() { Name = "user7", Password = "other" }, Options);
+        Assert.Equal(index + 2, await ReconcileAsync());
+        await LogInAsync("user7", "secret");
     }
 
     [Fact]
@@ -163,6 +264,25 @@ public sealed class AccessTests : IAsyncLifetime
     private static async Task PutAsync(MemberClient client, string key) =>
         await client.Keys.PutAsync(new() { Key = ByteString.CopyFromUtf8(key) }, Options);
 
+    private static async Task<AsyncDuplexStreamingCall<WatchRequest, WatchResponse>> WatchAsync(
+        MemberClient client, CallOptions options, params string[] keys)
+    {
+        var watch = client.Watches.Watch(options);
+        foreach (var key in keys)
+        {
+            await watch.RequestStream.WriteAsync(new() { CreateRequest = new() { Key = ByteString.CopyFromUtf8(key) } }, Stop);
+            Assert.False((await NextAsync(watch)).Canceled);
+        }
+
+        return watch;
+    }
+
+    private static async Task<WatchResponse> NextAsync(AsyncDuplexStreamingCall<WatchRequest, WatchResponse> watch)
+    {
+        Assert.True(await watch.ResponseStream.MoveNext(Stop));
+        return watch.ResponseStream.Current;
+    }
+
     private static async Task AssertDeniedAsync(Task request) =>
         Assert.Equal(StatusCode.PermissionDenied, (await Assert.ThrowsAsync<RpcException>(() => request)).StatusCode);
 
@@ -170,7 +290,7 @@ public sealed class AccessTests : IAsyncLifetime
     private async Task ApplyAsync(RaftUser[] users, RaftRole[] roles)
     {
         var desired = new DeclaredAccess(_cluster, users, roles, Self).State;
-        for (var steps = 0; AccessPlanner.Plan(desired, await Session.ReadAsync(), Self) is [var first, ..] plan; steps++)
+        for (var steps = 0; await PlanAsync(desired) is [var first, ..] plan; steps++)
         {
             Assert.InRange(steps, 0, 50);
 
@@ -180,13 +300,20 @@ public sealed class AccessTests : IAsyncLifetime
         }
     }
 
+    private async Task<List<AccessStep>> PlanAsync(AccessState desired) =>
+        AccessPlanner.Plan(desired, await Session.ReadAsync(), Self, Session.Unconfirmed);
+
+    private async Task<CallOptions> LogInAsync(string user, string password) => Options.WithHeaders(
+        new() { { "token", (await _operator.Auth.AuthenticateAsync(new() { Name = user, Password = password }, Options)).Token } });
+
     private V1Secret? Issue(DateTimeOffset now, V1Secret? existing)
     {
         var authority = new V1Secret { Metadata = Named("store-ca"), Data = new Dictionary<string, byte[]>() };
         authority.Data["tls.crt"] = System.Text.Encoding.UTF8.GetBytes(_authority.CertificatePem);
         authority.Data["tls.key"] = System.Text.Encoding.UTF8.GetBytes(_authority.KeyPem);
         var name = new DeclaredAccess(_cluster, [_user], [], Self).Users[0].Name;
-        return new UserSecret(_cluster, _secrets.Client, authority, now).Build(_user, name, _passwords.GetValueOrDefault("app"), existing);
+        return new UserSecret(_cluster, _secrets.Client, authority, now)
+            .Build(_user, name, _passwords.GetValueOrDefault("app"), existing, out _);
     }
 
     private MemberClient Connect(V1Secret secret) =>

@@ -110,6 +110,7 @@ public sealed class RpcAccessTests : IAsyncLifetime
         ("v3electionpb.Election/Observe", Callers.Users, new LeaderRequest { Name = A }),
         ("v3electionpb.Election/Resign", Callers.Users, new ResignRequest { Leader = new() { Name = A, Key = A, Rev = 1, Lease = 5 } }),
         ("raft.v1.Migration/RaiseRevision", Callers.Root, new RaiseRevisionRequest { Revision = 1 }),
+        ("raft.v1.Passwords/Ensure", Callers.Root, new EnsurePasswordRequest { User = "new", Password = "newest" }),
         ("raft.v1.Sessions/Open", Callers.Users, new OpenSessionRequest { TtlMs = 60_000 }),
         ("raft.v1.Sessions/KeepAlive", Callers.Users, new KeepAliveSessionRequest { Session = 5 }),
         ("raft.v1.Sessions/Close", Callers.Users, new CloseSessionRequest { Session = 5 }),

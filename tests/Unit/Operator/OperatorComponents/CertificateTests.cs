@@ -67,7 +67,7 @@ public sealed class CertificateTests
 
         var credentials = TlsCredentials.Parse(data)!;
 
-        Assert.Equal("CN=intermediate", Assert.Single(credentials.Certificate.IntermediateCertificates).Subject);
+        Assert.Equal("CN=intermediate", Assert.Single(credentials.Certificate!.IntermediateCertificates).Subject);
     }
 
     private static CertificateFactory.Pair Intermediate(CertificateFactory.Pair root)

@@ -55,7 +55,7 @@ public sealed class CustomizationTests
     public void PVCs_get_the_metadata_from_the_spec_and_lose_only_that()
     {
         var builder = new ObservationBuilder(TestResources.Cluster(configure: spec => spec.DisruptionBudget.Enabled = false));
-        var actual = ClaimMetadata.Of(new V1ObjectMeta { Labels = new Dictionary<string, string> { ["foreign"] = "stays" } });
+        var actual = GivenMetadata.Of(new V1ObjectMeta { Labels = new Dictionary<string, string> { ["foreign"] = "stays" } });
         builder.WithVolume(0, volume => volume with { Metadata = actual });
         Apply();
         Assert.Equal("Prune=false,Delete=false", actual.Annotations["argocd.argoproj.io/sync-options"]);

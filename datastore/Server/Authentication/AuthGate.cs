@@ -1,0 +1,25 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using Grpc.Core;
+using Raft.KeyValue.Auth;
+using Raft.Server.Options;
+
+namespace Raft.Server.Authentication;
+
+/// <summary>
+/// Implements <c>--require-auth</c>. While authentication is off, every caller has full access. The gate then admits only callers with a
+/// verified certificate, so that an administrator can enable authentication before anybody else gets in.
+/// </summary>
+internal sealed class AuthGate(ServerOptions options)
+{
+    /// <summary>The code makes clients retry. They would take etcd's "authentication is not enabled" as a reason to omit the login.</summary>
+    public static readonly Status Closed = new(
+        StatusCode.Unavailable, "raftserver: until authentication is on, this member serves only clients with a certificate");
+
+    public bool IsUsed => options.RequiresAuth;
+
+    /// <param name="auth">The member's users and roles, or null if it is not running.</param>
+    /// <param name="context">The request, or null to disregard its certificate.</param>
+    public bool Admits(AuthState? auth, HttpContext? context) =>
+        !IsUsed || auth is { IsEnabled: true } || context?.Connection.ClientCertificate is not null;
+}

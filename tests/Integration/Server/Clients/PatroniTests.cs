@@ -1,0 +1,106 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using System.Runtime.Versioning;
+using System.Text.Json.Nodes;
+
+namespace Raft.Server.Tests.Clients;
+
+/// <summary>Runs Patroni and PostgreSQL against members with the flags of the operator's client modes.</summary>
+[SupportedOSPlatform("linux")]
+[Trait("Needs", "extras")]
+public sealed class PatroniTests
+{
+    private const string LeaderKey = "/service/db/leader";
+
+    [Theory]
+    [InlineData("http")]
+    [InlineData("https")]
+    public async Task Keeps_its_leader_through_a_rolling_restart_with_a_password_and_no_certificate(string scheme)
+    {
+        using var tls = new TlsFolder();
+        tls.Authority.Issue(tls.GetPath(""), "root");
+        string[] flags = [$"--trusted-ca-file={tls.AuthorityFile}", "--client-cert-auth", "--client-cert-optional", "--require-auth"];
+        await using var cluster = new LocalCluster(ServerProgram.Raft.With([.. tls.Options, .. flags]), size: 3);
+        foreach (var member in cluster.Members)
+        {
+            var url = $"{scheme}://127.0.0.1:{member.ClientPort}";
+            cluster.Start(member, options: [$"--listen-client-urls={url},{member.ClientUrl}", $"--advertise-client-urls={url}"]);
+        }
+
+        await cluster.WaitUntilReadyAsync();
+        string[] root = ["--cacert", tls.AuthorityFile, "--cert", tls.GetPath("root.crt"), "--key", tls.GetPath("root.key")];
+        Task<string> RunAsync(string command) => Etcdctl.RunAsync(cluster.Endpoints, [.. root, .. command.Split(' ')]);
+        async Task<JsonNode?> ReadLeaderAsync() => JsonNode.Parse(await RunAsync($"get {LeaderKey} -w json"))!["kvs"]?[0];
+        foreach (var command in (string[])
+        [
+            "user add --no-password root", "user grant-role root root", "user add patroni:secret", "role add patroni",
+            "role grant-permission patroni readwrite /service/ --prefix", "user grant-role patroni patroni", "auth enable",
+        ])
+        {
+            await RunAsync(command);
+        }
+
+        var folder = Directory.CreateTempSubdirectory("raft-patroni-");
+        await using var patroni = Start(folder, scheme, cluster.Members[0].ClientPort, tls.AuthorityFile);
+        try
+        {
+            await WaitForRenewalAsync(patroni);
+            var before = await ReadLeaderAsync();
+            foreach (var member in cluster.Members)
+            {
+                await member.Process!.TerminateAsync();
+                await WaitForRenewalAsync(patroni);
+                cluster.Restart(member);
+                await cluster.WaitUntilReadyAsync();
+            }
+
+            await WaitForRenewalAsync(patroni);
+            Assert.Equal(before!.ToJsonString(), (await ReadLeaderAsync())?.ToJsonString());
+            Assert.DoesNotContain("demot", patroni.Output, StringComparison.OrdinalIgnoreCase);
+        }
+        finally
+        {
+            await patroni.TerminateAsync(); // also stops PostgreSQL
+            folder.Delete(recursive: true);
+        }
+    }
+
+    /// <summary>Waits for two more cycles, so that one of them has started after this call.</summary>
+    private static Task WaitForRenewalAsync(ChildProcess patroni)
+    {
+        int Count() => patroni.Output.AsSpan().Count("the leader with the lock");
+        var goal = Count() + 2;
+        return Until.NoProblemAsync(
+            "Patroni renews its lock", TimeSpan.FromMinutes(2), _ => Task.FromResult(Count() >= goal ? null : patroni.RecentOutput));
+    }
+
+    private static ChildProcess Start(DirectoryInfo folder, string scheme, int port, string authority)
+    {
+        var (api, database) = (FreePort.Take(), FreePort.Take());
+        var programs = Directory.GetDirectories("/usr/lib/postgresql").Max();
+        folder.UnixFileMode |= UnixFileMode.OtherRead | UnixFileMode.OtherWrite | UnixFileMode.OtherExecute;
+        File.Copy(authority, $"{folder}/ca.crt");
+        File.WriteAllText($"{folder}/patroni.yml", $$"""
+            scope: db
+            name: first
+            restapi: {listen: "127.0.0.1:{{api}}", connect_address: "127.0.0.1:{{api}}"}
+            etcd3: {host: "127.0.0.1:{{port}}", protocol: {{scheme}}, cacert: {{folder}}/ca.crt, username: patroni, password: secret}
+            bootstrap:
+              dcs: {loop_wait: 1}
+              initdb: [no-sync]
+            postgresql:
+              listen: 127.0.0.1:{{database}}
+              connect_address: 127.0.0.1:{{database}}
+              bin_dir: {{programs}}/bin
+              data_dir: {{folder}}/data
+              pgpass: {{folder}}/pgpass
+              parameters: {unix_socket_directories: {{folder}}, fsync: "off"}
+              authentication: {superuser: {username: postgres}, replication: {username: replicator} }
+            watchdog: {mode: "off"}
+            """);
+
+        // PostgreSQL refuses to run as root.
+        string[] user = Environment.IsPrivilegedProcess ? ["setpriv", "--reuid=postgres", "--regid=postgres", "--clear-groups"] : [];
+        return ChildProcess.Start("env", [$"--chdir={folder}", .. user, "patroni", "patroni.yml"]);
+    }
+}

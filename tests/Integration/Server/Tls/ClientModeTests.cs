@@ -1,0 +1,135 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using System.Net;
+using System.Security.Cryptography.X509Certificates;
+using Google.Protobuf;
+using Grpc.AspNetCore.Server;
+using Grpc.Core;
+using Grpc.Net.Client;
+using Microsoft.AspNetCore.Routing;
+using Microsoft.Extensions.DependencyInjection;
+using Raft.Protocol.Etcd;
+
+namespace Raft.Server.Tests.Tls;
+
+/// <summary>One client port that serves plaintext, TLS and mutual TLS, and is closed to the first two while authentication is off.</summary>
+public sealed class ClientModeTests : IAsyncLifetime
+{
+    private static readonly ByteString Key = ByteString.CopyFromUtf8("a");
+
+    private readonly TlsFolder _tls = new();
+    private readonly int _port = FreePort.Take();
+    private readonly List<GrpcChannel> _channels = [];
+    private InProcessServer _server = null!;
+
+    private static CancellationToken Stop => TestContext.Current.CancellationToken;
+
+    public async ValueTask InitializeAsync()
+    {
+        _tls.Authority.Issue(_tls.GetPath(""), "root");
+        _server = await InProcessServer.StartAsync(
+            $"--listen-client-urls=http://127.0.0.1:{_port},https://127.0.0.1:{_port}", $"--cert-file={_tls.GetPath("server.crt")}",
+            $"--key-file={_tls.GetPath("server.key")}", $"--trusted-ca-file={_tls.AuthorityFile}", "--client-cert-auth",
+            "--client-cert-optional", "--require-auth");
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        _channels.ForEach(channel => channel.Dispose());
+        await _server.DisposeAsync();
+        _tls.Dispose();
+    }
+
+    [Theory]
+    [InlineData("http")]
+    [InlineData("https")]
+    public async Task No_RPC_serves_a_client_without_a_certificate_before_authentication_is_on(string scheme)
+    {
+        var methods = _server.Application.Services.GetRequiredService<EndpointDataSource>().Endpoints
+            .Select(endpoint => endpoint.Metadata.GetMetadata<GrpcMethodMetadata>()?.Method).OfType<IMethod>()
+            .Where(method => method.ServiceName != "raft.v1.Bootstrap").ToList();
+        var (invoker, raw) = (Connect(scheme).CreateCallInvoker(), Marshallers.Create(bytes => bytes, bytes => bytes));
+
+        Assert.Contains(methods, method => method.Name == "Put");
+        foreach (var method in methods)
+        {
+            using var call = invoker.AsyncServerStreamingCall(
+                new Method<byte[], byte[]>(MethodType.ServerStreaming, method.ServiceName, method.Name, raw, raw), null, default, []);
+            var error = await Assert.ThrowsAsync<RpcException>(() => call.ResponseStream.MoveNext(Stop));
+            Assert.Contains("until authentication is on", error.Status.Detail, StringComparison.Ordinal);
+        }
+
+        using var http = new HttpClient(CreateHandler(certificate: null));
+        foreach (var path in new[] { "v3/kv/put", "v3beta/kv/range", "v3/watch", "v3/maintenance/status", "v3/auth/user/add" })
+        {
+            using var body = new StringContent("""{"key": "YQ=="}""");
+            using var response = await http.PostAsync(new Uri($"{scheme}://127.0.0.1:{_port}/{path}"), body, Stop);
+            Assert.Equal(HttpStatusCode.ServiceUnavailable, response.StatusCode);
+        }
+    }
+
+    [Theory]
+    [InlineData("http")]
+    [InlineData("https")]
+    public async Task A_password_works_without_a_certificate_for_as_long_as_authentication_is_on(string scheme)
+    {
+        var (admin, channel) = (await EnableAuthenticationAsync(), Connect(scheme));
+        var (keys, auth) = (new KV.KVClient(channel), new Auth.AuthClient(channel));
+        var login = new Metadata { { "token", (await auth.AuthenticateAsync(new() { Name = "root", Password = "secret" })).Token } };
+        using var watch = new Watch.WatchClient(channel).Watch(cancellationToken: Stop);
+        async Task<string> WatchAsync()
+        {
+            await watch.RequestStream.WriteAsync(new() { CreateRequest = new() { Key = Key } }, Stop);
+            await watch.ResponseStream.MoveNext(Stop);
+            return watch.ResponseStream.Current.CancelReason;
+        }
+
+        await keys.PutAsync(new() { Key = Key }, login);
+        Assert.Equal(StatusCode.InvalidArgument, await CodeOfAsync(keys.PutAsync(new() { Key = Key }).ResponseAsync));
+        Assert.Contains("user name is empty", await WatchAsync(), StringComparison.Ordinal);
+
+        await admin.AuthDisableAsync(new());
+        Assert.Equal(StatusCode.Unavailable, await CodeOfAsync(keys.PutAsync(new() { Key = Key }, login).ResponseAsync));
+        Assert.Contains("until authentication is on", await WatchAsync(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_certificate_from_another_CA_is_refused_although_none_is_required()
+    {
+        await EnableAuthenticationAsync();
+        using var other = new TestAuthority("other");
+        other.Issue(_tls.GetPath(""), "root");
+
+        var keys = new KV.KVClient(Connect("https", "root"));
+        await Assert.ThrowsAsync<RpcException>(() => keys.RangeAsync(new() { Key = Key }).ResponseAsync);
+    }
+
+    private static async Task<StatusCode> CodeOfAsync(Task request) => (await Assert.ThrowsAsync<RpcException>(() => request)).StatusCode;
+
+    private async Task<Auth.AuthClient> EnableAuthenticationAsync()
+    {
+        var admin = new Auth.AuthClient(Connect("https", "root"));
+        await admin.UserAddAsync(new() { Name = "root", Password = "secret" });
+        await admin.UserGrantRoleAsync(new() { User = "root", Role = "root" });
+        await admin.AuthEnableAsync(new());
+        return admin;
+    }
+
+    private GrpcChannel Connect(string scheme, string? certificate = null)
+    {
+        var options = new GrpcChannelOptions { HttpHandler = CreateHandler(certificate), DisposeHttpClient = true };
+        _channels.Add(GrpcChannel.ForAddress($"{scheme}://127.0.0.1:{_port}", options));
+        return _channels[^1];
+    }
+
+    private SocketsHttpHandler CreateHandler(string? certificate) => new()
+    {
+        SslOptions =
+        {
+            CertificateChainPolicy = TlsFolder.Trust(_tls.Authority),
+            LocalCertificateSelectionCallback = (_, _, _, _, _) => certificate is null
+                ? null
+                : X509Certificate2.CreateFromPemFile(_tls.GetPath($"{certificate}.crt"), _tls.GetPath($"{certificate}.key")),
+        },
+    };
+}
