@@ -48,12 +48,13 @@ internal static class ScaleOutRule
 
     /// <summary>
     /// Deletes a leftover PVC before scaling out. Otherwise, the new pod would start with the data of the member that previously had its
-    /// ordinal.
+    /// ordinal. A slot beyond the StatefulSet can still hold a member, if a user has scaled the StatefulSet in.
     /// </summary>
     private static Step? RemoveEarlierClaim(ClusterView view)
     {
         var claim = view.Slots.FirstOrDefault(slot =>
-            slot.Volume is not null && slot.Ordinal >= view.StatefulSetReplicas && slot.Ordinal < view.Desired.Replicas)?.Volume;
+            slot is { Volume: not null, Member: null } && slot.Ordinal >= view.StatefulSetReplicas && slot.Ordinal < view.Desired.Replicas)
+            ?.Volume;
         if (claim is null)
             return null;
         if (claim.Terminating)

@@ -295,7 +295,8 @@ public sealed class AccessTests : IAsyncLifetime
             Assert.InRange(steps, 0, 50);
 
             // After a stop between adding a user and marking it, the operator starts over with that user.
-            foreach (var step in plan.Take(first is AccessStep.DeleteUser ? 4 : 1))
+            // It also removes a password again until the marker is gone.
+            foreach (var step in plan.Take(first switch { AccessStep.DeleteUser => 4, AccessStep.RemovePassword => 2, _ => 1 }))
                 await Session.ExecuteAsync(step);
         }
     }

@@ -41,7 +41,7 @@ public sealed class PatroniTests
         }
 
         var folder = Directory.CreateTempSubdirectory("raft-patroni-");
-        await using var patroni = Start(folder, scheme, cluster.Members[0].ClientPort, tls.AuthorityFile);
+        await using var patroni = Start(folder, scheme, cluster.Members.Select(member => member.ClientPort), tls.AuthorityFile);
         try
         {
             await WaitForRenewalAsync(patroni);
@@ -74,7 +74,7 @@ public sealed class PatroniTests
             "Patroni renews its lock", TimeSpan.FromMinutes(2), _ => Task.FromResult(Count() >= goal ? null : patroni.RecentOutput));
     }
 
-    private static ChildProcess Start(DirectoryInfo folder, string scheme, int port, string authority)
+    private static ChildProcess Start(DirectoryInfo folder, string scheme, IEnumerable<int> ports, string authority)
     {
         var (api, database) = (FreePort.Take(), FreePort.Take());
         var programs = Directory.GetDirectories("/usr/lib/postgresql").Max();
@@ -84,7 +84,13 @@ public sealed class PatroniTests
             scope: db
             name: first
             restapi: {listen: "127.0.0.1:{{api}}", connect_address: "127.0.0.1:{{api}}"}
-            etcd3: {host: "127.0.0.1:{{port}}", protocol: {{scheme}}, cacert: {{folder}}/ca.crt, username: patroni, password: secret}
+            etcd3:
+              hosts: {{string.Join(',', ports.Select(port => $"127.0.0.1:{port}"))}}
+              use_proxies: true
+              protocol: {{scheme}}
+              cacert: {{folder}}/ca.crt
+              username: patroni
+              password: secret
             bootstrap:
               dcs: {loop_wait: 1}
               initdb: [no-sync]
@@ -100,6 +106,8 @@ public sealed class PatroniTests
             """);
 
         // PostgreSQL refuses to run as root.
+        foreach (var file in folder.GetFiles())
+            file.UnixFileMode |= UnixFileMode.OtherRead;
         string[] user = Environment.IsPrivilegedProcess ? ["setpriv", "--reuid=postgres", "--regid=postgres", "--clear-groups"] : [];
         return ChildProcess.Start("env", [$"--chdir={folder}", .. user, "patroni", "patroni.yml"]);
     }

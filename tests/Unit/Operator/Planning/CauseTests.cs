@@ -75,6 +75,18 @@ public sealed class CauseTests
     }
 
     [Fact]
+    public void A_member_keeps_its_volume_while_the_StatefulSet_cannot_be_scaled_out_again()
+    {
+        var run = new OperatorSimulation(1, TestResources.Cluster());
+        run.Settle();
+        (run.IsBroken, run.StepError) = (step => step is Step.ScaleStatefulSet, "forbidden");
+        run.Kubernetes.StatefulSet!.Spec.Replicas = 2;
+        run.Run(seconds: 60);
+
+        Assert.DoesNotContain(run.Steps, step => step is Step.DeleteVolumeClaim);
+    }
+
+    [Fact]
     public void Reports_a_rejected_volume_expansion()
     {
         var run = new OperatorSimulation(1, TestResources.Cluster()) { IsBroken = step => step is Step.ResizeVolume, StepError = "over quota" };
