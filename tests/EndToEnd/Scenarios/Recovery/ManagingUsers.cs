@@ -32,9 +32,10 @@ public sealed class ManagingUsers(SampleCluster shared) : RecoveryScenario(share
             Assert.Equal("app/renewed\nvalue\n", await restored.PluginAsync("get", "app/renewed"));
 
             await Sample.KubectlAsync("delete", "raftuser", "app", "--cascade=orphan");
-            await Until.TrueAsync("the access has ended", Timeout, async () =>
-                await Record.ExceptionAsync(() => PutAsync("moved", "app/late")) is { } error
-                && error.Message.Contains("permission denied", StringComparison.Ordinal));
+            await Until.TrueAsync("the pod's idle watch has ended", Timeout, async () =>
+                (await Sample.KubectlAsync("logs", "moved")).Contains("permission denied", StringComparison.Ordinal));
+            var late = restored.PluginAsync("put", "app/late", "value", "--secret", Secret);
+            Assert.Contains("permission denied", (await Assert.ThrowsAsync<CommandFailedException>(() => late)).Message);
         }
         finally
         {
