@@ -614,7 +614,7 @@ spec:
                       default: true
                     clientMode:
                       type: string
-                      description: 'What clients need at least: Mutual (TLS with a client certificate), ServerOnly (TLS) or Plaintext (nothing). The last two require spec.auth.enabled to be set. Clients with a certificate work in every mode. Default: Mutual.'
+                      description: 'Minimum security of clients: Mutual (TLS with a client certificate), ServerOnly (TLS) or Plaintext. The last two require spec.auth.enabled to be set. Clients with a certificate work in every mode. Default: Mutual.'
                       enum:
                         - Mutual
                         - ServerOnly
@@ -1113,7 +1113,7 @@ spec:
               description: Desired state of the cluster.
               x-kubernetes-validations:
                 - rule: "!has(self.tls) || !has(self.tls.clientMode) || self.tls.clientMode == 'Mutual' || (has(self.auth) && has(self.auth.enabled))"
-                  message: this spec.tls.clientMode admits clients without a certificate; set spec.auth.enabled to true to require passwords, or to false to give full access to anybody who can reach the port
+                  message: this spec.tls.clientMode admits clients without a certificate; set spec.auth.enabled to true to require passwords, or to false to give full access to every client that can reach the port
             status:
               type: object
               properties:

@@ -46,7 +46,7 @@ serverOptions: {}
 tls:
   # Whether members use TLS. This cannot be changed later.
   enabled: true
-  # What clients need: Mutual (the default), ServerOnly or Plaintext. The last two require auth.enabled to be set.
+  # Minimum security of clients: Mutual (the default), ServerOnly or Plaintext. The last two require auth.enabled to be set.
   # clientMode: Mutual
   # To use your own certificates instead of operator-managed certificates, set all three Secret names.
   # serverSecretName: ""

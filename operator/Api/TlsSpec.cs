@@ -19,7 +19,7 @@ public sealed class TlsSpec
     public bool Enabled { get; set; } = true;
 
     [Description(
-        "What clients need at least: Mutual (TLS with a client certificate), ServerOnly (TLS) or Plaintext (nothing). The last two "
+        "Minimum security of clients: Mutual (TLS with a client certificate), ServerOnly (TLS) or Plaintext. The last two "
         + "require spec.auth.enabled to be set. Clients with a certificate work in every mode. Default: Mutual.")]
     [EnumValues(ClientModes.Mutual, ClientModes.ServerOnly, ClientModes.Plaintext)]
     public string? ClientMode { get; set; }

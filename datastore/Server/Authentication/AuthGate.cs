@@ -8,11 +8,11 @@ namespace Raft.Server.Authentication;
 
 /// <summary>
 /// Implements <c>--require-auth</c>. While authentication is off, every caller has full access. The gate then admits only callers with a
-/// verified certificate, so that an administrator can enable authentication before anybody else gets in.
+/// verified certificate, so that an administrator can enable authentication before other clients get in.
 /// </summary>
 internal sealed class AuthGate(ServerOptions options)
 {
-    /// <summary>The code makes clients retry. They would take etcd's "authentication is not enabled" as a reason to omit the login.</summary>
+    /// <summary>The code makes clients retry. After etcd's "authentication is not enabled", they would omit the login.</summary>
     public static readonly Status Closed = new(
         StatusCode.Unavailable, "raftserver: until authentication is on, this member serves only clients with a certificate");
 

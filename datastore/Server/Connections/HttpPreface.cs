@@ -17,7 +17,7 @@ namespace Raft.Server.Connections;
 /// </summary>
 internal static class HttpPreface
 {
-    /// <summary>The type of the first record that a TLS client sends (RFC 8446, section 5.1). No HTTP request starts with this byte.</summary>
+    /// <summary>The type of the first record that a TLS client sends (RFC 8446, section 5.1). No HTTP request starts with it.</summary>
     private const byte TlsHandshake = 22;
 
     /// <summary>Timeout for receiving the connection preface, which prevents clients from holding idle connections open.</summary>

@@ -14,7 +14,9 @@ internal sealed class CertificateCheck(TlsFiles files, X509Certificate2Collectio
     private static readonly Oid ForClients = new("1.3.6.1.5.5.7.3.2");
 
     public string? CheckClient(X509Certificate2? certificate, X509Chain? presented) =>
-        !files.DemandsCertificate || (files.IsCertificateOptional && certificate is null) ? null : Check(certificate, presented, ForClients);
+        !files.DemandsCertificate || (files.IsCertificateOptional && certificate is null)
+            ? null
+            : Check(certificate, presented, ForClients);
 
     /// <summary>As in etcd, a peer's server certificate is subject to the same restrictions as its client certificate.</summary>
     public string? CheckServer(X509Certificate2? certificate, X509Chain? presented, SslPolicyErrors errors) => files switch

@@ -22,7 +22,7 @@ internal sealed class OutageReader(IKubernetes kubernetes, NodeReader nodes, Tim
 
     public async Task<ClusterObservation> CompleteAsync(RaftCluster cluster, ClusterObservation observation, CancellationToken stop)
     {
-        var outages = ImmutableDictionary<int, NodeOutage>.Empty;
+        var outages = ImmutableDictionary<int, OutageView>.Empty;
         foreach (var pod in observation.Pods.Where(pod => IsSuspect(pod, observation)))
         {
             if (await FindAsync(cluster, observation, pod, stop).ConfigureAwait(false) is { } outage)
@@ -56,9 +56,9 @@ internal sealed class OutageReader(IKubernetes kubernetes, NodeReader nodes, Tim
         || (!pod.Ready && time.GetUtcNow() - pod.CreatedAt >= StartTime
             && observation.Probes.GetValueOrDefault(pod.Name) is null or MemberProbe.Unreachable);
 
-    private async Task<NodeOutage?> FindAsync(RaftCluster cluster, ClusterObservation observation, PodView pod, CancellationToken stop)
+    private async Task<OutageView?> FindAsync(RaftCluster cluster, ClusterObservation observation, PodView pod, CancellationToken stop)
     {
-        NodeOutage? outage = null;
+        OutageView? outage = null;
         try
         {
             if (pod.Node is { } name)
@@ -89,7 +89,7 @@ internal sealed class OutageReader(IKubernetes kubernetes, NodeReader nodes, Tim
             return outage;
         }
 
-        NodeOutage? Describe(string name, V1Node? node)
+        OutageView? Describe(string name, V1Node? node)
         {
             var ready = node?.Status?.Conditions?.FirstOrDefault(condition => condition.Type == "Ready");
             var since = PodView.Utc(ready?.LastTransitionTime ?? node?.CreationTimestamp());

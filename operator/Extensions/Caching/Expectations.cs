@@ -4,7 +4,6 @@ using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using k8s;
 using k8s.Models;
-using Raft.Operator.Extensions.Reconciliation;
 
 namespace Raft.Operator.Extensions.Caching;
 

@@ -59,7 +59,7 @@ internal sealed class Watchdog(Leadership leadership, OperatorSettings settings,
         catch (Exception error) when (deadline.IsCancellationRequested && !cancellationToken.IsCancellationRequested)
         {
             recoveries.Deadline(typeof(T), ObjectKey.Of(entity));
-            result = ReconciliationResult<T>.Failure(entity, "the reconciliation took too long", error, TimeSpan.FromSeconds(1));
+            result = ReconciliationResult<T>.Failure(entity, "the reconciliation exceeded its time limit", error, TimeSpan.FromSeconds(1));
         }
         finally
         {

@@ -27,7 +27,7 @@ internal sealed record AccessReport(Finding Common, IReadOnlyDictionary<string, 
 
         // The other problems end by themselves when another object arrives.
         var isStalled = ready.Reason is "InvalidName" or "InvalidPermission" or "InvalidSecret" or "Conflict";
-        status.Conditions = [.. Readiness.Of(ready, isStalled).ToConditions(status.Conditions, resource.Generation(), now)];
+        status.Conditions = [.. ReadyState.Of(ready, isStalled).ToConditions(status.Conditions, resource.Generation(), now)];
         status.ObservedGeneration = resource.Generation();
         if (resource is RaftUser user && ready.Status == true)
             user.Status.Binding = new() { Name = SecretLayout.NameOf(user) };

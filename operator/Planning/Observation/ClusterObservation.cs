@@ -52,7 +52,7 @@ internal sealed record ClusterObservation
     public ImmutableDictionary<int, string> Warnings { get; init; } = ImmutableDictionary<int, string>.Empty;
 
     /// <summary>The lost nodes, by the ordinals of their members.</summary>
-    public ImmutableDictionary<int, NodeOutage> Outages { get; init; } = ImmutableDictionary<int, NodeOutage>.Empty;
+    public ImmutableDictionary<int, OutageView> Outages { get; init; } = ImmutableDictionary<int, OutageView>.Empty;
 
     public KubernetesFeatures Features { get; init; } = new();
 

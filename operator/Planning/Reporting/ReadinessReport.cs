@@ -18,7 +18,7 @@ internal static class ReadinessReport
         (ConditionTypes.UpgradeBlocked, "True", 60),
     ];
 
-    public static Readiness Create(ClusterView view, Rule rule, Step step, IReadOnlyList<ClusterCondition> conditions)
+    public static ReadyState Create(ClusterView view, Rule rule, Step step, IReadOnlyList<ClusterCondition> conditions)
     {
         Finding Read(string type) => Finding.Read(conditions, type)!;
 
@@ -26,25 +26,25 @@ internal static class ReadinessReport
         foreach (var (type, status, seconds) in Stalls)
         {
             if (conditions.FirstOrDefault(one => one.Type == type && one.Status == status) is { } problem)
-                return Readiness.Of(Read(type) with { Status = false }, now >= problem.LastTransitionTime?.AddSeconds(seconds));
+                return ReadyState.Of(Read(type) with { Status = false }, now >= problem.LastTransitionTime?.AddSeconds(seconds));
         }
 
         if (Read(ConditionTypes.StorageResized) is { Reason: "ClassCannotExpand" or "ExpansionRejected" } fixedSize)
-            return Readiness.Stalled(fixedSize);
+            return ReadyState.Stalled(fixedSize);
 
         var available = Read(ConditionTypes.Available);
         if (step is Step.Nothing || rule.Phase == Phases.Paused || HasReachedSpec(view))
         {
             return available.Status == true && FindPendingAccess(view) is { } pending
-                ? Readiness.Reconciling(pending)
+                ? ReadyState.Reconciling(pending)
                 : new(available.Status == true ? new(true, "Ready", "the cluster accepts writes") : available);
         }
 
         // An autoscaler can take minutes to add a node, so an unscheduled pod does not count.
         var degraded = Read(ConditionTypes.Degraded);
         return degraded.Status == true && view.Slots.FirstOrDefault(slot => IsFailing(view, slot)) is { } failing
-            ? Readiness.Stalled(new(false, "PodTrouble", $"{failing.Name}: {failing.Trouble}"))
-            : Readiness.Reconciling(new(false, "Progressing", step.Reason));
+            ? ReadyState.Stalled(new(false, "PodTrouble", $"{failing.Name}: {failing.Trouble}"))
+            : ReadyState.Reconciling(new(false, "Progressing", step.Reason));
     }
 
     private static bool IsFailing(ClusterView view, MemberSlot slot) =>

@@ -69,7 +69,7 @@ internal static class RiskReport
     }
 
     private static Finding? OpenAccess(RaftClusterSpec spec) => ClientModes.IsRelaxed(spec.Tls.ClientMode) && spec.Auth?.Enabled == false
-        ? new(true, "NoAuthentication", "anybody who can reach the client port has full access; set spec.auth.enabled to true, or limit "
+        ? new(true, "NoAuthentication", "every client that can reach the port has full access; set spec.auth.enabled to true, or limit "
             + "the clients with spec.networkPolicy")
         : null;
 

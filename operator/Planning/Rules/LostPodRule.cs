@@ -36,7 +36,7 @@ internal static class LostPodRule
     public static bool IsLost(ClusterView view, MemberSlot slot) => slot.Pod is { NodeLost: true } pod
         && (pod.ReplacementRequested || view.Now >= pod.DeletionTimestamp + Patience(view));
 
-    /// <summary>Says that the slot's node is down, what happens next, and how to speed that up. Returns null if it is not down.</summary>
+    /// <summary>Describes the outage of the slot's node, the next step, and how to speed it up. Returns null if the node is up.</summary>
     public static string? DescribeOutage(ClusterView view, MemberSlot slot)
     {
         if (FindOutage(view, slot) is not { } outage)
@@ -63,7 +63,7 @@ internal static class LostPodRule
 
     private static TimeSpan Patience(ClusterView view) => TimeSpan.FromSeconds(view.Desired.Cluster.Spec.Recovery.LostPodSeconds);
 
-    private static NodeOutage? FindOutage(ClusterView view, MemberSlot slot) => view.Observation.Outages.GetValueOrDefault(slot.Ordinal);
+    private static OutageView? FindOutage(ClusterView view, MemberSlot slot) => view.Observation.Outages.GetValueOrDefault(slot.Ordinal);
 
     /// <summary>
     /// <see cref="DamagedMemberRule"/> removes a member on request, because it first retains the volume. A member that cannot be replaced

@@ -12,7 +12,7 @@ namespace Raft.Operator.Plugin.Commands;
 /// <param name="clusterId">The ID that the caller has chosen, if any.</param>
 internal sealed class RestoreOrigins(Invocation call, DateTime? time, string? clusterId)
 {
-    /// <summary>For an existing cluster, a time can also lie before one of its recoveries.</summary>
+    /// <summary>For an existing cluster, a time can also precede one of its recoveries.</summary>
     public async Task<BackupBootstrapSpec> FindAsync(RaftCluster source)
     {
         var ids = (source.Status.FormerClusterIds ?? []).Append(source.Status.ClusterId);

@@ -602,7 +602,7 @@ spec:
                       default: true
                     clientMode:
                       type: string
-                      description: 'What clients need at least: Mutual (TLS with a client certificate), ServerOnly (TLS) or Plaintext (nothing). The last two require spec.auth.enabled to be set. Clients with a certificate work in every mode. Default: Mutual.'
+                      description: 'Minimum security of clients: Mutual (TLS with a client certificate), ServerOnly (TLS) or Plaintext. The last two require spec.auth.enabled to be set. Clients with a certificate work in every mode. Default: Mutual.'
                       enum:
                         - Mutual
                         - ServerOnly

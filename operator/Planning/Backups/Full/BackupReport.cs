@@ -20,12 +20,12 @@ internal static class BackupReport
         (BackupConditionTypes.Copied, status.CompletedAt is null || !view.CopyStoreNames.Any() ? null : Copied(view, status)));
 
     /// <summary>A backup is ready after its first verification, if it has one. Later ones matter only if they find damage.</summary>
-    private static Readiness Ready(BackupView view, RaftBackupStatus status) => status switch
+    private static ReadyState Ready(BackupView view, RaftBackupStatus status) => status switch
     {
-        { CompletedAt: null } => Readiness.Of(Completed(view, status), isStalled: status.FailedAt is not null),
-        { Verification.Result: BackupVerificationStatus.Damaged } => Readiness.Stalled(Verified(view, status)),
+        { CompletedAt: null } => ReadyState.Of(Completed(view, status), isStalled: status.FailedAt is not null),
+        { Verification.Result: BackupVerificationStatus.Damaged } => ReadyState.Stalled(Verified(view, status)),
         { Verification.Result: not BackupVerificationStatus.Verified } or { Verification: null } when view.Spec.Verify =>
-            Readiness.Reconciling(Verified(view, status)),
+            ReadyState.Reconciling(Verified(view, status)),
         _ => new(Completed(view, status)),
     };
 

@@ -53,7 +53,7 @@ internal abstract class JobOwnerView<TStatus>(IKubernetesObject<V1ObjectMeta> ow
     }
 
     /// <summary>Adds the conditions to a status. A condition without a finding does not apply and is omitted.</summary>
-    public TStatus WithConditions(TStatus planned, Readiness readiness, params (string Type, Finding? Finding)[] findings) => planned with
+    public TStatus WithConditions(TStatus planned, ReadyState readiness, params (string Type, Finding? Finding)[] findings) => planned with
     {
         ObservedGeneration = owner.Generation(),
         Conditions =

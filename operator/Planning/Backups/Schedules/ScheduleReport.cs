@@ -36,7 +36,7 @@ internal static class ScheduleReport
         {
             Status = view.WithConditions(
                 status,
-                Readiness.Of(
+                ReadyState.Of(
                     scheduled with { Status = scheduled.Status == true || scheduled.Reason == "Suspended" },
                     isStalled: scheduled.Reason is "InvalidSpec" or StoreValidator.Invalid),
                 (BackupConditionTypes.Scheduled, scheduled),

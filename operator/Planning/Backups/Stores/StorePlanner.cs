@@ -19,7 +19,7 @@ internal static class StorePlanner
         var reachable = Reachable(view, plan.Status);
         var isStalled = reachable.Reason == StoreValidator.Invalid
             || (plan.Status.FindFailure(ProbeRule.Name, view.Owner.Name()) is { Count: >= 3 } failure && failure.Trigger == view.Trigger);
-        var status = view.WithConditions(plan.Status, Readiness.Of(reachable, isStalled), (BackupConditionTypes.Reachable, reachable));
+        var status = view.WithConditions(plan.Status, ReadyState.Of(reachable, isStalled), (BackupConditionTypes.Reachable, reachable));
         return (plan with { Status = status })
             .RequeueAtEarliest(
                 view.Now, Sequence.NextCheck(view), ProbeRule.NextProbe(view.Owner.Metadata.Name, view.Backups, plan.Status));

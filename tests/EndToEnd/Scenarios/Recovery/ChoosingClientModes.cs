@@ -7,7 +7,6 @@ using k8s;
 using k8s.Models;
 using Raft.EndToEnd.Tests.Backups;
 using Raft.EndToEnd.Tests.Environment;
-using Raft.EndToEnd.Tests.Workload;
 using Raft.Protocol.Etcd;
 
 namespace Raft.EndToEnd.Tests.Scenarios.Recovery;

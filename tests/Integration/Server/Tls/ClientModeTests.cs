@@ -12,7 +12,7 @@ using Raft.Protocol.Etcd;
 
 namespace Raft.Server.Tests.Tls;
 
-/// <summary>One client port that serves plaintext, TLS and mutual TLS, and is closed to the first two while authentication is off.</summary>
+/// <summary>One client port that serves plaintext, TLS and mutual TLS, but the first two only while authentication is on.</summary>
 public sealed class ClientModeTests : IAsyncLifetime
 {
     private static readonly ByteString Key = ByteString.CopyFromUtf8("a");

@@ -11,6 +11,7 @@ using Raft.Operator.Api;
 using Raft.Operator.Effects.Execution;
 using Raft.Operator.Effects.Observation;
 using Raft.Operator.Effects.Status;
+using Raft.Operator.Extensions.Caching;
 using Raft.Operator.Extensions.Events;
 using Raft.Operator.Extensions.LeaderElection;
 using Raft.Operator.Extensions.Reconciliation;

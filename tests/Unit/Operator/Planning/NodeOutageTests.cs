@@ -11,7 +11,7 @@ public sealed class NodeOutageTests
         new ObservationBuilder(TestResources.Cluster(configure: spec => spec.DisruptionBudget.Enabled = false))
             .WithUnreachableMember(2).WithPod(2, pod => pod with { NodeLost = true });
 
-    private NodeOutage _outage = new("node-2", TestResources.Start) { EvictsAt = TestResources.Start.AddMinutes(5) };
+    private OutageView _outage = new("node-2", TestResources.Start) { EvictsAt = TestResources.Start.AddMinutes(5) };
 
     [Fact]
     public void The_status_names_the_node_the_time_of_the_replacement_and_the_taint()

@@ -5,7 +5,6 @@ using k8s.Models;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 using Raft.Operator.Extensions.Caching;
-using Raft.Operator.Extensions.Reconciliation;
 
 namespace Raft.Operator.Extensions.Tests.Caching;
 

@@ -6,7 +6,7 @@ using Grpc.Core;
 using k8s.Models;
 using Raft.EndToEnd.Tests.Environment;
 
-namespace Raft.EndToEnd.Tests.Workload;
+namespace Raft.EndToEnd.Tests.Scenarios.Recovery;
 
 /// <summary>Tries to read and write without credentials on every pod of some clusters, including pods that are not ready.</summary>
 internal sealed class AnonymousClient : IAsyncDisposable

@@ -4,7 +4,7 @@ namespace Raft.Operator.Planning.Observation;
 
 /// <summary>A node that is missing or not ready, and that has the pod or the local volume of a member.</summary>
 /// <param name="Since">Null if the node no longer exists.</param>
-internal sealed record NodeOutage(string Node, DateTimeOffset? Since)
+internal sealed record OutageView(string Node, DateTimeOffset? Since)
 {
     /// <summary>When Kubernetes will evict the pod, or null if the pod tolerates the outage indefinitely.</summary>
     public DateTimeOffset? EvictsAt { get; init; }

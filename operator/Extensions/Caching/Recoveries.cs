@@ -2,9 +2,8 @@
 
 using Microsoft.Extensions.Logging;
 using Raft.Metrics;
-using Raft.Operator.Extensions.Caching;
 
-namespace Raft.Operator.Extensions.Reconciliation;
+namespace Raft.Operator.Extensions.Caching;
 
 /// <summary>Logs and counts the cases in which the operator had to restart its own progress.</summary>
 internal sealed class Recoveries(MetricSet metrics, ILogger<Recoveries> logger)

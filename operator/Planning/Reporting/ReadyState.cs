@@ -9,14 +9,14 @@ namespace Raft.Operator.Planning.Reporting;
 /// are true, and exclude each other.
 /// </summary>
 /// <param name="Cause">The type of the condition that says why the resource is not ready, if any.</param>
-internal sealed record Readiness(Finding Ready, string? Cause = null)
+internal sealed record ReadyState(Finding Ready, string? Cause = null)
 {
     /// <summary>The resource will not become ready without a user, so tools can stop waiting.</summary>
-    public static Readiness Stalled(Finding why) => new(why with { Status = false }, ConditionTypes.Stalled);
+    public static ReadyState Stalled(Finding why) => new(why with { Status = false }, ConditionTypes.Stalled);
 
-    public static Readiness Reconciling(Finding why) => new(why with { Status = false }, ConditionTypes.Reconciling);
+    public static ReadyState Reconciling(Finding why) => new(why with { Status = false }, ConditionTypes.Reconciling);
 
-    public static Readiness Of(Finding ready, bool isStalled) =>
+    public static ReadyState Of(Finding ready, bool isStalled) =>
         ready.Status == true ? new(ready) : new(ready, isStalled ? ConditionTypes.Stalled : ConditionTypes.Reconciling);
 
     public IEnumerable<ClusterCondition> ToConditions(IList<ClusterCondition>? previous, long? generation, DateTime now)
