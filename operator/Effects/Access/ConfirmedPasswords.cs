@@ -12,6 +12,7 @@ namespace Raft.Operator.Effects.Access;
 internal sealed class ConfirmedPasswords
 {
     private readonly Dictionary<string, string> _digests = [];
+    private readonly Dictionary<string, string> _unpublished = [];
     private (ulong ClusterId, ulong Revision) _expected;
 
     public void Observe(ulong clusterId, ulong revision)
@@ -28,6 +29,12 @@ internal sealed class ConfirmedPasswords
     public void Remove(string user) => _digests.Remove(user);
 
     public bool Contains(string user, string password) => _digests.GetValueOrDefault(user) == Digest(password);
+
+    /// <summary>Returns the same new password until it is published, so that an unwritable Secret causes no further changes.</summary>
+    public string Generate(string resourceUid) =>
+        _unpublished.TryGetValue(resourceUid, out var known) ? known : _unpublished[resourceUid] = RandomNumberGenerator.GetHexString(40);
+
+    public void MarkPublished(string resourceUid) => _unpublished.Remove(resourceUid);
 
     private static string Digest(string password) => Convert.ToHexString(SHA256.HashData(Encoding.UTF8.GetBytes(password)));
 }

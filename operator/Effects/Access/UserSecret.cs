@@ -33,7 +33,7 @@ internal sealed class UserSecret(RaftCluster cluster, V1Secret own, V1Secret? au
         secret?.Data?.TryGetValue(key, out var bytes) == true ? Encoding.UTF8.GetString(bytes) : null;
 
     /// <summary>Returns the Secret to write, or null if the existing one is up to date.</summary>
-    /// <param name="mistake">A mistake in <c>spec.secret</c>. The credentials are still renewed, but the metadata stays as it is.</param>
+    /// <param name="mistake">The entries of <c>spec.secret</c> that were ignored, if any.</param>
     public V1Secret? Build(RaftUser user, string name, string? password, V1Secret? existing, out Finding? mistake)
     {
         var before = existing is null ? null : KubernetesJson.Serialize(existing.Metadata);
@@ -58,14 +58,14 @@ internal sealed class UserSecret(RaftCluster cluster, V1Secret own, V1Secret? au
             ["tls.key"] = pair?.KeyPem,
         }.Where(one => one.Value is not null).ToDictionary(one => one.Key, one => one.Value!);
 
-        mistake = SecretLayout.Check(user, data.Keys);
-        foreach (var (key, source) in layout.Copies.Where(copy => data.ContainsKey(copy.Value)).ToList())
-            data.TryAdd(key, data[source]);
-        if (mistake is null)
-            ApplyMetadata(secret, user.Spec.Secret ?? new());
+        var additions = new SecretAdditions(user.Spec.Secret, data.Keys);
+        mistake = additions.Problem;
+        foreach (var (key, source) in additions.Copies)
+            data[key] = data[source];
+        ApplyMetadata(secret, additions.Metadata);
 
         // With this list, a removed key is a change, and keys that others have added are not.
-        secret.SetAnnotation(Labels.GivenKeys, layout.Copies.Count == 0 ? null : string.Join(',', layout.Copies.Keys.Order()));
+        secret.SetAnnotation(Labels.GivenKeys, additions.Copies.Count == 0 ? null : string.Join(',', additions.Copies.Keys.Order()));
         secret.SetAnnotation(Labels.Identity, DeclaredAccess.IdentityOf(user));
         secret.SetLabel(Labels.Cluster, cluster.Name());
         metadata.OwnerReferences ??=
@@ -76,9 +76,9 @@ internal sealed class UserSecret(RaftCluster cluster, V1Secret own, V1Secret? au
         return isCurrent ? null : secret;
     }
 
-    private static void ApplyMetadata(V1Secret secret, UserSecretSpec spec)
+    private static void ApplyMetadata(V1Secret secret, GivenMetadata given)
     {
-        var change = GivenMetadata.Of(spec.Labels, spec.Annotations).Except(GivenMetadata.Of(secret.Metadata));
+        var change = given.Except(GivenMetadata.Of(secret.Metadata));
         foreach (var (label, value) in change.Labels)
             secret.SetLabel(label, value);
         foreach (var (annotation, value) in change.Annotations)

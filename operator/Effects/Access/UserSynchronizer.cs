@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-using System.Security.Cryptography;
 using System.Text;
 using Grpc.Core;
 using k8s.Autorest;
@@ -128,7 +127,7 @@ internal sealed class UserSynchronizer(
 
         var existing = await FindAsync(SecretLayout.NameOf(user)).ConfigureAwait(false);
         return Clean(UserSecret.BelongsTo(user, existing) ? UserSecret.Text(existing, "password") : null)
-            ?? RandomNumberGenerator.GetHexString(40);
+            ?? confirmed.Generate(user.Uid());
     }
 
     private async Task<Finding?> PublishAsync(UserSecret secrets, RaftUser user, string name, string? password)
@@ -142,6 +141,7 @@ internal sealed class UserSynchronizer(
                 await AnnotationPatch.SetAsync(kubernetes, user, Labels.Identity, identity, stop).ConfigureAwait(false);
             if (secrets.Build(user, name, password, existing, out var mistake) is { } next)
                 await (existing is null ? kubernetes.CreateAsync(next, stop) : kubernetes.UpdateAsync(next, stop)).ConfigureAwait(false);
+            confirmed.MarkPublished(user.Uid());
             return mistake;
         }
         catch (HttpOperationException error)

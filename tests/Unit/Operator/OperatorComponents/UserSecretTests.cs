@@ -69,12 +69,47 @@ public sealed class UserSecretTests
     [InlineData("tls.crt", "etcd-client.crt", "NEW-KEY: STANDARD-KEY")]
     [InlineData("password", "username", "cannot replace")]
     [InlineData("pass", "passwd", "needs one of this user's keys")]
-    public void A_wrong_key_is_explained_and_does_not_affect_the_credentials(string key, string source, string explanation)
+    [InlineData("bad key/", "password", "may contain only")]
+    public void A_wrong_key_is_explained_and_affects_nothing_else(string key, string source, string explanation)
     {
-        _user.Spec.Secret = new() { Keys = Map(key, source) };
+        _user.Spec.Secret = new() { Keys = Map(key, source), Labels = Map("example.com/team", "a") };
+        var secret = Build(existing: null)!;
 
-        Assert.Equal("secret", UserSecret.Text(Build(existing: null), "password"));
+        Assert.Equal($"{Common} ca.crt tls.crt tls.key".Split(' ').Order(), secret.Data.Keys.Order());
+        Assert.Equal(("secret", "a"), (UserSecret.Text(secret, "password"), secret.GetLabel("example.com/team")));
         Assert.Contains(explanation, _mistake?.Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("team", "not valid!")]
+    [InlineData("a/b/c", "a")]
+    [InlineData("raft.io/cluster", "other")]
+    public void A_label_that_Kubernetes_or_the_operator_would_refuse_is_left_out(string name, string value)
+    {
+        _user.Spec.Secret = new() { Labels = Map(name, value) };
+
+        Assert.NotEqual(value, Build(existing: null)!.GetLabel(name));
+        Assert.StartsWith($"'{name}' in spec.secret.labels", _mistake?.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_password_user_can_get_its_certificates_before_the_mode_requires_them()
+    {
+        (_cluster.Spec.Tls.ClientMode, _user.Spec.Secret) = (ClientModes.Plaintext, new() { Keys = Map("tls.crt", "tls.crt") });
+
+        Assert.Equal($"{Common} ca.crt tls.crt tls.key".Split(' ').Order(), Build(existing: null)!.Data.Keys.Order());
+        Assert.Null(_mistake);
+    }
+
+    [Fact]
+    public void A_generated_password_stays_the_same_until_it_is_published()
+    {
+        var passwords = new ConfirmedPasswords();
+        var first = passwords.Generate("uid");
+        Assert.Equal(first, passwords.Generate("uid"));
+
+        passwords.MarkPublished("uid");
+        Assert.NotEqual(first, passwords.Generate("uid"));
     }
 
     private static V1ObjectMeta Named(string name) => new() { Name = name, NamespaceProperty = "test", Uid = name };
