@@ -65,10 +65,13 @@ internal static partial class SpecValidator
         if (spec.Auth is { Enabled: null, RootPasswordSecretRef: not null })
             problems.Add(AuthSpec.NeedsEnabled);
 
-        var metadata = (spec.Storage.Labels?.Keys ?? []).Concat(spec.Storage.Annotations?.Keys ?? []);
-        problems.AddRange(metadata
-            .Where(name => name.StartsWith("raft.io/", StringComparison.Ordinal) || Labels.All(cluster).ContainsKey(name))
-            .Select(name => $"'{name}' in spec.storage is reserved for the operator"));
+        var metadata = (spec.Storage.Labels?.AsEnumerable() ?? []).Select(one => (one.Key, MetadataSyntax.CheckLabel(one.Key, one.Value)))
+            .Concat((spec.Storage.Annotations?.Keys ?? []).Select(name => (name, MetadataSyntax.CheckName(name))));
+        foreach (var (name, mistake) in metadata)
+        {
+            if ((Labels.All(cluster).ContainsKey(name) ? "is reserved for the operator" : mistake) is { } problem)
+                problems.Add($"'{name}' in spec.storage {problem}");
+        }
 
         // Only a valid spec has a pod to add to.
         if (problems.Count == 0 && spec.PodSpec is { Count: > 0 })

@@ -27,10 +27,8 @@ internal sealed partial class SecretAdditions
             : !keys.Contains(source) ? $"needs one of this user's keys ({string.Join(", ", keys)}), got '{source}'"
             : null);
         Metadata = GivenMetadata.Of(
-            Accept("labels", spec?.Labels, (name, value) => CheckName(name) ?? (value is "" || Word().IsMatch(value)
-                ? null
-                : "needs a value of at most 63 letters, digits, '-', '_' and '.' that starts and ends with a letter or digit")),
-            Accept("annotations", spec?.Annotations, (name, _) => CheckName(name)));
+            Accept("labels", spec?.Labels, MetadataSyntax.CheckLabel),
+            Accept("annotations", spec?.Annotations, (name, _) => MetadataSyntax.CheckName(name)));
     }
 
     /// <summary>The additional keys, each with the standard key whose value it gets.</summary>
@@ -40,22 +38,8 @@ internal sealed partial class SecretAdditions
 
     public Finding? Problem => _mistakes is [] ? null : new(false, "InvalidSecret", string.Join("; ", _mistakes));
 
-    private static string? CheckName(string name) => name.Split('/') switch
-    {
-        ["raft.io", _] => "is reserved for the operator",
-        [var word] when Word().IsMatch(word) => null,
-        [{ Length: <= 253 } domain, var word] when Domain().IsMatch(domain) && Word().IsMatch(word) => null,
-        _ => "is not a valid name; use a form such as team or example.com/team",
-    };
-
     [GeneratedRegex(@"^(?!\.\z|\.\.)[-._a-zA-Z0-9]{1,253}\z")]
     private static partial Regex DataKey();
-
-    [GeneratedRegex(@"^[a-zA-Z0-9]([-._a-zA-Z0-9]{0,61}[a-zA-Z0-9])?\z")]
-    private static partial Regex Word();
-
-    [GeneratedRegex(LocalReference.NamePattern)]
-    private static partial Regex Domain();
 
     private Dictionary<string, string> Accept(string field, IDictionary<string, string>? entries, Func<string, string, string?> check)
     {

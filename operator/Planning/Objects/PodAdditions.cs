@@ -42,13 +42,13 @@ internal static class PodAdditions
         {
             var given = Read(spec);
             FindUnknownFields(ToJson(spec.PodSpec!), ToJson(given), Root, problems);
-            Apply(own, spec, problems);
+            problems.AddRange(FindMissingVolumes(Apply(own, spec, problems)));
             problems.AddRange(FindServerProblems(given));
         }
         catch (Exception error) when (error is JsonException or FormatException or InvalidOperationException or ArgumentException)
         {
             problems.Add(error is JsonException { Path: ['$', .. var path] }
-                ? $"{Root}{path} has the wrong type; put text in quotes, and see `kubectl explain pod.spec`"
+                ? $"{Root}{path} has the wrong type; lists need brackets, and text needs quotes; see `kubectl explain pod.spec`"
                 : $"{Root} is invalid: {error.Message}");
         }
 
@@ -106,6 +106,12 @@ internal static class PodAdditions
         foreach (var (index, item) in (known is JsonArray ? given as JsonArray ?? [] : []).Index())
             FindUnknownFields(item, known![index], $"{path}[{index}]", problems);
     }
+
+    private static IEnumerable<string> FindMissingVolumes(V1PodSpec pod) =>
+        from container in pod.Containers.Concat(pod.InitContainers ?? [])
+        from mount in container?.VolumeMounts ?? []
+        where mount?.Name != ClusterNames.ClaimTemplate && pod.Volumes?.Any(volume => volume?.Name == mount?.Name) != true
+        select $"{Root}: container {container.Name} mounts '{mount?.Name}', which is not in {Root}.volumes";
 
     private static IEnumerable<string> FindServerProblems(V1PodSpec given)
     {

@@ -40,6 +40,10 @@ internal static class ReadinessReport
                 : new(available.Status == true ? new(true, "Ready", "the cluster accepts writes") : available);
         }
 
+        // A leader can reject a membership change for a moment, so a rejection counts only after a while.
+        if (conditions.FirstOrDefault(one => one is { Type: ConditionTypes.StepFailing, Status: "True", Reason: "Rejected" }) is { } stuck)
+            return ReadyState.Of(Read(stuck.Type) with { Status = false }, now >= stuck.LastTransitionTime?.AddSeconds(60));
+
         // An autoscaler can take minutes to add a node, so an unscheduled pod does not count.
         var degraded = Read(ConditionTypes.Degraded);
         return degraded.Status == true && view.Slots.FirstOrDefault(slot => IsFailing(view, slot)) is { } failing

@@ -52,10 +52,11 @@ internal sealed class RestoreOrigins(Invocation call, DateTime? time, string? cl
             states = states.FindAll(IsLocal);
         return states.Select(state => $"{state.Cluster.Namespace}/{state.Cluster.Name}").Distinct().ToList() switch
         {
+            [] when clusterId is not null => Select(states),
             [] => throw new PluginException(
                 $"namespace {call.Api.Namespace} has no RaftCluster{(name is null ? "" : $" '{name}'")}, and no RaftBackupStore with its "
                 + $"backups; {stores.Select(FindProblem).FirstOrDefault(problem => problem is not null) ?? "see `kubectl raft backups`"}"),
-            [_] => Select(states),
+            [_] => await SelectLostAsync(states, stores),
             var all => throw new PluginException($"name one of these clusters, or select it with --cluster-id: {string.Join(", ", all)}"),
         };
 
@@ -65,6 +66,21 @@ internal sealed class RestoreOrigins(Invocation call, DateTime? time, string? cl
             Finding.Read(store.Status.Conditions, BackupConditionTypes.Reachable) is { Status: false } problem
                 ? $"store {store.Name()} cannot be listed: {problem.Message}"
                 : null;
+    }
+
+    /// <summary>The log may have grown since a store was listed, so a later time is refused only if there is no log at all.</summary>
+    private async Task<BackupBootstrapSpec> SelectLostAsync(List<StoredState> states, List<RaftBackupStore> stores)
+    {
+        var origin = Select(states);
+        if (time is null || StoredState.Select(states, time) is not { } chosen || time <= chosen.Cluster.Recoverable?.To)
+            return origin;
+
+        var problem = $"{TimeText.Format(time)} is outside the archive: {StoredState.Describe([chosen])}";
+        var listedAt = stores.Find(store => store.Name() == chosen.Store)?.Status.ProbedAt;
+        if (chosen.Cluster.Recoverable is null && listedAt > time)
+            throw new PluginException($"{problem}; omit --to to restore the latest backup");
+        await Console.Error.WriteLineAsync($"warning: as of {TimeText.Format(listedAt)}, {problem}; the restore may fail");
+        return origin;
     }
 
     private BackupBootstrapSpec ToOrigin(StoredState state) => new()

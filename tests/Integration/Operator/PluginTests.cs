@@ -95,6 +95,23 @@ public sealed class PluginTests(ApiServer server) : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_restore_explains_an_unknown_ID_and_a_time_that_no_log_reaches()
+    {
+        async Task<string> RestoreAsync(string flags) => (await RunAsync(server.Kubeconfig, $"restore lost --dry-run {flags}")).Errors;
+        await AddStoreAsync("lost");
+
+        Assert.Contains("no store has backups of cluster c3", await RestoreAsync("--cluster-id c3"));
+        Assert.Contains("the restore may fail", await RestoreAsync("--to 2026-01-01T04:30:00Z"));
+
+        await server.KubectlAsync(
+        [
+            "patch", "raftbackupstore/kept", "-n", _namespace, "--subresource=status", "--type=json",
+            "--patch", """[{"op": "remove", "path": "/status/clusters/0/recoverable"}]""",
+        ]);
+        Assert.Contains("omit --to", await RestoreAsync("--to 2026-01-01T04:30:00Z"));
+    }
+
+    [Fact]
     public async Task The_list_of_backups_needs_only_the_store()
     {
         await AddStoreAsync("lost");

@@ -87,6 +87,19 @@ public sealed class CauseTests
     }
 
     [Fact]
+    public void A_cluster_whose_StatefulSet_is_rejected_stalls_with_the_cause()
+    {
+        var run = new OperatorSimulation(1, TestResources.Cluster())
+        {
+            IsBroken = step => step is Step.CreateObject { Target: k8s.Models.V1StatefulSet },
+            StepError = "invalid template",
+        };
+        run.Run(seconds: 200);
+
+        AssertCondition(run.Cluster.Status, ConditionTypes.Stalled, "True", "Rejected", "invalid template");
+    }
+
+    [Fact]
     public void Reports_a_rejected_volume_expansion()
     {
         var run = new OperatorSimulation(1, TestResources.Cluster()) { IsBroken = step => step is Step.ResizeVolume, StepError = "over quota" };

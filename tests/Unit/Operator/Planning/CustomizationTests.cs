@@ -43,6 +43,8 @@ public sealed class CustomizationTests
     [InlineData("""{"containers": [{"name": "raft", "env": [{"name": "POD_NAME", "value": "a"}]}]}""", "env[POD_NAME] is reserved")]
     [InlineData("""{"containers": [{"name": "raft", "envFrom": [{"secretRef": {"name": "a"}}]}]}""", "list the variables")]
     [InlineData("""{"containers": [{"name": "raft", "volumeMounts": [{"name": "a", "mountPath": "/var/lib/raft/data"}]}]}""", "would hide")]
+    [InlineData("""{"containers": [{"name": "raft", "volumeMounts": [{"name": "nope", "mountPath": "/x"}]}]}""", "mounts 'nope'")]
+    [InlineData("""{"containers": {"name": "raft"}}""", "lists need brackets")]
     [InlineData("""{"volumes": [{"name": "data", "emptyDir": {}}]}""", "one of the operator's volumes")]
     [InlineData("""{"containers": [{"name": "etcd", "env": []}]}""", "the server's container is raft")]
     [InlineData("""{"containers": [{"name": "raft", "envs": []}]}""", "spec.podSpec.containers[0].envs is unknown")]
@@ -50,6 +52,14 @@ public sealed class CustomizationTests
     [InlineData("""{"containers": [{"name": "a", "image": "a", "resources": {"limits": {"cpu": "much"}}}]}""", "spec.podSpec")]
     public void A_forbidden_or_mistyped_addition_is_named(string json, string expected) =>
         Assert.Contains(WithPodSpec(json).Problems, problem => problem.Contains(expected));
+
+    [Fact]
+    public void An_invalid_label_for_the_PVCs_is_named()
+    {
+        var cluster = TestResources.Cluster(configure: spec => spec.Storage.Labels = new Dictionary<string, string> { ["owner"] = "A B" });
+
+        Assert.StartsWith("'owner' in spec.storage needs a value", Assert.Single(SpecValidator.Validate(cluster)));
+    }
 
     [Fact]
     public void PVCs_get_the_metadata_from_the_spec_and_lose_only_that()
