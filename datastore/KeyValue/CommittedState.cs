@@ -30,6 +30,9 @@ internal class CommittedState
 
     public IRangeCountCache? Counts { get; init; }
 
+    /// <summary>The summary of this state's revision, if there is one. It is set before the state is shared.</summary>
+    public KeySummary? Summary { get; set; }
+
     /// <summary>The users and roles in this state.</summary>
     /// <remarks>Concurrent readers may load the users and roles twice. The race is harmless because both results are equal.</remarks>
     public AuthState Auth => _auth.Version == State.Auth ? _auth : _auth = AuthState.Load(Reader, State.Auth);

@@ -18,6 +18,12 @@ namespace Raft.KeyValue;
 public readonly record struct StoreEvent(
     Event.Types.EventType Type, long Revision, int Sub, ReadOnlyMemory<byte> Pair, ReadOnlyMemory<byte> Previous)
 {
+    /// <summary>
+    /// The size of the value that the change has replaced, or -1 if the key did not exist. Unlike <see cref="Previous"/>, it takes earlier
+    /// changes of the same revision into account.
+    /// </summary>
+    internal int ReplacedValueBytes { get; init; }
+
     public ReadOnlySpan<byte> Key => new StoredPair(Pair.Span).Key;
 
     /// <summary>Converts the event to an etcd API message.</summary>

@@ -54,6 +54,8 @@ public sealed class StoreView : IDisposable
         }
     }
 
+    internal KeySummary? Summary => _committed.Summary;
+
     private StoreState State => _committed.State;
 
     /// <summary>Reads a range at the current or a historical revision. As in etcd, alarms do not prevent reads.</summary>
@@ -70,8 +72,7 @@ public sealed class StoreView : IDisposable
             return RangeQuery.Run(Reader, request, Revision, CompactedRevision, read);
 
         var metered = new MeteredReader(Reader, read);
-        var counter = _committed.Counts is { } counts ? new RangeCounter(metered, counts, Revision, CompactedRevision) : null;
-        return RangeQuery.Run(metered, request, Revision, CompactedRevision, read, counter);
+        return RangeQuery.Run(metered, request, Revision, CompactedRevision, read, CreateCounter(metered));
     }
 
     /// <summary>Executes a read-only transaction (see <see cref="RequestShape.IsReadOnly"/>).</summary>
@@ -82,9 +83,10 @@ public sealed class StoreView : IDisposable
     {
         if (!RequestShape.IsReadOnly(request))
             throw new ArgumentException("The transaction contains writes.", nameof(request));
+        var metered = new MeteredReader(Reader, read);
         return RequestValidator.ValidateOperations(request, int.MaxValue) is { } invalid ? invalid
             : State.Auth.IsEnabled && new RequestAccess(Auth, identity, Reader).Check(request) is { } denied ? denied
-            : TransactionExecutor.ReadOnly(new MeteredReader(Reader, read), State, read).Run(request);
+            : TransactionExecutor.ReadOnly(metered, State, read, CreateCounter(metered)).Run(request);
     }
 
     /// <summary>Checks the permissions of the command's caller.</summary>
@@ -92,7 +94,8 @@ public sealed class StoreView : IDisposable
         State.Auth.IsEnabled ? new RequestAccess(Auth, command.Identity, Reader).Check(command) : null;
 
     /// <summary>Rejects a write that exceeds the limits. Check permissions first, because the result reveals the size of a range.</summary>
-    public StoreError? CheckFootprint(Command command, WriteLimits limits) => WriteFootprint.Check(command, Reader, State, limits);
+    public StoreError? CheckFootprint(Command command, WriteLimits limits) =>
+        WriteFootprint.Check(command, Reader, State, limits, IsConverting ? null : Summary);
 
     /// <inheritdoc cref="WriteFootprint.IsExpensive"/>
     public bool IsExpensive(Command command) => WriteFootprint.IsExpensive(command, Reader, State, WriteLimits.Cheap);
@@ -182,4 +185,7 @@ public sealed class StoreView : IDisposable
     internal StoreError? Check(RangeRequest request, AuthIdentity? identity) =>
         RequestValidator.Validate(request)
         ?? (State.Auth.IsEnabled ? Auth.CheckRead(identity, request.Key, request.RangeEnd) : null);
+
+    private RangeCounter? CreateCounter(MeteredReader reader) =>
+        _committed is { Summary: { } summary, Counts: { } pages } ? new RangeCounter(reader, summary, pages) : null;
 }

@@ -24,7 +24,7 @@ public sealed class ConcurrentStore : IDisposable
     private readonly VersionCache _cache;
     private readonly KeyValueStore _store;
     private volatile RangeCountCache _counts = new();
-    private volatile KeyCounter _keys;
+    private volatile KeySummaries _summaries;
     private volatile LiveSize _live;
     private AuthState _auth;
     private TaskCompletionSource _authChange = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -49,7 +49,7 @@ public sealed class ConcurrentStore : IDisposable
         _cache = new VersionCache(cacheBytes);
         _store = new KeyValueStore(ordered, SessionLimits.Default, _cache);
         _auth = _store.Auth;
-        _keys = new KeyCounter(Revision, OpenView);
+        _summaries = new KeySummaries(Revision, OpenView, RetireView);
         _live = new LiveSize(OpenView);
     }
 
@@ -77,8 +77,8 @@ public sealed class ConcurrentStore : IDisposable
     /// <summary>The counts of executed operations, for metrics.</summary>
     public OperationCounters Operations { get; } = new();
 
-    /// <summary>The number of keys, for metrics. <see cref="Reload"/> replaces the counter.</summary>
-    public KeyCounter Keys => _keys;
+    /// <summary>The number and size of the keys in each range. <see cref="Reload"/> replaces the object.</summary>
+    public KeySummaries Summaries => _summaries;
 
     /// <summary>The size in use. <see cref="Reload"/> replaces the object.</summary>
     public LiveSize Live => _live;
@@ -96,12 +96,16 @@ public sealed class ConcurrentStore : IDisposable
         var (growth, obsoleteBytes) = (transaction.LiveGrowth, transaction.ObsoleteBytes);
         lock (_live.Gate)
         {
-            if (_store.Commit(transaction))
-                PublishState();
+            lock (_summaries.Gate)
+            {
+                _summaries.Announce(transaction.Events, transaction.Revision);
+                if (_store.Commit(transaction))
+                    PublishState();
+            }
+
             _live.Add(growth, obsoleteBytes);
         }
 
-        _keys.Add(transaction.Events, Revision);
         for (var i = 0; i < transaction.TokenChanges.Count; i++)
             Tokens.Apply(transaction.TokenChanges[i]);
         Operations.Add(transaction.Operations);
@@ -118,6 +122,7 @@ public sealed class ConcurrentStore : IDisposable
             return new StoreView(current);
 
         var opened = new SharedView(_ordered.OpenView(), _cache, Auth, commits) { Counts = _counts };
+        opened.Summary = _summaries.Find(opened.State.Revision);
         var view = new StoreView(opened);
         Share(opened, current);
         return view;
@@ -132,8 +137,8 @@ public sealed class ConcurrentStore : IDisposable
     {
         _store.Reload();
         _counts = new();
+        _summaries = new KeySummaries(Revision, OpenView, RetireView);
         PublishState();
-        _keys = new KeyCounter(Revision, OpenView);
         _live = new LiveSize(OpenView);
         Tokens.Clear();
     }
@@ -150,6 +155,11 @@ public sealed class ConcurrentStore : IDisposable
     {
         if (Interlocked.Exchange(ref _auth, _store.Auth) != _store.Auth)
             Interlocked.Exchange(ref _authChange, new(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
+        RetireView();
+    }
+
+    private void RetireView()
+    {
         Interlocked.Increment(ref _commits);
         Interlocked.Exchange(ref _view, null)?.Release();
     }

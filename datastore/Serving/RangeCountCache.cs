@@ -23,16 +23,15 @@ internal sealed class RangeCountCache : IRangeCountCache
     /// <summary>The entries, least recently added first.</summary>
     private readonly List<RangeCount> _entries = [];
 
-    public RangeCount? Find(ByteString first, ByteString end, long oldestRevision, long revision)
+    public RangeCount? Find(ByteString first, ByteString end, long revision)
     {
         RangeCount? closest = null;
         lock (_lock)
         {
             foreach (var entry in _entries)
             {
-                var isUsable = entry.Revision >= oldestRevision && entry.Revision <= revision
-                    && entry.End == end && entry.First.Span.SequenceCompareTo(first.Span) <= 0;
-                if (isUsable && (closest is null || IsLater(entry, closest)))
+                var isUsable = entry.Revision == revision && entry.End == end && entry.First.Span.SequenceCompareTo(first.Span) <= 0;
+                if (isUsable && (closest is null || entry.First.Span.SequenceCompareTo(closest.First.Span) > 0))
                     closest = entry;
             }
         }
@@ -55,10 +54,4 @@ internal sealed class RangeCountCache : IRangeCountCache
             _entries.Add(count);
         }
     }
-
-    /// <summary>
-    /// Compares entries by revision and then by first key, so that a paginating client finds the entry for its own previous page.
-    /// </summary>
-    private static bool IsLater(RangeCount entry, RangeCount other) =>
-        entry.Revision != other.Revision ? entry.Revision > other.Revision : entry.First.Span.SequenceCompareTo(other.First.Span) > 0;
 }

@@ -7,33 +7,28 @@ using Raft.KeyValue.Ports;
 namespace Raft.KeyValue.Reading;
 
 /// <summary>
-/// Counts the keys in a range by correcting the cached count of a similar range. The corrections cover the changes since that count, and
-/// the keys between the starts of the two ranges.
+/// Counts the keys in a range without visiting them. The summary answers for the current revision. An earlier revision needs a correction,
+/// either of the current count by the changes since, or of the count of a client's previous page by the keys of that page.
 /// </summary>
-internal sealed class RangeCounter(MeteredReader reader, IRangeCountCache cache, long current, long compacted)
+/// <param name="summary">The summary of the reader's revision.</param>
+internal sealed class RangeCounter(MeteredReader reader, KeySummary summary, IRangeCountCache pages)
 {
-    /// <summary>Returns the number of keys in a range, and caches it.</summary>
     /// <param name="scan">A scan of the range that uses the same reader.</param>
     /// <param name="scanned">The number of keys that the scan has already returned.</param>
     public long Count(ByteString first, ByteString end, long revision, IPairScan scan, long scanned)
     {
-        var cached = cache.Find(first, end, compacted, revision);
-        using var corrections = cached is null ? null : ReadCorrections(cached, first, revision).GetEnumerator();
-        var count = corrections is null ? scanned + CountRemaining(scan) : ScanOrCorrect(scan, scanned, corrections, cached!.Keys);
-        cache.Add(new RangeCount(first, end, revision, count));
+        if (revision == summary.Revision && summary.IsComplete)
+            return summary.Measure(reader, first, end).Keys;
+
+        var page = pages.Find(first, end, revision);
+        using var corrections = (page is null ? UndoChanges(first, end, revision) : SkipKeys(page, first)).GetEnumerator();
+        var count = ScanOrCorrect(scan, scanned, corrections, page?.Keys ?? summary.Measure(reader, first, end).Keys);
+        pages.Add(new RangeCount(first, end, revision, count));
         return count;
     }
 
     /// <summary>Caches the count for the next page of a paginating client.</summary>
-    public void Remember(RangeCount next) => cache.Add(next);
-
-    private static long CountRemaining(IPairScan scan)
-    {
-        var count = 0L;
-        while (scan.MoveNext())
-            count++;
-        return count;
-    }
+    public void Remember(RangeCount next) => pages.Add(next);
 
     /// <summary>
     /// Interleaves the scan and the corrections, at equal cost, until one of them finishes. It is not known in advance which is cheaper.
@@ -61,27 +56,25 @@ internal sealed class RangeCounter(MeteredReader reader, IRangeCountCache cache,
         }
     }
 
-    /// <summary>Yields the effect of each visited record on the count.</summary>
-    private IEnumerable<int> ReadCorrections(RangeCount cached, ByteString first, long revision)
+    /// <summary>Yields the opposite of the effect that each change after a revision had on the count.</summary>
+    private IEnumerable<int> UndoChanges(ByteString first, ByteString end, long revision)
     {
-        if (cached.Revision < revision)
+        using var history = reader.OpenCursor(KeyLayout.EndOf(KeyLayout.Changes));
+        for (var hasCurrent = history.SeekAtOrAfter(KeyLayout.ChangeKey(new(revision + 1, 0)));
+            hasCurrent && history.Key[0] == KeyLayout.Changes;
+            hasCurrent = history.MoveNext())
         {
-            var end = KeyLayout.ChangeKey(ChangePosition.EndOf(revision));
-            using var history = reader.OpenCursor();
-            for (var hasCurrent = history.SeekAtOrAfter(KeyLayout.ChangeKey(new(cached.Revision + 1, 0)));
-                hasCurrent && history.Key.SequenceCompareTo(end) <= 0;
-                hasCurrent = history.MoveNext())
-            {
-                yield return GetEffect(new StoredChange(history.Value), new KeyRange(cached.First, cached.End));
-            }
+            yield return -GetEffect(new StoredChange(history.Value), new KeyRange(first, end));
         }
+    }
 
-        if (cached.First != first)
-        {
-            using var skipped = RangeQuery.Scan(reader, new KeyRange(cached.First, first), revision, current);
-            while (skipped.MoveNext())
-                yield return -1;
-        }
+    private IEnumerable<int> SkipKeys(RangeCount page, ByteString first)
+    {
+        if (page.First == first)
+            yield break;
+        using var skipped = RangeQuery.Scan(reader, new KeyRange(page.First, first), page.Revision, summary.Revision);
+        while (skipped.MoveNext())
+            yield return -1;
     }
 
     private static int GetEffect(StoredChange change, KeyRange range)

@@ -11,7 +11,7 @@ namespace Raft.KeyValue.Reading;
 
 /// <summary>
 /// Executes a range request as etcd does: reads in key order, filters by revision, sorts, and applies the limit last. The count ignores
-/// filters and the limit, so a request visits the entire range unless the count can be derived from a cached one.
+/// filters and the limit, so a request visits the entire range unless a <see cref="RangeCounter"/> is given.
 /// </summary>
 internal sealed class RangeQuery
 {
@@ -24,9 +24,9 @@ internal sealed class RangeQuery
     private const int BytesPerComparison = 1_024;
 
     /// <summary>
-    /// The number of keys to scan beyond the limit before using the count cache. For smaller ranges, scanning is cheaper.
+    /// The number of keys to scan beyond the limit before using the counter. For smaller ranges, scanning is cheaper.
     /// </summary>
-    private const int UncachedKeysMax = 32;
+    private const int ScannedKeysMax = 32;
 
     private readonly RangeRequest _request;
     private readonly long _pairsMax;
@@ -112,7 +112,7 @@ internal sealed class RangeQuery
         while (scan.MoveNext())
         {
             Add(reader, _pairs.Count < _pairsMax ? scan.Pair : default);
-            if (counter is not null && _count - UncachedKeysMax >= _pairsMax)
+            if (counter is not null && _count - ScannedKeysMax >= _pairsMax)
             {
                 _count = counter.Count(_request.Key, _request.RangeEnd, revision, scan, _count);
                 if (_pairs is [.., var last, _])

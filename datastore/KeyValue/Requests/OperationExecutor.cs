@@ -11,7 +11,9 @@ namespace Raft.KeyValue.Requests;
 /// <summary>Executes single operations, on their own or within a transaction.</summary>
 /// <param name="writer">Writes the changes. Null for read-only transactions.</param>
 /// <param name="read">See <see cref="RangeQuery.Run"/>.</param>
-internal sealed class OperationExecutor(IStateReader reader, StoreState state, RevisionWriter? writer, Action<int>? read = null)
+/// <param name="counter">Only for read-only transactions, so that replicated results never depend on a member's summary.</param>
+internal sealed class OperationExecutor(
+    IStateReader reader, StoreState state, RevisionWriter? writer, Action<int>? read = null, RangeCounter? counter = null)
 {
     /// <summary>The current revision. Once the running command has made a change, this is the command's new revision.</summary>
     public long CurrentRevision => writer?.Current ?? state.Revision;
@@ -29,7 +31,7 @@ internal sealed class OperationExecutor(IStateReader reader, StoreState state, R
             : null;
 
     public StoreResult<RangeResponse> Range(RangeRequest request) =>
-        RangeQuery.Run(reader, request, CurrentRevision, state.CompactedRevision, read);
+        RangeQuery.Run(reader, request, CurrentRevision, state.CompactedRevision, read, counter);
 
     public StoreResult<PutResponse> Put(PutRequest request)
     {

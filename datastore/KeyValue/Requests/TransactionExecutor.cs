@@ -25,15 +25,16 @@ internal sealed class TransactionExecutor
 
     private int _next;
 
-    public TransactionExecutor(IStateReader reader, StoreState state, RevisionWriter? writer, Action<int>? read = null)
+    public TransactionExecutor(IStateReader reader, StoreState state, RevisionWriter? writer, Action<int>? read = null,
+        RangeCounter? counter = null)
     {
         _reader = reader;
         _state = state;
-        _operations = new OperationExecutor(reader, state, writer, read);
+        _operations = new OperationExecutor(reader, state, writer, read, counter);
     }
 
-    public static TransactionExecutor ReadOnly(IStateReader reader, StoreState state, Action<int>? read) =>
-        new(reader, state, writer: null, read);
+    public static TransactionExecutor ReadOnly(IStateReader reader, StoreState state, Action<int>? read, RangeCounter? counter) =>
+        new(reader, state, writer: null, read, counter);
 
     public StoreResult<TxnResponse> Run(TxnRequest request)
     {

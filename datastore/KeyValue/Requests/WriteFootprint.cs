@@ -12,7 +12,7 @@ namespace Raft.KeyValue.Requests;
 /// <summary>
 /// Measures the footprint of a write: the memory for the live key-value pairs that it replaces, deletes or returns. A large value counts
 /// only if it is returned or written again. Deleted keys and the state of caches and files do not count.
-/// The measurement stops at the limit.
+/// A summary provides the size of a deleted range. Any other measurement is a scan, which stops at the limit.
 /// </summary>
 public sealed class WriteFootprint
 {
@@ -34,11 +34,12 @@ public sealed class WriteFootprint
     private readonly IStateReader _reader;
     private readonly StoreState _state;
     private readonly WriteLimits _limits;
+    private readonly KeySummary? _summary;
     private (long Bytes, long Keys) _total;
     private long _diskBytes;
 
-    private WriteFootprint(IStateReader reader, StoreState state, WriteLimits limits) =>
-        (_reader, _state, _limits) = (reader, state, limits);
+    private WriteFootprint(IStateReader reader, StoreState state, WriteLimits limits, KeySummary? summary) =>
+        (_reader, _state, _limits, _summary) = (reader, state, limits, summary is { IsComplete: true } ? summary : null);
 
     private bool IsExceeded => _total.Bytes > _limits.Bytes || _total.Keys > _limits.Keys || _diskBytes > _limits.DiskBytes;
 
@@ -54,9 +55,11 @@ public sealed class WriteFootprint
                 _ => double.PositiveInfinity,
             });
 
-    internal static StoreError? Check(Command command, IStateReader reader, StoreState state, WriteLimits limits)
+    /// <param name="summary">Must be null during a conversion, because it does not show which large values have been moved.</param>
+    internal static StoreError? Check(
+        Command command, IStateReader reader, StoreState state, WriteLimits limits, KeySummary? summary = null)
     {
-        var footprint = new WriteFootprint(reader, state, limits);
+        var footprint = new WriteFootprint(reader, state, limits, summary);
         footprint.Add(command);
         return footprint._total.Keys > limits.Keys ? StoreError.TooManyKeys(limits.Keys.Value)
             : footprint._diskBytes > limits.DiskBytes ? StoreError.DeleteTooLarge(limits.DiskBytes)
@@ -135,13 +138,29 @@ public sealed class WriteFootprint
         }
     }
 
-    private void AddReplaced(ByteString key, ByteString end, bool isReturned, bool isRewritten = false) =>
-        AddPairs(key, end, _state.Revision, long.MaxValue, pair =>
+    private void AddReplaced(ByteString key, ByteString end, bool isReturned, bool isRewritten = false)
+    {
+        var wholeCopies = (isReturned ? _limits.ResponseFactor : 0) + (isRewritten ? 1 : 0);
+        if (_summary is null || end.IsEmpty)
         {
-            _diskBytes += DiskOverheadBytes + (KeyRepetitions * pair.Key.Length) + (pair.IsReference ? 0 : pair.ValueLength);
-            return SizeOf(pair, withValue: !pair.IsReference) + ((long)Copies * KeyRepetitions * pair.Key.Length)
-                + (((isReturned ? _limits.ResponseFactor : 0) + (isRewritten ? 1 : 0)) * SizeOf(pair, withValue: true));
-        });
+            AddPairs(
+                key, end, _state.Revision, long.MaxValue, pair => Count(RangeTotals.Of(pair), pair.IsReference ? 0 : pair.ValueLength));
+        }
+        else if (!IsExceeded)
+        {
+            var totals = _summary.Measure(_reader, key, end);
+            var bytes = Count(totals, _state.SeparatesValues ? totals.SmallValueBytes : totals.ValueBytes);
+            _total = (_total.Bytes + bytes, _total.Keys + totals.Keys);
+        }
+
+        // Adds the disk space, and returns the memory.
+        long Count(RangeTotals pairs, long inlineBytes)
+        {
+            _diskBytes += (DiskOverheadBytes * pairs.Keys) + (KeyRepetitions * pairs.KeyBytes) + inlineBytes;
+            return SizeOf(pairs, inlineBytes) + (Copies * KeyRepetitions * pairs.KeyBytes)
+                + (wholeCopies * SizeOf(pairs, pairs.ValueBytes));
+        }
+    }
 
     private void AddReturned(RangeRequest request)
     {
@@ -153,7 +172,7 @@ public sealed class WriteFootprint
         AddPairs(request.Key, request.RangeEnd, revision, RangeQuery.GetPairsMax(request), pair =>
         {
             var bytes = RangeQuery.PassesFilters(request, pair)
-                ? _limits.ResponseFactor * SizeOf(pair, RangeQuery.NeedsValues(request))
+                ? _limits.ResponseFactor * SizeOf(RangeTotals.Of(pair), RangeQuery.NeedsValues(request) ? pair.ValueLength : 0)
                 : 0;
             var growth = Math.Max(0, bytes - largest);
             largest += growth;
@@ -182,6 +201,6 @@ public sealed class WriteFootprint
         void AddPair(ReadOnlySpan<byte> pair) => _total = (_total.Bytes + (pairsMax-- > 0 ? getBytes(new(pair)) : 0), _total.Keys + 1);
     }
 
-    private static long SizeOf(StoredPair pair, bool withValue) =>
-        OverheadBytes + ((long)Copies * (pair.Key.Length + (withValue ? pair.ValueLength : 0)));
+    private static long SizeOf(RangeTotals pairs, long valueBytes) =>
+        (OverheadBytes * pairs.Keys) + (Copies * (pairs.KeyBytes + valueBytes));
 }

@@ -173,7 +173,10 @@ internal sealed class RevisionWriter(Overlay overlay, ByteArena arena, List<Stor
         overlay.LiveGrowth += RecordSize.OfVersion(version.Span) + (replaced.IsEmpty ? RecordSize.OfChange(key, default) : 0);
         overlay.ObsoleteBytes += replaced.Length;
 
-        events.Add(new StoreEvent(type, revision, position.Sub, StoredVersion.PairOf(version), previous));
+        events.Add(new StoreEvent(type, revision, position.Sub, StoredVersion.PairOf(version), previous)
+        {
+            ReplacedValueBytes = StoredVersion.Exists(replaced.Span) ? new StoredPair(StoredVersion.PairOf(replaced.Span)).ValueLength : -1,
+        });
         _changes++;
     }
 

@@ -5,7 +5,7 @@ using Raft.Serving;
 
 namespace Raft.Server.BackgroundTasks;
 
-/// <summary>Counts the keys and the size in use after a start and after each installed snapshot, while the member serves.</summary>
+/// <summary>Refines the summary of the keys, and measures the size in use after a start and after each installed snapshot.</summary>
 internal static class KeyCounting
 {
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(500);
@@ -18,9 +18,9 @@ internal static class KeyCounting
         using var timer = new PeriodicTimer(Interval, time);
         do
         {
-            if (store.Keys is { Count: null } keys)
+            if (store.Summaries.NeedsRefinement)
             {
-                await Task.Factory.StartNew(() => Scan(keys.Scan, stop), stop, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+                await Task.Factory.StartNew(() => Refine(store, stop), stop, TaskCreationOptions.LongRunning, TaskScheduler.Default);
             }
 
             if (store.Live is { Bytes: null } live)
@@ -29,6 +29,17 @@ internal static class KeyCounting
             }
         }
         while (await timer.WaitForNextTickAsync(stop));
+    }
+
+    /// <summary>Pauses between the steps, because a paused step would retain the commits that it misses.</summary>
+    private static void Refine(ConcurrentStore store, CancellationToken stop)
+    {
+        for (var started = Stopwatch.GetTimestamp(); store.Summaries.Refine(stop.ThrowIfCancellationRequested);)
+        {
+            stop.WaitHandle.WaitOne(Slice + Stopwatch.GetElapsedTime(started));
+            stop.ThrowIfCancellationRequested();
+            started = Stopwatch.GetTimestamp();
+        }
     }
 
     private static void Scan(Action<Action> scan, CancellationToken stop)

@@ -19,25 +19,32 @@ public sealed class RangeCountTests : IDisposable
     {
         _store = new ConcurrentStore(_ordered);
         Apply([.. Enumerable.Range(0, Keys).Select(Put)]);
+        _store.Summaries.Refine(static () => { });
     }
 
     [Fact]
-    public void Counting_a_range_again_does_not_scan_it()
+    public void Counting_a_range_visits_only_the_keys_at_its_ends()
     {
-        var request = new RangeRequest { Key = Key(0), RangeEnd = Key(Keys), CountOnly = true };
-        Read(request);
-        Apply(Delete(500, 503), Put(501), Put(600), Put(Keys));
+        const int Many = 100_000;
+        Apply([.. Enumerable.Range(Keys, Many - Keys).Select(Put)]);
+        while (_store.Summaries.Refine(static () => { }))
+            Apply(Delete(500, 503), Put(501));
+        var request = new RangeRequest { Key = Key(7), RangeEnd = Key(Many - 1), Limit = 1, Revision = _store.Revision };
         var before = _ordered.CursorMoves;
 
-        Assert.Equal(Keys - 2, Read(request).Count);
-        Assert.InRange(_ordered.CursorMoves - before, 0, 100);
+        Assert.Equal(Many - 10, Read(request).Count);
+        Apply(Delete(50_000, 50_010));
+        using var view = _store.OpenView();
+        var transaction = view.Txn(new() { Success = { new RequestOp { RequestRange = new(request) { Key = Key(6) } } } }).Response!;
+        Assert.Equal(Many - 9, transaction.Responses[0].ResponseRange.Count);
+        Assert.InRange(_ordered.CursorMoves - before, 0, 1_500);
     }
 
     [Fact]
     public void Paginating_a_range_takes_linear_time_despite_concurrent_writes()
     {
         const int PageKeys = 50;
-        var revision = _store.Revision;
+        var (revision, before) = (_store.Revision, _ordered.CursorMoves);
         for (var first = 0; first < Keys; first += PageKeys)
         {
             var page = Read(new RangeRequest { Key = Key(first), RangeEnd = Key(Keys), Limit = PageKeys, Revision = revision });
@@ -45,16 +52,17 @@ public sealed class RangeCountTests : IDisposable
             Apply(Delete(first, first + 2));
         }
 
-        Assert.InRange(_ordered.CursorMoves, 0, 5 * Keys);
+        Assert.InRange(_ordered.CursorMoves - before, 0, 5 * Keys);
     }
 
     [Fact]
     public void Pagination_does_not_evict_the_counts_of_other_ranges()
     {
-        var other = new RangeRequest { Key = Key(0), RangeEnd = Key(Keys - 1), CountOnly = true };
+        var other = new RangeRequest { Key = Key(0), RangeEnd = Key(Keys - 1), CountOnly = true, Revision = _store.Revision };
+        Apply(Delete(0, Keys / 2));
         Read(other);
         for (var first = 0; first < 300; first++)
-            Read(new RangeRequest { Key = Key(first), RangeEnd = Key(Keys), Limit = 1 });
+            Read(new RangeRequest { Key = Key(first), RangeEnd = Key(Keys), Limit = 1, Revision = other.Revision });
         var before = _ordered.CursorMoves;
 
         Read(other);
@@ -63,10 +71,9 @@ public sealed class RangeCountTests : IDisposable
     }
 
     [Fact]
-    public void A_range_is_rescanned_if_that_is_cheaper_than_reading_the_changes_since_the_last_count()
+    public void A_range_is_rescanned_if_that_is_cheaper_than_reading_the_changes_since_its_revision()
     {
-        var request = new RangeRequest { Key = Key(0), RangeEnd = Key(200), CountOnly = true };
-        Read(request);
+        var request = new RangeRequest { Key = Key(0), RangeEnd = Key(200), CountOnly = true, Revision = _store.Revision };
         var large = new Command { Put = new() { Key = Key(Keys), Value = ByteString.CopyFrom(new byte[500_000]) } };
         Apply([.. Enumerable.Repeat(large, 20)]);
         var before = _ordered.ChangesVisited;
@@ -79,7 +86,7 @@ public sealed class RangeCountTests : IDisposable
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
-    public void Responses_match_those_of_a_store_without_the_cache(int seed)
+    public void Responses_match_those_of_a_store_without_a_summary(int seed)
     {
         var random = new Random(seed);
         ByteString[] starts = [ByteString.CopyFrom(0), Key(0), Key(7), Key(40), Key(100), Key(350)];
