@@ -2,6 +2,7 @@
 
 using Google.Protobuf;
 using Raft.KeyValue.Layout;
+using Raft.KeyValue.Ports;
 using Raft.KeyValue.Reading;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
@@ -32,11 +33,11 @@ public sealed class RangePages(RangeRequest request, int pageBytesMax)
     public bool IsOnePage { get; } = request.RangeEnd.IsEmpty || request.CountOnly || RangeQuery.IsFiltered(request)
         || request.SortTarget != SortTarget.Key || request.SortOrder == SortOrder.Descend;
 
-    /// <summary>Reads the next page. If the callback throws, the next call reads the same page.</summary>
+    /// <summary>Reads the next page. If the observer throws, the next call reads the same page.</summary>
     /// <param name="view">A current view.</param>
     /// <param name="identity">The caller, as in <see cref="StoreView.Range"/>.</param>
-    /// <param name="read">As in <see cref="StoreView.Range"/>. If the range is paginated, it is called only with 0.</param>
-    public StoreResult<RangeResponse> Next(StoreView view, AuthIdentity? identity = null, Action<int>? read = null)
+    /// <param name="read">As in <see cref="StoreView.Range"/>. The pairs of a paginated range are not reported.</param>
+    public StoreResult<RangeResponse> Next(StoreView view, AuthIdentity? identity = null, IReadObserver? read = null)
     {
         if (IsComplete)
             throw new InvalidOperationException("The last page has already been read.");
@@ -57,7 +58,7 @@ public sealed class RangePages(RangeRequest request, int pageBytesMax)
         return Read(view, range, read);
     }
 
-    private RangeResponse Read(StoreView view, KeyRange range, Action<int>? read)
+    private RangeResponse Read(StoreView view, KeyRange range, IReadObserver? read)
     {
         var page = new RangeResponse();
         using var scan = RangeQuery.Scan(new MeteredReader(view.Reader, read), range, _revision, view.Revision);

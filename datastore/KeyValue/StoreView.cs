@@ -6,6 +6,7 @@ using Raft.KeyValue.History;
 using Raft.KeyValue.Layout;
 using Raft.KeyValue.Leases;
 using Raft.KeyValue.Maintenance;
+using Raft.KeyValue.Ports;
 using Raft.KeyValue.Reading;
 using Raft.KeyValue.Requests;
 using Raft.KeyValue.Sessions;
@@ -60,11 +61,7 @@ public sealed class StoreView : IDisposable
 
     /// <summary>Reads a range at the current or a historical revision. As in etcd, alarms do not prevent reads.</summary>
     /// <param name="identity">The caller, or null if anonymous. Anonymous callers are rejected while authentication is enabled.</param>
-    /// <param name="read">
-    /// Called with the size of each key-value pair in bytes before the pair is added to the response, and periodically with 0 during a
-    /// long scan. The callback can throw to cancel the request.
-    /// </param>
-    public StoreResult<RangeResponse> Range(RangeRequest request, AuthIdentity? identity = null, Action<int>? read = null)
+    public StoreResult<RangeResponse> Range(RangeRequest request, AuthIdentity? identity = null, IReadObserver? read = null)
     {
         if (Check(request, identity) is { } error)
             return error;
@@ -77,9 +74,8 @@ public sealed class StoreView : IDisposable
 
     /// <summary>Executes a read-only transaction (see <see cref="RequestShape.IsReadOnly"/>).</summary>
     /// <param name="identity">The caller, as in <see cref="Range"/>.</param>
-    /// <param name="read">As in <see cref="Range"/>.</param>
     /// <exception cref="ArgumentException">The transaction contains writes, so it must be replicated.</exception>
-    public StoreResult<TxnResponse> Txn(TxnRequest request, AuthIdentity? identity = null, Action<int>? read = null)
+    public StoreResult<TxnResponse> Txn(TxnRequest request, AuthIdentity? identity = null, IReadObserver? read = null)
     {
         if (!RequestShape.IsReadOnly(request))
             throw new ArgumentException("The transaction contains writes.", nameof(request));

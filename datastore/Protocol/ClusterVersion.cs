@@ -7,6 +7,11 @@ namespace Raft.Protocol;
 /// <summary>
 /// The cluster version determines which commands, fields and snapshot formats the members may use. See <c>docs/reference/versions.md</c>.
 /// </summary>
+/// <remarks>
+/// Code that exists only for earlier releases: <c>KeyValue/ReleasedLogs</c> (log entries), <c>KeyValue/Writing/Conversion</c> (format 4),
+/// <c>Storage/MemberIdentity</c> and <c>Storage/DataDirectory</c> (files), and in the operator, <c>MemberProber</c>, <c>AuthSession</c>
+/// (missing RPCs) and <c>FullRestartRule</c>. The planner cannot depend on this project, so <c>MemberReport</c> repeats two constants.
+/// </remarks>
 public static class ClusterVersion
 {
     /// <summary>Release 0.0.1. Its peer protocol is incompatible with all later versions.</summary>

@@ -60,7 +60,7 @@ public sealed class KeySummaries
         {
             // The revisions differ if a snapshot has replaced the data. The store is then about to replace this object.
             if (view.Revision == summary.Revision)
-                better = SummaryRefinement.Step(summary, new MeteredReader(view.Reader, _ => onProgress()), StepKeys);
+                better = SummaryRefinement.Step(summary, new MeteredReader(view.Reader, new WorkObserver(onProgress)), StepKeys);
             if (better is null)
                 Interlocked.Add(ref _changes, -changes);
         }

@@ -6,6 +6,7 @@ namespace Raft.Benchmarks;
 internal enum Part
 {
     Store,
+    Growth,
     Workloads,
     Disk,
     Large,

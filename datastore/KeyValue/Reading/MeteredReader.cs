@@ -1,13 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using Raft.KeyValue.Ports;
+
 namespace Raft.KeyValue.Reading;
 
 /// <summary>
 /// Measures the cost of one request, including records that add nothing to the response, such as tombstones and history. The server uses
 /// the progress reports to move an expensive read off the thread pool, and to cancel it.
 /// </summary>
-/// <param name="report">Called with 0 whenever the cost has grown by <see cref="ReportInterval"/>. It can throw to cancel the read.</param>
-internal sealed class MeteredReader(IStateReader reader, Action<int>? report) : IStateReader
+/// <param name="observer">Learns whenever the cost has grown by <see cref="ReportInterval"/>.</param>
+internal sealed class MeteredReader(IStateReader reader, IReadObserver? observer) : IStateReader
 {
     private const int ReportInterval = 2_048;
     private const int BytesPerRecord = 2_048;
@@ -38,7 +40,7 @@ internal sealed class MeteredReader(IStateReader reader, Action<int>? report) : 
         if (Cost < _nextReport)
             return;
         _nextReport = Cost + ReportInterval;
-        report?.Invoke(0);
+        observer?.OnWork();
     }
 
     private sealed class MeteredCursor(MeteredReader meter, IForwardCursor cursor) : IForwardCursor

@@ -3,6 +3,7 @@
 using System.Runtime.ExceptionServices;
 using Google.Protobuf;
 using Raft.KeyValue.Layout;
+using Raft.KeyValue.Ports;
 using Raft.Protocol.Etcd;
 using static Raft.Protocol.Etcd.RangeRequest.Types;
 using PairMessage = Raft.Protocol.Etcd.KeyValue;
@@ -30,7 +31,7 @@ internal sealed class RangeQuery
 
     private readonly RangeRequest _request;
     private readonly long _pairsMax;
-    private readonly Action<int>? _read;
+    private readonly IReadObserver? _read;
     private readonly List<PairMessage> _pairs = [];
 
     private readonly bool _keepsOnlyFirst;
@@ -39,20 +40,17 @@ internal sealed class RangeQuery
     private long _count;
     private long _comparisonCost;
 
-    private RangeQuery(RangeRequest request, Action<int>? read)
+    private RangeQuery(RangeRequest request, IReadObserver? read)
     {
         (_request, _read) = (request, read);
         _pairsMax = GetPairsMax(request);
         _keepsOnlyFirst = KeepsOnlyFirst(request);
     }
 
-    /// <param name="read">
-    /// A progress callback. It is called with the size of each key-value pair in bytes before the pair is added to the response. It is also
-    /// called with 0 periodically during a sort. The callback can throw to cancel the request.
-    /// </param>
     /// <param name="counter">Must be null if the reader includes uncommitted changes.</param>
     public static StoreResult<RangeResponse> Run(
-        IStateReader reader, RangeRequest request, long current, long compacted, Action<int>? read = null, RangeCounter? counter = null)
+        IStateReader reader, RangeRequest request, long current, long compacted, IReadObserver? read = null,
+        RangeCounter? counter = null)
     {
         if (CheckRevision(request.Revision, current, compacted) is { } error)
             return error;
@@ -139,7 +137,7 @@ internal sealed class RangeQuery
         }
 
         var withoutValue = !NeedsValues(_request);
-        _read?.Invoke(withoutValue ? pair.Key.Length : pair.IsReference ? pair.CompleteLength : encoded.Length);
+        _read?.OnPart(withoutValue ? pair.Key.Length : pair.IsReference ? pair.CompleteLength : encoded.Length);
         _pairs.Add(LargeValues.ToMessage(reader, pair, withoutValue));
     }
 
@@ -205,7 +203,7 @@ internal sealed class RangeQuery
         if (_comparisonCost >= SortReportInterval)
         {
             _comparisonCost = 0;
-            _read?.Invoke(0);
+            _read?.OnWork();
         }
 
         return _request.SortTarget switch

@@ -4,7 +4,6 @@ using Google.Protobuf;
 using Raft.KeyValue.Layout;
 using Raft.KeyValue.Leases;
 using Raft.KeyValue.Reading;
-using Raft.KeyValue.Requests;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
 
@@ -68,7 +67,7 @@ internal sealed class CostLimitReplay(IStateReader reader, long compacted, CostL
         }
         else if (command.Txn is { } txn)
         {
-            _puts = RequestShape.TouchesAtMost(txn, FewKeys) ? null : new PutSizes(txn, BytesPerKey);
+            _puts = SmallTransactions.TouchesAtMost(txn, FewKeys) ? null : new PutSizes(txn, BytesPerKey);
             Add(txn);
         }
         else if (command.LeaseRevoke is { } revoke)

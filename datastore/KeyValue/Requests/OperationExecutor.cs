@@ -2,6 +2,7 @@
 
 using Raft.KeyValue.Layout;
 using Raft.KeyValue.Leases;
+using Raft.KeyValue.Ports;
 using Raft.KeyValue.Reading;
 using Raft.KeyValue.Writing;
 using Raft.Protocol.Etcd;
@@ -10,10 +11,9 @@ namespace Raft.KeyValue.Requests;
 
 /// <summary>Executes single operations, on their own or within a transaction.</summary>
 /// <param name="writer">Writes the changes. Null for read-only transactions.</param>
-/// <param name="read">See <see cref="RangeQuery.Run"/>.</param>
 /// <param name="counter">Only for read-only transactions, so that replicated results never depend on a member's summary.</param>
 internal sealed class OperationExecutor(
-    IStateReader reader, StoreState state, RevisionWriter? writer, Action<int>? read = null, RangeCounter? counter = null)
+    IStateReader reader, StoreState state, RevisionWriter? writer, IReadObserver? read = null, RangeCounter? counter = null)
 {
     /// <summary>The current revision. Once the running command has made a change, this is the command's new revision.</summary>
     public long CurrentRevision => writer?.Current ?? state.Revision;

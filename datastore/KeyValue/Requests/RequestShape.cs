@@ -37,9 +37,9 @@ public static class RequestShape
 
     /// <summary>
     /// Whether the transaction accesses only this many single keys, and neither reads historical revisions nor copies values with
-    /// <c>ignore_value</c>. The replay of released logs depends on this definition.
+    /// <c>ignore_value</c>.
     /// </summary>
-    internal static bool TouchesAtMost(TxnRequest request, int keys) => TouchesAtMost(request, ref keys);
+    private static bool TouchesAtMost(TxnRequest request, int keys) => TouchesAtMost(request, ref keys);
 
     private static bool TouchesAtMost(TxnRequest request, ref int remaining)
     {

@@ -3,6 +3,7 @@
 using Google.Protobuf;
 using Google.Protobuf.Collections;
 using Raft.KeyValue.Layout;
+using Raft.KeyValue.Ports;
 using Raft.KeyValue.Reading;
 using Raft.KeyValue.Writing;
 using Raft.Protocol.Etcd;
@@ -25,15 +26,15 @@ internal sealed class TransactionExecutor
 
     private int _next;
 
-    public TransactionExecutor(IStateReader reader, StoreState state, RevisionWriter? writer, Action<int>? read = null,
-        RangeCounter? counter = null)
+    public TransactionExecutor(
+        IStateReader reader, StoreState state, RevisionWriter? writer, IReadObserver? read = null, RangeCounter? counter = null)
     {
         _reader = reader;
         _state = state;
         _operations = new OperationExecutor(reader, state, writer, read, counter);
     }
 
-    public static TransactionExecutor ReadOnly(IStateReader reader, StoreState state, Action<int>? read, RangeCounter? counter) =>
+    public static TransactionExecutor ReadOnly(IStateReader reader, StoreState state, IReadObserver? read, RangeCounter? counter) =>
         new(reader, state, writer: null, read, counter);
 
     public StoreResult<TxnResponse> Run(TxnRequest request)

@@ -41,6 +41,9 @@ public sealed class WriteFootprint
     private WriteFootprint(IStateReader reader, StoreState state, WriteLimits limits, KeySummary? summary) =>
         (_reader, _state, _limits, _summary) = (reader, state, limits, summary is { IsComplete: true } ? summary : null);
 
+    /// <summary>A compared value does not stay in memory, but loading it takes time, which <see cref="IsExpensive"/> has to see.</summary>
+    private bool LoadsComparedValues { get; init; }
+
     private bool IsExceeded => _total.Bytes > _limits.Bytes || _total.Keys > _limits.Keys || _diskBytes > _limits.DiskBytes;
 
     /// <summary>Whether the write is within the limits even if all pairs that it can hold have the maximum size.</summary>
@@ -73,12 +76,16 @@ public sealed class WriteFootprint
     /// </summary>
     internal static bool IsExpensive(Command command, IStateReader reader, StoreState state, WriteLimits limits)
     {
+        if (RequestShape.TouchesFewKeys(command))
+            return false;
         try
         {
-            return !RequestShape.TouchesFewKeys(command)
-                && Check(command, new MeteredReader(reader, static _ => throw new OperationCanceledException()), state, limits) is not null;
+            var metered = new MeteredReader(reader, new WorkObserver(static () => throw new LongScanException()));
+            var footprint = new WriteFootprint(metered, state, limits, summary: null) { LoadsComparedValues = true };
+            footprint.Add(command);
+            return footprint.IsExceeded;
         }
-        catch (OperationCanceledException)
+        catch (LongScanException)
         {
             return true;
         }
@@ -108,8 +115,7 @@ public sealed class WriteFootprint
     {
         foreach (var compare in request.Compare)
         {
-            // A compared value does not stay in memory, but loading it takes time, which the meter of IsExpensive has to see.
-            var isTimed = compare.Target == Compare.Types.CompareTarget.Value && _reader is MeteredReader;
+            var isTimed = compare.Target == Compare.Types.CompareTarget.Value && LoadsComparedValues;
             AddPairs(compare.Key, compare.RangeEnd, _state.Revision, isTimed ? long.MaxValue : 0, pair =>
             {
                 LargeValues.ValueOf(_reader, pair);
@@ -203,4 +209,6 @@ public sealed class WriteFootprint
 
     private static long SizeOf(RangeTotals pairs, long valueBytes) =>
         (OverheadBytes * pairs.Keys) + (Copies * (pairs.KeyBytes + valueBytes));
+
+    private sealed class LongScanException : Exception;
 }

@@ -44,9 +44,6 @@ internal sealed class Proposals
 
     public Task<CommandResult> ProposeAsync(Command command)
     {
-        if (command.OperationCase == Command.OperationOneofCase.MemberUpdate)
-            return ProposeChangeAsync(new ForwardRequest { MemberUpdate = command.MemberUpdate });
-
         if (command.TimeUnixMs == 0 && _options.UnixTimeMs is { } time)
             command.TimeUnixMs = time();
         var proposal = new PendingProposal(

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using Grpc.Core;
+using Raft.KeyValue.Ports;
 
 namespace Raft.Server.Admission;
 
 /// <summary>Tracks the cost of a running read and reserves memory as its response grows.</summary>
-internal sealed class ReadProgress(ResponseBudget budget, HttpContext context, TimeProvider time)
+internal sealed class ReadProgress(ResponseBudget budget, HttpContext context, TimeProvider time) : IReadObserver
 {
     /// <summary>Estimated memory overhead per key-value pair, in bytes.</summary>
     public const int PartOverheadBytes = 128;
@@ -48,34 +49,29 @@ internal sealed class ReadProgress(ResponseBudget budget, HttpContext context, T
 
     private long ReservedBytes => _reservation is null ? 0 : _reservation.Bytes - _earlierBytes;
 
-    /// <summary>Records the next part of the response.</summary>
-    /// <param name="bytes">The size of the part, or 0 if the read has scanned more keys without adding to the response.</param>
+    /// <summary>Moves a long read to the background, and ends it there after its time limit.</summary>
+    /// <inheritdoc cref="OnPart" path="/exception"/>
+    public void OnWork()
+    {
+        ContinueAsExpensive();
+        if (time.GetElapsedTime(_started ??= time.GetTimestamp()) > DurationMax)
+        {
+            throw new RpcException(AdmissionErrors.ReadTooSlow((int)DurationMax.TotalSeconds));
+        }
+    }
+
+    /// <summary>Reserves memory for the next part of the response.</summary>
     /// <exception cref="ExpensiveReadException">The read must run in the background.</exception>
     /// <exception cref="BudgetExceededException">There is not enough memory for the response.</exception>
     /// <exception cref="RpcException">
     /// RESOURCE_EXHAUSTED: the read exceeds its time limit, or the response would be too large even if no other call needed memory.
     /// </exception>
     /// <exception cref="OperationCanceledException">The client has canceled the call.</exception>
-    public void Report(int bytes)
+    public void OnPart(int bytes)
     {
-        if (IsExpensive)
+        if (IsExpensive || _parts >= CheapPartsMax || _bytes > CheapBytesMax)
         {
-            _aborted.ThrowIfCancellationRequested();
-        }
-        else if (_parts >= CheapPartsMax || _bytes > CheapBytesMax || bytes == 0)
-        {
-            IsExpensive = true;
-            throw new ExpensiveReadException();
-        }
-
-        if (bytes == 0)
-        {
-            if (time.GetElapsedTime(_started ??= time.GetTimestamp()) > DurationMax)
-            {
-                throw new RpcException(AdmissionErrors.ReadTooSlow((int)DurationMax.TotalSeconds));
-            }
-
-            return;
+            ContinueAsExpensive();
         }
 
         if (++_parts > PartsMax)
@@ -121,6 +117,17 @@ internal sealed class ReadProgress(ResponseBudget budget, HttpContext context, T
         var bytes = NeededBytes + (NeededBytes / 2);
         Restart();
         return GetReservation().ReserveAsync(bytes, timeout, time, _aborted);
+    }
+
+    private void ContinueAsExpensive()
+    {
+        if (!IsExpensive)
+        {
+            IsExpensive = true;
+            throw new ExpensiveReadException();
+        }
+
+        _aborted.ThrowIfCancellationRequested();
     }
 
     private Reservation GetReservation()

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using Grpc.Core;
+using Raft.KeyValue.Ports;
 
 namespace Raft.Server.Admission;
 
@@ -14,13 +15,10 @@ internal sealed class ReadScheduler(ResponseBudget budget, TimeProvider time, in
 
     /// <summary>Runs a read. The memory for its response stays reserved until the call completes.</summary>
     /// <param name="argument">The state passed to <paramref name="read"/>. This avoids allocating a closure for each call.</param>
-    /// <param name="read">
-    /// Produces the response. It must report the size of each part in bytes before storing the part, and report 0 periodically while
-    /// scanning keys that add nothing to the response. It may be called more than once.
-    /// </param>
+    /// <param name="read">Produces the response, and reports to the observer. It may be called more than once.</param>
     /// <exception cref="RpcException">RESOURCE_EXHAUSTED: the read exceeds its time limit or needs too much memory.</exception>
     /// <exception cref="OperationCanceledException">The client has canceled the call.</exception>
-    public async ValueTask<T> RunAsync<TArgument, T>(HttpContext context, TArgument argument, Func<TArgument, Action<int>, T> read)
+    public async ValueTask<T> RunAsync<TArgument, T>(HttpContext context, TArgument argument, Func<TArgument, IReadObserver, T> read)
     {
         context.RequestAborted.ThrowIfCancellationRequested();
         var progress = new ReadProgress(budget, context, time);
@@ -30,8 +28,8 @@ internal sealed class ReadScheduler(ResponseBudget budget, TimeProvider time, in
             try
             {
                 var response = progress.IsExpensive
-                    ? await _expensive.RunAsync(() => read(argument, progress.Report), context.RequestAborted)
-                    : read(argument, progress.Report);
+                    ? await _expensive.RunAsync(() => read(argument, progress), context.RequestAborted)
+                    : read(argument, progress);
                 progress.Complete();
                 return response;
             }

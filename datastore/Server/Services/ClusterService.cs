@@ -3,7 +3,6 @@
 using Grpc.Core;
 using Raft.Node;
 using Raft.Protocol.Etcd;
-using Raft.Protocol.V1;
 using Raft.Server.Authentication;
 using Raft.Server.Lifecycle;
 using Raft.Server.Options;
@@ -76,8 +75,7 @@ internal sealed class ClusterService(MemberHost host, CallerAuthenticator caller
             throw RpcErrors.Create(NodeError.PeerUrlExists);
         }
 
-        var result = await member.Node.ProposeAsync(new Command { MemberUpdate = request });
-        var response = (MemberUpdateResponse)result.Response!;
+        var response = await member.Node.UpdateMemberAsync(request);
         response.Header = CreateHeader(member);
         return response;
     }

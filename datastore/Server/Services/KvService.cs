@@ -3,6 +3,7 @@
 using Google.Protobuf;
 using Grpc.Core;
 using Raft.KeyValue;
+using Raft.KeyValue.Ports;
 using Raft.KeyValue.Requests;
 using Raft.Node;
 using Raft.Protocol.Etcd;
@@ -200,19 +201,19 @@ internal sealed class KvService(
         return result.IsRejected || responses.TryReserve(context, ResponseSize.Of(result.Response)) ? Complete(member, result) : null;
     }
 
-    private static RangeResponse Read(RunningMember member, RangeRequest request, AuthIdentity? identity, Action<int> report)
+    private static RangeResponse Read(RunningMember member, RangeRequest request, AuthIdentity? identity, IReadObserver report)
     {
         using var view = member.Node.Store.OpenView();
         return Complete(member, view.Range(request, identity, report));
     }
 
-    private static TxnResponse Read(RunningMember member, TxnRequest request, AuthIdentity? identity, Action<int> report)
+    private static TxnResponse Read(RunningMember member, TxnRequest request, AuthIdentity? identity, IReadObserver report)
     {
         using var view = member.Node.Store.OpenView();
         return member.CompleteHeader(Complete(member, view.Txn(request, identity, report)));
     }
 
-    private static RangeResponse NextPage(RunningMember member, RangePages pages, AuthIdentity? identity, Action<int> report)
+    private static RangeResponse NextPage(RunningMember member, RangePages pages, AuthIdentity? identity, IReadObserver report)
     {
         using var view = member.Node.Store.OpenView();
         var page = pages.Next(view, identity, report);

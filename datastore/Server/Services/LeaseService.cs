@@ -5,6 +5,7 @@ using Google.Protobuf;
 using Grpc.Core;
 using Raft.KeyValue;
 using Raft.KeyValue.Auth;
+using Raft.KeyValue.Ports;
 using Raft.Node;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
@@ -111,21 +112,21 @@ internal sealed class LeaseService(
             context.GetHttpContext(), (member, identity), static (read, report) => ReadLeases(read.member, read.identity, report));
     }
 
-    private static List<ByteString> ReadKeys(RunningMember member, AuthIdentity? identity, long lease, Action<int> report)
+    private static List<ByteString> ReadKeys(RunningMember member, AuthIdentity? identity, long lease, IReadObserver report)
     {
         using var view = member.Node.Store.OpenView();
         var keys = new List<ByteString>();
         foreach (var key in view.LeaseKeys(lease).Select(static key => UnsafeByteOperations.UnsafeWrap(key)))
         {
             RequireReadable(view.Auth, identity, key);
-            report(key.Length);
+            report.OnPart(key.Length);
             keys.Add(key);
         }
 
         return keys;
     }
 
-    private static LeaseLeasesResponse ReadLeases(RunningMember member, AuthIdentity? identity, Action<int> report)
+    private static LeaseLeasesResponse ReadLeases(RunningMember member, AuthIdentity? identity, IReadObserver report)
     {
         using var view = member.Node.Store.OpenView();
         RpcErrors.ThrowIfError(view.Auth.CheckUser(identity));
@@ -140,13 +141,13 @@ internal sealed class LeaseService(
             {
                 if (++checkedKeys % KeysPerReport == 0)
                 {
-                    report(0);
+                    report.OnWork();
                 }
 
                 RequireReadable(view.Auth, identity, UnsafeByteOperations.UnsafeWrap(key));
             }
 
-            report(sizeof(long));
+            report.OnPart(sizeof(long));
             response.Leases.Add(new LeaseStatus { ID = lease.Id });
         }
 

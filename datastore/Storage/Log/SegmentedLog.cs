@@ -50,8 +50,6 @@ public sealed class SegmentedLog : IDisposable
         (_segments, _file, _position, _salt, _chain, _tail) = (end.Segments, end.File, end.Position, end.Salt, end.Chain, end.Tail);
     }
 
-    public int SegmentCount => _segments.Count;
-
     /// <summary>
     /// Whether <see cref="PrepareNextSegment"/> should be called, which is the case once the current segment is half full of small frames.
     /// </summary>

@@ -3,6 +3,7 @@
 using System.Diagnostics;
 using Google.Protobuf;
 using Grpc.Net.Client;
+using Raft.Benchmarks.Reports;
 using Raft.Processes;
 using Raft.Protocol.Etcd;
 
@@ -76,6 +77,21 @@ internal sealed class MeasuredCluster(ServerKind kind, DirectoryInfo data, int s
     /// <summary>Uses a linearizable read to wait until a member has applied all acknowledged writes.</summary>
     public Task WaitUntilCaughtUpAsync(LocalMember member) =>
         LocalCluster.WaitUntilAsync($"member {member.Name} has caught up", member, async () => await ReadAsync(member) is not null);
+
+    /// <summary>Returns the median time of an operation in milliseconds, once all members have caught up.</summary>
+    public async Task<double> MeasureAsync(int repetitions, Func<int, Task> run)
+    {
+        await Task.WhenAll(Members.Select(WaitUntilCaughtUpAsync));
+        var times = new List<double>();
+        for (var repetition = 0; repetition < repetitions; repetition++)
+        {
+            var started = Stopwatch.GetTimestamp();
+            await run(repetition);
+            times.Add(Stopwatch.GetElapsedTime(started).TotalMilliseconds);
+        }
+
+        return new Series(times).Median!.Value;
+    }
 
     public async Task<long> GetStoreBytesAsync() =>
         (await new Maintenance.MaintenanceClient(_cluster.GetChannel(Members[0])).StatusAsync(new())).DbSize;

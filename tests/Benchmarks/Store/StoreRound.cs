@@ -2,7 +2,6 @@
 
 using System.Diagnostics;
 using Google.Protobuf;
-using Raft.Benchmarks.Reports;
 using Raft.Benchmarks.Servers;
 using Raft.Protocol.Etcd;
 using static Raft.Benchmarks.Store.StoreClient;
@@ -91,17 +90,6 @@ internal sealed class StoreRound(MeasuredCluster cluster, StoreClient client, in
 
     private async Task<long> GrantAsync() => (await client.Leases.LeaseGrantAsync(new() { TTL = 3600 }, cancellationToken: stop)).ID;
 
-    private async Task MeasureAsync(string title, double target, int repetitions, Func<int, Task> run)
-    {
-        await Task.WhenAll(cluster.Members.Select(cluster.WaitUntilCaughtUpAsync));
-        var times = new List<double>();
-        for (var repetition = 0; repetition < repetitions; repetition++)
-        {
-            var started = Stopwatch.GetTimestamp();
-            await run(repetition);
-            times.Add(Stopwatch.GetElapsedTime(started).TotalMilliseconds);
-        }
-
-        record(new($"{title} (ms)", new Series(times).Median!.Value, target));
-    }
+    private async Task MeasureAsync(string title, double target, int repetitions, Func<int, Task> run) =>
+        record(new($"{title} (ms)", await cluster.MeasureAsync(repetitions, run), target));
 }

@@ -37,7 +37,7 @@ public sealed class OldestKeyTests
         var copies = 0;
         using var view = _store.Store.OpenView();
 
-        view.Range(CreateRequest(SortOrder.Ascend), read: _ => copies++);
+        view.Range(CreateRequest(SortOrder.Ascend), read: new TestObserver(onPart: _ => copies++));
 
         Assert.Equal(2, copies);
     }

@@ -11,7 +11,7 @@ public sealed class ReadCancellationTests
 {
     private const int Keys = 3_000;
 
-    private static readonly Action<int> Cancel = static _ => throw new OperationCanceledException();
+    private static readonly TestObserver Cancel = new(onWork: static () => throw new OperationCanceledException());
 
     [Fact]
     public void A_scan_of_tombstones_can_be_canceled()

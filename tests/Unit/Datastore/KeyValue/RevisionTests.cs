@@ -36,12 +36,8 @@ public sealed class RevisionTests
         };
 
         var read = 0;
-        Assert.Throws<OperationCanceledException>(() => view.Range(request, read: bytes =>
-        {
-            read += bytes > 0 ? 1 : 0;
-            if (bytes == 0 && read == Keys)
-                throw new OperationCanceledException();
-        }));
+        var cancelsSort = new TestObserver(() => new CancellationToken(read == Keys).ThrowIfCancellationRequested(), _ => read++);
+        Assert.Throws<OperationCanceledException>(() => view.Range(request, read: cancelsSort));
     }
 
     [Fact]

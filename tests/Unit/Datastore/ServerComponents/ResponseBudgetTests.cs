@@ -4,6 +4,8 @@ using Grpc.Core;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Time.Testing;
+using Raft.KeyValue.Ports;
+using Raft.KeyValue.Tests;
 using Raft.Server.Admission;
 
 namespace Raft.ServerComponents.Tests;
@@ -62,7 +64,8 @@ public sealed class ResponseBudgetTests : IDisposable
         var (first, second) = (new Call(), new Call());
         await ReadAsync(first, 5);
         var reported = 0;
-        var waiting = _reads.RunAsync(second.Context, 5, (count, read) => Parts(count, bytes => read(Count(bytes)))).AsTask();
+        var waiting = _reads.RunAsync(
+            second.Context, 5, (count, read) => Parts(count, new TestObserver(onPart: bytes => read.OnPart(Count(bytes))))).AsTask();
         Assert.False(waiting.IsCompleted);
         Assert.InRange(reported, 1, 4 * PartBytes);
         Assert.Equal(5 * PartBytes, _budget.ReservedBytes);
@@ -155,7 +158,7 @@ public sealed class ResponseBudgetTests : IDisposable
     {
         var isPooled = await _reads.RunAsync(new Call().Context, 0, static (_, read) =>
         {
-            read(0); // a range also reports keys that it scans but does not return
+            read.OnWork(); // a range also reports keys that it scans but does not return
             return Thread.CurrentThread.IsThreadPoolThread;
         });
         Assert.False(isPooled);
@@ -172,7 +175,7 @@ public sealed class ResponseBudgetTests : IDisposable
         {
             while (true)
             {
-                read(0);
+                read.OnWork();
                 if (++reports == 3)
                 {
                     canceled.Cancel();
@@ -194,11 +197,11 @@ public sealed class ResponseBudgetTests : IDisposable
     private ValueTask<int> ReadAsync(Call call, int parts) =>
         _reads.RunAsync(call.Context, parts, static (count, read) => Parts(count, read));
 
-    private static int Parts(int count, Action<int> read, int bytesEach = PartBytes - ReadProgress.PartOverheadBytes)
+    private static int Parts(int count, IReadObserver read, int bytesEach = PartBytes - ReadProgress.PartOverheadBytes)
     {
         for (var part = 0; part < count; part++)
         {
-            read(bytesEach);
+            read.OnPart(bytesEach);
         }
 
         return count;

@@ -1,0 +1,107 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using System.Diagnostics;
+using Grpc.Core;
+using Raft.Benchmarks.Servers;
+using Raft.Protocol.Etcd;
+using static Raft.Benchmarks.Store.StoreClient;
+
+namespace Raft.Benchmarks.Store;
+
+/// <summary>Runs the operations on all keys of one cluster. The later ones destroy the data, so the order is fixed.</summary>
+/// <param name="record">Receives each title with its time in milliseconds.</param>
+internal sealed class GrowthRound(MeasuredCluster cluster, int keys, Action<string, double> record, CancellationToken stop)
+{
+    public const string FirstPage = "first page of 500 keys";
+    public const string Count = "count";
+    public const string FirstKey = "limit 1 in a transaction";
+    public const string Restart = "restart of all members";
+    public const string Snapshot = "snapshot";
+    public const string SlowestPut = "slowest other put during that compaction";
+    public const int ValueBytes = 1024;
+
+    private const string Prefix = "many/";
+
+    public async Task RunAsync(Func<string, bool> isSelected)
+    {
+        using (var client = await ConnectAsync())
+        {
+            await client.PutAsync(Prefix, keys, ValueBytes);
+            if (isSelected("counts"))
+                await CountAsync(client);
+            if (isSelected("pages"))
+                await MeasureAsync("all pages of 500 keys", 1, async _ => Expect(keys, (await client.ListAsync(Prefix)).Count));
+            if (isSelected("snapshot"))
+                await MeasureAsync(Snapshot, 1, _ => ReadSnapshotAsync(client));
+        }
+
+        if (isSelected("restart"))
+        {
+            await Task.WhenAll(cluster.Members.Select(static member => member.Process!.KillAsync()));
+            record(Restart, (await cluster.StartAsync()).TotalMilliseconds);
+        }
+
+        if (isSelected("delete"))
+            await DeleteAsync();
+    }
+
+    private async Task<StoreClient> ConnectAsync() => new(await cluster.GetLeaderAsync(), stop);
+
+    private async Task CountAsync(StoreClient client)
+    {
+        // Each request has another end, so that no server can reuse a count.
+        var end = (long)keys;
+        RangeRequest Next(int limit) => new(All(Prefix)) { RangeEnd = Key(Prefix, end++), Limit = limit, CountOnly = limit == 0 };
+        await MeasureAsync(FirstPage, 9, async _ =>
+            Expect(keys, (await client.Kv.RangeAsync(Next(PageKeys), cancellationToken: stop)).Count));
+        await MeasureAsync(Count, 9, async _ => Expect(keys, (await client.Kv.RangeAsync(Next(0), cancellationToken: stop)).Count));
+        await MeasureAsync(FirstKey, 9, async _ =>
+        {
+            var request = new TxnRequest { Success = { new RequestOp { RequestRange = Next(1) } } };
+            var response = await client.Kv.TxnAsync(request, cancellationToken: stop);
+            Expect(keys, response.Responses[0].ResponseRange.Count);
+        });
+    }
+
+    private async Task ReadSnapshotAsync(StoreClient client)
+    {
+        using var call = new Maintenance.MaintenanceClient(client.Channel).Snapshot(new(), cancellationToken: stop);
+        var bytes = 0L;
+        await foreach (var part in call.ResponseStream.ReadAllAsync(stop))
+            bytes += part.Blob.Length;
+        if (bytes < (long)keys * ValueBytes)
+            throw new InvalidOperationException($"the snapshot has only {bytes} bytes");
+    }
+
+    private async Task DeleteAsync()
+    {
+        using var client = await ConnectAsync();
+        await MeasureAsync("delete all keys", 1, async _ =>
+        {
+            // A server may time out and still apply the delete. It is complete when the keys are gone.
+            await ((Task)client.DeleteAsync(Prefix)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await cluster.WaitUntilCaughtUpAsync(await cluster.GetLeaderAsync());
+        });
+        Expect(0, (await client.ListAsync(Prefix)).Count);
+
+        var (leader, slowest) = (await cluster.GetLeaderAsync(), TimeSpan.Zero);
+        await cluster.PutAsync(leader, TimeSpan.FromMinutes(1));
+        var request = new CompactionRequest { Revision = (await cluster.GetHeaderAsync()).Revision, Physical = true };
+        await MeasureAsync("compact these deletions", 1, async _ =>
+        {
+            var compaction = client.Kv.CompactAsync(request, cancellationToken: stop).ResponseAsync;
+            while (await Task.WhenAny(compaction, Task.Delay(10, stop)) != compaction)
+            {
+                var started = Stopwatch.GetTimestamp();
+                await cluster.PutAsync(leader, TimeSpan.FromMinutes(1));
+                slowest = TimeSpan.FromTicks(Math.Max(slowest.Ticks, Stopwatch.GetElapsedTime(started).Ticks));
+            }
+
+            await compaction;
+        });
+        record(SlowestPut, slowest.TotalMilliseconds);
+    }
+
+    private async Task MeasureAsync(string title, int repetitions, Func<int, Task> run) =>
+        record(title, await cluster.MeasureAsync(repetitions, run));
+}
