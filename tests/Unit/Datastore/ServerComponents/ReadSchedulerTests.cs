@@ -23,7 +23,7 @@ public sealed class ReadSchedulerTests
         async Task<int> ReadAsync(int pairs) => await reads.RunAsync(new DefaultHttpContext(), pairs, static (count, report) =>
         {
             for (var i = 0; i < count; i++)
-                report(1);
+                report.OnPart(1);
             return count;
         });
     }
@@ -42,9 +42,9 @@ public sealed class ReadSchedulerTests
 
         async Task<int> ScanAsync(int seconds) => await reads.RunAsync(new DefaultHttpContext(), seconds, (duration, report) =>
         {
-            report(0);
+            report.OnWork();
             time.Advance(TimeSpan.FromSeconds(duration));
-            report(0);
+            report.OnWork();
             return duration;
         });
     }
