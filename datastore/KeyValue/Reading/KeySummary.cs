@@ -24,7 +24,7 @@ internal sealed class KeySummary
 {
     private const int PendingMin = 256;
 
-    /// <summary>As the end of a range, this means that there is no end. It is also the smallest possible key.</summary>
+    /// <summary>The smallest possible key. As the end of a range, it selects all later keys.</summary>
     private static readonly ByteString Zero = ByteString.CopyFrom(0);
 
     private readonly ByteString[] _starts;

@@ -64,7 +64,8 @@ internal sealed class ServerMetrics
         Counter(
             "etcd_mvcc_txn_total", "Multi-operation transactions executed by this member.",
             static member => member.Node.Store.Operations.Transactions);
-        All.ObserveGauge("etcd_debugging_mvcc_keys_total", "Keys at the current revision.", () => _host.Running?.Node.Store.Summaries.Total?.Keys);
+        All.ObserveGauge(
+            "etcd_debugging_mvcc_keys_total", "Keys at the current revision.", () => _host.Running?.Node.Store.Summaries.Total?.Keys);
         Gauge("etcd_debugging_mvcc_current_revision", "Current revision of the store.", static member => member.Node.Store.Revision);
         Gauge(
             "etcd_debugging_mvcc_compact_revision", "Compacted revision of the store.",

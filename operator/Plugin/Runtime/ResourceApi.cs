@@ -31,13 +31,14 @@ internal sealed class ResourceApi(
         {
             var proxy = await kubectl.ServeAsync(
                 ["proxy", $"--unix-socket={socket}", .. hasServerPath ? ["--append-server-path"] : Array.Empty<string>()], stop);
-            var client = new Kubernetes(new KubernetesClientConfiguration
+            var configuration = new KubernetesClientConfiguration
             {
                 Host = "http://localhost",
                 HttpClientTimeout = TimeSpan.FromSeconds(Console.IsInputRedirected ? 30 : 180), // a person may have to log in
                 FirstMessageHandlerSetup = handler =>
                     (handler.UseProxy, handler.ConnectCallback) = (false, (_, token) => ConnectAsync(socket, token)),
-            });
+            };
+            var client = new Kubernetes(configuration, new RetryAfterHandler());
             return new(kubectl, proxy, folder, client, parsed.GetValue(Flags.Namespace) ?? @namespace, stop);
         }
         catch

@@ -3,7 +3,6 @@
 using System.Diagnostics;
 using Google.Protobuf;
 using Grpc.Net.Client;
-using Raft.Benchmarks.Reports;
 using Raft.Processes;
 using Raft.Protocol.Etcd;
 
@@ -90,7 +89,7 @@ internal sealed class MeasuredCluster(ServerKind kind, DirectoryInfo data, int s
             times.Add(Stopwatch.GetElapsedTime(started).TotalMilliseconds);
         }
 
-        return new Series(times).Median!.Value;
+        return times.Order().ElementAt(repetitions / 2);
     }
 
     public async Task<long> GetStoreBytesAsync() =>

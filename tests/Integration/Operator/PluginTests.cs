@@ -116,7 +116,10 @@ public sealed class PluginTests(ApiServer server) : IAsyncLifetime
     {
         await AddStoreAsync("lost");
 
-        Assert.Matches("kept .* lost +a1 +1 .*01:00:00Z to", (await RunAsync(server.Kubeconfig, "backups lost")).Output);
+        var (code, output, errors) = await RunAsync(server.Kubeconfig, "backups lost");
+
+        Assert.Equal((0, ""), (code, errors));
+        Assert.Matches("kept .* lost +a1 +1 .*01:00:00Z to", output);
     }
 
     [Fact]
