@@ -65,7 +65,7 @@ internal sealed class Watchdog(Leadership leadership, OperatorSettings settings,
         {
             lock (_lock)
             {
-                // The time behind a long reconciliation is no delay of the queue.
+                // Waiting for a long reconciliation does not count as a delay of the queue.
                 var now = time.GetUtcNow();
                 (running.DueAt, running.ChangedAt) = (running.DueAt < now ? now : running.DueAt, running.ChangedAt is null ? null : now);
                 (running.Running, running.Deadline) = (null, null);

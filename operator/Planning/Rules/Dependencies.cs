@@ -25,7 +25,7 @@ internal static class Dependencies
 {
     public static bool Blocks(ClusterView view, Work work) => view.Deferred.Any(step => (BlockedBy(step) & work) != 0);
 
-    /// <summary>Whether there is no StatefulSet whose new pods refuse the data of former clusters.</summary>
+    /// <summary>Whether the StatefulSet is missing, or its new pods would accept the data of former clusters.</summary>
     public static bool LacksStatefulSet(ClusterView view) => view.Observation.StatefulSet is not { } existing
         || (view.Deferred.Any(step => step is Step.UpdateObject { Target: V1StatefulSet }) && !StatefulSetRule.HasFencing(view, existing));
 

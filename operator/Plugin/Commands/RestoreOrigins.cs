@@ -68,7 +68,7 @@ internal sealed class RestoreOrigins(Invocation call, DateTime? time, string? cl
                 : null;
     }
 
-    /// <summary>The log may have grown since a store was listed, so a later time is refused only if there is no log at all.</summary>
+    /// <summary>The log may have grown since a store was listed, so a later time is refused only for backups without a log.</summary>
     private async Task<BackupBootstrapSpec> SelectLostAsync(List<StoredState> states, List<RaftBackupStore> stores)
     {
         var origin = Select(states);
