@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-using Raft.KeyValue.ReleasedLogs;
+using Raft.KeyValue.Leases;
 using Raft.Protocol.V1;
 
 namespace Raft.KeyValue;

@@ -41,8 +41,9 @@ public static class EtcdSnapshotExport
                 (filled, remaining) = (filled + BoltPage.Bytes, remaining - BoltPage.Bytes);
                 if (filled == ChunkBytes || remaining == 0)
                 {
-                    yield return new() { Blob = ByteString.CopyFrom(chunk, 0, filled), RemainingBytes = (ulong)remaining };
-                    filled = 0;
+                    var blob = UnsafeByteOperations.UnsafeWrap(chunk.AsMemory(0, filled));
+                    yield return new() { Blob = blob, RemainingBytes = (ulong)remaining };
+                    (chunk, filled) = (GC.AllocateUninitializedArray<byte>(ChunkBytes), 0);
                 }
             }
         }

@@ -13,10 +13,13 @@ namespace Raft.KeyValue.History;
 /// </remarks>
 /// <param name="bytesMax">The approximate memory budget.</param>
 /// <param name="onRead">Called for each scanned record. It can throw to cancel the export.</param>
-internal sealed class VersionExport(IStateReader reader, long compacted, long bytesMax, Action onRead)
+internal sealed class VersionExport(CommittedReader reader, long compacted, long bytesMax, Action onRead)
 {
     /// <summary>The approximate memory overhead of a buffered key or change, in bytes.</summary>
     private const int EntryBytes = 64;
+
+    /// <summary>The memory for a version with a large value. Its position is enough to find it.</summary>
+    private const int PositionBytes = 24;
 
     private static readonly Comparer<ChangePosition> NewestFirst =
         Comparer<ChangePosition>.Create(static (left, right) => (right.Main, right.Sub).CompareTo((left.Main, left.Sub)));
@@ -26,31 +29,39 @@ internal sealed class VersionExport(IStateReader reader, long compacted, long by
     private IEnumerable<KeyVersion> ReadCompacted()
     {
         var end = new ChangePosition(compacted, 0);
+        using var values = new ValueScan(reader);
         for (ChangePosition start = default; start != end;)
         {
-            (var storeKeys, start) = SelectOldest(start, end);
-            while (storeKeys.TryPop(out var storeKey))
+            (var selected, start) = SelectOldest(start, end);
+            foreach (var (storeKey, position) in selected)
             {
                 onRead();
-                reader.TryGet(storeKey, out var record);
-                yield return ToPut(storeKey[0] == KeyLayout.Current ? record : StoredChange.ReplacedBy(record));
+                yield return storeKey is null ? ToPut(position, values.Load(position)) : LookUp(storeKey);
             }
         }
     }
 
-    /// <summary>Finds the readable versions in a range of positions, and shortens the range until their keys fit into memory.</summary>
-    /// <returns>The keys of the records that contain the versions, oldest first, and the exclusive end of the shortened range.</returns>
-    private (Stack<byte[]> StoreKeys, ChangePosition End) SelectOldest(ChangePosition start, ChangePosition end)
+    private KeyVersion LookUp(byte[] storeKey)
     {
-        var selected = new PriorityQueue<byte[], ChangePosition>(NewestFirst);
+        reader.TryGet(storeKey, out var record);
+        return ToPut(storeKey[0] == KeyLayout.Current ? record : StoredChange.ReplacedBy(record));
+    }
+
+    /// <summary>Finds the readable versions in a range of positions, and shortens the range until their keys fit into memory.</summary>
+    /// <returns>
+    /// The versions, oldest first, and the exclusive end of the shortened range. Each version without a large value comes with the key of
+    /// the record that contains it.
+    /// </returns>
+    private ((byte[]? StoreKey, ChangePosition Position)[] Versions, ChangePosition End) SelectOldest(
+        ChangePosition start, ChangePosition end)
+    {
+        var selected = new PriorityQueue<byte[]?, ChangePosition>(NewestFirst);
         var bytes = 0L;
         Scan([KeyLayout.Current]);
         Scan(KeyLayout.ChangeKey(new(compacted + 1, 0)));
-
-        var storeKeys = new Stack<byte[]>(selected.Count);
-        while (selected.Count > 0)
-            storeKeys.Push(selected.Dequeue());
-        return (storeKeys, end);
+        var versions = selected.UnorderedItems.ToArray();
+        Array.Sort(versions, static (left, right) => NewestFirst.Compare(right.Priority, left.Priority));
+        return (versions, end);
 
         void Scan(byte[] first)
         {
@@ -60,19 +71,24 @@ internal sealed class VersionExport(IStateReader reader, long compacted, long by
                 onRead();
                 var version = first[0] == KeyLayout.Current ? cursor.Value : new StoredChange(cursor.Value).Replaced;
                 if (StoredVersion.Exists(version))
-                    Add(cursor.Key, StoredVersion.PositionOf(version));
+                    Add(cursor.Key, version);
             }
         }
 
-        void Add(ReadOnlySpan<byte> storeKey, ChangePosition position)
+        void Add(ReadOnlySpan<byte> recordKey, ReadOnlySpan<byte> version)
         {
+            var position = StoredVersion.PositionOf(version);
             if (start.IsAfter(position) || !end.IsAfter(position))
                 return;
-            selected.Enqueue(storeKey.ToArray(), position);
-            bytes += storeKey.Length + EntryBytes;
+
+            var storeKey = new StoredPair(StoredVersion.PairOf(version)).IsReference ? null : recordKey.ToArray();
+            selected.Enqueue(storeKey, position);
+            bytes += SizeOf(storeKey);
             while (bytes > bytesMax && selected.Count > 1 && selected.TryDequeue(out var newest, out end))
-                bytes -= newest.Length + EntryBytes;
+                bytes -= SizeOf(newest);
         }
+
+        static int SizeOf(byte[]? storeKey) => storeKey is null ? PositionBytes : storeKey.Length + EntryBytes;
     }
 
     /// <remarks>
@@ -85,6 +101,7 @@ internal sealed class VersionExport(IStateReader reader, long compacted, long by
         var replaced = new Dictionary<ChangePosition, ReadOnlyMemory<byte>>();
         var bytes = 0L;
         using var scan = new ChangeScan(reader);
+        using var values = new ValueScan(reader);
         for (scan.Seek(compacted); scan.HasCurrent || changes.Count > 0;)
         {
             onRead();
@@ -100,9 +117,10 @@ internal sealed class VersionExport(IStateReader reader, long compacted, long by
 
             var change = changes.Dequeue();
             bytes -= change.Record.Length + (2 * EntryBytes);
-            yield return change.IsDelete
-                ? ToTombstone(change)
-                : ToPut(replaced.Remove(change.Position, out var created) ? created : HistoryVersions.LookUp(reader, change));
+            var isKnown = replaced.Remove(change.Position, out var created);
+            yield return change.IsDelete ? ToTombstone(change)
+                : values.Find(change.Position) is { IsEmpty: false } pair ? ToPut(change.Position, pair)
+                : ToPut(isKnown ? created : HistoryVersions.LookUp(reader, change));
         }
     }
 
@@ -111,6 +129,9 @@ internal sealed class VersionExport(IStateReader reader, long compacted, long by
         var (revision, sub) = StoredVersion.PositionOf(version.Span);
         return new(revision, sub, IsTombstone: false, LargeValues.Complete(reader, StoredVersion.PairOf(version)));
     }
+
+    private static KeyVersion ToPut(ChangePosition position, ReadOnlySpan<byte> pair) =>
+        new(position.Main, position.Sub, IsTombstone: false, pair.ToArray());
 
     private static KeyVersion ToTombstone(HistoryChange change)
     {

@@ -34,8 +34,7 @@ internal static class LeaseTable
     {
         if (Find(overlay, id) is null)
             return StoreError.LeaseNotFound;
-        foreach (var key in Keys(overlay, id).ToList())
-            writer.Delete(key);
+        writer.Delete(Keys(overlay, id).ToList());
         overlay.Delete(KeyLayout.LeaseKey(id));
         return null;
     }

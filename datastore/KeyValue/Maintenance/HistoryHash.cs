@@ -16,19 +16,32 @@ namespace Raft.KeyValue.Maintenance;
 /// The hash is a sum so that it is independent of order. Members may read the same key-value pairs in a different order, because a pair can
 /// be the current version on one member and already part of the history on another.
 /// </remarks>
-internal static class HistoryHash
+internal sealed class HistoryHash(CommittedReader reader, long revision, Action<int>? read)
 {
+    /// <summary>The number of large values that are collected, and then read in the order of their storage. They need 12 MiB.</summary>
+    private const int DeferredMax = 1 << 19;
+
+    private readonly List<(long Main, int Sub, long End)> _deferred = [];
+    private ulong _sum;
+    private long _keys;
+
     /// <returns>The hash, and the number of keys that exist at the requested revision.</returns>
-    public static (uint Hash, long Keys) Compute(IStateReader reader, long compacted, long revision, Action<int>? read = null)
+    public static (uint Hash, long Keys) Compute(CommittedReader reader, long compacted, long revision, Action<int>? read = null)
     {
-        var (sum, keys) = (0UL, 0L);
+        var hash = new HistoryHash(reader, revision, read);
+        hash.AddAll(compacted);
+        return ((uint)(hash._sum ^ (hash._sum >> 32)), hash._keys);
+    }
+
+    private void AddAll(long compacted)
+    {
         using var cursor = reader.OpenCursor();
         for (var hasCurrent = cursor.SeekAtOrAfter([KeyLayout.Current]);
             hasCurrent && cursor.Key[0] == KeyLayout.Current;
             hasCurrent = cursor.MoveNext())
         {
             read?.Invoke(cursor.Value.Length);
-            sum += HashOf(reader, read, cursor.Value, long.MaxValue, revision, ref keys);
+            AddVersion(cursor.Value, replacedAt: long.MaxValue);
         }
 
         var first = KeyLayout.ChangeKey(new(Math.Max(0, compacted + 1), 0));
@@ -37,36 +50,55 @@ internal static class HistoryHash
             hasCurrent = cursor.MoveNext())
         {
             read?.Invoke(cursor.Value.Length);
-            sum += HashOf(reader, read, new StoredChange(cursor.Value).Replaced, KeyLayout.PositionOf(cursor.Key).Main, revision, ref keys);
+            AddVersion(new StoredChange(cursor.Value).Replaced, KeyLayout.PositionOf(cursor.Key).Main);
         }
 
-        return ((uint)(sum ^ (sum >> 32)), keys);
+        AddDeferred();
     }
 
     /// <summary>
-    /// Hashes one version. Returns 0 for tombstones and for versions that no reader could see, because they were created after the
-    /// requested revision or were created and replaced within the same revision.
+    /// Ignores tombstones, and versions that no reader could see, because they were created after the requested revision or were created
+    /// and replaced within the same revision.
     /// </summary>
-    private static ulong HashOf(
-        IStateReader reader, Action<int>? read, ReadOnlySpan<byte> version, long replacedAt, long revision, ref long keys)
+    private void AddVersion(ReadOnlySpan<byte> version, long replacedAt)
     {
         if (!StoredVersion.Exists(version))
-            return 0;
-        var pair = StoredVersion.PairOf(version);
-        var stored = new StoredPair(pair);
-        var created = stored.ModRevision;
-        if (created > revision || created == replacedAt)
-            return 0;
-        if (replacedAt > revision)
-            keys++;
-        if (stored.IsReference)
+            return;
+
+        var pair = new StoredPair(StoredVersion.PairOf(version));
+        if (pair.ModRevision > revision || pair.ModRevision == replacedAt)
+            return;
+
+        _keys += replacedAt > revision ? 1 : 0;
+        var end = replacedAt <= revision ? replacedAt : long.MaxValue;
+        if (pair.IsReference)
+            _deferred.Add((pair.ValuePosition.Main, pair.ValuePosition.Sub, end));
+        else
+            AddPair(StoredVersion.PairOf(version), end);
+        if (_deferred.Count == DeferredMax)
+            AddDeferred();
+    }
+
+    private void AddDeferred()
+    {
+        _deferred.Sort();
+        using var values = new ValueScan(reader);
+        foreach (var (main, sub, end) in _deferred)
         {
-            read?.Invoke(stored.ValueLength);
-            pair = LargeValues.Load(reader, stored.ValuePosition).Span;
+            var pair = values.Load(new(main, sub));
+            AddPair(pair, end);
+            read?.Invoke(pair.Length);
         }
-        Span<byte> end = stackalloc byte[sizeof(long)];
-        BinaryPrimitives.WriteInt64LittleEndian(end, replacedAt <= revision ? replacedAt : long.MaxValue);
-        return Mix(Crc32C.Append(Crc32C.Compute(pair), end));
+
+        _deferred.Clear();
+    }
+
+    /// <param name="end">The revision that replaced the pair.</param>
+    private void AddPair(ReadOnlySpan<byte> pair, long end)
+    {
+        Span<byte> encoded = stackalloc byte[sizeof(long)];
+        BinaryPrimitives.WriteInt64LittleEndian(encoded, end);
+        _sum += Mix(Crc32C.Append(Crc32C.Compute(pair), encoded));
     }
 
     /// <summary>Spreads the checksum over 64 bits (finalizer of SplitMix64; Steele, Lea and Flood, OOPSLA 2014).</summary>

@@ -9,7 +9,7 @@ namespace Raft.KeyValue.Ports;
 public interface IOrderedStore : IOrderedReader
 {
     /// <summary>
-    /// The first byte of the keys of large values. They are only looked up, so a store can keep them apart and omit them from cursors.
+    /// The first byte of the keys of large values. A store can keep them apart, and return them only from a value cursor.
     /// </summary>
     const byte ValueKeyspace = (byte)'V';
 
@@ -33,6 +33,9 @@ public interface IOrderedReader : IDisposable
     /// scan has to iterate over all deleted entries that follow its range.
     /// </summary>
     IOrderedCursor OpenCursor(byte[] end) => OpenCursor();
+
+    /// <summary>Opens a cursor for <see cref="IOrderedStore.ValueKeyspace"/>. Whether it returns other keys is unspecified.</summary>
+    IOrderedCursor OpenValueCursor() => OpenCursor();
 }
 
 /// <summary>Iterates over the keys in order. <see cref="Key"/> and <see cref="Value"/> are valid until the cursor moves.</summary>

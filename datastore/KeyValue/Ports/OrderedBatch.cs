@@ -28,10 +28,6 @@ public sealed class OrderedBatch
     /// <summary>Deletes a key. Has no effect if the key does not exist.</summary>
     public void Delete(ReadOnlyMemory<byte> key) => _writes.Add(new(OrderedWriteKind.Delete, key, default));
 
-    /// <summary>Deletes all keys from the start (inclusive) to the end (exclusive).</summary>
-    public void DeleteRange(ReadOnlyMemory<byte> start, ReadOnlyMemory<byte> end) =>
-        _writes.Add(new(OrderedWriteKind.DeleteRange, start, end));
-
     /// <summary>Removes all writes, so that the batch can be reused.</summary>
     public void Clear() => _writes.Clear();
 
@@ -83,11 +79,7 @@ public enum OrderedWriteKind : byte
     Put,
 
     Delete,
-
-    DeleteRange,
 }
 
 /// <summary>A single write in a batch.</summary>
-/// <param name="Key">The key, or the start of a range.</param>
-/// <param name="Value">The value, or the exclusive end of a range.</param>
 public readonly record struct OrderedWrite(OrderedWriteKind Kind, ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> Value);

@@ -22,6 +22,8 @@ internal sealed class CommittedReader(IOrderedReader ordered, IVersionCache? cac
 
     public IForwardCursor OpenCursor(byte[] end) => new Cursor(ordered.OpenCursor(end));
 
+    public IForwardCursor OpenValueCursor() => new Cursor(ordered.OpenValueCursor());
+
     private byte[]? GetCached(IVersionCache cache, ReadOnlySpan<byte> key)
     {
         if (cache.Get(key, revision) is { } cached)

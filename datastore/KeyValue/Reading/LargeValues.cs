@@ -34,8 +34,9 @@ internal static class LargeValues
     {
         Span<byte> key = stackalloc byte[KeyLayout.ChangeLength];
         KeyLayout.WriteChange(key, position, KeyLayout.Values);
-        return reader.TryGet(key, out var pair)
-            ? pair
-            : throw new InvalidDataException($"The value of change {position.Sub} of revision {position.Main} is missing.");
+        return reader.TryGet(key, out var pair) ? pair : throw Missing(position);
     }
+
+    public static InvalidDataException Missing(ChangePosition position) =>
+        new($"The value of change {position.Sub} of revision {position.Main} is missing.");
 }

@@ -103,11 +103,23 @@ public sealed class WriteFootprint
             _total.Bytes = (long)Copies * _limits.ResponseFactor * txn.CalculateSize() * Math.Max(0, RangeOverlap.OfReads(txn) - 1);
             Add(txn);
         }
-        else if (command.LeaseRevoke is { } revoke)
+        else if (command.LeaseRevoke is { } revoke && !FitsWithAnyValues(revoke.ID))
         {
             foreach (var key in LeaseTable.Keys(_reader, revoke.ID).TakeWhile(_ => !IsExceeded))
                 AddReplaced(UnsafeByteOperations.UnsafeWrap(key), ByteString.Empty, isReturned: false);
         }
+    }
+
+    /// <summary>Saves a lookup for each key of a lease. In format 5, only small values count, so their maximum size is a bound.</summary>
+    private bool FitsWithAnyValues(long lease)
+    {
+        if (_summary is null || !_state.SeparatesValues)
+            return false;
+
+        var bound = new WriteFootprint(_reader, _state, _limits, _summary);
+        foreach (var key in LeaseTable.Keys(_reader, lease).TakeWhile(_ => !bound.IsExceeded))
+            bound.AddReplaced(RangeTotals.Of(key.Length, StoredPair.InlineBytesMax), wholeCopies: 0);
+        return !bound.IsExceeded;
     }
 
     /// <summary>Adds the larger branch, because pending writes can still change the result of the comparisons.</summary>
@@ -149,23 +161,26 @@ public sealed class WriteFootprint
         var wholeCopies = (isReturned ? _limits.ResponseFactor : 0) + (isRewritten ? 1 : 0);
         if (_summary is null || end.IsEmpty)
         {
-            AddPairs(
-                key, end, _state.Revision, long.MaxValue, pair => Count(RangeTotals.Of(pair), pair.IsReference ? 0 : pair.ValueLength));
+            AddPairs(key, end, _state.Revision, long.MaxValue, pair =>
+                CountReplaced(RangeTotals.Of(pair), pair.IsReference ? 0 : pair.ValueLength, wholeCopies));
         }
         else if (!IsExceeded)
         {
-            var totals = _summary.Measure(_reader, key, end);
-            var bytes = Count(totals, _state.SeparatesValues ? totals.SmallValueBytes : totals.ValueBytes);
-            _total = (_total.Bytes + bytes, _total.Keys + totals.Keys);
+            AddReplaced(_summary.Measure(_reader, key, end), wholeCopies);
         }
+    }
 
-        // Adds the disk space, and returns the memory.
-        long Count(RangeTotals pairs, long inlineBytes)
-        {
-            _diskBytes += (DiskOverheadBytes * pairs.Keys) + (KeyRepetitions * pairs.KeyBytes) + inlineBytes;
-            return SizeOf(pairs, inlineBytes) + (Copies * KeyRepetitions * pairs.KeyBytes)
-                + (wholeCopies * SizeOf(pairs, pairs.ValueBytes));
-        }
+    private void AddReplaced(RangeTotals pairs, int wholeCopies)
+    {
+        var bytes = CountReplaced(pairs, _state.SeparatesValues ? pairs.SmallValueBytes : pairs.ValueBytes, wholeCopies);
+        _total = (_total.Bytes + bytes, _total.Keys + pairs.Keys);
+    }
+
+    /// <summary>Adds the disk space, and returns the memory.</summary>
+    private long CountReplaced(RangeTotals pairs, long inlineBytes, int wholeCopies)
+    {
+        _diskBytes += (DiskOverheadBytes * pairs.Keys) + (KeyRepetitions * pairs.KeyBytes) + inlineBytes;
+        return SizeOf(pairs, inlineBytes) + (Copies * KeyRepetitions * pairs.KeyBytes) + (wholeCopies * SizeOf(pairs, pairs.ValueBytes));
     }
 
     private void AddReturned(RangeRequest request)

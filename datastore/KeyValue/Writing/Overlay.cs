@@ -40,6 +40,11 @@ internal sealed class Overlay : IStateReader
     /// <summary>The number of writes that have already been sorted into runs.</summary>
     private int _sorted;
 
+    private bool _isDeferring;
+
+    /// <summary>The number of first writes that <see cref="_indices"/> lacks, and a bit for each of their keyspaces.</summary>
+    private (int Count, UInt128 Keyspaces) _deferred;
+
     public bool IsEmpty => _writes.Count == 0;
 
     /// <summary>How much this transaction changes the total <see cref="Layout.RecordSize"/> of the keys and their history.</summary>
@@ -80,17 +85,24 @@ internal sealed class Overlay : IStateReader
         _writes.Clear();
         _indices.Clear();
         _runs.Clear();
-        (_committed, _sorted, LoadedValueBytes) = (committed, 0, 0);
+        (_committed, _sorted, LoadedValueBytes, _isDeferring, _deferred) = (committed, 0, 0, false, default);
     }
 
     /// <summary>Sets a key. The caller must not modify the key and value buffers afterwards.</summary>
     public void Put(ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value) => Add(new(OrderedWriteKind.Put, key, value));
 
-    /// <summary>Reserves capacity for the given number of writes, to avoid copying the tables repeatedly as they grow.</summary>
-    public void Reserve(int writes)
+    /// <summary>
+    /// Performs many writes to distinct keys, without reads between them. If they are the first writes, they enter the hash table only when
+    /// their keyspaces are used again. That is rare, and filling the table takes a third of the time of a large delete.
+    /// </summary>
+    public void WriteDistinct(int expectedWrites, Action write)
     {
-        _writes.EnsureCapacity(_writes.Count + writes);
-        _indices.EnsureCapacity(_indices.Count + writes);
+        _writes.EnsureCapacity(_writes.Count + expectedWrites);
+        _isDeferring = IsEmpty;
+        if (!_isDeferring)
+            _indices.EnsureCapacity(_indices.Count + expectedWrites);
+        write();
+        _isDeferring = false;
     }
 
     public void Delete(ReadOnlyMemory<byte> key) => Add(new(OrderedWriteKind.Delete, key, default));
@@ -98,6 +110,7 @@ internal sealed class Overlay : IStateReader
     public bool TryGet(ReadOnlySpan<byte> key, out ReadOnlyMemory<byte> value)
     {
         Steps++;
+        IndexDeferred(key[0]);
         var indices = _indices.GetAlternateLookup<ReadOnlySpan<byte>>();
         if (indices.TryGetValue(key, out var index))
         {
@@ -126,8 +139,27 @@ internal sealed class Overlay : IStateReader
         return new OverlayCursor(this, _writes, [.. _runs], below);
     }
 
+    private void IndexDeferred(byte keyspace)
+    {
+        if (_deferred.Count == 0 || (_deferred.Keyspaces & (UInt128.One << keyspace)) == 0)
+            return;
+
+        _indices.EnsureCapacity(_writes.Count);
+        for (var index = 0; index < _deferred.Count; index++)
+            _indices[_writes[index].Key] = index;
+        _deferred = default;
+    }
+
     private void Add(OrderedWrite write)
     {
+        if (_isDeferring)
+        {
+            _writes.Add(write);
+            _deferred = (_writes.Count, _deferred.Keyspaces | (UInt128.One << write.Key.Span[0]));
+            return;
+        }
+
+        IndexDeferred(write.Key.Span[0]);
         ref var index = ref CollectionsMarshal.GetValueRefOrAddDefault(_indices, write.Key, out var exists);
         if (exists && index != Absent)
         {

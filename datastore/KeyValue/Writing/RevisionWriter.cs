@@ -13,7 +13,7 @@ namespace Raft.KeyValue.Writing;
 /// </summary>
 internal sealed class RevisionWriter(Overlay overlay, ByteArena arena, List<StoreEvent> events, long revision, StoreState state)
 {
-    /// <summary>The number of deletes above which overlay capacity is reserved in advance.</summary>
+    /// <summary>The number of deletes above which they are written in bulk.</summary>
     private const int ManyDeletes = 1_000;
 
     /// <summary>The number of writes per deleted key: the removal, the tombstone and the history record.</summary>
@@ -49,23 +49,15 @@ internal sealed class RevisionWriter(Overlay overlay, ByteArena arena, List<Stor
     }
 
     /// <summary>Deletes a range. Returns the deleted key-value pairs in key order.</summary>
-    public List<ReadOnlyMemory<byte>> Delete(ByteString key, ByteString end)
-    {
-        var changes = FindExisting(new KeyRange(key, end));
-        if (changes.Count > ManyDeletes)
-        {
-            overlay.Reserve(WritesPerDelete * changes.Count);
-            events.EnsureCapacity(events.Count + changes.Count);
-        }
+    public List<ReadOnlyMemory<byte>> Delete(ByteString key, ByteString end) => WriteTombstones(FindExisting(new KeyRange(key, end)));
 
-        return changes.ConvertAll(WriteTombstone);
-    }
-
-    /// <summary>Deletes a key. Has no effect if the key does not exist.</summary>
-    public void Delete(ReadOnlySpan<byte> key)
+    /// <summary>Deletes distinct keys. Skips those that do not exist.</summary>
+    public void Delete(IEnumerable<byte[]> keys)
     {
-        if (PairLookup.TryGetIn(overlay, KeyLayout.Current, key, out var version) && StoredVersion.Exists(version.Span))
-            WriteTombstone(CreateChange(key, version.Span));
+        var changes = new List<Memory<byte>>();
+        foreach (var key in keys)
+            AddIfExists(changes, key);
+        WriteTombstones(changes);
     }
 
     /// <summary>
@@ -83,6 +75,23 @@ internal sealed class RevisionWriter(Overlay overlay, ByteArena arena, List<Stor
         _changes = sub;
         var change = CreateChange(pair.Key, replaced.Span);
         Write(isTombstone ? Event.Types.EventType.Delete : Event.Types.EventType.Put, pair.Key, version, change, default);
+    }
+
+    private List<ReadOnlyMemory<byte>> WriteTombstones(List<Memory<byte>> changes)
+    {
+        if (changes.Count <= ManyDeletes)
+            return changes.ConvertAll(WriteTombstone);
+
+        List<ReadOnlyMemory<byte>> deleted = [];
+        events.EnsureCapacity(events.Count + changes.Count);
+        overlay.WriteDistinct(WritesPerDelete * changes.Count, () => deleted = changes.ConvertAll(WriteTombstone));
+        return deleted;
+    }
+
+    private void AddIfExists(List<Memory<byte>> changes, ReadOnlySpan<byte> key)
+    {
+        if (PairLookup.TryGetIn(overlay, KeyLayout.Current, key, out var version) && StoredVersion.Exists(version.Span))
+            changes.Add(CreateChange(key, version.Span));
     }
 
     /// <summary>Replaces the version in a history record with a tombstone. Returns the deleted key-value pair.</summary>
@@ -119,8 +128,7 @@ internal sealed class RevisionWriter(Overlay overlay, ByteArena arena, List<Stor
         var changes = new List<Memory<byte>>();
         if (range.IsSingleKey)
         {
-            if (PairLookup.TryGetIn(overlay, KeyLayout.Current, range.First, out var version) && StoredVersion.Exists(version.Span))
-                changes.Add(CreateChange(range.First, version.Span));
+            AddIfExists(changes, range.First);
             return changes;
         }
 

@@ -61,8 +61,19 @@ internal sealed class CorruptionCheck(Node.Node node, StateHashing hashing, Peer
             return;
         }
 
+        // The peers have usually reached this member's revision, so it can hash while they do.
+        using var unneeded = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        var (range, ownHashes) = (StateHashing.GetRange(view), new Dictionary<HashRange, uint>());
+        var ownHash = hashing.HashAsync(view, range, isThrottled: false, unneeded.Token);
         var responses = await RequestHashesAsync(view, linearizable: false, StartTimeout, cancellation);
-        var comparisons = await CompareAsync(view, responses, isThrottled: false, cancellation);
+        if (responses.Any(response => range.Intersect(GetRange(response)) == range))
+        {
+            ownHashes.Add(range, await ownHash);
+        }
+
+        await unneeded.CancelAsync();
+        await ((Task)ownHash).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        var comparisons = await CompareAsync(view, responses, ownHashes, isThrottled: false, cancellation);
         var differences = Describe(comparisons);
         if (!CorruptionVerdict.CanServe(comparisons))
         {
@@ -128,7 +139,7 @@ internal sealed class CorruptionCheck(Node.Node node, StateHashing hashing, Peer
         var impossible = responses
             .Where(response => CorruptionVerdict.IsImpossible(before, after, GetRange(response), response.Linearizable))
             .ToList();
-        var comparisons = await CompareAsync(view, [.. responses.Except(impossible)], isThrottled: true, stop);
+        var comparisons = await CompareAsync(view, [.. responses.Except(impossible)], ownHashes: [], isThrottled: true, stop);
         List<ulong> corrupt =
         [
             .. impossible.Select(static response => response.MemberId),
@@ -199,10 +210,11 @@ internal sealed class CorruptionCheck(Node.Node node, StateHashing hashing, Peer
     /// <summary>
     /// Computes this member's hash for the revision range in each response. Usually all ranges are equal, so only one hash is computed.
     /// </summary>
+    /// <param name="ownHashes">The hashes that have already been computed.</param>
     private async Task<IReadOnlyList<HashComparison>> CompareAsync(
-        StoreView view, IReadOnlyList<StateHashResponse> responses, bool isThrottled, CancellationToken cancellation)
+        StoreView view, IReadOnlyList<StateHashResponse> responses, Dictionary<HashRange, uint> ownHashes, bool isThrottled,
+        CancellationToken cancellation)
     {
-        var ownHashes = new Dictionary<HashRange, uint>();
         var comparisons = new List<HashComparison>();
         foreach (var response in responses)
         {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using System.Diagnostics;
+using Raft.Consensus;
 using Raft.KeyValue;
 using Raft.Node;
 using Raft.Protocol.V1;
@@ -33,12 +34,15 @@ internal sealed class StateHashing(Node.Node node, StoreDamage damage) : IDispos
         using var view = node.Store.OpenView();
         var range = GetRange(view);
         var common = range.Intersect(new HashRange(request.Revision, request.CompactRevision));
+
+        // Without a leader, there are few requests to protect, and the cluster may be waiting for the member that asks.
+        var isThrottled = node.Status.Consensus.Leader != MemberId.None;
         return new StateHashResponse
         {
             Revision = range.Revision,
             CompactRevision = range.CompactedRevision,
             Linearizable = isCurrent,
-            Hash = common.IsEmpty ? 0 : await HashAsync(view, common, isThrottled: true, cancellation),
+            Hash = common.IsEmpty ? 0 : await HashAsync(view, common, isThrottled, cancellation),
         };
     }
 

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-using System.Buffers;
 using Google.Protobuf;
 using Grpc.Core;
 using Raft.Protocol.Etcd;
@@ -22,9 +21,9 @@ internal sealed record WatchFrame(WatchResponse Head, IReadOnlyList<ReadOnlyMemo
     public int CalculateSize()
     {
         var bytes = Head.CalculateSize();
-        foreach (var field in Events)
+        for (var i = 0; i < Events.Count; i++)
         {
-            bytes += field.Length;
+            bytes += Events[i].Length;
         }
 
         return bytes;
@@ -32,13 +31,20 @@ internal sealed record WatchFrame(WatchResponse Head, IReadOnlyList<ReadOnlyMemo
 
     private void Write(SerializationContext context)
     {
-        context.SetPayloadLength(CalculateSize());
+        var bytes = CalculateSize();
+        context.SetPayloadLength(bytes);
+
+        // Ask for the memory once, because each request takes a lock of the HTTP/2 stream.
         var writer = context.GetBufferWriter();
-        Head.WriteTo(writer);
-        foreach (var field in Events)
+        var rest = writer.GetSpan(bytes)[..bytes];
+        for (var i = Events.Count - 1; i >= 0; i--)
         {
-            writer.Write(field.Span);
+            Events[i].Span.CopyTo(rest[^Events[i].Length..]);
+            rest = rest[..^Events[i].Length];
         }
+
+        Head.WriteTo(rest);
+        writer.Advance(bytes);
 
         context.Complete();
     }

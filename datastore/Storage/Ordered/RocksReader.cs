@@ -27,11 +27,15 @@ internal sealed class RocksView : IOrderedReader
 
     public IOrderedCursor OpenCursor() => OpenCursor(end: null);
 
-    public IOrderedCursor OpenCursor(byte[]? end)
+    public IOrderedCursor OpenCursor(byte[]? end) => Open(end, family: null);
+
+    public IOrderedCursor OpenValueCursor() => Open(end: null, _generation.Database.ValueFamily);
+
+    private RocksCursor Open(byte[]? end, nint? family)
     {
         ObjectDisposedException.ThrowIf(_disposed != 0, this);
         return _generation.TryAcquire()
-            ? new RocksCursor(_generation, _snapshot, end)
+            ? new RocksCursor(_generation, _snapshot, end, family)
             : throw new ObjectDisposedException(nameof(RocksView));
     }
 
@@ -64,11 +68,13 @@ internal sealed unsafe class RocksCursor : IOrderedCursor
     /// <param name="generation">The database. The caller has acquired a reference, which the cursor releases when it is disposed.</param>
     /// <param name="snapshot">The snapshot to read, or null for the latest state.</param>
     /// <param name="end">The exclusive upper bound, or null if there is none.</param>
-    public RocksCursor(Generation generation, RocksSnapshot? snapshot, byte[]? end)
+    /// <param name="family">The column family of an unbounded cursor, or null for the default one.</param>
+    public RocksCursor(Generation generation, RocksSnapshot? snapshot, byte[]? end, nint? family = null)
     {
         _generation = generation;
         _bound = end is null ? null : new BoundedReadOptions(snapshot, end);
-        _handle = _bound is null ? generation.Database.OpenIterator(snapshot) : generation.Database.OpenIterator(_bound);
+        var database = generation.Database;
+        _handle = _bound is null ? database.OpenIterator(snapshot, family ?? database.DefaultFamily) : database.OpenIterator(_bound);
     }
 
     public long SkippedEntries => PerformanceCounters.SkippedEntries - _skippedBefore;

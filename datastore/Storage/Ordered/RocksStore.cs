@@ -150,6 +150,12 @@ public sealed class RocksStore : IStateStore, ISnapshotReceiver
 
     public IOrderedCursor OpenCursor(byte[] end) => new RocksCursor(Acquire(), snapshot: null, end);
 
+    public IOrderedCursor OpenValueCursor()
+    {
+        var generation = Acquire();
+        return new RocksCursor(generation, snapshot: null, end: null, generation.Database.ValueFamily);
+    }
+
     public IOrderedReader OpenView() => new RocksView(Acquire());
 
     public void Write(OrderedBatch batch)
@@ -355,17 +361,13 @@ public sealed class RocksStore : IStateStore, ISnapshotReceiver
     private void Add(OrderedWriteKind kind, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
     {
         var family = _current.FindFamily(key) ?? _current.Database.CreateValueFamily(_settings.Values);
-        switch (kind)
+        if (kind == OrderedWriteKind.Put)
         {
-            case OrderedWriteKind.Put:
-                _batch.Put(family, key, value);
-                break;
-            case OrderedWriteKind.Delete:
-                _batch.Delete(family, key);
-                break;
-            case OrderedWriteKind.DeleteRange when key.SequenceCompareTo(value) < 0:
-                _batch.DeleteRange(key, value);
-                break;
+            _batch.Put(family, key, value);
+        }
+        else
+        {
+            _batch.Delete(family, key);
         }
     }
 

@@ -173,10 +173,6 @@ internal static unsafe partial class NativeRocks
     [SuppressGCTransition]
     internal static partial void BatchDelete(nint batch, nint family, byte* key, nuint keyBytes);
 
-    [LibraryImport(Library, EntryPoint = "rocksdb_writebatch_delete_range")]
-    [SuppressGCTransition]
-    internal static partial void BatchDeleteRange(nint batch, byte* from, nuint fromBytes, byte* until, nuint untilBytes);
-
     // Per-thread counters
     [LibraryImport(Library, EntryPoint = "rocksdb_perfcontext_create")]
     internal static partial nint CreatePerformanceContext();
@@ -218,8 +214,8 @@ internal static unsafe partial class NativeRocks
     [LibraryImport(Library, EntryPoint = "rocksdb_pinnableslice_destroy")]
     internal static partial void Unpin(nint pinned);
 
-    [LibraryImport(Library, EntryPoint = "rocksdb_create_iterator")]
-    internal static partial nint CreateIterator(nint database, nint options);
+    [LibraryImport(Library, EntryPoint = "rocksdb_create_iterator_cf")]
+    internal static partial nint CreateIterator(nint database, nint options, nint family);
 
     [LibraryImport(Library, EntryPoint = "rocksdb_iter_destroy")]
     internal static partial void DestroyIterator(nint iterator);

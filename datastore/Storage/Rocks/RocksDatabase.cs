@@ -185,10 +185,11 @@ internal sealed unsafe class RocksDatabase : IDisposable
     /// <summary>
     /// Creates an iterator over the latest state or over a snapshot. The iterator remains valid after the snapshot has been released.
     /// </summary>
-    public nint OpenIterator(RocksSnapshot? snapshot) => NativeRocks.CreateIterator(_handle, snapshot?.Options ?? ReadOptions);
+    public nint OpenIterator(RocksSnapshot? snapshot, nint family) =>
+        NativeRocks.CreateIterator(_handle, snapshot?.Options ?? ReadOptions, family);
 
     /// <summary>Creates an iterator with an upper bound. Destroy the iterator before disposing of the options.</summary>
-    public nint OpenIterator(BoundedReadOptions options) => NativeRocks.CreateIterator(_handle, options.Handle);
+    public nint OpenIterator(BoundedReadOptions options) => NativeRocks.CreateIterator(_handle, options.Handle, DefaultFamily);
 
     public RocksSnapshot CreateSnapshot() => new(_handle);
 

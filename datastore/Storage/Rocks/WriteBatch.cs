@@ -25,14 +25,5 @@ internal sealed unsafe class WriteBatch : IDisposable
         }
     }
 
-    /// <summary>Deletes the keys from <paramref name="from"/> (inclusive) to <paramref name="until"/> (exclusive).</summary>
-    public void DeleteRange(ReadOnlySpan<byte> from, ReadOnlySpan<byte> until)
-    {
-        fixed (byte* fromPointer = from, untilPointer = until)
-        {
-            NativeRocks.BatchDeleteRange(Handle, fromPointer, (nuint)from.Length, untilPointer, (nuint)until.Length);
-        }
-    }
-
     public void Dispose() => NativeRocks.DestroyBatch(Handle);
 }

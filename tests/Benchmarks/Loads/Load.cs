@@ -22,11 +22,6 @@ internal sealed record Load(string Name, string Title, int Clients, Func<int, Re
     /// <summary>Whether the table of targets refers to this workload, which then runs in several rounds.</summary>
     public bool HasTarget { get; init; }
 
-    /// <summary>
-    /// Whether a request covers many keys but has a small result. These workloads are skipped for the no-op (ceiling) server.
-    /// </summary>
-    public bool IsScan { get; init; }
-
     /// <summary>The number of keys after the selected key that a request also accesses.</summary>
     public int KeysBehind { get; init; }
 

@@ -15,7 +15,6 @@ internal static class LoadList
     public const string CeilingLoad = "get-serializable-1000";
 
     public const int PreparationRequests = 20_000;
-    private const int ScanClients = 4;
 
     private const long BeyondAllKeys = 500_000_000;
 
@@ -25,7 +24,6 @@ internal static class LoadList
     private static readonly Load[] All =
     [
         WithTarget(Gets(64)), WithTarget(Gets(1000)), WithTarget(SerializableGets(1000)),
-        WithTarget(Of("count", "count all keys, uncached", ScanClients, _ => [Count()])) with { IsScan = true },
         WithTarget(Of("range", $"range of {KeySpace.RangeKeys} keys", 16, _ => [Range()])) with { KeysBehind = KeySpace.RangeKeys },
         WithTarget(Puts(1)), WithTarget(Puts(64)), WithTarget(Puts(1000)),
         Of("mix", "90% gets, 10% puts", 256, number => [Put(number), .. Enumerable.Repeat(Get(isSerializable: false), 9)]),
@@ -58,12 +56,6 @@ internal static class LoadList
 
     private static Load SerializableGets(int clients) =>
         Of("get-serializable", "get, serializable", clients, _ => [Get(isSerializable: true)]);
-
-    /// <summary>The end of the range varies, so that the server cannot reuse a count.</summary>
-    private static RequestTemplate Count() => new(
-        Paths.Range,
-        new RangeRequest { Key = ByteString.CopyFrom(0), RangeEnd = RequestTemplate.Key(BeyondAllKeys), CountOnly = true },
-        responseBytesMin: 8);
 
     private static RequestTemplate Put(int client) => new(Paths.Put, PutOf(client), responseBytesMin: 8);
 

@@ -7,7 +7,7 @@ using Raft.Benchmarks.Store;
 namespace Raft.Benchmarks.Parts;
 
 /// <summary>Compares how the time of operations on many keys grows with ten times the keys.</summary>
-/// <param name="only">The groups of operations to run (counts, pages, snapshot, restart, delete), or null for all.</param>
+/// <param name="only">The groups of operations to run (counts, pages, snapshot, revoke, restart, delete), or null for all.</param>
 internal sealed class GrowthPart(BenchmarkPlan plan, string[]? only, CancellationToken stop)
 {
     public const int DefaultKeys = 1_000_000;
@@ -44,7 +44,8 @@ internal sealed class GrowthPart(BenchmarkPlan plan, string[]? only, Cancellatio
 
             Each size runs on a new cluster, with values of {GrowthRound.ValueBytes} B that are put in random order. Growth is this server's
             time for the larger size, divided by its time for the smaller one. Requests go to the leader. No count can be reused. Its time
-            is the median of nine repetitions. A restart follows kill -9, and lasts until the first acknowledged write.
+            is the median of nine repetitions. A restart follows kill -9, and lasts until the first acknowledged write. A list of
+            all pages has no result if it takes more than {GrowthRound.ListSecondsMax} s.
             """;
         return new([.. titles.SelectMany(GetTargets)], text, HasFailures: false);
     }
@@ -56,6 +57,7 @@ internal sealed class GrowthPart(BenchmarkPlan plan, string[]? only, Cancellatio
             GrowthRound.FirstPage or GrowthRound.Count or GrowthRound.FirstKey => [Ratio(0.1, plan.Keys), Grows(2)],
             GrowthRound.Snapshot => [Ratio(2, _few), Ratio(2, plan.Keys), Grows(13)],
             GrowthRound.Restart => [Ratio(1, _few), Ratio(1, plan.Keys)],
+            GrowthRound.Revoke => [Ratio(0.8, _few), Ratio(0.8, plan.Keys)],
             GrowthRound.SlowestPut => [TargetRow.AtMost(100, title, Of(ServerKind.Raft, plan.Keys, title), "#,0 ms")],
             _ => [Grows(13)],
         };

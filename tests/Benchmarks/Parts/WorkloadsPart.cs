@@ -20,7 +20,7 @@ internal sealed class WorkloadsPart(BenchmarkPlan plan, CancellationToken stop)
         // Skip the remaining stages for the newer etcd, to limit the total duration.
         foreach (var kind in plan.Alternate(defaultRounds: 1).Where(static kind => kind.Name != ServerKind.NewerEtcd))
         {
-            var others = plan.Loads.Where(load => !HasTarget(kind, load) && (kind.IsDurable || !load.IsScan));
+            var others = plan.Loads.Where(load => !HasTarget(kind, load));
             await MeasureLoadsAsync(kind, [.. others.Select(static load => load with { Seconds = Load.ShortSeconds })]);
             if (kind.IsDurable && plan.LeaderKills > 0)
                 await MeasureFailuresAsync(kind);

@@ -18,7 +18,6 @@ internal static class RatioPlot
     {
         // Omit the scans: their ratios depend on the number of keys and could dwarf the other bars.
         var bars = plan.Loads
-            .Where(static load => !load.IsScan)
             .Select(load => (load, Ratio: results.RatioTo(ServerKind.Etcd, load.Name, static one => one.PerSecond).Median))
             .Where(static bar => bar.Ratio is not null).ToList();
         var longest = Math.Ceiling(bars.Select(static bar => bar.Ratio!.Value).DefaultIfEmpty(1).Max());

@@ -18,7 +18,11 @@ internal sealed class GrowthRound(MeasuredCluster cluster, int keys, Action<stri
     public const string Restart = "restart of all members";
     public const string Snapshot = "snapshot";
     public const string SlowestPut = "slowest other put during that compaction";
+    public const string Revoke = "revoke a lease with 10,000 further keys";
+    public const string AllPages = "all pages of 500 keys";
     public const int ValueBytes = 1024;
+
+    public const int ListSecondsMax = 45;
 
     private const string Prefix = "many/";
 
@@ -30,9 +34,11 @@ internal sealed class GrowthRound(MeasuredCluster cluster, int keys, Action<stri
             if (isSelected("counts"))
                 await CountAsync(client);
             if (isSelected("pages"))
-                await MeasureAsync("all pages of 500 keys", 1, async _ => Expect(keys, (await client.ListAsync(Prefix)).Count));
+                await ListAsync();
             if (isSelected("snapshot"))
                 await MeasureAsync(Snapshot, 1, _ => ReadSnapshotAsync(client));
+            if (isSelected("revoke"))
+                await RevokeAsync(client);
         }
 
         if (isSelected("restart"))
@@ -61,6 +67,36 @@ internal sealed class GrowthRound(MeasuredCluster cluster, int keys, Action<stri
             var response = await client.Kv.TxnAsync(request, cancellationToken: stop);
             Expect(keys, response.Responses[0].ResponseRange.Count);
         });
+    }
+
+    /// <summary>Records nothing if the list is too slow. etcd would need six minutes for a million keys.</summary>
+    private async Task ListAsync()
+    {
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        using var client = new StoreClient(await cluster.GetLeaderAsync(), limit.Token);
+        limit.CancelAfter(TimeSpan.FromSeconds(ListSecondsMax));
+        try
+        {
+            await MeasureAsync(AllPages, 1, async _ => Expect(keys, (await client.ListAsync(Prefix)).Count));
+        }
+        catch (RpcException) when (limit.IsCancellationRequested)
+        {
+            stop.ThrowIfCancellationRequested();
+        }
+    }
+
+    private async Task RevokeAsync(StoreClient client)
+    {
+        const int Leases = 3;
+        for (var lease = 1; lease <= Leases; lease++)
+        {
+            await client.Leases.LeaseGrantAsync(new() { ID = lease, TTL = 600 }, cancellationToken: stop);
+            await client.PutAsync($"leased/{lease}/", 10_000, ValueBytes, lease);
+        }
+
+        await MeasureAsync(Revoke, Leases, async repetition =>
+            await client.Leases.LeaseRevokeAsync(new() { ID = repetition + 1 }, cancellationToken: stop));
+        Expect(0, (await client.ListAsync("leased/")).Count);
     }
 
     private async Task ReadSnapshotAsync(StoreClient client)

@@ -3,7 +3,6 @@
 using System.Diagnostics;
 using Google.Protobuf;
 using Raft.Benchmarks.Servers;
-using Raft.Protocol.Etcd;
 using static Raft.Benchmarks.Store.StoreClient;
 
 namespace Raft.Benchmarks.Store;
@@ -37,22 +36,11 @@ internal sealed class StoreRound(MeasuredCluster cluster, StoreClient client, in
         await client.PutAsync(Prefix, keys, ValueBytes);
         var old = (await cluster.GetHeaderAsync()).Revision;
         await MeasureAsync($"overwrite {keys:N0} x 4 KiB in transactions", 0.6, 1, _ => client.PutAsync(Prefix, keys, ValueBytes));
-        await MeasureAsync("count these keys, uncached", 1, 9, async repetition =>
-        {
-            var request = new RangeRequest(All(Prefix)) { CountOnly = true, RangeEnd = Key(Prefix, keys + repetition) };
-            Expect(keys, (await client.Kv.RangeAsync(request, cancellationToken: stop)).Count);
-        });
         await MeasureAsync("list only their keys", 0.25, 5, async _ =>
             Expect(keys, (await client.Kv.RangeAsync(new(All(Prefix)) { KeysOnly = true }, cancellationToken: stop)).Kvs.Count));
         await MeasureAsync($"list them in pages of {PageKeys}", 0.7, 3, async _ => Expect(keys, (await client.ListAsync(Prefix)).Count));
         await MeasureAsync("the same at an old revision", 0.7, 3, async _ => Expect(keys, (await client.ListAsync(Prefix, old)).Count));
         await MeasureAsync("delete them", 1, 1, async _ => Expect(keys, await client.DeleteAsync(Prefix)));
-
-        var lease = await GrantAsync();
-        await client.PutAsync("leased/", keys / 4, 1024, lease);
-        await MeasureAsync($"revoke a lease with {keys / 4:N0} x 1 KiB", 1, 1, async _ =>
-            await client.Leases.LeaseRevokeAsync(new() { ID = lease }, cancellationToken: stop));
-        Expect(0, (await client.ListAsync("leased/")).Count);
     }
 
     public async Task LockAsync()

@@ -45,21 +45,9 @@ public sealed class InMemoryOrderedStore : IOrderedStore
         foreach (var write in batch.Writes)
         {
             var entry = new Entry(write.Key.ToArray(), write.Value.ToArray());
-            switch (write.Kind)
-            {
-                case OrderedWriteKind.Put:
-                    entries.Remove(entry);
-                    entries.Add(entry);
-                    break;
-                case OrderedWriteKind.Delete:
-                    entries.Remove(entry);
-                    break;
-                case OrderedWriteKind.DeleteRange:
-                    RemoveRange(entries, entry.Key, end: entry.Value);
-                    break;
-                default:
-                    throw new ArgumentException($"The batch contains a write of unknown kind {write.Kind}.", nameof(batch));
-            }
+            entries.Remove(entry);
+            if (write.Kind == OrderedWriteKind.Put)
+                entries.Add(entry);
         }
 
         _entries = entries.ToImmutable();
@@ -67,17 +55,6 @@ public sealed class InMemoryOrderedStore : IOrderedStore
 
     public void Dispose()
     {
-    }
-
-    private static void RemoveRange(ImmutableSortedSet<Entry>.Builder entries, byte[] start, byte[] end)
-    {
-        var cursor = new Cursor(entries.ToImmutable());
-        for (var hasCurrent = cursor.SeekAtOrAfter(start);
-            hasCurrent && cursor.Key.SequenceCompareTo(end) < 0;
-            hasCurrent = cursor.MoveNext())
-        {
-            entries.Remove(new Entry(cursor.Key.ToArray(), []));
-        }
     }
 
     private readonly record struct Entry(byte[] Key, byte[] Value);

@@ -37,18 +37,10 @@ internal static class StateMutations
         var batch = new OrderedBatch();
         foreach (var write in writes)
         {
-            switch (write.Kind)
-            {
-                case OrderedWriteKind.Put:
-                    batch.Put(write.Key, write.Value);
-                    break;
-                case OrderedWriteKind.Delete:
-                    batch.Delete(write.Key);
-                    break;
-                default:
-                    batch.DeleteRange(write.Key, write.Value);
-                    break;
-            }
+            if (write.Kind == OrderedWriteKind.Put)
+                batch.Put(write.Key, write.Value);
+            else
+                batch.Delete(write.Key);
         }
 
         return batch;
@@ -122,7 +114,9 @@ internal static class StateMutations
         {
             var content = ((SimulatedStore.Snapshot)snapshot).Content;
             var batch = new OrderedBatch();
-            batch.DeleteRange(new byte[] { 0 }, new byte[] { 255 });
+            using var old = Real.OpenCursor();
+            for (var hasCurrent = old.SeekAtOrAfter([]); hasCurrent; hasCurrent = old.MoveNext())
+                batch.Delete(old.Key.ToArray());
             foreach (var (key, value) in content.Content)
                 batch.Put(key, value);
             Real.Replace(batch);

@@ -147,20 +147,25 @@ public sealed class KeySummariesTests : IDisposable
     }
 
     [Theory]
-    [InlineData(Protocol.ClusterVersion.Initial)]
-    [InlineData(Protocol.ClusterVersion.Latest)]
-    public void A_delete_is_admitted_exactly_as_by_a_scan(uint version)
+    [InlineData(Protocol.ClusterVersion.Initial, false)]
+    [InlineData(Protocol.ClusterVersion.Initial, true)]
+    [InlineData(Protocol.ClusterVersion.Latest, false)]
+    [InlineData(Protocol.ClusterVersion.Latest, true)]
+    public void A_delete_is_admitted_exactly_as_by_a_scan(uint version, bool isRevocation)
     {
         using var store = new ConcurrentStore(_disk);
         var upgrade = store.Begin();
         upgrade.UpgradeFormat(version);
         store.Commit(upgrade);
-        var puts = Enumerable.Range(0, 2_000).Select(i => new PutRequest { Key = Bytes($"k{i}"), Value = Bytes(new string('v', i % 900)) });
-        Commit(store, [.. puts]);
+        var puts = Enumerable.Range(0, 2_000)
+            .Select(i => new PutRequest { Key = Bytes($"k{i}"), Value = Bytes(new string('v', i % 900)), Lease = 7 });
+        Commit(store, [new LeaseGrantRequest { ID = 7, TTL = 60 }, .. puts]);
         store.Summaries.Refine(static () => { });
         using var summarized = store.OpenView();
         using var scanned = new KeyValueStore(_disk).OpenView();
-        var delete = Command(new DeleteRangeRequest { Key = Bytes("k1"), RangeEnd = Bytes("k8"), PrevKv = true });
+        var delete = Command(isRevocation
+            ? new LeaseRevokeRequest { ID = 7 }
+            : new DeleteRangeRequest { Key = Bytes("k1"), RangeEnd = Bytes("k8"), PrevKv = true });
 
         var limits = Enumerable.Range(1, 100)
             .SelectMany(n => new WriteLimits[] { new(n * 100_000L), new(long.MaxValue, DiskBytes: n * 10_000L) });
@@ -168,6 +173,19 @@ public sealed class KeySummariesTests : IDisposable
 
         Assert.All(errors, pair => Assert.Equal(pair.Item1?.Message, pair.Item2?.Message));
         Assert.InRange(errors.Count(pair => pair.Item1 is null), 2, errors.Count - 2);
+    }
+
+    [Fact]
+    public void Commands_in_the_same_batch_see_a_large_delete()
+    {
+        using var store = new ConcurrentStore(_disk);
+        Commit(store, [.. Enumerable.Range(0, 2_000).Select(i => Put($"k{i}"))]);
+
+        Commit(store, new DeleteRangeRequest { Key = Bytes("k"), RangeEnd = Bytes("l") }, Put("k7"), Delete("k8"));
+
+        using var view = store.OpenView();
+        var pair = Assert.Single(view.Range(new() { Key = Bytes("k"), RangeEnd = Bytes("l") }).Response!.Kvs);
+        Assert.Equal((2_003, 1), (view.Revision, pair.Version));
     }
 
     public static TheoryData<int> Seeds() => [.. Enumerable.Range(1, Raft.Tests.RandomCases.Scale(6))];

@@ -98,7 +98,7 @@ public sealed class CrashTests : IDisposable
             {
                 if (value is null)
                 {
-                    batch.DeleteRange(Bytes(key), Bytes(key + "~"));
+                    batch.Delete(Bytes(key));
                 }
                 else
                 {
@@ -180,17 +180,10 @@ public sealed class CrashTests : IDisposable
     {
         foreach (var (key, value) in Changes(number))
         {
-            if (value is not null)
-            {
+            if (value is null)
+                model.Remove(key);
+            else
                 model[key] = value;
-                continue;
-            }
-
-            foreach (var deleted in model.Keys
-                .Where(k => string.CompareOrdinal(k, key) >= 0 && string.CompareOrdinal(k, key + "~") < 0).ToList())
-            {
-                model.Remove(deleted);
-            }
         }
 
         model["applied"] = number.ToString(CultureInfo.InvariantCulture);

@@ -22,7 +22,7 @@ public abstract class OrderedStoreContract
             batch.Put(B("b"), B("1"));
             batch.Delete(B("b"));
             batch.Put(B("c"), B("1"));
-            batch.DeleteRange(B("c"), B("d"));
+            batch.Delete(B("c"));
             batch.Put(B("c"), B("2"));
             batch.Put(B("empty"), B(""));
         });
@@ -44,13 +44,23 @@ public abstract class OrderedStoreContract
     }
 
     [Fact]
-    public void Deleting_an_empty_range_has_no_effect()
+    public void The_value_cursor_of_a_view_returns_its_large_values_in_order()
     {
         using var store = Create();
-        Write(store, batch => batch.Put(B("b"), B("1")));
-        Write(store, batch => batch.DeleteRange(B("c"), B("a")));
-        Write(store, batch => batch.DeleteRange(B("b"), B("b")));
-        Assert.Equal(B("1"), store.Get(B("b")));
+        using var empty = store.OpenView();
+        foreach (var key in new[] { "V2", "V1", "H" })
+            Write(store, batch => batch.Put(B(key), B(key)));
+        using var view = store.OpenView();
+        Write(store, batch => batch.Delete(B("V1")));
+
+        using var cursor = view.OpenValueCursor();
+        using var emptyCursor = empty.OpenValueCursor();
+        Assert.True(cursor.SeekAtOrAfter(B("V")));
+        Assert.Equal(B("V1"), cursor.Value.ToArray());
+        Assert.True(cursor.MoveNext());
+        Assert.Equal(B("V2"), cursor.Value.ToArray());
+        Assert.False(cursor.MoveNext());
+        Assert.False(emptyCursor.SeekAtOrAfter(B("V")));
     }
 
     [Fact]
@@ -178,19 +188,9 @@ public abstract class OrderedStoreContract
             var key = RandomKey(random);
             switch (random.Next(6))
             {
-                case 0:
+                case 0 or 1:
                     batch.Delete(key);
                     model.Remove(key);
-                    break;
-                case 1:
-                    var until = RandomKey(random);
-                    batch.DeleteRange(key, until);
-                    foreach (var deleted in model.Keys
-                        .Where(k => k.AsSpan().SequenceCompareTo(key) >= 0 && k.AsSpan().SequenceCompareTo(until) < 0).ToList())
-                    {
-                        model.Remove(deleted);
-                    }
-
                     break;
                 default:
                     var value = new byte[random.Next(20)];

@@ -41,7 +41,7 @@ public sealed class RocksStoreTests : OrderedStoreContract, IDisposable
             }
         });
         var snapshot = source.TakeSnapshot();
-        Write(source, batch => batch.DeleteRange(B(""), B("z")));
+        Write(source, batch => batch.Delete(B("key-00000")));
 
         using var target = Open("target");
         Write(target, batch => batch.Put(B("other"), B("1")));
@@ -151,7 +151,7 @@ public sealed class RocksStoreTests : OrderedStoreContract, IDisposable
         await store.FlushAsync();
         var full = store.SizeBytes.Total;
         Assert.InRange(full, 3_900_000, 8_000_000);
-        Write(store, batch => batch.DeleteRange(B("0"), B("9")));
+        Write(store, batch => Enumerable.Range(0, 200).ToList().ForEach(i => batch.Delete(B($"{i:d5}"))));
         await store.DefragmentAsync();
         Assert.True(SpinWait.SpinUntil(() => store.SizeBytes.Total < 100_000, TimeSpan.FromSeconds(10)));
     }
@@ -336,7 +336,7 @@ public sealed class RocksStoreTests : OrderedStoreContract, IDisposable
     {
         Write(store, batch => batch.Put(B("a"), new byte[1 << 20]));
         var view = store.OpenView();
-        Write(store, batch => batch.DeleteRange(B("a"), B("b")));
+        Write(store, batch => batch.Delete(B("a")));
         return view;
     }
 

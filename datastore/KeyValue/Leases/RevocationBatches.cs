@@ -1,16 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using Raft.KeyValue.Layout;
-using Raft.KeyValue.Leases;
 using Raft.KeyValue.Reading;
 using Raft.KeyValue.Writing;
 using Raft.Protocol.V1;
 
-namespace Raft.KeyValue.ReleasedLogs;
+namespace Raft.KeyValue.Leases;
 
 /// <summary>
-/// Applies <see cref="Command.RevocationBatch"/> as release 0.1.0 does. The costs determine which keys an entry deletes, so they must
-/// never change.
+/// Applies <see cref="Command.RevocationBatch"/>. The costs determine which keys an entry deletes, so they must never change.
 /// </summary>
 internal static class RevocationBatches
 {
@@ -42,8 +40,7 @@ internal static class RevocationBatches
             batch.Add(key);
         }
 
-        foreach (var key in batch)
-            writer.Delete(key);
+        writer.Delete(batch);
         if (firstRemaining is null)
             overlay.Delete(KeyLayout.LeaseKey(id));
         else
