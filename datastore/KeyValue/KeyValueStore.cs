@@ -5,6 +5,7 @@ using Raft.KeyValue.Layout;
 using Raft.KeyValue.Ports;
 using Raft.KeyValue.Reading;
 using Raft.KeyValue.Sessions;
+using Raft.KeyValue.Tenants;
 using Raft.KeyValue.Writing;
 
 namespace Raft.KeyValue;
@@ -48,7 +49,7 @@ public sealed class KeyValueStore
     {
         (_ordered, _sessionLimits, _cache) = (ordered, sessionLimits, cache);
         State = StoreState.Read(ordered);
-        Auth = AuthState.Load(Reader, State.Auth);
+        (Auth, Quotas) = (AuthState.Load(Reader, State.Auth), QuotaSet.Load(Reader));
     }
 
     public long Revision => State.Revision;
@@ -70,12 +71,14 @@ public sealed class KeyValueStore
     /// <summary>The current users and roles.</summary>
     public AuthState Auth { get; private set; }
 
+    public QuotaSet Quotas { get; private set; }
+
     internal StoreState State { get; private set; }
 
     private CommittedReader Reader => new(_ordered, _cache, State.Revision);
 
     /// <summary>Starts a transaction. Only one transaction can be open at a time, so any uncommitted transaction is discarded.</summary>
-    public StoreTransaction Begin() => new(_overlay, Reader, State, Auth, _sessionLimits);
+    public StoreTransaction Begin() => new(_overlay, Reader, State, Auth, Quotas, _sessionLimits);
 
     /// <summary>Writes all of the transaction's changes atomically. The transaction does not accept commands afterwards.</summary>
     /// <returns>Whether there were any changes.</returns>
@@ -91,7 +94,7 @@ public sealed class KeyValueStore
         else
             _cache?.Update(batch, state.Revision);
         _ordered.Write(batch);
-        (State, Auth) = (state, transaction.Auth);
+        (State, Auth, Quotas) = (state, transaction.Auth, transaction.Quotas);
         _overlay.Begin(Reader); // releases the batch, which can be large
         return true;
     }
@@ -104,6 +107,6 @@ public sealed class KeyValueStore
     {
         State = StoreState.Read(_ordered);
         _cache?.Reset(State.Revision);
-        Auth = AuthState.Load(Reader, State.Auth);
+        (Auth, Quotas) = (AuthState.Load(Reader, State.Auth), QuotaSet.Load(Reader));
     }
 }

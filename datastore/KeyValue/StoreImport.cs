@@ -7,6 +7,7 @@ using Raft.KeyValue.Layout;
 using Raft.KeyValue.Leases;
 using Raft.KeyValue.Ports;
 using Raft.KeyValue.Reading;
+using Raft.KeyValue.Tenants;
 using Raft.KeyValue.Writing;
 using Raft.Protocol.V1;
 
@@ -28,6 +29,7 @@ public sealed class StoreImport
     private readonly Overlay _overlay = new();
     private readonly ByteArena _arena = new();
     private ChangePosition _last = ChangePosition.EndOf(StoreState.Initial.Revision);
+    private QuotaSet _quotas = QuotaSet.Empty;
     private long _batchBytes;
     private bool _hasAuthRecords;
     private bool _hasRoot;
@@ -69,6 +71,18 @@ public sealed class StoreImport
     }
 
     public void Add(RoleRecord role) => AddAuthRecord(KeyLayout.RoleKey(role.Name), role.Name, role);
+
+    /// <summary>Adds a quota. All versions must have been added, because it counts them.</summary>
+    public void Add(Quota quota)
+    {
+        var ledger = new QuotaLedger(_overlay, _quotas);
+        if (ledger.Set(quota) is { } error)
+            throw new InvalidDataException($"A quota is invalid: {error.Message}.");
+
+        ledger.Flush();
+        _quotas = ledger.Quotas;
+        EndRecord(quota.CalculateSize());
+    }
 
     public void Complete(bool isAuthEnabled, ulong authRevision)
     {

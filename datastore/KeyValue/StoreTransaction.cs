@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using System.Runtime.InteropServices;
 using Raft.KeyValue.Auth;
 using Raft.KeyValue.Layout;
 using Raft.KeyValue.Leases;
@@ -9,6 +10,7 @@ using Raft.KeyValue.Reading;
 using Raft.KeyValue.ReleasedLogs;
 using Raft.KeyValue.Requests;
 using Raft.KeyValue.Sessions;
+using Raft.KeyValue.Tenants;
 using Raft.KeyValue.Writing;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
@@ -30,18 +32,21 @@ public sealed class StoreTransaction
     private readonly List<StoreEvent> _events = [];
     private readonly SessionTable _sessions;
     private readonly AuthTable _auth;
+    private readonly QuotaLedger _quotas;
     private List<LeaseChange>? _leaseChanges;
     private StoreState _state;
     private OperationCounts _operations;
     private bool _isComplete;
 
-    internal StoreTransaction(Overlay overlay, CommittedReader committed, StoreState state, AuthState auth, SessionLimits sessionLimits)
+    internal StoreTransaction(
+        Overlay overlay, CommittedReader committed, StoreState state, AuthState auth, QuotaSet quotas, SessionLimits sessionLimits)
     {
         _overlay = overlay;
         _overlay.Begin(committed);
         _state = state;
         _sessions = new SessionTable(_overlay, state.Sessions, sessionLimits);
         _auth = new AuthTable(_overlay, auth);
+        _quotas = new QuotaLedger(_overlay, quotas);
     }
 
     /// <summary>The revision as of the last applied command.</summary>
@@ -78,11 +83,15 @@ public sealed class StoreTransaction
     public long PendingBytes => _arena.AllocatedBytes + _overlay.LoadedValueBytes;
 
     /// <summary>The lowest cluster version whose members can read the store.</summary>
-    public uint ClusterVersionMin => _state.SeparatesValues ? Protocol.ClusterVersion.SeparateValues : Protocol.ClusterVersion.Initial;
+    public uint ClusterVersionMin => Quotas.Count > 0 ? Protocol.ClusterVersion.Quotas
+        : _state.SeparatesValues ? Protocol.ClusterVersion.SeparateValues
+        : Protocol.ClusterVersion.Initial;
 
     internal bool HasMovedVersions { get; private set; }
 
     internal AuthState Auth => _auth.State;
+
+    internal QuotaSet Quotas => _quotas.Quotas;
 
     /// <inheritdoc cref="Overlay.Steps"/>
     internal long Steps => _overlay.Steps;
@@ -94,15 +103,16 @@ public sealed class StoreTransaction
         or Command.OperationOneofCase.OpenSession or Command.OperationOneofCase.CloseSession
         or Command.OperationOneofCase.KeepAliveSession
         or Command.OperationOneofCase.LeaseGrant or Command.OperationOneofCase.LeaseRevoke
-        or Command.OperationOneofCase.Downgrade or Command.OperationOneofCase.RaiseRevision
+        or Command.OperationOneofCase.Downgrade or Command.OperationOneofCase.RaiseRevision or Command.OperationOneofCase.SetQuota
         || AuthTable.IsSupported(command.OperationCase);
 
     /// <summary>
     /// Whether applying a command can take more than a few milliseconds (see <see cref="WriteFootprint.IsExpensive"/>). Enforcing a cost
-    /// limit can take longer than the command itself.
+    /// limit can take longer than the command itself, and a new quota counts its keys.
     /// </summary>
     public bool IsExpensive(Command command, int keysMax) =>
-        command.CostLimit is not null || WriteFootprint.IsExpensive(command, _overlay, _state, WriteLimits.Cheap with { Keys = keysMax });
+        command is { CostLimit: not null } or { SetQuota: not null }
+        || WriteFootprint.IsExpensive(command, _overlay, _state, WriteLimits.Cheap with { Keys = keysMax });
 
     /// <summary>
     /// Applies a command. A rejected command does not change any client data. A command with a session stamp takes effect only once; when
@@ -215,6 +225,7 @@ public sealed class StoreTransaction
         if (_isComplete)
             throw new InvalidOperationException("The transaction has already been committed.");
         _isComplete = true;
+        _quotas.Flush();
         state = _state = _state with { Sessions = _sessions.State, Auth = _auth.State.Version };
         if (state != initial)
             _overlay.Put(KeyLayout.State, state.Encode());
@@ -225,7 +236,9 @@ public sealed class StoreTransaction
 
     private CommandResult Execute(Command command)
     {
+        var earlierEvents = _events.Count;
         var result = ExecuteOperation(command);
+        _quotas.Count(CollectionsMarshal.AsSpan(_events)[earlierEvents..]);
         _operations.Add(result.Response);
         return result;
     }
@@ -241,6 +254,7 @@ public sealed class StoreTransaction
         Command.OperationOneofCase.LeaseGrant => LeaseGrant(command.LeaseGrant).ToCommandResult(),
         Command.OperationOneofCase.LeaseRevoke => LeaseRevoke(command.LeaseRevoke.ID, command.RevocationBatch).ToCommandResult(),
         Command.OperationOneofCase.Downgrade => Downgrade(command.Downgrade).ToCommandResult(),
+        Command.OperationOneofCase.SetQuota => SetQuota(command.SetQuota).ToCommandResult(),
         _ when AuthTable.IsSupported(command.OperationCase) => _auth.Apply(command),
         _ => throw new NotSupportedException(
             $"Unknown command {command.OperationCase}. A member with a newer version may have proposed it."),
@@ -250,6 +264,9 @@ public sealed class StoreTransaction
     {
         if (CheckWrite(RequestValidator.Validate(request), needsSpace: true) is { } error)
             return error;
+        if (Quotas.Count > 0 && _quotas.Check([new() { RequestPut = request }]) is { } exceeded)
+            return exceeded;
+
         var writer = BeginRevision();
         var result = new OperationExecutor(_overlay, _state, writer).Put(request);
         EndRevision(writer);
@@ -271,7 +288,7 @@ public sealed class StoreTransaction
         if (CheckWrite(RequestValidator.Validate(request), needsSpace: RequestShape.MayPut(request)) is { } error)
             return error;
         var writer = BeginRevision();
-        var result = new TransactionExecutor(_overlay, _state, writer).Run(request);
+        var result = new TransactionExecutor(_overlay, _state, writer).Run(request, Quotas.Count > 0 ? _quotas.Check : null);
         EndRevision(writer);
         return result;
     }
@@ -349,6 +366,9 @@ public sealed class StoreTransaction
             (_leaseChanges ??= []).Add(new(id, lease));
         return new LeaseRevokeResponse { Header = Header() };
     }
+
+    private StoreResult<SetQuotaResponse> SetQuota(Quota quota) =>
+        (CheckWrite(invalid: null) ?? _quotas.Set(quota)) is { } error ? error : new SetQuotaResponse { Header = Header() };
 
     /// <summary>Applies a downgrade request. As in etcd, alarms do not prevent a downgrade.</summary>
     private StoreResult<DowngradeResponse> Downgrade(DowngradeRequest request) =>

@@ -10,6 +10,7 @@ using Raft.KeyValue.Ports;
 using Raft.KeyValue.Reading;
 using Raft.KeyValue.Requests;
 using Raft.KeyValue.Sessions;
+using Raft.KeyValue.Tenants;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
 
@@ -85,6 +86,23 @@ public sealed class StoreView : IDisposable
             : TransactionExecutor.ReadOnly(metered, State, read, CreateCounter(metered)).Run(request);
     }
 
+    /// <summary>Returns the number and the size of the keys under a prefix, which the caller must be permitted to read.</summary>
+    public StoreResult<UsageResponse> Usage(UsageRequest request, AuthIdentity? identity = null, IReadObserver? read = null)
+    {
+        var (first, end) = Prefixes.RangeOf(request.Prefix);
+        if (Auth.CheckRead(identity, first, end) is { } denied)
+            return denied;
+
+        var response = new UsageQuery(new MeteredReader(Reader, read), Summary ?? KeySummary.Unscanned(Revision), request).Run();
+        response.Header = new ResponseHeader { Revision = Revision };
+        return response;
+    }
+
+    /// <summary>Enumerates the quotas, sorted by prefix. The view must stay open during the enumeration.</summary>
+    public IEnumerable<QuotaStatus> Quotas() => QuotaSet.ReadAll(Reader);
+
+    public QuotaStatus? FindQuota(ByteString prefix) => QuotaSet.Read(Reader, prefix);
+
     /// <summary>Checks the permissions of the command's caller.</summary>
     public StoreError? CheckAccess(Command command) =>
         State.Auth.IsEnabled ? new RequestAccess(Auth, command.Identity, Reader).Check(command) : null;
@@ -136,7 +154,7 @@ public sealed class StoreView : IDisposable
         return new StateHashes { Revision = revision, CompactRevision = compacted, HashKv = hash, Keys = keys };
     }
 
-    /// <summary>Hashes all readable revisions, and also the leases, sessions, users, roles and alarms.</summary>
+    /// <summary>Hashes all readable revisions, and also the leases, sessions, users, roles, alarms and quotas.</summary>
     /// <param name="read">As in <see cref="HashBetween"/>.</param>
     public StateHashes HashState(Action<int> read)
     {

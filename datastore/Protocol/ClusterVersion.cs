@@ -26,13 +26,17 @@ public static class ClusterVersion
     /// <summary>The first version in which forwarded commands name their origin, and heartbeats carry health reports.</summary>
     public const uint OriginsAndHealth = 4;
 
+    /// <summary>The first version with quotas for prefixes.</summary>
+    public const uint Quotas = 5;
+
     /// <summary>The highest version that this software supports.</summary>
-    public const uint Latest = 4;
+    public const uint Latest = 5;
 
     /// <summary>Returns the lowest version whose members understand the operation and all fields of a command.</summary>
     public static uint RequiredBy(Command command) => command.OperationCase switch
     {
         Command.OperationOneofCase.RaiseClusterVersion => Math.Max(3, command.RaiseClusterVersion.Version),
+        Command.OperationOneofCase.SetQuota => Quotas,
         _ when command.Origin is not null || command.PermitsPassword => OriginsAndHealth,
         _ => Initial,
     };

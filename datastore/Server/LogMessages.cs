@@ -197,4 +197,12 @@ internal static partial class LogMessages
     // Launchers such as Testcontainers wait for these words in etcd's log.
     [LoggerMessage(103, LogLevel.Information, "The member is ready to serve client requests")]
     public static partial void Ready(this ILogger logger);
+
+    [LoggerMessage(
+        105, LogLevel.Warning,
+        "Slow request: {Method} by {Client} for key '{Key}' took {TotalMs} ms (queued {QueuedMs}, consensus {ConsensusMs}, reading "
+        + "{ReadingMs}), with a response of {ResponseBytes} bytes; {Omitted} earlier ones were not logged")]
+    public static partial void SlowRequest(
+        this ILogger logger, string method, string client, string key, long totalMs, long queuedMs, long consensusMs, long readingMs,
+        long responseBytes, int omitted);
 }

@@ -2,6 +2,7 @@
 
 using System.Net.Sockets;
 using Raft.Server;
+using Raft.Server.Administration;
 using Raft.Server.Connections;
 using Raft.Server.Lifecycle;
 using Raft.Server.Options;
@@ -11,6 +12,11 @@ using Raft.Server.Tls;
 using Raft.Storage;
 using Raft.Storage.Ordered;
 using Raft.Transport;
+
+if (args is [TenantCommands.Name, ..])
+{
+    return await new TenantCommands(Environment.GetEnvironmentVariable, Console.Out, Console.Error).RunAsync(args);
+}
 
 if (SnapshotArguments.Normalize(args) is { } rest)
 {

@@ -5,6 +5,7 @@ using Grpc.Reflection;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Raft.Protocol.Etcd;
+using Raft.Server.Accounting;
 using Raft.Server.Admission;
 using Raft.Server.Archiving;
 using Raft.Server.Authentication;
@@ -86,6 +87,10 @@ internal static class ServerApplication
         services.AddSingleton(responses);
         services.AddSingleton(_ => new ReadScheduler(responses, TimeProvider.System, options.Memory.Scans));
         services.AddSingleton<WriteAdmission>();
+        services.AddSingleton<WritePacer>();
+        services.AddSingleton<WriteWindow>();
+        services.AddSingleton<LoadTable>();
+        services.AddSingleton<CallAccounting>();
         services.AddSingleton<WatchScheduler>();
         services.AddSingleton<SnapshotExports>();
         services.AddSingleton<Readiness>();
@@ -131,6 +136,7 @@ internal static class ServerApplication
             .AddServiceOptions<MemberStatusService>(ErrorInterceptor.Use)
             .AddServiceOptions<AuthService>(ErrorInterceptor.Use)
             .AddServiceOptions<PasswordsService>(ErrorInterceptor.Use)
+            .AddServiceOptions<TenantsService>(ErrorInterceptor.Use)
             .AddServiceOptions<GrpcHealthService>(ErrorInterceptor.Use)
             .AddServiceOptions<GrpcHealthService>(LimitLibraryRequests)
             .AddServiceOptions<ReflectionServiceImpl>(LimitLibraryRequests)
@@ -160,6 +166,7 @@ internal static class ServerApplication
         clients.MapGrpcService<ArchiveService>();
         clients.MapGrpcService<AuthService>();
         clients.MapGrpcService<PasswordsService>();
+        clients.MapGrpcService<TenantsService>();
         clients.MapGrpcService<GrpcHealthService>();
         clients.MapGrpcReflectionService();
 

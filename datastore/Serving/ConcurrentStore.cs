@@ -4,6 +4,7 @@ using Raft.KeyValue;
 using Raft.KeyValue.Auth;
 using Raft.KeyValue.Ports;
 using Raft.KeyValue.Sessions;
+using Raft.KeyValue.Tenants;
 
 namespace Raft.Serving;
 
@@ -67,6 +68,9 @@ public sealed class ConcurrentStore : IDisposable
 
     /// <summary>The current users and roles.</summary>
     public AuthState Auth => Volatile.Read(ref _auth);
+
+    /// <summary>The current limits of the quotas.</summary>
+    public QuotaSet Quotas => _store.Quotas;
 
     /// <summary>Completes when <see cref="Auth"/> changes next.</summary>
     public Task NextAuthChange => Volatile.Read(ref _authChange).Task;

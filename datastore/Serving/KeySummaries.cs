@@ -15,6 +15,7 @@ public sealed class KeySummaries
 
     private readonly Func<StoreView> _openView;
     private readonly Action _refined;
+    private readonly SummaryRefinement _refinement = new();
 
     /// <summary>A commit is announced before it is written, so a view has the revision of one of these two.</summary>
     private volatile Tuple<KeySummary, KeySummary> _latestAndPrevious;
@@ -60,7 +61,7 @@ public sealed class KeySummaries
         {
             // The revisions differ if a snapshot has replaced the data. The store is then about to replace this object.
             if (view.Revision == summary.Revision)
-                better = SummaryRefinement.Step(summary, new MeteredReader(view.Reader, new WorkObserver(onProgress)), StepKeys);
+                better = _refinement.Step(summary, new MeteredReader(view.Reader, new WorkObserver(onProgress)), StepKeys);
             if (better is null)
                 Interlocked.Add(ref _changes, -changes);
         }

@@ -89,6 +89,9 @@ public sealed class RaftClusterStatus
     [Description("State of authentication and of the NetworkPolicy.")]
     public AccessStatus? Access { get; set; }
 
+    [Description("Whether the cluster may contain quotas from RaftQuotas.")]
+    public bool? HasQuotas { get; set; }
+
     [Description("Conditions of the cluster, such as Ready, Available, Progressing, Degraded, QuorumLost, QuorumAtRisk and SpecValid.")]
     [XListType(XListType.Map)]
     [XListMapKeys("type")]

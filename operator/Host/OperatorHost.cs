@@ -22,6 +22,7 @@ using Raft.Operator.Host.Controllers;
 using Raft.Operator.Host.Endpoints;
 using Raft.Operator.Host.Metrics;
 using Raft.Operator.Host.Options;
+using Raft.Operator.Host.Quotas;
 using Raft.Operator.Planning;
 
 namespace Raft.Operator.Host;
@@ -120,6 +121,7 @@ internal static class OperatorHost
             .AddOwnedCache<RaftCluster, V1Secret>(Labels.Cluster, metadataOnly: true, trim: SecretStore.Trim)
             .AddOwnedCache<RaftCluster, V1PodDisruptionBudget>(Labels.Cluster, fallbackVersions: "v1beta1");
         services.AddSingleton<AccessReconciler>().AddHostedService<AccessService>();
+        services.AddSingleton<QuotaReconciler>().AddHostedService<QuotaService>();
         if (options.AgentImage is not null)
             builder.AddBackups();
     }

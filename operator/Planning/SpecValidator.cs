@@ -66,7 +66,7 @@ internal static partial class SpecValidator
             problems.Add(AuthSpec.NeedsEnabled);
 
         var metadata = (spec.Storage.Labels?.AsEnumerable() ?? []).Select(one => (one.Key, MetadataSyntax.CheckLabel(one.Key, one.Value)))
-            .Concat((spec.Storage.Annotations?.Keys ?? []).Select(name => (name, MetadataSyntax.CheckName(name))));
+            .Concat((spec.Storage.Annotations?.Keys ?? []).Select(name => (name, MetadataSyntax.CheckAnnotation(name))));
         foreach (var (name, mistake) in metadata)
         {
             if ((Labels.All(cluster).ContainsKey(name) ? "is reserved for the operator" : mistake) is { } problem)

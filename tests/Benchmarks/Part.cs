@@ -7,6 +7,7 @@ internal enum Part
 {
     Store,
     Growth,
+    Tenants,
     Workloads,
     Disk,
     Large,

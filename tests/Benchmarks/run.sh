@@ -8,6 +8,7 @@
 #   run.sh --part pause        measures the longest pause of writes under full load for 10 minutes
 #   run.sh --part store        compares this server and etcd with large values, in about 8 minutes; another name is tool
 #   run.sh --part growth       compares operations on 100,000 and 1,000,000 keys; this takes about 25 minutes
+#   run.sh --part tenants      measures how a busy user delays a quiet one, in about 6 minutes
 #   run.sh --part disk         measures the disk usage during 30 minutes of a workload shaped like Kubernetes
 #   run.sh --quick             runs one short round, which takes about three minutes
 #   run.sh --baseline PATH     also runs another build of this server

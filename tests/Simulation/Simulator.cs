@@ -28,6 +28,7 @@ internal sealed class Simulator : ISimulator
     private readonly List<SimulatedLeaseHolder> _holders = [];
     private readonly BatchWriter? _batches;
     private readonly UpgradeClient _upgrade;
+    private readonly QuotaClient? _quotas;
     private readonly SeededRandom _random;
     private readonly Nemesis _nemesis;
     private readonly MembershipNemesis _membershipNemesis;
@@ -52,6 +53,8 @@ internal sealed class Simulator : ISimulator
         if (settings.Watchers > 0)
             _batches = new BatchWriter(_cluster, _random.Fork());
         _upgrade = new UpgradeClient(_cluster, _random.Fork());
+        if (_batches is not null && seed % 2 == 0)
+            _quotas = new QuotaClient(_cluster, _random.Fork());
     }
 
     /// <summary>Returns the settings derived from a seed.</summary>
@@ -90,6 +93,7 @@ internal sealed class Simulator : ISimulator
         _holders.ForEach(static holder => holder.Begin());
         _batches?.Begin();
         _upgrade.Begin();
+        _quotas?.Begin();
         _scheduler.RunUntil(() => Now >= _cluster.Settings.DurationMilliseconds);
         Heal();
         _history.Check();

@@ -147,6 +147,14 @@ spec:
         summary: A backup of cluster {{ $cluster }} is damaged.
         description: A test restore found missing or altered content. Other backups in the same store may be affected.
         runbook_url: {{ $runbooks }}/RaftBackupDamaged.md
+    - alert: RaftPrefixQuotaNearlyReached
+      expr: max by (namespace, cluster, quota) (raft_quota_used{ {{- $of -}} } / raft_quota_hard{ {{- $of -}} }) > 0.8
+      for: 5m
+      labels: {severity: warning}
+      annotations:
+        summary: A prefix of cluster {{ $cluster }} has used more than 80% of its RaftQuota.
+        description: At 100%, new keys under this prefix are rejected. Other prefixes are not affected.
+        runbook_url: {{ $runbooks }}/RaftPrefixQuotaNearlyReached.md
     - alert: RaftArchiveLagging
       expr: max by (namespace, cluster) (raft_archive_lag_seconds{ {{- $of -}} }) > 300
       for: 5m

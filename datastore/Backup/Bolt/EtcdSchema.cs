@@ -14,6 +14,9 @@ internal static class EtcdSchema
     public const string UserBucket = "authUsers";
     public const string RoleBucket = "authRoles";
 
+    /// <summary>This server's own bucket. It exists only if there are quotas, and etcd ignores it.</summary>
+    public const string QuotaBucket = "raftQuotasV1";
+
     private const int RevisionBytes = 17;
     private const byte Separator = (byte)'_';
     private const byte TombstoneMark = (byte)'t';

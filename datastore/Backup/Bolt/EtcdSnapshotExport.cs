@@ -13,7 +13,7 @@ namespace Raft.Backup.Bolt;
 
 /// <summary>
 /// Converts a view of the store to an etcd snapshot: a bbolt file, followed by its SHA-256 checksum. The snapshot contains the keys with
-/// their history, the leases, users and roles. etcd's format cannot represent client sessions.
+/// their history, the leases, users, roles and quotas. etcd's format cannot represent client sessions.
 /// </summary>
 public static class EtcdSnapshotExport
 {
@@ -67,7 +67,13 @@ public static class EtcdSnapshotExport
         new(RoleBucket, SortByName(
             view.Auth.Roles, name => new RoleRecord { Name = name, Permissions = { view.Auth.PermissionsOf(name)! } })),
         .. ClusterBuckets.Select(static name => new BoltBucket(name, [])),
+        .. GetQuotas([.. view.Quotas()]),
     ];
+
+    /// <summary>The quotas are numbered, because a key cannot be empty, whereas a prefix can.</summary>
+    private static BoltBucket[] GetQuotas(QuotaStatus[] quotas) => quotas is []
+        ? []
+        : [new(QuotaBucket, quotas.Select(static (status, index) => new BoltElement(EncodeNumber(index), status.Quota.ToByteArray())))];
 
     private static BoltElement[] GetCompaction(long revision) => revision < 0
         ? []

@@ -43,6 +43,9 @@ public static class EtcdSnapshotImport
             import.Add(ToRecord(user));
         foreach (var role in ReadRecords(reader, RoleBucket, RoleRecord.Parser))
             import.Add(new RoleRecord { Name = role.Name, Permissions = { role.Permissions.Where(CoversKeys) } });
+        foreach (var quota in reader.FindBucket(QuotaBucket) is null ? [] : ReadRecords(reader, QuotaBucket, Quota.Parser))
+            import.Add(quota);
+
         import.Complete(
             isAuthEnabled: Find(reader, AuthBucket, AuthEnabled) is not (null or [0]),
             authRevision: Find(reader, AuthBucket, AuthRevision) is { } number ? (ulong)DecodeNumber(number) : 0);

@@ -24,6 +24,7 @@ namespace Raft.KeyValue.Layout;
 ///   l  lease                                     time to live of each lease, and a lower bound for its keys
 ///   L  lease, user key                           keys that are attached to a lease
 ///   u  u or r, name                              users and roles
+///   q  prefix                                    quotas and their counters, since cluster version 5
 /// </code>
 /// <para>
 /// Current versions are separate from the history. Reading a key is therefore a single lookup, which a Bloom filter answers for missing
@@ -60,6 +61,7 @@ internal static class KeyLayout
     public const byte Leases = (byte)'l';
     public const byte Attachments = (byte)'L';
     public const byte Auth = (byte)'u';
+    public const byte Quotas = (byte)'q';
 
     public const int ChangeLength = 1 + PositionLength;
 

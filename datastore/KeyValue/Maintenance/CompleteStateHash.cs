@@ -8,15 +8,15 @@ using Raft.KeyValue.Reading;
 namespace Raft.KeyValue.Maintenance;
 
 /// <summary>
-/// Extends the <see cref="HistoryHash"/> to the state that has no history: leases, sessions, users, roles and alarms. The hash is the same
-/// on all members that have applied the same commands. It omits the membership, which a restore replaces.
+/// Extends the <see cref="HistoryHash"/> to the state that has no history: leases, sessions, users, roles, alarms and quotas. The hash is
+/// the same on all members that have applied the same commands. It omits the membership, which a restore replaces.
 /// </summary>
 internal static class CompleteStateHash
 {
     private static ReadOnlySpan<byte> Keyspaces =>
     [
         KeyLayout.Leases, KeyLayout.Attachments, KeyLayout.Sessions, KeyLayout.Responses, KeyLayout.Expiries, KeyLayout.Auth,
-        KeyLayout.Meta,
+        KeyLayout.Meta, KeyLayout.Quotas,
     ];
 
     public static byte[] Compute(IStateReader reader, StoreState state, uint historyHash, Action<int> read)

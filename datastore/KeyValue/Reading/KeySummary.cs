@@ -2,7 +2,6 @@
 
 using Google.Protobuf;
 using Raft.KeyValue.Layout;
-using Raft.Protocol.Etcd;
 
 namespace Raft.KeyValue.Reading;
 
@@ -35,9 +34,11 @@ internal sealed class KeySummary
     private readonly Changes? _pending;
 
     /// <param name="runs">Sorted. The first one starts at the smallest possible key.</param>
-    public KeySummary(long revision, IReadOnlyList<KeyRun> runs, bool isComplete)
-        : this(revision, [.. runs.Select(run => run.Start)], Accumulate([.. runs.Select(run => run.Totals)]), pending: null, isComplete)
+    public KeySummary(long revision, List<KeyRun> runs, bool isComplete)
+        : this(revision, new ByteString[runs.Count], new RangeTotals[runs.Count + 1], pending: null, isComplete)
     {
+        for (var run = 0; run < runs.Count; run++)
+            (_starts[run], _before[run + 1]) = (runs[run].Start, _before[run] + runs[run].Totals);
     }
 
     private KeySummary(long revision, ByteString[] starts, RangeTotals[] before, Changes? pending, bool isComplete) =>
@@ -67,23 +68,21 @@ internal sealed class KeySummary
         for (var i = 0; i < events.Count; i++)
         {
             var change = events[i];
-            var pair = new StoredPair(change.Pair.Span);
-            var growth = (change.Type == Event.Types.EventType.Put ? RangeTotals.Of(pair) : default)
-                - (change.ReplacedValueBytes >= 0 ? RangeTotals.Of(pair.Key.Length, change.ReplacedValueBytes) : default);
+            var growth = RangeTotals.GrowthOf(change);
 
             // Most updates keep the size of their value, and a delete removes its keys in order.
             if (growth == default)
                 continue;
-            if (changes is [.., var last] && Contains(last.Run, pair.Key))
+            if (changes is [.., var last] && Contains(last.Run, change.Key))
                 changes[^1] = (last.Run, last.Growth + growth);
             else
-                changes.Add((FindRun(pair.Key), growth));
+                changes.Add((FindRun(change.Key), growth));
         }
 
         var pending = changes.Count == 0 ? _pending : new Changes(changes, _pending, changes.Count + (_pending?.Count ?? 0));
         var next = new KeySummary(revision, _starts, _before, pending, IsComplete);
         return pending?.Count > Math.Max(PendingMin, _starts.Length)
-            ? new(revision, _starts, Accumulate(next.GetRunTotals()), pending: null, IsComplete)
+            ? new(revision, _starts, next.FoldPending(), pending: null, IsComplete)
             : next;
     }
 
@@ -99,28 +98,34 @@ internal sealed class KeySummary
                 + RangeTotals.Scan(reader, new KeyRange(_starts[tail], end));
     }
 
-    public IReadOnlyList<KeyRun> GetRuns() => [.. _starts.Zip(GetRunTotals(), (start, totals) => new KeyRun(start, totals))];
-
-    private static RangeTotals[] Accumulate(RangeTotals[] runs)
+    /// <summary>Replaces the contents of a list with the runs.</summary>
+    public void CopyRunsTo(List<KeyRun> runs)
     {
-        var before = new RangeTotals[runs.Length + 1];
-        for (var run = 0; run < runs.Length; run++)
-            before[run + 1] = before[run] + runs[run];
-        return before;
+        runs.Clear();
+        for (var run = 0; run < _starts.Length; run++)
+            runs.Add(new(_starts[run], _before[run + 1] - _before[run]));
+        foreach (var (run, growth) in Pending())
+            runs[run] = runs[run] with { Totals = runs[run].Totals + growth };
     }
 
-    private RangeTotals[] GetRunTotals()
+    /// <summary>Returns <see cref="_before"/> with the pending changes.</summary>
+    private RangeTotals[] FoldPending()
     {
-        var runs = new RangeTotals[_starts.Length];
-        for (var run = 0; run < runs.Length; run++)
-            runs[run] = _before[run + 1] - _before[run];
+        var folded = new RangeTotals[_before.Length];
+        foreach (var (run, growth) in Pending())
+            folded[run + 1] += growth;
+        for (var run = 1; run < folded.Length; run++)
+            folded[run] += folded[run - 1] + _before[run] - _before[run - 1];
+        return folded;
+    }
+
+    private IEnumerable<(int Run, RangeTotals Growth)> Pending()
+    {
         for (var changes = _pending; changes is not null; changes = changes.Earlier)
         {
-            foreach (var (run, growth) in changes.Items)
-                runs[run] += growth;
+            foreach (var item in changes.Items)
+                yield return item;
         }
-
-        return runs;
     }
 
     /// <param name="until">Exclusive.</param>

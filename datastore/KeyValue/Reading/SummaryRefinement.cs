@@ -6,19 +6,24 @@ using Raft.KeyValue.Layout;
 namespace Raft.KeyValue.Reading;
 
 /// <summary>Keeps the runs of a <see cref="KeySummary"/> near their ideal size: it splits large ones, and merges small ones.</summary>
-internal static class SummaryRefinement
+internal sealed class SummaryRefinement
 {
     /// <summary>The size of a new run. With at most twice that, a count stays within the limits of a cheap read.</summary>
     public const int RunKeys = 256;
 
     private static readonly ByteString Unbounded = ByteString.CopyFrom(0);
 
+    /// <summary>Reused by each step. For ten million keys, they take megabytes, which only a full garbage collection would free.</summary>
+    private readonly (List<KeyRun> Runs, List<KeyRun> Refined) _lists = ([], []);
+
     /// <summary>Returns a better summary of the same revision, or null if this one is good.</summary>
     /// <param name="reader">The store at the summary's revision.</param>
     /// <param name="keysMax">The approximate number of keys to scan. The next step continues with the rest.</param>
-    public static KeySummary? Step(KeySummary summary, IStateReader reader, long keysMax)
+    public KeySummary? Step(KeySummary summary, IStateReader reader, long keysMax)
     {
-        var (runs, refined) = (summary.GetRuns(), new List<KeyRun>());
+        var (runs, refined) = _lists;
+        summary.CopyRunsTo(runs);
+        refined.Clear();
         var (isComplete, hasScanned) = (summary.IsComplete, false);
         for (var index = 0; index < runs.Count; index++)
         {

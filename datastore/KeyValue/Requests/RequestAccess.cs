@@ -26,8 +26,8 @@ internal readonly struct RequestAccess(AuthState auth, AuthIdentity? identity, I
         Command.OperationOneofCase.Put => Check(command.Put) ?? (command.Put.Lease != 0 ? CheckLease(command.Put.Lease) : null),
         Command.OperationOneofCase.DeleteRange => Check(command.DeleteRange),
         Command.OperationOneofCase.Txn => Check(command.Txn),
-        Command.OperationOneofCase.Compact or Command.OperationOneofCase.Downgrade or Command.OperationOneofCase.RaiseRevision =>
-            auth.CheckRoot(identity),
+        Command.OperationOneofCase.Compact or Command.OperationOneofCase.Downgrade or Command.OperationOneofCase.RaiseRevision
+            or Command.OperationOneofCase.SetQuota => auth.CheckRoot(identity),
         Command.OperationOneofCase.LeaseGrant => auth.CheckUser(identity),
         Command.OperationOneofCase.LeaseRevoke => CheckLease(command.LeaseRevoke.ID),
         Command.OperationOneofCase.OpenSession or Command.OperationOneofCase.CloseSession or Command.OperationOneofCase.KeepAliveSession =>

@@ -32,7 +32,7 @@ public static class RequestShape
         : command is { LeaseRevoke: null, DeleteRange: null or { RangeEnd.IsEmpty: true } };
 
     /// <summary>Returns the puts, ranges and deletes of both branches at all nesting levels.</summary>
-    internal static IEnumerable<RequestOp> Operations(TxnRequest request) =>
+    public static IEnumerable<RequestOp> Operations(TxnRequest request) =>
         request.Success.Concat(request.Failure).SelectMany(static op => op.RequestTxn is { } nested ? Operations(nested) : [op]);
 
     /// <summary>

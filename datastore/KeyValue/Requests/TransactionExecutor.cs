@@ -37,13 +37,16 @@ internal sealed class TransactionExecutor
     public static TransactionExecutor ReadOnly(IStateReader reader, StoreState state, IReadObserver? read, RangeCounter? counter) =>
         new(reader, state, writer: null, read, counter);
 
-    public StoreResult<TxnResponse> Run(TxnRequest request)
+    /// <param name="check">A further check of the operations of the selected branches.</param>
+    public StoreResult<TxnResponse> Run(TxnRequest request, Func<IReadOnlyList<RequestOp>, StoreError?>? check = null)
     {
         Evaluate(request);
         if (FindError(request, CheckPut) is { } putError)
             return putError;
         if (FindError(request, CheckRange) is { } rangeError)
             return rangeError;
+        if (check?.Invoke(ListSelected(request)) is { } error)
+            return error;
         _next = 0;
         var response = Execute(request);
         response.Header = new ResponseHeader { Revision = _operations.CurrentRevision };
@@ -59,6 +62,15 @@ internal sealed class TransactionExecutor
             if (operation.RequestCase == RequestOneofCase.RequestTxn)
                 Evaluate(operation.RequestTxn);
         }
+    }
+
+    private List<RequestOp> ListSelected(TxnRequest request)
+    {
+        _next = 0;
+        return [.. Flatten(request)];
+
+        IEnumerable<RequestOp> Flatten(TxnRequest txn) =>
+            SelectBranch(txn).SelectMany(operation => operation.RequestTxn is { } nested ? Flatten(nested) : [operation]);
     }
 
     private StoreError? FindError(TxnRequest request, Func<RequestOp, StoreError?> check)

@@ -40,7 +40,7 @@ internal static class ForwardedResponse
         AuthRoleDeleteResponse delete => new() { Index = index.Value, AuthRoleDelete = delete },
         AuthRoleGrantPermissionResponse permission => new() { Index = index.Value, AuthRoleGrantPermission = permission },
         AuthRoleRevokePermissionResponse permission => new() { Index = index.Value, AuthRoleRevokePermission = permission },
-        MemberListResponse => new() { Index = index.Value }, // the proposer of MemberAttributes ignores the response
+        MemberListResponse or SetQuotaResponse => new() { Index = index.Value }, // the proposer ignores the response
         _ => throw new InvariantViolationException($"{response.Descriptor.Name} is not the response of a command"),
     };
 

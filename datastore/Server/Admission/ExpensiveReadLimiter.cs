@@ -7,7 +7,7 @@ namespace Raft.Server.Admission;
 /// all other requests, including health checks and peer traffic.
 /// </summary>
 /// <param name="scansMax">The number of concurrent scans that fit into memory.</param>
-internal sealed class ExpensiveReadLimiter(int scansMax) : IDisposable
+internal sealed class ExpensiveReadLimiter(int scansMax)
 {
     /// <summary>
     /// The maximum number of concurrent expensive reads. Several are allowed per core, so that a single long-running read cannot block the
@@ -15,22 +15,13 @@ internal sealed class ExpensiveReadLimiter(int scansMax) : IDisposable
     /// </summary>
     public static readonly int ReadsMax = 4 * Environment.ProcessorCount;
 
-    private readonly SemaphoreSlim _slots = new(Math.Min(ReadsMax, scansMax));
+    private readonly WeightedTurns _slots = new(Math.Min(ReadsMax, scansMax));
 
-    /// <summary>Runs the read as soon as a slot is free.</summary>
+    /// <summary>Runs the read as soon as a slot is free and it is the user's turn.</summary>
     /// <exception cref="OperationCanceledException">The client canceled the call while the read was queued.</exception>
-    public async Task<T> RunAsync<T>(Func<T> read, CancellationToken cancellation)
+    public async Task<T> RunAsync<T>(string user, Func<T> read, CancellationToken cancellation)
     {
-        await _slots.WaitAsync(cancellation);
-        try
-        {
-            return await Task.Factory.StartNew(read, cancellation, TaskCreationOptions.LongRunning, TaskScheduler.Default);
-        }
-        finally
-        {
-            _slots.Release();
-        }
+        using var slot = await _slots.TakeAsync(user, cost: 1, cancellation);
+        return await Task.Factory.StartNew(read, cancellation, TaskCreationOptions.LongRunning, TaskScheduler.Default);
     }
-
-    public void Dispose() => _slots.Dispose();
 }

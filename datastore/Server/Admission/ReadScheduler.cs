@@ -2,6 +2,7 @@
 
 using Grpc.Core;
 using Raft.KeyValue.Ports;
+using Raft.Server.Accounting;
 
 namespace Raft.Server.Admission;
 
@@ -9,7 +10,7 @@ namespace Raft.Server.Admission;
 /// Runs reads whose cost is not known in advance. A read starts on the calling thread. If it turns out to be expensive, it is restarted in
 /// the background. If its response does not fit into the <see cref="ResponseBudget"/>, it is restarted once memory is available.
 /// </summary>
-internal sealed class ReadScheduler(ResponseBudget budget, TimeProvider time, int scansMax = int.MaxValue) : IDisposable
+internal sealed class ReadScheduler(ResponseBudget budget, TimeProvider time, int scansMax = int.MaxValue)
 {
     private readonly ExpensiveReadLimiter _expensive = new(scansMax);
 
@@ -28,7 +29,7 @@ internal sealed class ReadScheduler(ResponseBudget budget, TimeProvider time, in
             try
             {
                 var response = progress.IsExpensive
-                    ? await _expensive.RunAsync(() => read(argument, progress), context.RequestAborted)
+                    ? await _expensive.RunAsync(CallRecord.TurnNameOf(context), () => read(argument, progress), context.RequestAborted)
                     : read(argument, progress);
                 progress.Complete();
                 return response;
@@ -53,7 +54,6 @@ internal sealed class ReadScheduler(ResponseBudget budget, TimeProvider time, in
     }
 
     /// <summary>Runs work that is known to be expensive. The caller reserves any memory that the result needs.</summary>
-    public Task<T> RunExpensiveAsync<T>(Func<T> read, CancellationToken cancellation) => _expensive.RunAsync(read, cancellation);
-
-    public void Dispose() => _expensive.Dispose();
+    /// <remarks>All such work takes turns as one user.</remarks>
+    public Task<T> RunExpensiveAsync<T>(Func<T> read, CancellationToken cancellation) => _expensive.RunAsync("", read, cancellation);
 }

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
-using System.Threading.RateLimiting;
 using Raft.KeyValue;
 using Raft.KeyValue.Requests;
 using Raft.Protocol.V1;
+using Raft.Server.Accounting;
 using Raft.Server.Options;
 using Raft.Server.Rpc;
 
@@ -13,10 +13,18 @@ namespace Raft.Server.Admission;
 /// Decides whether a write may enter the log, and when. This is the only such check: all members apply every committed write.
 /// Expensive writes take turns, so that a cheap write waits for at most one of them from each member.
 /// </summary>
-internal sealed class WriteAdmission(ServerOptions options) : IDisposable
+internal sealed class WriteAdmission(ServerOptions options, TimeProvider time)
 {
+    /// <summary>The pause after an expensive write is its duration divided by this, if there are other writes.</summary>
+    private const int PauseDivisor = 3;
+
+    private static readonly TimeSpan PauseMax = TimeSpan.FromSeconds(1);
+
     /// <summary>The queue needs no limit of its own, because <see cref="CallLimiter"/> bounds it.</summary>
-    private readonly ConcurrencyLimiter _turns = new(new() { PermitLimit = 1, QueueLimit = int.MaxValue });
+    private readonly WeightedTurns _turns = new(capacity: 1);
+
+    /// <summary>The end of the log after the previous expensive write. Only the holder of the turn uses it.</summary>
+    private ulong _lastIndex;
 
     /// <summary>Admits a write. A revocation that exceeds the memory bound is changed into its first batch.</summary>
     /// <returns>The turn of an expensive write, or null. The caller disposes it when the write has completed.</returns>
@@ -32,9 +40,21 @@ internal sealed class WriteAdmission(ServerOptions options) : IDisposable
         return RequestShape.TouchesFewKeys(command) ? default : new(AdmitLargeAsync(node, command, context));
     }
 
-    public async Task<IDisposable> WaitForTurnAsync(CancellationToken cancellation) => await _turns.AcquireAsync(1, cancellation);
+    public ValueTask<WeightedTurns.Turn> WaitForTurnAsync(string user, CancellationToken cancellation) =>
+        _turns.TakeAsync(user, cost: 1, cancellation);
 
-    public void Dispose() => _turns.Dispose();
+    /// <summary>Nothing else is applied during an expensive write, so a series of them must leave time to the other writes.</summary>
+    private async Task PassTurnAsync(WeightedTurns.Turn turn, Node.Node node, TimeSpan duration)
+    {
+        using (turn)
+        {
+            (var previous, _lastIndex) = (_lastIndex, node.Status.Consensus.Last.Index.Value);
+            if (_lastIndex > previous + 1)
+            {
+                await Task.Delay(TimeSpan.FromTicks(Math.Min(duration.Ticks / PauseDivisor, PauseMax.Ticks)), time);
+            }
+        }
+    }
 
     private async Task<IDisposable?> AdmitLargeAsync(Node.Node node, Command command, HttpContext context)
     {
@@ -59,13 +79,14 @@ internal sealed class WriteAdmission(ServerOptions options) : IDisposable
             return null;
         }
 
-        var turn = await WaitForTurnAsync(context.RequestAborted);
+        var turn = await WaitForTurnAsync(CallRecord.TurnNameOf(context), context.RequestAborted);
+        var started = time.GetTimestamp();
         try
         {
             RpcErrors.ThrowIfError(dependsOnData
                 ? await Task.Factory.StartNew(() => Read(Check), default, TaskCreationOptions.LongRunning, TaskScheduler.Default)
                 : null);
-            return turn;
+            return new Completion(() => _ = PassTurnAsync(turn, node, time.GetElapsedTime(started)));
         }
         catch
         {
@@ -93,5 +114,10 @@ internal sealed class WriteAdmission(ServerOptions options) : IDisposable
             using var view = node.Store.OpenView();
             return read(view);
         }
+    }
+
+    private sealed class Completion(Action complete) : IDisposable
+    {
+        public void Dispose() => complete();
     }
 }

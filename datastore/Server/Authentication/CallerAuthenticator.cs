@@ -6,6 +6,7 @@ using Grpc.Core;
 using Raft.KeyValue.Auth;
 using Raft.Node;
 using Raft.Protocol.V1;
+using Raft.Server.Accounting;
 using Raft.Server.Lifecycle;
 using Raft.Server.Options;
 using Raft.Server.Rpc;
@@ -78,6 +79,13 @@ internal sealed class CallerAuthenticator(ServerOptions options, AuthGate gate, 
     }
 
     private async ValueTask<AuthIdentity?> ResolveAsync(RunningMember member, HttpContext context)
+    {
+        var identity = await IdentifyAsync(member, context);
+        CallRecord.Of(context).User = identity?.User;
+        return identity;
+    }
+
+    private async ValueTask<AuthIdentity?> IdentifyAsync(RunningMember member, HttpContext context)
     {
         if (FindCredentials(context) is { } credentials)
         {

@@ -5,6 +5,7 @@ using Grpc.AspNetCore.Server;
 using Grpc.Core;
 using Raft.Metrics;
 using Raft.Protocol.V1;
+using Raft.Server.Accounting;
 
 namespace Raft.Server.Metrics;
 
@@ -23,8 +24,9 @@ internal sealed class GrpcMetrics
     private readonly Lazy<FrozenDictionary<IMethod, MethodMetrics>> _methods;
 
     /// <param name="endpoints">The endpoint source. It is read lazily, because the endpoints may not all be registered yet.</param>
-    public GrpcMetrics(EndpointDataSource endpoints)
+    public GrpcMetrics(EndpointDataSource endpoints, CallAccounting? accounting = null)
     {
+        Accounting = accounting;
         Started = _all.Counters("grpc_server_started_total", "RPCs started on the server.", MethodLabels);
         Handled = _all.Counters(
             "grpc_server_handled_total", "RPCs completed on the server, by status code.", ["grpc_code", .. MethodLabels]);
@@ -46,6 +48,8 @@ internal sealed class GrpcMetrics
             .Where(static method => method.ServiceName != Bootstrap.Descriptor.FullName)
             .ToFrozenDictionary(static method => method, method => new MethodMetrics(this, method)));
     }
+
+    public CallAccounting? Accounting { get; }
 
     public MetricFamily<Counter> Started { get; }
 

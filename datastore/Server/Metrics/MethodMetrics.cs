@@ -12,6 +12,7 @@ namespace Raft.Server.Metrics;
 internal sealed class MethodMetrics
 {
     private readonly GrpcMetrics _all;
+    private readonly IMethod _method;
     private readonly bool _isUnary;
     private readonly Counter _started;
     private readonly Counter _messagesReceived;
@@ -24,7 +25,7 @@ internal sealed class MethodMetrics
     public MethodMetrics(GrpcMetrics all, IMethod method)
     {
         string[] labels = [method.Name, method.ServiceName, TypeOf(method)];
-        _all = all;
+        (_all, _method) = (all, method);
         _isUnary = method.Type == MethodType.Unary;
         IsClientStreaming = method.Type is MethodType.ClientStreaming or MethodType.DuplexStreaming;
         _started = all.Started.With(labels);
@@ -56,9 +57,10 @@ internal sealed class MethodMetrics
     {
         var duration = Stopwatch.GetElapsedTime(started);
         var code = GrpcStatus.Of(context);
+        var responseBytes = 0L;
         if (_isUnary && code == StatusCode.OK)
         {
-            Sent(GrpcStatus.UnsentMessageBytes(context));
+            Sent(responseBytes = GrpcStatus.UnsentMessageBytes(context));
         }
         else if (code is StatusCode.OK or StatusCode.Cancelled or StatusCode.Unknown or StatusCode.Internal
             && context.RequestAborted.IsCancellationRequested)
@@ -69,6 +71,7 @@ internal sealed class MethodMetrics
         }
 
         Handled(code, duration);
+        _all.Accounting?.Complete(context, _method, duration, responseBytes);
     }
 
     /// <summary>Records a call that was rejected immediately.</summary>

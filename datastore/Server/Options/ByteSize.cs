@@ -8,21 +8,23 @@ namespace Raft.Server.Options;
 /// <summary>Parses sizes as Kubernetes and Go write them: 2Gi and 2GiB are powers of 1,024, and 2G and 2GB are powers of 1,000.</summary>
 internal static partial class ByteSize
 {
-    public static long Parse(string text)
+    public static long Parse(string text) =>
+        // A small number lacks its unit.
+        TryParse(text) is long bytes and (0 or >= 1_000_000)
+            ? bytes
+            : throw new SettingException($"invalid size '{text}': expected at least 1M, in bytes or with a unit, such as 512Mi or 2G");
+
+    public static long? TryParse(string text)
     {
         if (Pattern().Match(text.ToUpperInvariant()) is { Success: true, Groups: var parts })
         {
             var power = parts["unit"].Success ? 1 + "KMGT".IndexOf(parts["unit"].Value, StringComparison.Ordinal) : 0;
             var unit = Math.Pow(parts["i"].Success ? 1024 : 1000, power);
             var bytes = double.Parse(parts["number"].Value, CultureInfo.InvariantCulture) * unit;
-            // A small number lacks its unit.
-            if (bytes is 0 or (>= 1_000_000 and <= 1L << 50))
-            {
-                return (long)bytes;
-            }
+            return bytes is 0 or (>= 1 and <= 1L << 50) ? (long)bytes : null;
         }
 
-        throw new SettingException($"invalid size '{text}': expected at least 1M, in bytes or with a unit, such as 512Mi or 2G");
+        return null;
     }
 
     [GeneratedRegex(@"^\s*(?<number>[0-9]+(\.[0-9]+)?)\s*((?<unit>[KMGT])(?<i>I)?)?B?\s*$")]

@@ -63,7 +63,7 @@ internal static class EtcdOnlySettings
         .. Ignored("all metrics are always exported", ["metrics"]),
         .. Ignored(
             "--log-level, --log-format and --log-outputs configure the log",
-            ["logger", "log-package-levels", "log-rotation-config-json", "warning-apply-duration", "warning-unary-request-duration"],
+            ["logger", "log-package-levels", "log-rotation-config-json"],
             switches: ["debug"]),
         .. Ignored(
             "the member exports no traces or Go profiles",

@@ -14,6 +14,7 @@ internal static class HelpText
         Usage:
           Raft.Server [flags]
           Raft.Server snapshot --help
+          Raft.Server tenants --help
           Raft.Server --version
 
         Each flag can also be a variable: --data-dir as RAFT_DATA_DIR or ETCD_DATA_DIR. Flags of etcd that are not listed here cause a

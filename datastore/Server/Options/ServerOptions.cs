@@ -148,6 +148,10 @@ internal sealed record ServerOptions
 
     public LogLevel LogLevel { get; init; }
 
+    public TimeSpan SlowApply { get; init; }
+
+    public TimeSpan SlowRequest { get; init; }
+
     public IReadOnlyList<string> LogOutputs { get; init; } = [];
 
     public bool LogAsJson { get; init; }

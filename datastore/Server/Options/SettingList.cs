@@ -288,6 +288,19 @@ internal static class SettingList
             "log-level", "info", "Minimum level of log messages: debug, info, warn or error.",
             (o, v) => o with { LogLevel = Level(v) }),
         new(
+            "warning-apply-duration", "100ms",
+            "Log a request with its key if its replication, its read barrier and its reading take longer. 0 disables this.",
+            (o, v) => o with { SlowApply = DurationOrZero(v, TimeSpan.Zero) })
+        {
+            Aliases = ["experimental-warning-apply-duration"],
+        },
+        new(
+            "warning-unary-request-duration", "300ms", "Log a request with its key if it takes longer in total. 0 disables this.",
+            (o, v) => o with { SlowRequest = DurationOrZero(v, TimeSpan.Zero) })
+        {
+            Aliases = ["experimental-warning-unary-request-duration"],
+        },
+        new(
             "log-outputs", "default",
             "Comma-separated destinations of the log: default or stdout, stderr or systemd/journal, or paths of files.",
             (o, v) => o with { LogOutputs = Names(v) })

@@ -8,6 +8,7 @@ using Raft.KeyValue.Requests;
 using Raft.Node;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
+using Raft.Server.Accounting;
 using Raft.Server.Admission;
 using Raft.Server.Authentication;
 using Raft.Server.Lifecycle;
@@ -24,7 +25,7 @@ namespace Raft.Server.Services;
 /// <remarks>See <see cref="WriteAsync"/> for the write path and <see cref="RangeAsync"/> for the read path.</remarks>
 internal sealed class KvService(
     MemberHost host, ServerOptions options, CallerAuthenticator callers, ResponseBudget responses, ReadScheduler reads,
-    WriteAdmission writes, ErrorConverter errors, TimeProvider time)
+    WriteAdmission writes, WritePacer pacer, WriteWindow window, ErrorConverter errors, TimeProvider time)
     : KV.KVBase
 {
     /// <summary>The page size for RangeStream responses, in bytes. It equals the default maximum request size.</summary>
@@ -93,18 +94,17 @@ internal sealed class KvService(
     {
         try
         {
+            var call = CallRecord.Begin(context, request);
             SessionMetadata.Check(context);
             var member = Open(context, request.Serializable);
             RpcErrors.ThrowIfError(RequestValidator.Validate(request));
             await AwaitReadBarrierAsync(member, request.Serializable);
+            call.Consensus += call.Lap();
             var identity = await callers.AuthenticateAsync(member, context);
-            if (request.RangeEnd.IsEmpty && TryReadKey(member, request, identity, context) is { } response)
-            {
-                return response;
-            }
-
-            return await reads.RunAsync(
+            var response = (request.RangeEnd.IsEmpty ? TryReadKey(member, request, identity, context) : null) ?? await reads.RunAsync(
                 context, (member, request, identity), static (read, report) => Read(read.member, read.request, read.identity, report));
+            call.Reading += call.Lap();
+            return response;
         }
         catch (Exception error) when (error is not RpcException)
         {
@@ -115,6 +115,7 @@ internal sealed class KvService(
     private async Task StreamAsync(RangeRequest request, IServerStreamWriter<RangeStreamResponse> responseStream, ServerCallContext context)
     {
         var http = context.GetHttpContext();
+        var call = CallRecord.Begin(http, request);
         SessionMetadata.Check(http);
         var member = Open(http, request.Serializable);
         RpcErrors.ThrowIfError(RequestValidator.Validate(request));
@@ -127,6 +128,7 @@ internal sealed class KvService(
             using var reservation = pages.IsOnePage ? null : await responses.ReserveMessageAsync(http, PageBytes);
             var page = await reads.RunAsync(
                 http, (member, pages, identity), static (read, report) => NextPage(read.member, read.pages, read.identity, report));
+            call.Bytes += page.CalculateSize();
             await responseStream.WriteAsync(new() { RangeResponse = page }, context.CancellationToken);
         }
     }
@@ -135,13 +137,17 @@ internal sealed class KvService(
     {
         try
         {
+            var call = CallRecord.Begin(context, request);
             SessionMetadata.Check(context);
             var member = Open(context);
             await AwaitReadBarrierAsync(member, RequestShape.IsSerializable(request));
+            call.Consensus += call.Lap();
             var identity = await callers.AuthenticateAsync(member, context);
-            return await reads.RunAsync(
+            var response = await reads.RunAsync(
                 context, (member, request, identity),
                 static (read, report) => Read(read.member, read.request, read.identity, report));
+            call.Reading += call.Lap();
+            return response;
         }
         catch (Exception error) when (error is not RpcException)
         {
@@ -166,15 +172,24 @@ internal sealed class KvService(
     {
         try
         {
+            var call = CallRecord.Begin(context, request);
             command.Session = SessionMetadata.Stamp(context);
             var member = Open(context);
             RpcErrors.ThrowIfError(invalid);
             command.Identity = await callers.AuthenticateAsync(member, context);
             RpcErrors.ThrowIfError(RequestValidator.ValidateSize(request, options.MaxRequestBytes));
             RpcErrors.ThrowIfError(ValidateKeySize(request));
-            using var turn = await writes.AdmitAsync(member.Node, command, context);
-            command.TimeUnixMs = time.GetUtcNow().ToUnixTimeMilliseconds();
-            var result = await member.Node.ProposeAsync(command);
+            CommandResult result;
+            using (await pacer.WaitAsync(member.Node.Store, command, context))
+            using (await writes.AdmitAsync(member.Node, command, context))
+            using (await window.EnterAsync(context, request.CalculateSize()))
+            {
+                call.Queued += call.Lap();
+                command.TimeUnixMs = time.GetUtcNow().ToUnixTimeMilliseconds();
+                result = await member.Node.ProposeAsync(command);
+                call.Consensus += call.Lap();
+            }
+
             RpcErrors.ThrowIfError(result.Error);
             var response = (TResponse)result.Response!;
             await responses.ReserveAsync(context, ResponseSize.Of(response), isWrite: true);

@@ -18,7 +18,7 @@ internal static class ServerReflection
         KV.Descriptor, Watch.Descriptor, Lease.Descriptor, Cluster.Descriptor, Maintenance.Descriptor, Auth.Descriptor,
         Protocol.Etcd.Locks.Lock.Descriptor, Election.Descriptor, Sessions.Descriptor, MemberStatus.Descriptor,
         Grpc.Health.V1.Health.Descriptor, Grpc.Reflection.V1Alpha.ServerReflection.Descriptor,
-        Grpc.Reflection.V1.ServerReflection.Descriptor, Archive.Descriptor, Migration.Descriptor, Passwords.Descriptor,
+        Grpc.Reflection.V1.ServerReflection.Descriptor, Archive.Descriptor, Migration.Descriptor, Passwords.Descriptor, Tenants.Descriptor,
     ];
 
     public static void AddReflection(this IServiceCollection services)

@@ -3,6 +3,7 @@
 using Grpc.Core;
 using Raft.Node;
 using Raft.Protocol.Etcd;
+using Raft.Server.Accounting;
 using Raft.Server.Admission;
 using Raft.Server.Authentication;
 using Raft.Server.Lifecycle;
@@ -14,7 +15,8 @@ using Raft.Storage;
 namespace Raft.Server.Watching;
 
 /// <summary>Implements etcdserverpb.Watch.</summary>
-internal sealed class WatchService(MemberHost host, ServerOptions options, CallerAuthenticator callers, WatchScheduler scheduler)
+internal sealed class WatchService(
+    MemberHost host, ServerOptions options, CallerAuthenticator callers, WatchScheduler scheduler, LoadTable load)
     : WatchMethods.WatchBase
 {
     public override async Task Watch(
@@ -26,9 +28,10 @@ internal sealed class WatchService(MemberHost host, ServerOptions options, Calle
         using var leaderless = LeaderMonitor.Start(member, context, options, ended);
         try
         {
+            using var accounting = new WatchAccounting(load, context.GetHttpContext());
             await using var session = new WatchSession(
                 member, options, requestStream, new WatchWriter(responseStream, context, scheduler), scheduler,
-                new WatchAccess(member, callers, scheduler, context.GetHttpContext()));
+                new WatchAccess(member, callers, scheduler, context.GetHttpContext()), accounting);
             await session.RunAsync(ended.Token);
         }
         catch (Exception error) when (error is OperationCanceledException or IOException && !DataDamage.IsReportedBy(error))

@@ -3,6 +3,7 @@
 using System.Threading.Channels;
 using Grpc.Core;
 using Raft.Protocol.Etcd;
+using Raft.Server.Accounting;
 using Raft.Server.Admission;
 using Raft.Server.Lifecycle;
 using Raft.Server.Options;
@@ -26,6 +27,7 @@ internal sealed class WatchSession : IAsyncDisposable
     private readonly WatchWriter _responses;
     private readonly WatchScheduler _scheduler;
     private readonly WatchAccess _access;
+    private readonly WatchAccounting _accounting;
     private readonly WatchChannel _stream;
     private readonly WakeUpQueue.Signal _work;
 
@@ -42,10 +44,11 @@ internal sealed class WatchSession : IAsyncDisposable
         IAsyncStreamReader<WatchRequest> requests,
         WatchWriter responses,
         WatchScheduler scheduler,
-        WatchAccess access)
+        WatchAccess access,
+        WatchAccounting accounting)
     {
         (_member, _options, _requests, _responses, _access) = (member, options, requests, responses, access);
-        (_scheduler, _work) = (scheduler, scheduler.CreateSignal());
+        (_scheduler, _work, _accounting) = (scheduler, scheduler.CreateSignal(), accounting);
         _stream = member.Node.Watches.OpenChannel(_work.Set);
     }
 
@@ -88,9 +91,11 @@ internal sealed class WatchSession : IAsyncDisposable
                 case WatchRequest.RequestUnionOneofCase.CreateRequest
                 when await _access.GetRejectionAsync(WatchedRange.Create(request.CreateRequest.Key, request.CreateRequest.RangeEnd))
                     is { } reason:
+                    _accounting.OnCreateRequest(request.CreateRequest.Key);
                     await _scheduler.CallHubAsync(() => _stream.Reject(reason));
                     break;
                 case WatchRequest.RequestUnionOneofCase.CreateRequest:
+                    _accounting.OnCreateRequest(request.CreateRequest.Key);
                     await _scheduler.CallHubAsync(() => _stream.Create(request.CreateRequest));
                     if (request.CreateRequest.ProgressNotify)
                     {
@@ -121,6 +126,7 @@ internal sealed class WatchSession : IAsyncDisposable
             await _access.EndRevokedAsync(_stream);
             while (_stream.TryTake(out var message))
             {
+                _accounting.OnMessage(message);
                 if (await _access.PermitsAsync(_stream, message))
                 {
                     await WriteAsync(message, moreFollows: _stream.PendingCount > 0, cancellation);

@@ -21,7 +21,7 @@ internal sealed class StatusWriter(IKubernetesClient kubernetes) : IStatusWriter
     private const string FieldManager = "raft-operator-status";
 
     private static readonly string[] RecordedFields =
-        ["clusterId", "formerClusterIds", "firstMemberId", "bootstrapped", "mirroring", "recovery", "fencedVolumes", "access"];
+        ["clusterId", "formerClusterIds", "firstMemberId", "bootstrapped", "mirroring", "recovery", "fencedVolumes", "access", "hasQuotas"];
 
     public async Task<bool> WriteAsync(RaftCluster cluster, RaftClusterStatus status, bool isTransient, CancellationToken cancellationToken)
     {

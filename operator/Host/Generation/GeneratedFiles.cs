@@ -10,7 +10,10 @@ namespace Raft.Operator.Host.Generation;
 internal static class GeneratedFiles
 {
     public static readonly Type[] Resources =
-        [typeof(RaftCluster), typeof(RaftBackupStore), typeof(RaftBackup), typeof(RaftBackupSchedule), typeof(RaftUser), typeof(RaftRole)];
+    [
+        typeof(RaftCluster), typeof(RaftBackupStore), typeof(RaftBackup), typeof(RaftBackupSchedule), typeof(RaftUser), typeof(RaftRole),
+        typeof(RaftQuota),
+    ];
 
     private const string Heading = "# Generated from operator/Api by `make crds`; do not edit.\n";
 

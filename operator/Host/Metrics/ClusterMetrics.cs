@@ -5,6 +5,7 @@ using Raft.Metrics;
 using Raft.Operator.Api;
 using Raft.Operator.Extensions.Caching;
 using Raft.Operator.Planning.Observation;
+using Raft.Operator.Planning.Quotas;
 using Raft.Operator.Planning.Reporting;
 
 namespace Raft.Operator.Host.Metrics;
@@ -13,6 +14,7 @@ namespace Raft.Operator.Host.Metrics;
 internal sealed class ClusterMetrics
 {
     private readonly ConcurrentDictionary<ObjectKey, Report> _reports = new();
+    private readonly ConcurrentDictionary<ObjectKey, (string Name, ObservedQuota Quota)[]> _quotas = new();
     private readonly MetricFamily<Counter> _reconciliations;
     private readonly Func<bool> _isLeader;
 
@@ -44,6 +46,17 @@ internal sealed class ClusterMetrics
         ObserveBackups("raft_backup_interval_seconds", "Longest time between two scheduled backups.", backups => backups.IntervalSeconds);
         ObserveBackups("raft_backup_damaged", "Number of RaftBackups whose last verification found damage.", backups => backups.Damaged);
         ObserveBackups("raft_archive_lag_seconds", "Time since the archive last contained the whole log.", backups => backups.LagSeconds);
+        ObserveQuotas("raft_quota_used", "Live bytes or keys under the prefix of a RaftQuota.", quota => (quota.Bytes, quota.Keys));
+        ObserveQuotas("raft_quota_hard", "Limit of a RaftQuota for bytes or keys.", quota => (quota.Limits.Bytes, quota.Limits.Keys));
+
+        void ObserveQuotas(string name, string help, Func<ObservedQuota, (long? Bytes, long? Keys)> read) =>
+            metrics.ObserveGauges(name, help, ["namespace", "cluster", "quota", "resource"], () =>
+                from cluster in _quotas
+                where isLeader()
+                from one in cluster.Value
+                from series in new[] { (QuotaLimits.BytesName, read(one.Quota).Bytes), (QuotaLimits.KeysName, read(one.Quota).Keys) }
+                where series.Item2 is not null
+                select ((string[])[cluster.Key.Namespace, cluster.Key.Name, one.Name, series.Item1], (double)series.Item2!));
 
         static double UnixSeconds(DateTime? time) => (time - DateTime.UnixEpoch)?.TotalSeconds ?? 0;
 
@@ -70,6 +83,15 @@ internal sealed class ClusterMetrics
                 select (secret.Name, (double)secret.Certificate!.NotAfter.ToUnixTimeSeconds()),
             ],
             BackupSummary.Create(backups, status.ClusterId));
+
+    /// <param name="quotas">The names of the RaftQuotas, each with its quota if the cluster has it.</param>
+    public void UpdateQuotas(ObjectKey cluster, IEnumerable<(string Name, ObservedQuota? Quota)> quotas)
+    {
+        if (quotas.Where(one => one.Quota is not null).Select(one => (one.Name, one.Quota!)).ToArray() is [_, ..] applied)
+            _quotas[cluster] = applied;
+        else
+            _quotas.TryRemove(cluster, out _);
+    }
 
     /// <summary>Stops reporting a deleted cluster. Returns false if it was not being reported.</summary>
     public bool Remove(RaftCluster cluster) => _reports.TryRemove(ObjectKey.Of(cluster), out _);

@@ -28,7 +28,7 @@ internal sealed partial class SecretAdditions
             : null);
         Metadata = GivenMetadata.Of(
             Accept("labels", spec?.Labels, MetadataSyntax.CheckLabel),
-            Accept("annotations", spec?.Annotations, (name, _) => MetadataSyntax.CheckName(name)));
+            Accept("annotations", spec?.Annotations, (name, _) => MetadataSyntax.CheckAnnotation(name)));
     }
 
     /// <summary>The additional keys, each with the standard key whose value it gets.</summary>

@@ -12,7 +12,11 @@ internal static partial class MetadataSyntax
         ? null
         : "needs a value of at most 63 letters, digits, '-', '_' and '.' that starts and ends with a letter or digit");
 
-    public static string? CheckName(string name) => name.Split('/') switch
+    /// <summary>Kubernetes ignores the case when it validates the name of an annotation.</summary>
+    public static string? CheckAnnotation(string name) =>
+        CheckName(string.Concat(name.Select(letter => char.IsAsciiLetterUpper(letter) ? char.ToLowerInvariant(letter) : letter)));
+
+    private static string? CheckName(string name) => name.Split('/') switch
     {
         ["raft.io", _] => "is reserved for the operator",
         [var word] when Word().IsMatch(word) => null,

@@ -6,6 +6,7 @@ using Raft.AgentApi;
 using Raft.Operator.Api;
 using Raft.Operator.Planning.Reporting;
 using Raft.Operator.Plugin.Runtime;
+using Raft.Protocol;
 
 namespace Raft.Operator.Plugin.Commands;
 
@@ -87,7 +88,7 @@ internal static class BackupCommands
         {
             one.Name(), one.Spec.ClusterRef.Name, one.Spec.StoreRef.Name, TimeText.Format(one.Status.CompletedAt),
             one.Status.Position?.Revision, one.Status.Content?.Keys,
-            one.Status.Content is { } data ? Terminal.Bytes(data.StoredBytes) : null,
+            one.Status.Content is { } data ? TenantTables.Bytes(data.StoredBytes) : null,
             one.Status.Verification?.Result ?? (one.Status.CompletedAt is null ? $"{one.Status.Phase}: {Describe(one)}" : one.Status.Phase),
         }));
     }

@@ -3,6 +3,7 @@
 using System.CommandLine;
 using k8s;
 using Raft.Operator.Plugin.Runtime;
+using Raft.Protocol;
 using Spectre.Console;
 
 namespace Raft.Operator.Plugin.Commands;
@@ -58,7 +59,9 @@ internal static class StatusCommand
         Terminal.Table(["MEMBER", "ROLE", "HEALTH", "NODE", "VERSION", "LAG", "SIZE"], summary.Members.Select(member => new object?[]
         {
             member.Name, member.Role, member.Ailment ?? member.Health, member.Node, member.Version, member.Lag,
-            member is { StoreBytes: { } used, QuotaBytes: { } quota } ? $"{Terminal.Bytes(used)} of {Terminal.Bytes(quota)}" : null,
+            member is { StoreBytes: { } used, QuotaBytes: { } quota }
+                ? $"{TenantTables.Bytes(used)} of {TenantTables.Bytes(quota)}"
+                : null,
         }));
         foreach (var (reason, message, remedy) in summary.Problems)
             Terminal.Line($"\n{Terminal.Clean(reason)}: {Terminal.Clean(message)}\n  Remedy: {remedy}", new Style(Color.Yellow));

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-using System.Globalization;
 using Spectre.Console;
 
 namespace Raft.Operator.Plugin.Runtime;
@@ -10,14 +9,6 @@ internal static class Terminal
 {
     /// <summary>Keeps text from resources on one line, and from controlling the terminal.</summary>
     public static string Clean(string? text) => string.Concat((text ?? "-").Trim().Select(letter => char.IsControl(letter) ? ' ' : letter));
-
-    public static string Bytes(long bytes) => bytes switch
-    {
-        >= 1L << 30 => string.Create(CultureInfo.InvariantCulture, $"{bytes / (double)(1L << 30):0.#} GiB"),
-        >= 1L << 20 => string.Create(CultureInfo.InvariantCulture, $"{bytes / (double)(1L << 20):0.#} MiB"),
-        >= 1L << 10 => string.Create(CultureInfo.InvariantCulture, $"{bytes / (double)(1L << 10):0.#} KiB"),
-        _ => $"{bytes} B",
-    };
 
     public static void Line(string text, Style? style = null)
     {

@@ -2,12 +2,13 @@
 
 using Raft.InMemory;
 using Raft.KeyValue;
+using Raft.KeyValue.Tenants;
 using Raft.World.Checks;
 
 namespace Raft.Simulation.Tests.Checks;
 
 /// <summary>
-/// A hash of the replicated state: the data that clients can read, the configuration and the client sessions. The progress of
+/// A hash of the replicated state: the data that clients can read, the configuration, quotas and client sessions. The progress of
 /// compaction and conversion is excluded, because it differs between members.
 /// </summary>
 internal static class StateHash
@@ -17,6 +18,7 @@ internal static class StateHash
     public static ulong Of(InMemoryOrderedStore content)
     {
         using var view = new KeyValueStore(content).OpenView();
+        CheckQuotas(view);
         var hash = (ulong)view.Revision;
         hash = Fnv.Mix(hash, view.HashKv(0).Response!.Hash);
         foreach (var (key, value) in content.Content)
@@ -27,5 +29,17 @@ internal static class StateHash
         }
 
         return hash;
+    }
+
+    private static void CheckQuotas(StoreView view)
+    {
+        foreach (var status in view.Quotas())
+        {
+            var (first, end) = Prefixes.RangeOf(status.Quota.Prefix);
+            var pairs = view.Range(new() { Key = first, RangeEnd = end }).Response!.Kvs;
+            var scanned = ((long)pairs.Count, pairs.Sum(static pair => (long)pair.Key.Length + pair.Value.Length));
+            SafetyChecker.Verify(
+                scanned == (status.Keys, status.Bytes), SafetyRule.StateMachineSafety, $"a scan finds {scanned} for the quota {status}");
+        }
     }
 }

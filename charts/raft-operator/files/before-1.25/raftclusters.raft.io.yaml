@@ -1417,6 +1417,9 @@ spec:
                       type: string
                       description: Why spec.auth, spec.networkPolicy or the users have not been applied.
                   description: State of authentication and of the NetworkPolicy.
+                hasQuotas:
+                  type: boolean
+                  description: Whether the cluster may contain quotas from RaftQuotas.
                 conditions:
                   type: array
                   items:

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using Google.Protobuf;
-using Grpc.Core;
 using Raft.Processes;
 using Raft.Protocol.Etcd;
 

@@ -42,6 +42,18 @@ public sealed class ApiServer : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
+        await StartAsync();
+        await Helm.RunAsync(
+            "upgrade", "--install", "raft-operator", Repository.Find("charts/raft-operator"), "--kubeconfig", Kubeconfig,
+            "--namespace", OperatorNamespace, "--create-namespace");
+        await Until.TrueAsync("the custom resources are served", StartTimeout, async () =>
+            (await Admin.ApiextensionsV1.ListCustomResourceDefinitionAsync()).Items.All(definition =>
+                definition.Status?.Conditions?.Any(condition => condition is { Type: "Established", Status: "True" }) == true));
+    }
+
+    /// <summary>Starts the API server without installing the chart.</summary>
+    public async Task StartAsync()
+    {
         var binaries = Binaries ?? Environment.GetEnvironmentVariable("RAFT_KUBERNETES_BIN") ?? await BuiltProgramsAsync();
         var apiServer = ServerProcesses.Find(
             "kube-apiserver", Path.Combine(binaries, "kube-apiserver"),
@@ -65,12 +77,6 @@ public sealed class ApiServer : IAsyncLifetime
         Admin = _processes.NewClient(AdminToken);
         await _processes.WriteKubeconfigAsync(AdminToken);
         await Until.TrueAsync("the API server is ready", StartTimeout, ReadyAsync);
-        await Helm.RunAsync(
-            "upgrade", "--install", "raft-operator", Repository.Find("charts/raft-operator"), "--kubeconfig", Kubeconfig,
-            "--namespace", OperatorNamespace, "--create-namespace");
-        await Until.TrueAsync("the custom resources are served", StartTimeout, async () =>
-            (await Admin.ApiextensionsV1.ListCustomResourceDefinitionAsync()).Items.All(definition =>
-                definition.Status?.Conditions?.Any(condition => condition is { Type: "Established", Status: "True" }) == true));
     }
 
     /// <summary>Creates a client with the permissions that the chart grants to the operator.</summary>

@@ -28,6 +28,7 @@ public sealed partial class ReferencePageTests
     [InlineData("raftbackupschedule")]
     [InlineData("raftuser")]
     [InlineData("raftrole")]
+    [InlineData("raftquota")]
     public void The_reference_page_for_each_resource_matches_its_CRD(string resource)
     {
         var yaml = new YamlStream();

@@ -11,7 +11,7 @@ using Raft.Server.Admission;
 namespace Raft.ServerComponents.Tests;
 
 /// <summary>Tests how responses reserve memory, using a budget of 1,000,000 bytes.</summary>
-public sealed class ResponseBudgetTests : IDisposable
+public sealed class ResponseBudgetTests
 {
     /// <summary>The memory for one part of a response, including its overhead.</summary>
     private const int PartBytes = 100_000;
@@ -25,8 +25,6 @@ public sealed class ResponseBudgetTests : IDisposable
         _budget = new(_time, bytesMax: 1_000_000);
         _reads = new(_budget, _time);
     }
-
-    public void Dispose() => _reads.Dispose();
 
     [Fact]
     public async Task A_response_keeps_its_reservation_until_the_call_has_ended()

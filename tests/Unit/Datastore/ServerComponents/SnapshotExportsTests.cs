@@ -16,7 +16,7 @@ public sealed class SnapshotExportsTests
     {
         var time = new FakeTimeProvider();
         using var store = new ConcurrentStore(new InMemoryOrderedStore());
-        using var reads = new ReadScheduler(new ResponseBudget(time, bytesMax: 1 << 20), time);
+        var reads = new ReadScheduler(new ResponseBudget(time, bytesMax: 1 << 20), time);
         using var exports = new SnapshotExports(reads, time);
         var stalled = Task.WhenAll(ExportAsync(Timeout.Infinite), ExportAsync(Timeout.Infinite));
 

@@ -1,0 +1,78 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using Google.Protobuf;
+using Raft.KeyValue.Layout;
+using Raft.KeyValue.Reading;
+using Raft.Protocol.Etcd;
+using Raft.Protocol.V1;
+
+namespace Raft.KeyValue.Tenants;
+
+/// <summary>The net effect of a write on the counters of one quota.</summary>
+internal readonly record struct WriteGrowth(Quota Quota, long Keys, long Bytes, bool CreatesKey)
+{
+    private const int Absent = -1;
+
+    /// <summary>Follows the length of each value through the operations, so that a key counts once even if several affect it.</summary>
+    public static IEnumerable<WriteGrowth> Predict(IStateReader reader, QuotaSet quotas, IEnumerable<RequestOp> operations)
+    {
+        var lengths = new Dictionary<ByteString, (int Before, int After)>(KeyComparer.Instance);
+        var putKeys = new List<ByteString>();
+        foreach (var operation in operations)
+        {
+            if (operation.RequestPut is { } put && quotas.Covering(put.Key.Span).Count > 0)
+            {
+                var before = LengthOf(reader, put.Key);
+                lengths[put.Key] = (before, put.IgnoreValue ? before : put.Value.Length);
+                putKeys.Add(put.Key);
+            }
+            else if (operation.RequestDeleteRange is { } delete)
+            {
+                foreach (var key in putKeys.Where(key => IsDeleted(key, delete)))
+                    lengths[key] = (lengths[key].Before, Absent);
+                AddDeleted(reader, delete, lengths);
+            }
+        }
+
+        var growths = new Dictionary<ByteString, WriteGrowth>(KeyComparer.Instance);
+        foreach (var (key, (before, after)) in lengths)
+        {
+            var change = TotalsOf(key, after) - TotalsOf(key, before);
+            foreach (var quota in quotas.Covering(key.Span))
+            {
+                var sum = growths.GetValueOrDefault(quota.Prefix);
+                growths[quota.Prefix] = new(quota, sum.Keys + change.Keys, sum.Bytes + change.Bytes, sum.CreatesKey || change.Keys > 0);
+            }
+        }
+
+        return growths.Values;
+    }
+
+    private static void AddDeleted(IStateReader reader, DeleteRangeRequest delete, Dictionary<ByteString, (int, int)> lengths)
+    {
+        var range = new KeyRange(delete.Key, delete.RangeEnd);
+        if (range.IsSingleKey)
+        {
+            lengths[delete.Key] = (LengthOf(reader, delete.Key), Absent);
+        }
+        else if (!range.IsEmpty)
+        {
+            using var scan = new CurrentScan(reader, range);
+            while (scan.MoveNext())
+            {
+                var pair = new StoredPair(scan.Pair);
+                lengths[ByteString.CopyFrom(pair.Key)] = (pair.ValueLength, Absent);
+            }
+        }
+    }
+
+    private static bool IsDeleted(ByteString key, DeleteRangeRequest delete) =>
+        key.Span.SequenceCompareTo(delete.Key.Span) >= 0
+        && (delete.RangeEnd is [0] || key.Span.SequenceCompareTo(delete.RangeEnd.Span) < 0);
+
+    private static int LengthOf(IStateReader reader, ByteString key) =>
+        PairLookup.TryGetCurrent(reader, key.Span, out var pair) ? new StoredPair(pair.Span).ValueLength : Absent;
+
+    private static RangeTotals TotalsOf(ByteString key, int valueBytes) =>
+        valueBytes == Absent ? default : RangeTotals.Of(key.Length, valueBytes);
+}

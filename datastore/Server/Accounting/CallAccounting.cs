@@ -1,0 +1,58 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using Grpc.Core;
+using Raft.Protocol;
+using Raft.Server.Options;
+
+namespace Raft.Server.Accounting;
+
+/// <summary>The one place at which each completed call enters the <see cref="LoadTable"/>, and if it was slow, the log.</summary>
+internal sealed class CallAccounting(LoadTable load, ServerOptions options, TimeProvider time, ILogger<CallAccounting> logger)
+{
+    private const int LoggedKeyBytesMax = 256;
+
+    private static readonly TimeSpan LogInterval = TimeSpan.FromSeconds(1);
+
+    private readonly Lock _lock = new();
+    private long? _loggedAt;
+    private int _omitted;
+
+    /// <param name="responseBytes">The size of a unary response.</param>
+    public void Complete(HttpContext context, IMethod method, TimeSpan duration, long responseBytes)
+    {
+        // Streams, locks and campaigns last as long as their client wants, which is no load.
+        var isTimed = method is { Type: MethodType.Unary, Name: not ("Lock" or "Campaign") } or { Name: "RangeStream" };
+        var record = context.Features.Get<CallRecord>();
+        var (client, key) = (CallRecord.ClientOf(context, record), record?.Key ?? Google.Protobuf.ByteString.Empty);
+        load.Add(LoadKey.Of(client, method.Name, key), requests: 1, (record?.Bytes ?? 0) + responseBytes, isTimed ? duration : default);
+
+        var (queued, consensus, reading) = record is null ? default : (record.Queued, record.Consensus, record.Reading);
+        if (isTimed && method.Type == MethodType.Unary
+            && (Exceeds(duration, options.SlowRequest) || Exceeds(consensus + reading, options.SlowApply)) && TakeLogTurn() is { } omitted)
+        {
+            logger.SlowRequest(
+                method.Name, KeyText.Of(client), KeyText.Of(key.Span[..Math.Min(key.Length, LoggedKeyBytesMax)]), Ms(duration), Ms(queued),
+                Ms(consensus), Ms(reading), responseBytes, omitted);
+        }
+
+        static bool Exceeds(TimeSpan time, TimeSpan limit) => limit > TimeSpan.Zero && time > limit;
+
+        static long Ms(TimeSpan time) => (long)time.TotalMilliseconds;
+    }
+
+    /// <summary>Returns the number of slow requests since the last message, or null if this one must be omitted too.</summary>
+    private int? TakeLogTurn()
+    {
+        lock (_lock)
+        {
+            if (_loggedAt is { } last && time.GetElapsedTime(last) < LogInterval)
+            {
+                _omitted++;
+                return null;
+            }
+
+            (var omitted, _omitted, _loggedAt) = (_omitted, 0, time.GetTimestamp());
+            return omitted;
+        }
+    }
+}

@@ -1,0 +1,60 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using Google.Protobuf;
+using Raft.Serving.Watching;
+
+namespace Raft.Server.Accounting;
+
+/// <summary>Enters the watches of a stream and their events into the <see cref="LoadTable"/> while the stream is open.</summary>
+internal sealed class WatchAccounting(LoadTable load, HttpContext context) : IDisposable
+{
+    private readonly CallRecord _record = CallRecord.Of(context);
+
+    /// <summary>Each request to create a watch gets one response, in order.</summary>
+    private readonly Queue<LoadKey> _requested = [];
+
+    private readonly Dictionary<long, LoadKey> _open = [];
+    private LoadKey _last;
+
+    public void OnCreateRequest(ByteString key)
+    {
+        // The watches of a stream usually have the same row, and then share its memory.
+        var row = LoadKey.Of(CallRecord.ClientOf(context, _record), "Watch", key);
+        lock (_requested)
+        {
+            _requested.Enqueue(_last = row == _last ? _last : row);
+        }
+
+        load.Add(row, requests: 1, bytes: 0, TimeSpan.Zero);
+    }
+
+    public void OnMessage(WatchMessage message)
+    {
+        if (message.IsCreated)
+        {
+            lock (_requested)
+            {
+                if (_requested.TryDequeue(out var created) && !message.IsCanceled && _open.TryAdd(message.WatchId, created))
+                {
+                    load.AddWatches(created, 1);
+                }
+            }
+        }
+        else if (message.IsCanceled && _open.Remove(message.WatchId, out var canceled))
+        {
+            load.AddWatches(canceled, -1);
+        }
+        else if (message.EventBytes > 0 && _open.TryGetValue(message.WatchId, out var row))
+        {
+            load.Add(row, requests: 0, message.EventBytes, TimeSpan.Zero);
+        }
+    }
+
+    public void Dispose()
+    {
+        foreach (var (row, count) in _open.Values.CountBy(static row => row))
+        {
+            load.AddWatches(row, -count);
+        }
+    }
+}

@@ -1,0 +1,63 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.Time.Testing;
+using Raft.Server.Admission;
+
+namespace Raft.ServerComponents.Tests;
+
+public sealed class WeightedTurnsTests
+{
+    private static CancellationToken Stop => TestContext.Current.CancellationToken;
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(50)]
+    public async Task A_small_request_of_a_quiet_user_passes_the_queued_large_ones(int busyUsers)
+    {
+        var turns = new WeightedTurns(capacity: 100);
+        var running = turns.TryTake(100)!.Value;
+        var busy = Enumerable.Range(0, 50).Select(i => turns.TakeAsync($"busy{i % busyUsers}", 100, Stop).AsTask()).ToList();
+        var quiet = turns.TakeAsync("quiet", 1, Stop);
+
+        running.Dispose();
+
+        using (await quiet)
+            Assert.DoesNotContain(busy, waiter => waiter.IsCompleted);
+        foreach (var waiter in busy)
+            (await waiter).Dispose();
+        Assert.NotNull(turns.TryTake(100));
+    }
+
+    [Fact]
+    public async Task A_stream_of_small_requests_does_not_starve_one_that_exceeds_the_capacity()
+    {
+        var turns = new WeightedTurns(capacity: 10);
+        var running = turns.TryTake(1)!.Value;
+        var large = turns.TakeAsync("large", 20, Stop).AsTask();
+        for (var i = 0; i < 19; i++)
+            (await turns.TakeAsync($"small{i}", 1, Stop)).Dispose();
+
+        var next = turns.TakeAsync("small", 1, Stop).AsTask();
+        running.Dispose();
+
+        using (await large)
+            Assert.False(next.IsCompleted);
+    }
+
+    [Fact]
+    public async Task A_write_that_waits_too_long_proceeds_and_leaves_no_trace()
+    {
+        var time = new FakeTimeProvider();
+        var (window, context) = (new WriteWindow(time), new DefaultHttpContext());
+        var stuck = await window.EnterAsync(context, 4 << 20);
+        var waiting = window.EnterAsync(context, 1).AsTask();
+        Assert.False(waiting.IsCompleted);
+
+        time.Advance(TimeSpan.FromSeconds(3));
+
+        await waiting;
+        stuck.Dispose();
+        Assert.True(window.EnterAsync(context, 4 << 20).AsTask().IsCompleted);
+    }
+}
