@@ -85,7 +85,12 @@ internal static class ServerApplication
         services.AddSingleton<MetadataAdmission>();
         var responses = new ResponseBudget(TimeProvider.System, options.Memory.ResponseBytes, options.Memory.SingleResponseBytes);
         services.AddSingleton(responses);
-        services.AddSingleton(_ => new ReadScheduler(responses, TimeProvider.System, options.Memory.Scans));
+        services.AddSingleton(provider =>
+        {
+            var host = provider.GetRequiredService<MemberHost>();
+            return new ReadScheduler(
+                responses, TimeProvider.System, options.Memory.Scans, () => host.Running?.Node.Status.Consensus.Commit.Value ?? 0);
+        });
         services.AddSingleton<WriteAdmission>();
         services.AddSingleton<WritePacer>();
         services.AddSingleton<WriteWindow>();

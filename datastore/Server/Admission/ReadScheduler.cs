@@ -10,9 +10,10 @@ namespace Raft.Server.Admission;
 /// Runs reads whose cost is not known in advance. A read starts on the calling thread. If it turns out to be expensive, it is restarted in
 /// the background. If its response does not fit into the <see cref="ResponseBudget"/>, it is restarted once memory is available.
 /// </summary>
-internal sealed class ReadScheduler(ResponseBudget budget, TimeProvider time, int scansMax = int.MaxValue)
+internal sealed class ReadScheduler(
+    ResponseBudget budget, TimeProvider time, int scansMax = int.MaxValue, Func<ulong>? getCommitIndex = null)
 {
-    private readonly ExpensiveReadLimiter _expensive = new(scansMax);
+    private readonly ExpensiveReadLimiter _expensive = new(scansMax, getCommitIndex ?? (static () => 0), time);
 
     /// <summary>Runs a read. The memory for its response stays reserved until the call completes.</summary>
     /// <param name="argument">The state passed to <paramref name="read"/>. This avoids allocating a closure for each call.</param>

@@ -70,7 +70,9 @@ internal sealed class TenantRound(MeasuredCluster cluster, TimeSpan duration, Ca
             }
         })));
 
-        await Task.Delay(duration / 4, stop);
+        // The first requests of all clients run together, and so end late.
+        for (var warmUp = Stopwatch.StartNew(); Interlocked.Read(ref completed) < clients && warmUp.Elapsed < 2 * duration;)
+            await Task.Delay(100, stop);
         var alone = await MeasureRateAsync(() => Task.Delay(duration, stop));
         var times = new List<double>();
         var together = await MeasureRateAsync(async () =>

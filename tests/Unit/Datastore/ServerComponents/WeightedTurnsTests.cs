@@ -60,4 +60,26 @@ public sealed class WeightedTurnsTests
         stuck.Dispose();
         Assert.True(window.EnterAsync(context, 4 << 20).AsTask().IsCompleted);
     }
+
+    [Fact]
+    public async Task Reads_leave_a_core_to_writes_but_long_ones_do_not_block_the_next()
+    {
+        var time = new FakeTimeProvider();
+        var limiter = new ExpensiveReadLimiter(int.MaxValue, getCommitIndex: () => 1, time);
+        using var release = new ManualResetEventSlim();
+        var running = Enumerable.Range(0, Math.Max(1, Environment.ProcessorCount - 1))
+            .Select(_ => limiter.RunAsync("a", () => release.Wait(TimeSpan.FromMinutes(1), Stop), Stop)).ToList();
+        var startedAt = time.GetUtcNow();
+        var next = limiter.RunAsync("b", time.GetUtcNow, Stop);
+
+        await Until.TrueAsync("the next read has run", () =>
+        {
+            time.Advance(TimeSpan.FromMilliseconds(20));
+            return next.IsCompleted;
+        });
+
+        release.Set();
+        Assert.True(await next >= startedAt.AddMilliseconds(200));
+        Assert.DoesNotContain(false, await Task.WhenAll(running));
+    }
 }
