@@ -80,8 +80,9 @@ internal sealed class TenantsPart(BenchmarkPlan plan, string[]? only, Cancellati
         });
     }
 
+    /// <summary>Omits the rounds in which no request of the busy user alone has completed.</summary>
     private Series Kept(string server, string title) => Of(server, title, static one => one.Together / one.Alone);
 
     private Series Of(string server, string title, Func<Sharing, double> read) =>
-        new(_results.Where(one => (one.Server, one.Title) == (server, title)).Select(one => read(one.Result)));
+        new(_results.Where(one => (one.Server, one.Title) == (server, title)).Select(one => read(one.Result)).Where(double.IsFinite));
 }
