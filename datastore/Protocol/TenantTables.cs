@@ -59,7 +59,8 @@ public static class TenantTables
         var rows = usage.Segments.Select(segment => Row(Name(segment.Prefix, ""), segment, hasBars)).ToList();
         if (rest.Keys > 0)
             rows.Add(Row(usage.IsPartial ? "(others, not all compared)" : "(others)", rest, hasBars));
-        rows.Add(Row("(total)", usage.Total, hasBar: false));
+        var total = usage.Total.Prefix.IsEmpty ? "(total)" : $"(total under {KeyText.Of(usage.Total.Prefix.Span)})";
+        rows.Add(Row(total, usage.Total, hasBar: false));
         return Table(["PREFIX", "KEYS", "SIZE", "QUOTA", ""], rows);
 
         string[] Row(string name, PrefixUsage part, bool hasBar) =>

@@ -26,6 +26,7 @@ internal sealed class CallAccounting(LoadTable load, ServerOptions options, Time
         var (client, key) = (CallRecord.ClientOf(context, record), record?.Key ?? Google.Protobuf.ByteString.Empty);
         load.Add(LoadKey.Of(client, method.Name, key), requests: 1, (record?.Bytes ?? 0) + responseBytes, isTimed ? duration : default);
 
+        record?.Enter(CallPhase.Other);
         var (queued, consensus, reading) = record is null ? default : (record.Queued, record.Consensus, record.Reading);
         if (isTimed && method.Type == MethodType.Unary
             && (Exceeds(duration, options.SlowRequest) || Exceeds(consensus + reading, options.SlowApply)) && TakeLogTurn() is { } omitted)

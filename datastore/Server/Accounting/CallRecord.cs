@@ -6,10 +6,25 @@ using Raft.Protocol.Etcd;
 
 namespace Raft.Server.Accounting;
 
+internal enum CallPhase
+{
+    Other,
+
+    /// <summary>A write waits for its write rate, its admission and its turn.</summary>
+    Queued,
+
+    /// <summary>A write is replicated and applied, or a read waits for its barrier.</summary>
+    Consensus,
+
+    /// <summary>The store is read. This includes the wait for a thread and for memory.</summary>
+    Reading,
+}
+
 /// <summary>The caller, the key and the phases of a call. <see cref="CallAccounting"/> evaluates it.</summary>
 internal sealed class CallRecord
 {
-    private long _lapStarted;
+    private CallPhase _phase;
+    private long _phaseStarted;
 
     /// <summary>Null until the caller has been authenticated.</summary>
     public string? User { get; set; }
@@ -20,14 +35,11 @@ internal sealed class CallRecord
     /// <summary>The size of the request and of streamed responses.</summary>
     public long Bytes { get; set; }
 
-    /// <summary>The time for the write rate, the admission and the turn of a write.</summary>
-    public TimeSpan Queued { get; set; }
+    public TimeSpan Queued { get; private set; }
 
-    /// <summary>The time for replicating and applying a write, or for the read barrier.</summary>
-    public TimeSpan Consensus { get; set; }
+    public TimeSpan Consensus { get; private set; }
 
-    /// <summary>The time for reading the store, including the wait for a thread and for memory.</summary>
-    public TimeSpan Reading { get; set; }
+    public TimeSpan Reading { get; private set; }
 
     /// <summary>Returns the record of a call. The first use must not be concurrent, because it changes the context.</summary>
     public static CallRecord Of(HttpContext context)
@@ -40,13 +52,13 @@ internal sealed class CallRecord
         return record;
     }
 
-    /// <summary>Records a request, and starts its first lap.</summary>
-    public static CallRecord Begin(HttpContext context, IMessage request)
+    /// <summary>Records a request, and starts its first phase.</summary>
+    public static CallRecord Begin(HttpContext context, IMessage request, CallPhase phase)
     {
         var record = Of(context);
         record.Key = record.Key.IsEmpty ? KeyOf(request) : record.Key;
         record.Bytes += request.CalculateSize();
-        record._lapStarted = Stopwatch.GetTimestamp();
+        record.Enter(phase);
         return record;
     }
 
@@ -62,11 +74,15 @@ internal sealed class CallRecord
             var address => address.ToString(),
         };
 
-    /// <summary>Returns the time since the previous lap.</summary>
-    public TimeSpan Lap()
+    /// <summary>Ends the current phase. A call that fails stays in its phase until it is evaluated.</summary>
+    public void Enter(CallPhase next)
     {
-        (var started, _lapStarted) = (_lapStarted, Stopwatch.GetTimestamp());
-        return Stopwatch.GetElapsedTime(started, _lapStarted);
+        var now = Stopwatch.GetTimestamp();
+        var time = Stopwatch.GetElapsedTime(_phaseStarted, now);
+        Queued += _phase == CallPhase.Queued ? time : default;
+        Consensus += _phase == CallPhase.Consensus ? time : default;
+        Reading += _phase == CallPhase.Reading ? time : default;
+        (_phase, _phaseStarted) = (next, now);
     }
 
     private static ByteString KeyOf(IMessage? request) => request switch

@@ -139,17 +139,30 @@ internal sealed class TenantCommands(Func<string, string?> environment, TextWrit
             quota.Keys = keys;
         }
 
+        if (parsed.GetValue(_rate) is not null && quota.WriteRate == 0)
+        {
+            throw new SettingException("--write-rate must be positive; to lift it, set the other limits without it, or use --remove");
+        }
+
+        if (isRemoval && prefix is not null && !(await ListAsync()).Quotas.Any(one => one.Quota.Prefix == quota.Prefix))
+        {
+            throw new SettingException($"the prefix '{KeyText.Of(prefix)}' has no quota");
+        }
+
         var hasLimits = quota.HasBytes || quota.HasKeys || quota.WriteRate > 0;
         if (hasLimits || isRemoval)
         {
             var request = prefix is not null && hasLimits != isRemoval
                 ? new SetQuotaRequest { Quota = quota }
-                : throw new SettingException("expected a PREFIX, and either limits or --remove");
+                : throw new SettingException("expected a PREFIX ('' for all keys), and either limits or --remove");
             await cluster.CallAsync(channel => new Tenants.TenantsClient(channel).SetQuotaAsync(request, cluster.Options));
         }
 
-        var list = await cluster.CallAsync(channel => new Tenants.TenantsClient(channel).ListQuotasAsync(new(), cluster.Options));
+        var list = await ListAsync();
         list = new() { Header = list.Header, Quotas = { list.Quotas.Where(one => one.Quota.Prefix.Span.StartsWith(quota.Prefix.Span)) } };
         return (list, TenantTables.Format(list));
+
+        Task<ListQuotasResponse> ListAsync() =>
+            cluster.CallAsync(channel => new Tenants.TenantsClient(channel).ListQuotasAsync(new(), cluster.Options));
     }
 }

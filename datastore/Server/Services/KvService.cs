@@ -94,16 +94,16 @@ internal sealed class KvService(
     {
         try
         {
-            var call = CallRecord.Begin(context, request);
+            var call = CallRecord.Begin(context, request, CallPhase.Consensus);
             SessionMetadata.Check(context);
             var member = Open(context, request.Serializable);
             RpcErrors.ThrowIfError(RequestValidator.Validate(request));
             await AwaitReadBarrierAsync(member, request.Serializable);
-            call.Consensus += call.Lap();
+            call.Enter(CallPhase.Reading);
             var identity = await callers.AuthenticateAsync(member, context);
             var response = (request.RangeEnd.IsEmpty ? TryReadKey(member, request, identity, context) : null) ?? await reads.RunAsync(
                 context, (member, request, identity), static (read, report) => Read(read.member, read.request, read.identity, report));
-            call.Reading += call.Lap();
+            call.Enter(CallPhase.Other);
             return response;
         }
         catch (Exception error) when (error is not RpcException)
@@ -115,7 +115,7 @@ internal sealed class KvService(
     private async Task StreamAsync(RangeRequest request, IServerStreamWriter<RangeStreamResponse> responseStream, ServerCallContext context)
     {
         var http = context.GetHttpContext();
-        var call = CallRecord.Begin(http, request);
+        var call = CallRecord.Begin(http, request, CallPhase.Other);
         SessionMetadata.Check(http);
         var member = Open(http, request.Serializable);
         RpcErrors.ThrowIfError(RequestValidator.Validate(request));
@@ -137,16 +137,16 @@ internal sealed class KvService(
     {
         try
         {
-            var call = CallRecord.Begin(context, request);
+            var call = CallRecord.Begin(context, request, CallPhase.Consensus);
             SessionMetadata.Check(context);
             var member = Open(context);
             await AwaitReadBarrierAsync(member, RequestShape.IsSerializable(request));
-            call.Consensus += call.Lap();
+            call.Enter(CallPhase.Reading);
             var identity = await callers.AuthenticateAsync(member, context);
             var response = await reads.RunAsync(
                 context, (member, request, identity),
                 static (read, report) => Read(read.member, read.request, read.identity, report));
-            call.Reading += call.Lap();
+            call.Enter(CallPhase.Other);
             return response;
         }
         catch (Exception error) when (error is not RpcException)
@@ -172,7 +172,7 @@ internal sealed class KvService(
     {
         try
         {
-            var call = CallRecord.Begin(context, request);
+            var call = CallRecord.Begin(context, request, CallPhase.Queued);
             command.Session = SessionMetadata.Stamp(context);
             var member = Open(context);
             RpcErrors.ThrowIfError(invalid);
@@ -184,10 +184,10 @@ internal sealed class KvService(
             using (await writes.AdmitAsync(member.Node, command, context))
             using (await window.EnterAsync(context, request.CalculateSize()))
             {
-                call.Queued += call.Lap();
+                call.Enter(CallPhase.Consensus);
                 command.TimeUnixMs = time.GetUtcNow().ToUnixTimeMilliseconds();
                 result = await member.Node.ProposeAsync(command);
-                call.Consensus += call.Lap();
+                call.Enter(CallPhase.Other);
             }
 
             RpcErrors.ThrowIfError(result.Error);

@@ -40,7 +40,7 @@ internal sealed class QuotaPlan
     public IEnumerable<QuotaLimits> GetChanges(IReadOnlyDictionary<string, ObservedQuota> observed) =>
         _owners.Values.Where(quota => !_problems.ContainsKey(quota)).Select(quota => QuotaLimits.Of(quota.Spec))
             .Where(limits => observed.GetValueOrDefault(limits.Prefix) is not { IsManaged: true } actual || actual.Limits != limits)
-            .Concat(observed.Where(one => one.Value.IsManaged && !_owners.ContainsKey(one.Key)).Select(one => new QuotaLimits(one.Key)));
+            .Concat(GetRemovals(observed));
 
     /// <summary>Returns the quota of a resource in the cluster, or null.</summary>
     public ObservedQuota? Find(RaftQuota quota, IReadOnlyDictionary<string, ObservedQuota> observed) =>
@@ -57,7 +57,7 @@ internal sealed class QuotaPlan
         if (obstacle is not null)
             return;
 
-        status.Hard = actual is null ? null : problem is null ? quota.Spec.Hard : status.Hard;
+        status.Hard = problem is null ? quota.Spec.Hard : problem.Reason == "Conflict" ? null : status.Hard;
         status.Used = actual is null ? null : new Dictionary<string, string>
         {
             [QuotaLimits.BytesName] = QuotaLimits.Round(actual.Bytes),
@@ -66,6 +66,12 @@ internal sealed class QuotaPlan
         status.Summary = status.Used is null ? null : string.Join(", ", status.Used.Select(used =>
             $"{used.Key}: {used.Value}{(status.Hard?.TryGetValue(used.Key, out var hard) == true ? $"/{hard}" : "")}"));
     }
+
+    /// <summary>Waits while a resource has moved to another prefix with invalid limits. Its previous prefix is not known.</summary>
+    private IEnumerable<QuotaLimits> GetRemovals(IReadOnlyDictionary<string, ObservedQuota> observed) =>
+        _problems.Keys.Any(quota => quota.Status.Hard is not null && !observed.ContainsKey(quota.Spec.Prefix))
+            ? []
+            : observed.Where(one => one.Value.IsManaged && !_owners.ContainsKey(one.Key)).Select(one => new QuotaLimits(one.Key));
 
     private static string Describe(ObservedQuota? quota) =>
         Math.Max(Share(quota?.Bytes, quota?.Limits.Bytes), Share(quota?.Keys, quota?.Limits.Keys)) switch

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using System.Diagnostics;
+using System.Text.RegularExpressions;
 using Google.Protobuf;
 using Grpc.Core;
 using Raft.Protocol.Etcd;
@@ -38,6 +39,19 @@ public sealed class TenantTests
         await PutAsync(cluster, 2, "/a/pods/2");
     }
 
+    [Theory]
+    [InlineData("--write-rate=0", "must be positive")]
+    [InlineData("--remove", "has no quota")]
+    public async Task Refuses_a_change_that_would_have_no_effect(string flag, string message)
+    {
+        await using var server = await InProcessServer.StartAsync();
+
+        var (code, output) = await ServerCommand.RunAsync("tenants", "quota", "a", flag, $"--endpoints={server.ClientUrl}");
+
+        Assert.Equal(ServerCommand.InvalidSettings, code);
+        Assert.Contains(message, output, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task A_quota_waits_for_the_cluster_version()
     {
@@ -70,6 +84,14 @@ public sealed class TenantTests
         await PutAsync(cluster, 0, "fast/1");
         await new KV.KVClient(cluster.GetChannel(cluster.Members[0])).DeleteRangeAsync(new() { Key = Bytes("slow/large") });
         Assert.False(delayed.IsCompleted);
+
+        var kv = new KV.KVClient(cluster.GetChannel(cluster.Members[0]));
+        await Until.TrueAsync("the log explains a timeout", async () =>
+        {
+            var put = kv.PutAsync(new() { Key = Bytes("slow/late") }, deadline: DateTime.UtcNow.AddSeconds(1));
+            await Assert.ThrowsAsync<RpcException>(() => put.ResponseAsync);
+            return Regex.IsMatch(cluster.Members[0].Process!.Output, @"'slow/late' took \d+ ms \(queued \d{3}");
+        });
     }
 
     [Fact]

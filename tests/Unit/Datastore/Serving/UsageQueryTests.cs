@@ -18,7 +18,7 @@ public sealed class UsageQueryTests
 
         Assert.Equal([("/a/", 2, 12), ("/bb/", 1, 6), ("/c", 1, 3), ("d", 1, 2)], Describe(Measure(keys, "")));
         Assert.Equal([("/a/x/", 1, 7), ("/a/1", 1, 5)], Describe(Measure(keys, "/a")));
-        Assert.Empty(Measure(keys, "/z").Segments);
+        Assert.Matches(@"\(total under /z\) +0 ", TenantTables.Format(Measure(keys, "/z"), hasBars: true));
     }
 
     [Fact]

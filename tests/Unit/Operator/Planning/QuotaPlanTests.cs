@@ -47,6 +47,16 @@ public sealed class QuotaPlanTests
     }
 
     [Fact]
+    public void A_new_prefix_with_a_mistake_keeps_the_previous_quota()
+    {
+        var (quota, observed) = (Quota("q", "new/", "keys", "many"), Observed(new ObservedQuota(new("old/", Keys: 1), true, 0, 0)));
+        quota.Status.Hard = new Dictionary<string, string> { ["keys"] = "1" };
+        new QuotaPlan([quota]).Report(quota, actual: null, obstacle: null, DateTime.UnixEpoch);
+
+        Assert.Empty(new QuotaPlan([quota]).GetChanges(observed));
+    }
+
+    [Fact]
     public void Shows_the_use_with_the_limit()
     {
         var quota = Quota("q", "a/", "bytes", "100Mi");
