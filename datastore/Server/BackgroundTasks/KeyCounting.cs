@@ -13,9 +13,18 @@ internal static class KeyCounting
     /// <summary>The scan alternately runs and pauses for this long, which leaves CPU time and disk bandwidth for requests.</summary>
     private static readonly TimeSpan Slice = TimeSpan.FromMilliseconds(10);
 
-    public static async Task RunAsync(ConcurrentStore store, TimeProvider time, CancellationToken stop)
+    /// <summary>The longest wait for the replay of the log. Without a quorum, it never ends.</summary>
+    private static readonly TimeSpan ReplayTimeout = TimeSpan.FromSeconds(5);
+
+    /// <param name="isReplaying">Whether the member is still replaying its log after the start. A scan would slow that down.</param>
+    public static async Task RunAsync(ConcurrentStore store, Func<bool> isReplaying, TimeProvider time, CancellationToken stop)
     {
         using var timer = new PeriodicTimer(Interval, time);
+        for (var started = time.GetTimestamp(); isReplaying() && time.GetElapsedTime(started) < ReplayTimeout;)
+        {
+            await timer.WaitForNextTickAsync(stop);
+        }
+
         do
         {
             if (store.Summaries.NeedsRefinement)

@@ -210,7 +210,9 @@ internal sealed class RunningMember : IAsyncDisposable
         var conversion = new StoreConversion(Node.Store, Store, Rewrites, Node.ConvertStoreAsync, options.QuotaBackendBytes, time, _logger);
         _tasks.StartPeriodic("Converting the store", stop => Store.Damage.IsFound ? Task.CompletedTask : conversion.RunAsync(stop));
         _tasks.StartPeriodic("Reclaiming space", Rewrites.CheckAsync);
-        _tasks.Start("Counting the keys", stop => KeyCounting.RunAsync(Node.Store, time, stop));
+        var logEnd = Node.Status.Consensus.Last.Index;
+        _tasks.Start(
+            "Counting the keys", stop => KeyCounting.RunAsync(Node.Store, () => Node.Status.Consensus.Applied < logEnd, time, stop));
         _tasks.Start(
             "Automatic compaction",
             stop => AutoCompaction.RunAsync(options.AutoCompaction, new NodeCompactionTarget(Node), time, _logger, stop));
