@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using System.Runtime.CompilerServices;
+using Grpc.Core;
 using Raft.KeyValue.Requests;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
 using Raft.Server.Accounting;
+using Raft.Server.Rpc;
 using Raft.Serving;
 
 namespace Raft.Server.Admission;
@@ -20,6 +22,9 @@ internal sealed class WritePacer(TimeProvider time)
 
     /// <summary>The limit for one timer.</summary>
     private const double DelaySecondsMax = 86_400;
+
+    /// <summary>The client must notice its deadline first (see <see cref="UnaryFastPath{TRequest, TResponse}"/>).</summary>
+    private static readonly TimeSpan DeadlineMargin = TimeSpan.FromMilliseconds(50);
 
     /// <summary>A changed quota is another object, so it starts with a full bucket.</summary>
     private readonly ConditionalWeakTable<Quota, Bucket> _buckets = [];
@@ -48,13 +53,20 @@ internal sealed class WritePacer(TimeProvider time)
             return null;
         }
 
+        // The server does not signal RequestAborted once it has answered that the deadline has passed.
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted);
+        if (GrpcTimeout.Parse(context.Request.Headers.GrpcTimeout.ToString()) is { TotalSeconds: >= 0 and < DelaySecondsMax } timeout)
+        {
+            ended.CancelAfter(timeout + DeadlineMargin);
+        }
+
         var held = new HeldTurns();
         try
         {
             foreach (var (quota, bytes) in parts)
             {
                 var bucket = _buckets.GetValue(quota, static _ => new());
-                var turn = await bucket.Turns.TakeAsync(CallRecord.TurnNameOf(context), cost: 1, context.RequestAborted);
+                var turn = await bucket.Turns.TakeAsync(CallRecord.TurnNameOf(context), cost: 1, ended.Token);
                 var seconds = Refill(bucket, quota, store);
                 if (seconds * quota.WriteRate >= bytes)
                 {
@@ -64,10 +76,15 @@ internal sealed class WritePacer(TimeProvider time)
 
                 // Keep the turn until the write has been counted. Otherwise, all waiting writes would pass at once.
                 held.Add(turn);
-                await Task.Delay(TimeSpan.FromSeconds(Math.Clamp(-seconds, 0, DelaySecondsMax)), time, context.RequestAborted);
+                await Task.Delay(TimeSpan.FromSeconds(Math.Clamp(-seconds, 0, DelaySecondsMax)), time, ended.Token);
             }
 
             return held;
+        }
+        catch (OperationCanceledException) when (!context.RequestAborted.IsCancellationRequested)
+        {
+            held.Dispose();
+            throw new RpcException(GrpcTimeout.Exceeded);
         }
         catch
         {
