@@ -29,7 +29,7 @@ public sealed class OperatorChartTests(ApiServer server)
                     .Where(role => !role.Metadata.Name.EndsWith("-lease", StringComparison.Ordinal))
                     .SelectMany(role => role.Rules))
             .SelectMany(Permissions);
-        Type[] core = [typeof(RaftClusterController), typeof(Access.AccessReconciler)];
+        Type[] core = [typeof(RaftClusterController), typeof(Access.AccessReconciler), typeof(Quotas.QuotaReconciler)];
         var controllers = hasBackups ? [.. core, typeof(BackupReconciler)] : core;
         Assert.Equal(controllers.SelectMany(RequiredPermissions).Order(StringComparer.Ordinal), granted.Order(StringComparer.Ordinal));
         Assert.Equal(hasBackups, Pod(objects).Containers[0].Args.Any(flag => flag.StartsWith("--agent-image=", StringComparison.Ordinal)));

@@ -127,6 +127,7 @@ public sealed partial class PrometheusTests(ApiServer server) : IAsyncLifetime
     private IEnumerable<string> AlertSelectors() =>
         from alert in _rules.Alerts
         from Match selector in Selector().Matches(alert.Expr)
+        where alert.Name != "RaftPrefixQuotaNearlyReached" // the operator cannot reach these members; see QuotaMetricsTests
         select ProblemLabel().Replace(selector.Value, "");
 
     /// <summary>Sends writes, reads and invalid requests until canceled.</summary>
