@@ -63,7 +63,7 @@ internal sealed class QuotaReconciler(
         RaftCluster cluster, QuotaPlan plan, bool hasQuotas, CancellationToken stop)
     {
         // The mark outlasts the quotas, so they are removed even if their resources are deleted while the operator is down.
-        var mark = KubernetesJson.Serialize(cluster.Status.HasQuotas);
+        var mark = cluster.Status.HasQuotas is { } marked ? KubernetesJson.Serialize(marked) : null;
         if (hasQuotas)
             await _writer.WriteStatusAsync(cluster, "/status/hasQuotas", mark, true, stop);
 
