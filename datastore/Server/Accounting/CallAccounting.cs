@@ -20,7 +20,7 @@ internal sealed class CallAccounting(LoadTable load, ServerOptions options, Time
     /// <param name="responseBytes">The size of a unary response.</param>
     public void Complete(HttpContext context, IMethod method, TimeSpan duration, long responseBytes)
     {
-        // Streams, locks and campaigns last as long as their client wants, which is no load.
+        // The duration of a stream, a lock or a campaign depends on clients, so it does not measure load.
         var isTimed = method is { Type: MethodType.Unary, Name: not ("Lock" or "Campaign") } or { Name: "RangeStream" };
         var record = context.Features.Get<CallRecord>();
         var (client, key) = (CallRecord.ClientOf(context, record), record?.Key ?? Google.Protobuf.ByteString.Empty);

@@ -16,7 +16,7 @@ internal sealed class WriteWindow(TimeProvider time)
     /// <summary>The cost of a write apart from its size.</summary>
     private const int OverheadBytes = 512;
 
-    /// <summary>After this time, a write proceeds without a turn. Otherwise, timeouts would add up while there is no quorum.</summary>
+    /// <summary>After this time, a write proceeds without a turn. Otherwise, timeouts would add up during a loss of quorum.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
 
     private readonly WeightedTurns _turns = new(WindowBytes);
