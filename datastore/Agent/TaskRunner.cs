@@ -6,6 +6,7 @@ using Raft.Agent.Layout;
 using Raft.Agent.Mirroring;
 using Raft.Agent.Restoring;
 using Raft.Agent.Retention;
+using Raft.Agent.RollingBack;
 using Raft.Agent.Stores;
 using Raft.Agent.Stores.Providers;
 using Raft.AgentApi;
@@ -45,14 +46,14 @@ internal sealed class TaskRunner(ILogger logger)
             logger.LogInformation("Stopped {Task} on request", name);
             return task is ArchiveTask or MirrorTask
                 ? new()
-                : new() { Failure = new(AgentFailureReason.Interrupted, "The agent was stopped before it completed its task.") };
+                : Fail(new(AgentFailureReason.Interrupted, "The agent was stopped before it completed its task."));
         }
         catch (Exception error)
         {
             var failure = error.ToFailure();
             var unexpected = failure.Reason == AgentFailureReason.InternalError ? error : null;
             logger.LogError(unexpected, "{Task} failed with {Reason}: {Error}", name, failure.Reason, failure.Message);
-            return new() { Failure = failure };
+            return Fail(failure);
         }
     }
 
@@ -111,6 +112,9 @@ internal sealed class TaskRunner(ILogger logger)
                 await new Mirror(mirror, Report, logger).RunAsync(cancellationToken);
                 return new();
 
+            case RollbackTask rollback:
+                var prefixRollback = new PrefixRollback(rollback, store => Open(store), Safeguards, Report, Time, logger);
+                return new() { Rollback = await prefixRollback.RunAsync(cancellationToken) };
             default:
                 throw new AgentException(AgentFailureReason.InvalidTask, $"This agent cannot run a {task.GetType().Name}.");
         }
@@ -118,6 +122,9 @@ internal sealed class TaskRunner(ILogger logger)
 
     private BackupRepository Open(StoreSettings settings, StoreLimits? limits = null) =>
         new(CreateStore(settings, logger, limits), settings.Encryption);
+
+    /// <summary>A rollback that fails can have written some of its keys.</summary>
+    private AgentResult Fail(AgentFailure failure) => new() { Failure = failure, Rollback = _status.Rollback };
 
     private void Report(AgentStatus status) => _status = status;
 }

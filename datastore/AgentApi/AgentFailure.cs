@@ -32,6 +32,15 @@ public enum AgentFailureReason
 
     /// <summary>The volume of the member or the scratch directory is too small.</summary>
     InsufficientSpace,
+
+    /// <summary>A compaction has removed revisions that a rollback needs.</summary>
+    SourceCompacted,
+
+    /// <summary>A rollback does not fit into the cluster's store, or into the quota of a prefix.</summary>
+    NoSpace,
+
+    /// <summary>A rollback was requested for a cluster with another ID.</summary>
+    WrongCluster,
 }
 
 /// <param name="Message">States the cause and the remedy, and names the affected object.</param>

@@ -38,6 +38,8 @@ public static class AgentProtocol
         var json = JsonSerializer.Serialize(result, Options);
         if (json.Length > ResultBytesMax && result.Contents is { Clusters.Count: > 0 } contents)
             return Encode(result with { Contents = new([.. contents.Clusters.SkipLast(1)], contents.Omitted + 1) });
+        if (json.Length > ResultBytesMax && result.Rollback is { Keys: [_, ..] keys } preview)
+            return Encode(result with { Rollback = preview with { Keys = [.. keys.SkipLast(1)] } });
 
         return json.Length > ResultBytesMax && result.Failure is { Message.Length: > 0 } failure
             ? Encode(result with { Failure = failure with { Message = failure.Message[..(failure.Message.Length / 2)] } })

@@ -21,6 +21,9 @@ public sealed record AgentResult : AgentMessage
     public bool? StartedEmpty { get; init; }
 
     public StoreContents? Contents { get; init; }
+
+    /// <summary>Set by <see cref="RollbackTask"/>, also if it has failed.</summary>
+    public RollbackReport? Rollback { get; init; }
 }
 
 public sealed record BackupResult

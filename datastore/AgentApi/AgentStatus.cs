@@ -13,6 +13,8 @@ public sealed record AgentStatus : AgentMessage
     public RestoreProgress? Restore { get; init; }
 
     public MirrorProgress? Mirror { get; init; }
+
+    public RollbackReport? Rollback { get; init; }
 }
 
 public enum ArchiverState

@@ -15,6 +15,7 @@ namespace Raft.AgentApi;
 [JsonDerivedType(typeof(RestoreTask), "restore")]
 [JsonDerivedType(typeof(ArchiveTask), "archive")]
 [JsonDerivedType(typeof(MirrorTask), "mirror")]
+[JsonDerivedType(typeof(RollbackTask), "rollback")]
 public abstract record AgentTask : AgentMessage
 {
     /// <summary>The file that receives the <see cref="AgentResult"/>.</summary>

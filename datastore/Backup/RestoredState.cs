@@ -65,16 +65,23 @@ public sealed class RestoredState : IDisposable
 
     /// <summary>Applies consecutive entries up to the target. Ignores entries that have already been applied.</summary>
     /// <returns>Whether the target has been reached, so that no further entries are needed.</returns>
-    public bool Replay(IEnumerable<RaftEntry> entries, ReplayTarget target) => ConvertErrors(() =>
+    public bool Replay(IEnumerable<RaftEntry> entries, ReplayTarget target) => Replay(entries, target, onChange: null);
+
+    /// <inheritdoc cref="Replay(IEnumerable{RaftEntry}, ReplayTarget)"/>
+    /// <param name="onChange">Receives each change to a key, with the command that makes it.</param>
+    public bool Replay(IEnumerable<RaftEntry> entries, ReplayTarget target, Action<Command, StoreEvent>? onChange) => ConvertErrors(() =>
     {
         var replay = GetReplay(target);
         foreach (var entry in entries)
-            replay.Apply(entry);
+            replay.Apply(entry, onChange);
         return replay.IsReached;
     });
 
     /// <summary>Checks that the replay has reached the target. Call this after the last entry.</summary>
     public void EnsureReached(ReplayTarget target) => GetReplay(target).EnsureReached();
+
+    /// <summary>Opens a view of the current state. Dispose of it before this object.</summary>
+    public StoreView OpenView() => _machine.OpenView();
 
     public StateHashes ComputeHashes(CancellationToken cancellationToken) =>
         Read(view => view.HashState(_ => cancellationToken.ThrowIfCancellationRequested()));

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using Raft.Consensus;
+using Raft.KeyValue;
 using Raft.Node;
 using Raft.Protocol.V1;
 using Point = Raft.Protocol.V1.ReplayTarget.PointOneofCase;
@@ -41,7 +42,8 @@ internal sealed class TargetedReplay
 
     private Int128 TargetValue => Select(Target.Revision, Target.LogIndex, Target.TimeUnixMs);
 
-    public void Apply(RaftEntry archived)
+    /// <param name="onChange">Receives each change to a key, with the command that makes it.</param>
+    public void Apply(RaftEntry archived, Action<Command, StoreEvent>? onChange)
     {
         var (id, applied) = (new EntryId(new Term(archived.Term), new LogIndex(archived.Index)), _machine.Applied);
         if (IsReached || id.Index < applied.Index || id == applied)
@@ -59,8 +61,15 @@ internal sealed class TargetedReplay
             Point.TimeUnixMs => OfflineStateMachine.GetTimeUnixMs(entry) > _limit,
             _ => false,
         };
-        if (!_isNextPastTarget)
-            _machine.Apply(entry);
+        if (_isNextPastTarget)
+            return;
+        if (onChange is not null && _machine.PreviewChanges(entry) is ({ } command, var changes))
+        {
+            foreach (var change in changes)
+                onChange(command, change);
+        }
+
+        _machine.Apply(entry);
     }
 
     public void EnsureReached()

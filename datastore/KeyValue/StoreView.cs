@@ -172,6 +172,15 @@ public sealed class StoreView : IDisposable
     public IEnumerable<KeyVersion> Versions(long bytesMax, Action onRead) =>
         new VersionExport(new CommittedReader(_committed.Ordered, cache: null, Revision), CompactedRevision, bytesMax, onRead).Read();
 
+    /// <summary>Enumerates the current keys of a range, without checking permissions. The view must stay open in the meantime.</summary>
+    public IEnumerable<Protocol.Etcd.KeyValue> Pairs(ByteString first, ByteString end)
+    {
+        var reader = new CommittedReader(_committed.Ordered, cache: null, Revision);
+        using var scan = new CurrentScan(reader, new KeyRange(first, end));
+        while (scan.MoveNext())
+            yield return LargeValues.ToMessage(reader, new StoredPair(scan.Pair));
+    }
+
     /// <summary>Returns the active alarms of one type, or all alarms if the type is NONE. They are sorted by type and member.</summary>
     public IReadOnlyList<AlarmMember> Alarms(AlarmType type = AlarmType.None) => AlarmRecords.List(Reader, type);
 

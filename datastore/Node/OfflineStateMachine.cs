@@ -53,12 +53,13 @@ public sealed class OfflineStateMachine : IDisposable
     public StoreView OpenView() => _store.OpenView();
 
     /// <summary>Returns the revision that the store would have after the next entry, without changing the store.</summary>
-    public long PreviewRevision(LogEntry entry)
+    public long PreviewRevision(LogEntry entry) => Preview(ReadCommand(entry)).Revision;
+
+    /// <summary>Returns the next entry's command and the changes that it would make. They are valid until the next call.</summary>
+    public (Command? Command, IReadOnlyList<StoreEvent> Changes) PreviewChanges(LogEntry entry)
     {
-        var transaction = _store.Begin();
-        if (ReadCommand(entry) is { } command && StoreTransaction.IsSupported(command))
-            transaction.Apply(command);
-        return transaction.Revision;
+        var command = ReadCommand(entry);
+        return (command, Preview(command).Events);
     }
 
     /// <summary>Applies the next entry. Also deletes some compacted revisions, so that a long log does not fill the disk.</summary>
@@ -83,4 +84,12 @@ public sealed class OfflineStateMachine : IDisposable
 
     private static Command? ReadCommand(LogEntry entry) =>
         entry is { Kind: EntryKind.Command, Data.IsEmpty: false } ? CommandReader.Read(entry.Data) : null;
+
+    private StoreTransaction Preview(Command? command)
+    {
+        var transaction = _store.Begin();
+        if (command is not null && StoreTransaction.IsSupported(command))
+            transaction.Apply(command);
+        return transaction;
+    }
 }

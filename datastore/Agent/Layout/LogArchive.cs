@@ -15,6 +15,20 @@ internal sealed record LogArchive(IReadOnlyList<LogChain> Chains)
     /// <summary>The chain that contains the last archived entry, or null if the archive is empty.</summary>
     public LogChain? Newest => Chains.MaxBy(static chain => (chain.Last, chain.Head?.CompleteAt, chain.Start));
 
+    /// <summary>Lists the archive, and gives the archiver a limited time to reach an index.</summary>
+    public static async Task<LogArchive> WaitForAsync(
+        BackupRepository repository, ClusterLocation cluster, ulong index, TimeProvider time, CancellationToken cancellationToken)
+    {
+        var (started, timeout, interval) = (time.GetTimestamp(), TimeSpan.FromMinutes(1), TimeSpan.FromSeconds(2));
+        while (true)
+        {
+            var archive = await ReadAsync(repository, cluster, cancellationToken);
+            if (archive.Newest is not { } newest || newest.Last >= index || time.GetElapsedTime(started) > timeout)
+                return archive;
+            await Task.Delay(interval, cancellationToken);
+        }
+    }
+
     public static async Task<LogArchive> ReadAsync(
         BackupRepository repository, ClusterLocation cluster, CancellationToken cancellationToken)
     {

@@ -15,27 +15,19 @@ internal static class KeyCopy
     public static async Task RunAsync(IAsyncEnumerable<Pair> source, MirrorConnection target, MirrorWriter writer, Action<Pair>? onPair)
     {
         await writer.CommitAsync(writer.Checkpoint with { IsCopied = false });
-        await using var existing = target.ReadRangeAsync(MirroredRange.All, revision: 0).GetAsyncEnumerator();
-        var hasExisting = await existing.MoveNextAsync();
-        await foreach (var pair in source)
+        await foreach (var (wanted, existing) in KeyComparison.AlignAsync(source, target.ReadRangeAsync(MirroredRange.All, revision: 0)))
         {
-            onPair?.Invoke(pair);
-            var isEqual = false;
-            while (hasExisting && existing.Current.Key.Span.SequenceCompareTo(pair.Key.Span) <= 0)
+            if (wanted is null)
             {
-                if (existing.Current.Key == pair.Key)
-                    isEqual = existing.Current.Value == pair.Value && existing.Current.Lease == 0;
-                else
-                    await writer.AddAsync(MirrorWriter.Delete(existing.Current.Key));
-                hasExisting = await existing.MoveNextAsync();
+                await writer.AddAsync(MirrorWriter.Delete(existing!.Key));
+                continue;
             }
 
-            if (!isEqual)
-                await writer.AddAsync(MirrorWriter.Put(pair.Key, pair.Value));
+            onPair?.Invoke(wanted);
+            if (existing is not { Lease: 0 } || existing.Value != wanted.Value)
+                await writer.AddAsync(MirrorWriter.Put(wanted.Key, wanted.Value));
         }
 
-        for (; hasExisting; hasExisting = await existing.MoveNextAsync())
-            await writer.AddAsync(MirrorWriter.Delete(existing.Current.Key));
         await writer.CommitAsync();
     }
 }

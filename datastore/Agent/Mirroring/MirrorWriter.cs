@@ -25,13 +25,13 @@ internal sealed class MirrorWriter
     /// The number of writes per nested transaction. Nesting allows more operations per request within the default limits. A source
     /// transaction of the maximum size would otherwise not fit together with the checkpoint.
     /// </summary>
-    private const int GroupWrites = 100;
+    public const int GroupWrites = 100;
     private const int WritesMax = 10 * GroupWrites;
 
     /// <summary>
     /// Maximum total size of the writes in a transaction, in bytes. It leaves space for the checkpoint and the encoding overhead.
     /// </summary>
-    private const int BytesMax = RequestValidator.DefaultMaxRequestBytes - (8 * 1024);
+    public const int BytesMax = RequestValidator.DefaultMaxRequestBytes - (8 * 1024);
 
     private readonly MirrorConnection _target;
     private readonly OrderedDictionary<ByteString, RequestOp> _writes = [];
@@ -74,6 +74,10 @@ internal sealed class MirrorWriter
     public static RequestOp Put(ByteString key, ByteString value) => new() { RequestPut = new() { Key = key, Value = value } };
 
     public static RequestOp Delete(ByteString key) => new() { RequestDeleteRange = new() { Key = key } };
+
+    /// <summary>The message is the only difference from other RESOURCE_EXHAUSTED errors, such as an exceeded quota.</summary>
+    public static bool IsTooLarge(RpcException error) =>
+        error.StatusCode == StatusCode.ResourceExhausted && error.Status.Detail.Contains("use smaller ranges", StringComparison.Ordinal);
 
     /// <summary>Adds a write, after committing the earlier ones if the transaction is full. The last write to a key wins.</summary>
     public async Task AddAsync(RequestOp write)
@@ -126,10 +130,6 @@ internal sealed class MirrorWriter
     }
 
     private static ByteString GetKey(RequestOp write) => write.RequestPut?.Key ?? write.RequestDeleteRange.Key;
-
-    /// <summary>The message is the only difference from other RESOURCE_EXHAUSTED errors, such as an exceeded quota.</summary>
-    private static bool IsTooLarge(RpcException error) =>
-        error.StatusCode == StatusCode.ResourceExhausted && error.Status.Detail.Contains("use smaller ranges", StringComparison.Ordinal);
 
     private bool Fits(IReadOnlyList<RequestOp> writes) =>
         _writes.Count + writes.Count <= WritesMax && _bytes + writes.Sum(static write => (long)write.CalculateSize()) <= BytesMax;

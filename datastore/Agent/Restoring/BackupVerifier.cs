@@ -13,9 +13,6 @@ namespace Raft.Agent.Restoring;
 internal sealed class BackupVerifier(
     VerifyTask task, BackupRepository repository, BackupSafeguards safeguards, TimeProvider time, ILogger logger)
 {
-    private static readonly TimeSpan ArchiveTimeout = TimeSpan.FromMinutes(1);
-    private static readonly TimeSpan ArchivePollInterval = TimeSpan.FromSeconds(2);
-
     private readonly BackupFolder _folder = new(repository, task.Backup);
 
     public async Task<VerifyResult> RunAsync(CancellationToken cancellationToken)
@@ -23,7 +20,7 @@ internal sealed class BackupVerifier(
         var manifest = await _folder.ReadManifestAsync(cancellationToken);
         var backup = new StoredBackup(task.Backup, manifest, BackupIntegrity.Verified);
         var live = await TryHashLiveStateAsync(cancellationToken);
-        var archive = await WaitForArchiveAsync(live?.Applied.LogIndex ?? 0, cancellationToken);
+        var archive = await LogArchive.WaitForAsync(repository, task.Backup.Cluster, live?.Applied.LogIndex ?? 0, time, cancellationToken);
         var catalog = await BackupCatalog.ReadAsync(repository, task.Backup.Cluster, previous: null, cancellationToken);
         var directory = Directory.CreateDirectory(Path.Combine(task.ScratchDirectory, $"verification-{Guid.NewGuid():N}"));
         try
@@ -64,19 +61,6 @@ internal sealed class BackupVerifier(
 
         var members = new ArchiveSources(task.Members, task.Backup.Cluster, logger);
         return await members.TryHashAsync(Enumerable.Range(0, members.Count), revision: 0, cancellationToken);
-    }
-
-    /// <summary>Lists the archive, and gives the archiver a limited time to reach an index.</summary>
-    private async Task<LogArchive> WaitForArchiveAsync(ulong awaited, CancellationToken cancellationToken)
-    {
-        var started = time.GetTimestamp();
-        while (true)
-        {
-            var archive = await LogArchive.ReadAsync(repository, task.Backup.Cluster, cancellationToken);
-            if (archive.Newest is not { } newest || newest.Last >= awaited || time.GetElapsedTime(started) > ArchiveTimeout)
-                return archive;
-            await Task.Delay(ArchivePollInterval, cancellationToken);
-        }
     }
 
     private async Task<RestoredState> RestoreSnapshotAsync(BackupManifest manifest, string directory, CancellationToken cancellationToken)

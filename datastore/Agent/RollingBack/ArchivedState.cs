@@ -1,0 +1,157 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using Raft.Agent.Layout;
+using Raft.Agent.Mirroring;
+using Raft.Agent.Restoring;
+using Raft.AgentApi;
+using Raft.Backup;
+using Raft.Protocol.V1;
+using Pair = Raft.Protocol.Etcd.KeyValue;
+
+namespace Raft.Agent.RollingBack;
+
+/// <summary>The cluster's state at the target, restored from a backup and the archived log into a scratch directory.</summary>
+/// <param name="log">The entries after the backup, by segment.</param>
+internal sealed class ArchivedState(RestoredState state, IAsyncEnumerator<IReadOnlyList<RaftEntry>> log) : IAsyncDisposable
+{
+    /// <summary>The last segment that was read. The target can be in its middle.</summary>
+    private IReadOnlyList<RaftEntry> _segment = [];
+
+    public long Revision => state.Position.Revision;
+
+    /// <param name="liveIndex">The log index that the cluster had reached after the request.</param>
+    public static async Task<ArchivedState> RestoreAsync(
+        RollbackTask task, BackupRepository repository, BackupSafeguards safeguards, ulong liveIndex, string directory, TimeProvider time,
+        CancellationToken cancellationToken)
+    {
+        var archive = await LogArchive.WaitForAsync(repository, task.Cluster, task.IsArchiving ? liveIndex : 0, time, cancellationToken);
+        var catalog = await BackupCatalog.ReadAsync(repository, task.Cluster, previous: null, cancellationToken);
+        var damage = catalog.Unreadable is [var unreadable, ..] ? unreadable.Failure : null;
+        foreach (var plan in new ReplayPlanner(catalog.Backups, archive).Plan(named: null, task.Target))
+        {
+            RestoredState state;
+            try
+            {
+                state = await RestoreBackupAsync(repository, safeguards, plan.Backup, directory, cancellationToken);
+            }
+            catch (Exception error) when (error.ToFailure().IsDamage)
+            {
+                damage = error.ToFailure();
+                continue;
+            }
+
+            var entries = plan.Chain is null
+                ? AsyncEnumerable.Empty<IReadOnlyList<RaftEntry>>()
+                : new ChainReader(repository, safeguards, plan.Backup, plan.Chain).ReadAsync(liveIndex, cancellationToken);
+            var restored = new ArchivedState(state, entries.GetAsyncEnumerator(cancellationToken));
+            try
+            {
+                await restored.ReplayToTargetAsync(plan, liveIndex);
+                return restored;
+            }
+            catch
+            {
+                await restored.DisposeAsync();
+                throw;
+            }
+        }
+
+        throw damage is not null ? new AgentException(damage.Reason, damage.Message) : new AgentException(
+            AgentFailureReason.TargetUnreachable,
+            catalog.Backups is [.., var oldest]
+                ? $"The target precedes the oldest backup ({oldest.RecoverableFrom:u}, revision {oldest.Manifest.Revision})."
+                : "The cluster's history does not have the target, and the store has no backup of this cluster.");
+    }
+
+    public IEnumerable<Pair> ReadPairs(MirroredRange range)
+    {
+        using var view = state.OpenView();
+        foreach (var pair in view.Pairs(range.Start, range.End))
+            yield return pair;
+    }
+
+    /// <summary>Replays the rest of the archive, and records who has changed the keys under a prefix, and when.</summary>
+    public async Task ReplayLaterChangesAsync(MirroredRange range, ScratchTables tables)
+    {
+        do
+        {
+            state.Replay(_segment, new ReplayTarget(), (command, change) =>
+            {
+                if (!change.Key.StartsWith(range.Start.Span))
+                    return;
+                var (isDeletion, time) = (change.Type == Protocol.Etcd.Event.Types.EventType.Delete, command.TimeUnixMs);
+                tables.Add(
+                    change.Key, new(change.Revision, isDeletion, DateTimeOffset.FromUnixTimeMilliseconds(time), command.Identity?.User));
+            });
+        }
+        while (await TryReadLaterSegmentAsync());
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await log.DisposeAsync();
+        state.Dispose();
+    }
+
+    private static async Task<RestoredState> RestoreBackupAsync(
+        BackupRepository repository, BackupSafeguards safeguards, StoredBackup backup, string directory,
+        CancellationToken cancellationToken)
+    {
+        if (Directory.Exists(directory))
+            Directory.Delete(directory, recursive: true); // the remains of a damaged backup
+
+        await using var snapshot = await new BackupFolder(repository, backup.Location).OpenSnapshotAsync(
+            backup.Manifest.Data, cancellationToken);
+        var state = await RestoredState.FromArchiveAsync(directory, snapshot, cancellationToken);
+        try
+        {
+            state.Verify(safeguards.GetExpectedHashes(backup.Manifest), cancellationToken);
+            return state;
+        }
+        catch
+        {
+            state.Dispose();
+            throw;
+        }
+    }
+
+    private async Task ReplayToTargetAsync(ReplayPlan plan, ulong liveIndex)
+    {
+        while (!state.Replay(_segment, plan.Target))
+        {
+            if (await log.MoveNextAsync())
+            {
+                _segment = log.Current;
+                continue;
+            }
+
+            // The log can end before a time if the cluster has been idle since.
+            if (plan.Target.HasTimeUnixMs
+                && (state.Position.LogIndex >= liveIndex || plan.CompleteAt.ToUnixTimeMilliseconds() >= plan.Target.TimeUnixMs))
+            {
+                return;
+            }
+
+            throw new AgentException(
+                AgentFailureReason.TargetUnreachable,
+                $"No archived log reaches the target. The closest earlier state is revision {Revision}, of {plan.CompleteAt:u}; choose "
+                + "that revision, or one that the cluster's history still has.");
+        }
+    }
+
+    /// <summary>Damage after the target only ends the replay. The cluster's history must then have the changes after the request.</summary>
+    private async Task<bool> TryReadLaterSegmentAsync()
+    {
+        try
+        {
+            if (!await log.MoveNextAsync())
+                return false;
+            _segment = log.Current;
+            return true;
+        }
+        catch (AgentException error) when (error.IsUnreadableObject())
+        {
+            return false;
+        }
+    }
+}

@@ -1,0 +1,186 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using Grpc.Core;
+using Raft.Agent.Layout;
+using Raft.Agent.Members;
+using Raft.Agent.Mirroring;
+using Raft.AgentApi;
+using Raft.Protocol.V1;
+using Pair = Raft.Protocol.Etcd.KeyValue;
+
+namespace Raft.Agent.RollingBack;
+
+/// <summary>
+/// Runs a <see cref="RollbackTask"/>: plans the writes by comparing the target state with the current one, checks that they fit, and then
+/// executes them. A run after an interruption plans again, and finds that the earlier writes are already right.
+/// </summary>
+/// <param name="openStore">Called only if the rollback needs a backup.</param>
+internal sealed class PrefixRollback(
+    RollbackTask task, Func<StoreSettings, BackupRepository> openStore, BackupSafeguards safeguards, Action<AgentStatus> report,
+    TimeProvider time, ILogger logger)
+{
+    private RollbackReport Progress
+    {
+        get;
+        set => report(new() { Rollback = field = value });
+    }
+
+    = new(RollbackStage.Comparing);
+
+    public async Task<RollbackReport> RunAsync(CancellationToken cancellationToken)
+    {
+        if (task is not { Members.Endpoints: [var endpoint, ..], Prefix.Length: > 0 }
+            || task.Target is not ({ Time: not null, Revision: null } or { Time: null, Revision: > 0 })
+            || task is { IsPreview: false, RequestedRevision: null })
+        {
+            throw Invalid("A rollback needs a prefix, either a time or a revision as its target, and the revision of the request.");
+        }
+
+        var directory = Directory.CreateDirectory(Path.Combine(task.ScratchDirectory, $"rollback-{Guid.NewGuid():N}"));
+        try
+        {
+            using var channel = MemberChannel.Create(endpoint, task.Members.TlsDirectory);
+            using var tables = new ScratchTables(directory.FullName);
+            var cluster = new LiveCluster(channel.CreateCallInvoker(), task, cancellationToken);
+            var deletions = new DeletionFollower(cluster, tables, cancellationToken);
+            await PlanAsync(cluster, tables, deletions, Path.Combine(directory.FullName, "backup"), cancellationToken);
+
+            var batches = new WriteBatches(cluster, tables, Progress.RequestedRevision!.Value);
+            var preview = await CheckAsync(cluster, tables, batches);
+            if (task.IsPreview)
+                return await PresentAsync(cluster, preview, cancellationToken);
+
+            logger.LogInformation("Rolling back to revision {Revision}: {Counts}", Progress.TargetRevision, preview.Counts);
+            Progress = Progress with { Stage = RollbackStage.Writing, Done = 0 };
+            await new RollbackWriter(cluster, batches, deletions, Count, cancellationToken).RunAsync();
+            return Progress;
+        }
+        finally
+        {
+            directory.Delete(recursive: true);
+        }
+
+        void Count(RollbackAction action) => Progress = Progress with { Done = Progress.Done + 1, Counts = Progress.Counts.Add(action) };
+    }
+
+    private static AgentException Invalid(string message) => new(AgentFailureReason.InvalidTask, message);
+
+    /// <summary>Fills the tables with the differences, and with the changes after the request.</summary>
+    private async Task PlanAsync(
+        LiveCluster cluster, ScratchTables tables, DeletionFollower deletions, string directory, CancellationToken cancellationToken)
+    {
+        var current = await cluster.ReadRevisionAsync();
+        if (Math.Max(task.RequestedRevision ?? 0, task.Target.Revision ?? 0) is var highest && highest > current)
+            throw Invalid($"Revision {highest} is in the future: the cluster is at revision {current}.");
+
+        var inHistory = task.Target.Revision is { } wanted && await cluster.HasRevisionAsync(wanted) ? task.Target.Revision : null;
+        if (inHistory is null && task.Store is null)
+        {
+            throw new AgentException(AgentFailureReason.TargetUnreachable, task.Target.Time is null
+                ? $"Revision {task.Target.Revision} has been compacted, and the cluster has no backups."
+                : "Only a log archive knows the time of each write, and the cluster has none. Give a revision instead.");
+        }
+
+        // Read the deletions before a long restore, during which a compaction can remove them. A preview also dates the earlier ones.
+        deletions.Covered = (task.IsPreview ? inHistory : null) ?? task.RequestedRevision ?? current;
+        await deletions.TryCatchUpAsync();
+
+        if (inHistory is { } revision)
+            await CompareWithHistoryAsync(cluster, tables, revision);
+        if (inHistory is null || task is { IsPreview: true, IsArchiving: true, Store: not null })
+        {
+            try
+            {
+                await UseArchiveAsync(cluster, tables, deletions, isSource: inHistory is null, directory, cancellationToken);
+            }
+            catch (Exception error) when (inHistory is not null && !cancellationToken.IsCancellationRequested)
+            {
+                logger.LogWarning("The preview lacks times and users: {Error}", error.Message);
+            }
+        }
+
+        await deletions.CatchUpAsync();
+        Progress = Progress with { Stage = RollbackStage.Comparing, Total = tables.WriteCount };
+    }
+
+    private async Task CompareWithHistoryAsync(LiveCluster cluster, ScratchTables tables, long revision)
+    {
+        try
+        {
+            await CompareAsync(cluster, tables, RollbackSource.History, revision, cluster.Reads.ReadRangeAsync(cluster.Range, revision));
+        }
+        catch (RpcException error) when (LiveCluster.IsCompacted(error))
+        {
+            throw new AgentException(
+                AgentFailureReason.SourceCompacted, $"Revision {revision} was compacted while it was being read.", error);
+        }
+    }
+
+    private async Task UseArchiveAsync(
+        LiveCluster cluster, ScratchTables tables, DeletionFollower deletions, bool isSource, string directory,
+        CancellationToken cancellationToken)
+    {
+        Progress = Progress with { Stage = RollbackStage.Restoring };
+        var live = (await new Archive.ArchiveClient(cluster.Reads.Invoker).PositionAsync(new(), cluster.Options)).Applied;
+        using var repository = openStore(task.Store!);
+        await using var state = await ArchivedState.RestoreAsync(
+            task, repository, safeguards, live.LogIndex, directory, time, cancellationToken);
+        if (isSource)
+        {
+            await CompareAsync(cluster, tables, RollbackSource.Backup, state.Revision, state.ReadPairs(cluster.Range).ToAsyncEnumerable());
+            deletions.Covered = Math.Max(deletions.Covered, Progress.RequestedRevision!.Value);
+        }
+
+        if (task.IsPreview || !await deletions.TryCatchUpAsync())
+        {
+            await state.ReplayLaterChangesAsync(cluster.Range, tables);
+            deletions.Covered = Math.Max(deletions.Covered, state.Revision);
+        }
+    }
+
+    private async Task CompareAsync(
+        LiveCluster cluster, ScratchTables tables, RollbackSource source, long revision, IAsyncEnumerable<Pair> pairs)
+    {
+        var requested = task.RequestedRevision ?? await cluster.ReadRevisionAsync();
+        if (revision > requested)
+            throw Invalid($"The target is revision {revision}, which is after the request at revision {requested}.");
+
+        Progress = new(RollbackStage.Comparing) { Source = source, TargetRevision = revision, RequestedRevision = requested };
+        await foreach (var (wanted, found) in KeyComparison.AlignAsync(pairs, cluster.Reads.ReadRangeAsync(cluster.Range, revision: 0)))
+        {
+            if (PlannedWrite.Between(wanted, found) is { } write)
+                tables.Add(write);
+            Progress = Progress with { Done = Progress.Done + 1 };
+        }
+    }
+
+    /// <summary>Finds out what the plan would do, and throws if that does not fit.</summary>
+    private static async Task<RollbackPreview> CheckAsync(LiveCluster cluster, ScratchTables tables, WriteBatches batches)
+    {
+        var (preview, space) = (new RollbackPreview(tables), await SpaceCheck.CreateAsync(cluster));
+        foreach (var batch in batches.Read())
+        {
+            foreach (var (write, action) in await batches.DecideAsync(batch))
+            {
+                preview.Add(write, action);
+                if (action == write.Action)
+                    space.Add(write);
+            }
+        }
+
+        await space.EnsureFitsAsync();
+        return preview;
+    }
+
+    private async Task<RollbackReport> PresentAsync(LiveCluster cluster, RollbackPreview preview, CancellationToken cancellationToken)
+    {
+        if (task.Values is { } reader)
+        {
+            await ValueEndpoint.ServeAsync(
+                reader, await preview.ReadValuesAsync(cluster), () => Progress = Progress with { Stage = RollbackStage.ServingValues },
+                cancellationToken);
+        }
+
+        return Progress with { Counts = preview.Counts, Keys = preview.ListKeys() };
+    }
+}

@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using System.Collections.Concurrent;
+using Raft.Agent.Mirroring;
+using Raft.AgentApi;
+
+namespace Raft.Agent.RollingBack;
+
+/// <summary>Divides the planned writes into batches, and decides which of them must be skipped.</summary>
+internal sealed class WriteBatches(LiveCluster cluster, ScratchTables tables, long requestedRevision)
+{
+    private const int ConcurrentLeaseChecks = 8;
+
+    /// <summary>The size of a nested transaction, apart from its keys and its value.</summary>
+    private const int OverheadBytes = 64;
+
+    /// <summary>Returns batches that fit into one request with the default limits.</summary>
+    public IEnumerable<List<PlannedWrite>> Read()
+    {
+        var (batch, bytes) = (new List<PlannedWrite>(), 0);
+        foreach (var write in tables.ReadWrites())
+        {
+            var size = (2 * write.Key.Length) + (write.Value?.Length ?? 0) + OverheadBytes;
+            if (batch.Count == MirrorWriter.GroupWrites || (batch.Count > 0 && bytes + size > MirrorWriter.BytesMax))
+            {
+                yield return batch;
+                (batch, bytes) = ([], 0);
+            }
+
+            batch.Add(write);
+            bytes += size;
+        }
+
+        if (batch.Count > 0)
+            yield return batch;
+    }
+
+    /// <summary>Decides about each write, from the changes that the tables contain.</summary>
+    public async Task<List<(PlannedWrite Write, RollbackAction Action)>> DecideAsync(List<PlannedWrite> batch)
+    {
+        ConcurrentBag<long> found = [];
+        var leases = batch.Select(static write => write.Lease).Where(static lease => lease != 0).Distinct();
+        await Parallel.ForEachAsync(leases, new ParallelOptions { MaxDegreeOfParallelism = ConcurrentLeaseChecks }, async (lease, _) =>
+        {
+            if ((await cluster.Reads.Leases.LeaseTimeToLiveAsync(new() { ID = lease }, cluster.Options)).TTL < 0)
+                found.Add(lease);
+        });
+
+        var ended = found.ToHashSet();
+        return batch.ConvertAll(write => (write, Decide(write)));
+
+        RollbackAction Decide(PlannedWrite write) =>
+            write.FoundRevision > requestedRevision || tables.FindChange(write.Key.Span)?.Revision > requestedRevision
+                ? RollbackAction.SkipModified
+                : ended.Contains(write.Lease) ? RollbackAction.SkipEndedLease : write.Action;
+    }
+}
