@@ -8,6 +8,7 @@ using Raft.Operator.Extensions.Caching;
 using Raft.Operator.Planning.Backups;
 using Raft.Operator.Planning.Backups.Full;
 using Raft.Operator.Planning.Backups.Jobs;
+using Raft.Operator.Planning.Backups.Rollbacks;
 using Raft.Operator.Planning.Backups.Schedules;
 using Raft.Operator.Planning.Backups.Stores;
 
@@ -48,12 +49,29 @@ internal sealed class BackupObserver(
         };
     }
 
+    public async Task<RollbackView> ObserveAsync(RaftRollback rollback, CancellationToken cancellationToken)
+    {
+        var jobs = await ObserveJobsAsync(rollback, rollback.Status, [], cancellationToken).ConfigureAwait(false);
+        var cluster = new ObjectKey(rollback.Namespace(), rollback.Spec.ClusterRef.Name);
+        var backups = caches.OfCluster(cluster);
+        return new RollbackView(rollback, backups, jobs with { Stores = backups.Stores })
+        {
+            Cluster = caches.Find<RaftCluster>(cluster.Namespace, cluster.Name),
+            Report = RollbackStatus.IsProgressDue(rollback.Status, jobs.Now)
+                ? (await statusReader.ReadAsync(jobs.ActiveJob?.PodIp, cancellationToken).ConfigureAwait(false))?.Rollback
+                : null,
+        };
+    }
+
     /// <summary>Looks up a time zone. The default zone is available even if the image has no time zone database.</summary>
     private static TimeZoneInfo? FindZone(string name) =>
         TimeZoneInfo.TryFindSystemTimeZoneById(name == "Etc/UTC" ? "UTC" : name, out var zone) ? zone : null;
 
     private HashSet<string> FindStoresInUseByRestores(string @namespace, DateTime now) =>
-        [.. ActiveRestores.FindStores(caches.ListNamespace<RaftCluster>(@namespace), name => caches.Find<RaftBackup>(@namespace, name), now)];
+    [
+        .. ActiveRestores.FindStores(caches.ListNamespace<RaftCluster>(@namespace), name => caches.Find<RaftBackup>(@namespace, name), now),
+        .. caches.ListNamespace<RaftRollback>(@namespace).Select(rollback => rollback.Status.Jobs?.Active?.Store).OfType<string>(),
+    ];
 
     private async Task<JobObservation> ObserveJobsAsync(
         IKubernetesObject<V1ObjectMeta> owner, JobOwnerStatus status, IEnumerable<string> stores, CancellationToken cancellationToken)

@@ -19,15 +19,16 @@ using Raft.Operator.Planning.Backups;
 namespace Raft.Operator.Host.Backups;
 
 /// <summary>
-/// Reconciles a store, backup or schedule: writes the planned status, publishes the events and executes the steps. The resulting watch
-/// events trigger the next reconciliation.
+/// Reconciles a store, backup, schedule or rollback: writes the planned status, publishes the events and executes the steps. The
+/// resulting watch events trigger the next reconciliation.
 /// </summary>
 [EntityRbac(typeof(RaftBackupStore), Verbs = Read | RbacVerb.Patch)]
-[EntityRbac(typeof(RaftBackupSchedule), Verbs = Read)]
+[EntityRbac(typeof(RaftBackupSchedule), typeof(RaftRollback), Verbs = Read)]
 [EntityRbac(typeof(RaftBackup), typeof(V1Deployment), Verbs = Read | RbacVerb.Create | RbacVerb.Patch | RbacVerb.Delete)]
 [EntityRbac(typeof(V1Job), Verbs = Read | RbacVerb.Create | RbacVerb.Delete)]
 [GenericRbac(
-    Groups = [RaftCluster.Group], Resources = ["raftbackupstores/status", "raftbackups/status", "raftbackupschedules/status"],
+    Groups = [RaftCluster.Group],
+    Resources = ["raftbackupstores/status", "raftbackups/status", "raftbackupschedules/status", "raftrollbacks/status"],
     Verbs = RbacVerb.Patch)]
 internal sealed class BackupReconciler(
     BackupExecutor executor, EventThrottle events, Watchdog watchdog, RetryBackoff backoff, ClusterMetrics metrics, TimeProvider time,

@@ -14,7 +14,7 @@ namespace Raft.Operator.Host.Backups;
 
 internal static class BackupRegistration
 {
-    /// <summary>Registers the controllers and caches for stores, backups, schedules and agent workloads.</summary>
+    /// <summary>Registers the controllers and caches for stores, backups, schedules, rollbacks and agent workloads.</summary>
     public static void AddBackups(this IOperatorBuilder builder)
     {
         builder.Services
@@ -27,10 +27,12 @@ internal static class BackupRegistration
             .AddController<RaftBackupStoreController, RaftBackupStore>()
             .AddController<RaftBackupController, RaftBackup>()
             .AddController<RaftBackupScheduleController, RaftBackupSchedule>()
+            .AddController<RaftRollbackController, RaftRollback>()
             .AddFinalizer<RaftBackupController, RaftBackup>(FinalizerRule.Finalizer)
             .AddEntityCache<RaftBackupStore>()
             .AddEntityCache<RaftBackup>(groupBy: backup => backup.Spec.ClusterRef.Name)
             .AddEntityCache<RaftBackupSchedule>(groupBy: schedule => schedule.Spec.ClusterRef.Name)
+            .AddEntityCache<RaftRollback>(groupBy: rollback => rollback.Spec.ClusterRef.Name)
             .AddInformer<V1Job>(agents, GetOwner, trim: job => job.Spec = null!)
             .AddInformer<V1Deployment>(agents, GetOwner, trim: deployment => deployment.Spec = null!)
             .AddInformer<AgentPod>(agents, GetOwner);

@@ -17,6 +17,7 @@ internal sealed class BackupTriggers(IServiceProvider services)
     private readonly Informer<RaftBackup> _backups = services.GetRequiredService<Informer<RaftBackup>>();
     private readonly Informer<RaftBackupStore> _stores = services.GetRequiredService<Informer<RaftBackupStore>>();
     private readonly Informer<RaftBackupSchedule> _schedules = services.GetRequiredService<Informer<RaftBackupSchedule>>();
+    private readonly Informer<RaftRollback> _rollbacks = services.GetRequiredService<Informer<RaftRollback>>();
 
     private readonly Dictionary<string, Action<ObjectKey>> _enqueue = new()
     {
@@ -24,6 +25,7 @@ internal sealed class BackupTriggers(IServiceProvider services)
         [RaftBackupStore.KindName] = services.GetRequiredService<EntityTriggers<RaftBackupStore>>().OnChanged,
         [RaftBackup.KindName] = services.GetRequiredService<EntityTriggers<RaftBackup>>().OnChanged,
         [RaftBackupSchedule.KindName] = services.GetRequiredService<EntityTriggers<RaftBackupSchedule>>().OnChanged,
+        [RaftRollback.KindName] = services.GetRequiredService<EntityTriggers<RaftRollback>>().OnChanged,
     };
 
     public void Subscribe()
@@ -40,6 +42,8 @@ internal sealed class BackupTriggers(IServiceProvider services)
         _backups.Changed += cluster => Enqueue(_stores.Cache.ListNamespace(cluster.Namespace));
     }
 
+    private static bool IsPending(RaftRollback rollback) => rollback.Status.Phase is null or BackupPhases.Pending;
+
     private void OnWorkloadChanged(ObjectKey owner)
     {
         if (owner.Name.Split('/') is [var kind, var name] && _enqueue.TryGetValue(kind, out var enqueue))
@@ -50,12 +54,14 @@ internal sealed class BackupTriggers(IServiceProvider services)
     {
         Enqueue(_schedules.Cache.List(cluster));
         Enqueue(_backups.Cache.List(cluster).Where(backup => backup.FinishedAt() is null));
+        Enqueue(_rollbacks.Cache.List(cluster).Where(IsPending));
     }
 
     private void OnStoreChanged(ObjectKey store)
     {
         foreach (var stored in _stores.Cache.Find(store)?.Status.Clusters ?? [])
             _enqueue[RaftCluster.KindName](store with { Name = stored.Name });
+        Enqueue(_rollbacks.Cache.ListNamespace(store.Namespace).Where(IsPending));
         Enqueue(_schedules.Cache.ListNamespace(store.Namespace).Where(schedule => StoreReferences.Of(schedule).Contains(store.Name)));
         Enqueue(_backups.Cache.ListNamespace(store.Namespace).Where(backup => StoreReferences.Of(backup).Contains(store.Name)
             && backup.Status.Conditions?.Any(condition => condition.Reason is StoreValidator.NotFound or StoreValidator.Invalid) == true));

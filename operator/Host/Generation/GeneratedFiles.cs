@@ -12,7 +12,7 @@ internal static class GeneratedFiles
     public static readonly Type[] Resources =
     [
         typeof(RaftCluster), typeof(RaftBackupStore), typeof(RaftBackup), typeof(RaftBackupSchedule), typeof(RaftUser), typeof(RaftRole),
-        typeof(RaftQuota),
+        typeof(RaftQuota), typeof(RaftRollback),
     ];
 
     private const string Heading = "# Generated from operator/Api by `make crds`; do not edit.\n";

@@ -61,7 +61,8 @@ internal static class AgentMounts
     public static IEnumerable<(V1Volume Volume, string Path)> Volumes(AgentWorkload workload)
     {
         var size = workload.Capacity?.VolumeSize is { } text ? new ResourceQuantity(text) : null;
-        if (workload.Work is VerifyTask) // kubectl drain refuses pods with an emptyDir volume, and no other task writes files
+        // kubectl drain refuses pods with an emptyDir volume, and no other task writes files.
+        if (workload.Work is VerifyTask or RollbackTask)
             yield return (new V1Volume { Name = "scratch", EmptyDir = new V1EmptyDirVolumeSource { SizeLimit = size } }, Scratch);
 
         foreach (var (index, name) in workload.Secrets.Union(workload.StoreSpecs.SelectMany(Secrets)).Index())

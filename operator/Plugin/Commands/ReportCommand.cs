@@ -46,6 +46,7 @@ internal sealed class ReportCommand(Invocation call, RaftCluster cluster, ZipArc
         await AddAllAsync<RaftUser>(belongs: one => one.Spec.ClusterRef.Name == name);
         await AddAllAsync<RaftRole>(belongs: one => one.Spec.ClusterRef.Name == name);
         await AddAllAsync<RaftQuota>(belongs: one => one.Spec.ClusterRef.Name == name);
+        await AddAllAsync<RaftRollback>(belongs: one => one.Spec.ClusterRef.Name == name);
         await AddAllAsync<Corev1Event>(belongs: one => one.InvolvedObject.Name?.Contains(name, StringComparison.Ordinal) == true);
         foreach (var member in cluster.Status.Members ?? [])
             await AddAsync($"{member.Name}.log", async () => await ReadLogsAsync(await call.Api.GetAsync<V1Pod>(member.Name)));

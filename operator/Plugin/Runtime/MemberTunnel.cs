@@ -84,7 +84,7 @@ internal sealed record MemberTunnel(PortForward Forward, string Host, V1Secret? 
         var (forward, client) = ((PortForward?)null, (MemberClient?)null);
         try
         {
-            forward = await PortForward.StartAsync(call.Api, pod, limit.Token, call.Stop);
+            forward = await PortForward.StartAsync(call.Api, pod, ClusterNames.ClientPort, limit.Token, call.Stop);
             var host = ClusterNames.Of(cluster).Host(pod);
             client = new MemberClient(host, "127.0.0.1", forward.Port, CredentialsIn(secret), responseBytesMax: null);
             return new(forward, host, secret, client) { Probe = await MemberProber.ProbeAsync(client, new(null, null, limit.Token)) };

@@ -5,11 +5,10 @@ using System.Net;
 using System.Net.Sockets;
 using System.Net.WebSockets;
 using k8s;
-using Raft.Operator.Planning;
 
 namespace Raft.Operator.Plugin.Runtime;
 
-/// <summary>Forwards a loopback port to the client port of a pod.</summary>
+/// <summary>Forwards a loopback port to a port of a pod.</summary>
 /// <remarks>
 /// <c>kubectl port-forward</c> also reads the pod. For a caller who may only forward ports, each connection is a WebSocket through
 /// <c>kubectl proxy</c> instead, which ignores <c>proxy-url</c> for these.
@@ -21,33 +20,34 @@ internal sealed class PortForward(IDisposable server, int port) : IDisposable
     public int Port => port;
 
     /// <param name="starting">Limits the time for the start. Only <paramref name="stop"/> ends the connections.</param>
-    public static async Task<PortForward> StartAsync(ResourceApi api, string pod, CancellationToken starting, CancellationToken stop)
+    public static async Task<PortForward> StartAsync(
+        ResourceApi api, string pod, int podPort, CancellationToken starting, CancellationToken stop)
     {
         try
         {
             var kubectl = await api.Kubectl.ServeAsync(
-                ["port-forward", $"--namespace={api.Namespace}", "--address=127.0.0.1", $"pod/{pod}", $":{ClusterNames.ClientPort}"],
+                ["port-forward", $"--namespace={api.Namespace}", "--address=127.0.0.1", $"pod/{pod}", $":{podPort}"],
                 starting);
             return new(kubectl, int.Parse(kubectl.Banner.Split(':', ' ')[3], CultureInfo.InvariantCulture)); // Forwarding from IP:PORT
         }
         catch (PluginException error) when (error.Message.Contains("cannot get resource \"pods\"", StringComparison.Ordinal))
         {
             // Open the first connection now, so that a missing permission is reported as such.
-            var first = await OpenAsync(api, pod, starting);
+            var first = await OpenAsync(api, pod, podPort, starting);
             var listener = new TcpListener(IPAddress.Loopback, 0);
             listener.Start();
-            _ = AcceptAsync(listener, first, () => OpenAsync(api, pod, stop), stop);
+            _ = AcceptAsync(listener, first, () => OpenAsync(api, pod, podPort, stop), stop);
             return new(listener, ((IPEndPoint)listener.LocalEndpoint).Port);
         }
     }
 
     public void Dispose() => server.Dispose();
 
-    private static async Task<WebSocket> OpenAsync(ResourceApi api, string pod, CancellationToken stop)
+    private static async Task<WebSocket> OpenAsync(ResourceApi api, string pod, int podPort, CancellationToken stop)
     {
         var socket = new ClientWebSocket();
         socket.Options.AddSubProtocol(WebSocketProtocol.V4BinaryWebsocketProtocol);
-        var path = $"api/v1/namespaces/{api.Namespace}/pods/{Uri.EscapeDataString(pod)}/portforward?ports={ClusterNames.ClientPort}";
+        var path = $"api/v1/namespaces/{api.Namespace}/pods/{Uri.EscapeDataString(pod)}/portforward?ports={podPort}";
         try
         {
             await socket.ConnectAsync(new Uri($"ws://localhost/{path}"), api.Client.HttpClient, stop);

@@ -19,14 +19,18 @@ internal static class Terminal
     }
 
     /// <summary>Writes columns as <c>kubectl get</c> does.</summary>
-    public static void Table(string[] header, IEnumerable<object?[]> rows)
+    /// <param name="plain">Receives the text instead of standard output.</param>
+    public static void Table(string[] header, IEnumerable<object?[]> rows, TextWriter? plain = null)
     {
         var lines = rows.Select(row => row.Select(cell => Clean(cell?.ToString())).ToArray()).Prepend(header).ToList();
         var widths = header.Select((_, column) => lines.Max(line => line[column].Length)).ToList();
         foreach (var line in lines)
         {
             var text = string.Join("   ", line.Select((cell, column) => cell.PadRight(widths[column]))).TrimEnd();
-            Line(text, line == header ? new Style(decoration: Decoration.Bold) : (Style?)null);
+            if (plain is not null)
+                plain.WriteLine(text);
+            else
+                Line(text, line == header ? new Style(decoration: Decoration.Bold) : (Style?)null);
         }
     }
 

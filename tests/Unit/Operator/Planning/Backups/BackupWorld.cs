@@ -8,13 +8,14 @@ using Raft.Operator.Planning.Agents;
 using Raft.Operator.Planning.Backups;
 using Raft.Operator.Planning.Backups.Full;
 using Raft.Operator.Planning.Backups.Jobs;
+using Raft.Operator.Planning.Backups.Rollbacks;
 using Raft.Operator.Planning.Backups.Schedules;
 using Raft.Operator.Planning.Backups.Stores;
 using Raft.Operator.Planning.Reporting;
 
 namespace Raft.Operator.Planning.Tests.Backups;
 
-/// <summary>A namespace with one healthy cluster, in which the three backup planners run against simulated Jobs.</summary>
+/// <summary>A namespace with one healthy cluster, in which the planners of backups and rollbacks run against simulated Jobs.</summary>
 internal sealed class BackupWorld
 {
     public static readonly AgentImage Image = new("raft-agent:1");
@@ -67,6 +68,8 @@ internal sealed class BackupWorld
 
     public AgentStatus? ArchiverStatus { get; set; }
 
+    public RollbackReport? RollbackProgress { get; set; }
+
     public static AgentTask TaskOf(V1PodTemplateSpec template) => AgentProtocol.DecodeTask(template.Spec.Containers[0].Env[0].Value);
 
     public static (bool?, string?) Condition(JobOwnerStatus status, string type) =>
@@ -89,6 +92,20 @@ internal sealed class BackupWorld
         var spec = new RaftBackupScheduleSpec { ClusterRef = { Name = "store" }, StoreRef = { Name = "primary" }, Schedule = "@hourly" };
         configure?.Invoke(spec);
         return Add(new RaftBackupSchedule { Metadata = { Name = "hourly" }, Spec = spec });
+    }
+
+    public RaftRollback AddRollback(Action<RaftRollbackSpec>? configure = null)
+    {
+        var spec = new RaftRollbackSpec
+        {
+            ClusterRef = { Name = "store" },
+            ClusterId = "c1",
+            Prefix = "/app/",
+            Target = { Revision = 5 },
+            RequestedRevision = 9,
+        };
+        configure?.Invoke(spec);
+        return Add(new RaftRollback { Metadata = { Name = "undo" }, Spec = spec });
     }
 
     /// <summary>Recreates the backups in reverse order, without their UIDs and their status.</summary>
@@ -128,6 +145,7 @@ internal sealed class BackupWorld
                 .. All<RaftBackupStore>().Select(store => Apply(store, StorePlanner.Plan(new(store, Observe(store, store.Status))))),
                 .. All<RaftBackup>().Select(backup => Apply(backup, BackupPlanner.Plan(View(backup)))),
                 .. All<RaftBackupSchedule>().Select(schedule => Apply(schedule, SchedulePlanner.Plan(View(schedule)))),
+                .. All<RaftRollback>().Select(rollback => Apply(rollback, RollbackPlanner.Plan(View(rollback)))),
             ];
             if (!times.Any(time => time <= Now))
                 return times.Min();
@@ -147,6 +165,13 @@ internal sealed class BackupWorld
         Archiver = All<V1Deployment>().Select(deployment => AgentDeploymentView.From(deployment, [])).SingleOrDefault(),
         ArchiverStatus = ArchiverStatus,
     };
+
+    private RollbackView View(RaftRollback rollback) =>
+        new(rollback, new(All<RaftBackup>(), All<RaftBackupSchedule>()), Observe(rollback, rollback.Status))
+        {
+            Cluster = Cluster,
+            Report = RollbackStatus.IsProgressDue(rollback.Status, Now) ? RollbackProgress : null,
+        };
 
     private JobObservation Observe(IKubernetesObject<V1ObjectMeta> owner, JobOwnerStatus status)
     {
@@ -207,6 +232,11 @@ internal sealed class BackupWorld
     private AgentResult? Perform(AgentTask task) => task switch
     {
         _ when Hangs(task) => null,
+        RollbackTask => new()
+        {
+            Failure = Fails(task) is { } cause ? new(cause, "simulated failure") : null,
+            Rollback = new(RollbackStage.Writing) { Source = RollbackSource.History, RequestedRevision = 9, Counts = new(10, Modified: 1) },
+        },
         _ when Fails(task) is { } reason => new() { Failure = new(reason, "simulated failure") },
         BackupTask backup => new()
         {

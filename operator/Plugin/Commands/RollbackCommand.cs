@@ -1,0 +1,131 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using System.CommandLine;
+using System.Security.Cryptography;
+using System.Text.Json.Nodes;
+using k8s.Models;
+using Raft.AgentApi;
+using Raft.Operator.Api;
+using Raft.Operator.Planning.Reporting;
+using Raft.Operator.Plugin.Runtime;
+
+namespace Raft.Operator.Plugin.Commands;
+
+/// <summary>Previews a rollback with one resource, and then requests exactly the previewed revisions with a second one.</summary>
+internal static class RollbackCommand
+{
+    /// <summary>How long the operator may take to notice a new resource.</summary>
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
+
+    private static readonly Option<string> Prefix = new("--prefix") { Description = "The prefix of the keys.", Required = true };
+    private static readonly Option<string> To = new("--to") { Description = "The time to return to: \"10m ago\" or 2026-12-17T01:30:00Z." };
+    private static readonly Option<long?> Revision = new("--revision") { Description = "The revision to return to." };
+    private static readonly Option<bool> ShowValues = new("--show-values") { Description = "Show the values of the listed keys." };
+    private static readonly Option<string> Name = new("--name") { Description = "The RaftRollback. Default: CLUSTER-rollback-TIME." };
+
+    public static Command Create() => new Command("rollback", "Return the keys under a prefix to an earlier state, after a preview.")
+    {
+        Flags.Cluster, Prefix, To, Revision, ShowValues, Name, Flags.Store, Flags.Yes,
+    }.Changing(RunAsync);
+
+    private static async Task RunAsync(Invocation call)
+    {
+        var target = (call.Get(To), call.Get(Revision)) switch
+        {
+            ({ } text, null) => new RollbackTargetSpec { Time = TimeText.ParseTime(text, DateTime.UtcNow) },
+            (null, > 0 and var revision) => new RollbackTargetSpec { Revision = revision },
+            _ => throw new PluginException("give either --to with a time, or --revision with a positive number"),
+        };
+        if (call.Get(Prefix) is not { Length: > 0 } prefix)
+            throw new PluginException("the prefix is empty; to return all keys to an earlier state, use `kubectl raft restore`");
+
+        var cluster = await call.GetClusterAsync();
+        var request = new
+        {
+            ClusterRef = new LocalReference { Name = cluster.Name() },
+            ClusterId = cluster.Status.ClusterId ?? throw new PluginException($"RaftCluster {cluster.Name()} has not started yet"),
+            Prefix = prefix,
+            StoreRef = call.Get(Flags.Store) is null ? null : await BackupCommands.SelectStoreAsync(call, cluster),
+        };
+
+        var preview = await PreviewAsync(call, cluster.Name(), Merge(request, new { Target = target, Preview = true }));
+        var (counts, requested) = (preview.Counts!, preview.RequestedRevision);
+        var summary = $"A rollback to revision {preview.TargetRevision} {Ready(preview)!.Message}.";
+        if (counts.Created + counts.Changed + counts.Deleted == 0)
+        {
+            await Console.Error.WriteLineAsync($"{summary} There is nothing to write.");
+            return;
+        }
+
+        await Console.Error.WriteLineAsync(summary);
+        call.Confirm($"To undo it, together with later writes, use --revision {requested}: {preview.Undo}.");
+        var name = call.Get(Name) ?? $"{cluster.Name()}-rollback-{DateTime.UtcNow:yyyyMMdd-HHmmss}";
+        var spec = Merge(request, new { Target = new { Revision = preview.TargetRevision }, RequestedRevision = requested });
+        if (await call.CreateAsync<RaftRollback>(name, spec))
+            call.Say($"The rollback has {Ready(await WaitAsync(call, name, _ => false))!.Message}.");
+    }
+
+    private static JsonNode Merge(object first, object second) =>
+        MergePatch.Apply(ResourceApi.ToJson(first), ResourceApi.ToJson(second));
+
+    private static Finding? Ready(RaftRollbackStatus? status) => Finding.Read(status?.Conditions, ConditionTypes.Ready);
+
+    private static async Task<RaftRollbackStatus> PreviewAsync(Invocation call, string cluster, object spec)
+    {
+        var values = call.Get(ShowValues) ? new PreviewValues() : null;
+        var name = $"{cluster}-preview-{RandomNumberGenerator.GetHexString(6, lowercase: true)}";
+        await call.Api.ListAsync<RaftRollback>(); // explains a missing definition
+        await call.Api.CreateAsync<RaftRollback>(ResourceApi.ToJson(new
+        {
+            ApiVersion = $"{RaftCluster.Group}/{RaftCluster.Version}",
+            Kind = RaftRollback.KindName,
+            Metadata = new { Name = name },
+            Spec = Merge(spec, new { ValuesTokenHash = values?.TokenHash }),
+        }));
+        try
+        {
+            var status = await WaitAsync(call, name, current => current.Progress?.Stage == nameof(RollbackStage.ServingValues));
+            var shown = values is not null && status.Jobs?.Active is { } job ? await values.FetchAsync(call, job.Name) : null;
+            status = await WaitAsync(call, name, _ => false);
+            PrintKeys(status, shown);
+            return status;
+        }
+        finally
+        {
+            await call.Api.CleanUpAsync<RaftRollback>(name);
+        }
+    }
+
+    private static async Task<RaftRollbackStatus> WaitAsync(Invocation call, string name, Func<RaftRollbackStatus, bool> endsEarly)
+    {
+        var deadline = DateTime.UtcNow + Patience;
+        return (await call.WaitAsync<RaftRollback>(name, rollback => rollback.Status switch
+        {
+            { Phase: BackupPhases.Failed } status => throw new PluginException(Ready(status)!.Message),
+            { Phase: { } phase } status => phase == BackupPhases.Completed || endsEarly(status) ? null : Ready(status)!.Message,
+            _ => DateTime.UtcNow < deadline
+                ? "waiting for the operator"
+                : throw new PluginException("the operator does not respond; it must be running, with the chart value backups.enabled"),
+        })).Status;
+    }
+
+    /// <summary>Writes to standard error, so that standard output contains only the resource.</summary>
+    private static void PrintKeys(RaftRollbackStatus preview, List<PreviewedValues>? values)
+    {
+        if (preview is not { Keys: [_, ..] keys, Counts: { } counts })
+            return;
+
+        // The values are in the order of the keys, of which the status may lack the last ones.
+        var rows = keys.Select((key, index) => (object?[])
+        [
+            key.Action, key.Key, key.Revision, TimeText.Format(key.Time), key.User,
+            .. values?[index] is { } both ? [both.Current ?? "(absent)", both.Target ?? "(absent)"] : Array.Empty<string>(),
+        ]);
+        string[] valueColumns = values is null ? [] : ["VALUE", "TARGET VALUE"];
+        Terminal.Table(
+            ["ACTION", "KEY", "LAST REVISION", "LAST CHANGE", "USER", .. valueColumns],
+            rows.OrderBy(row => (string?)row[1], StringComparer.Ordinal), Console.Error);
+        var omitted = counts.Created + counts.Changed + counts.Deleted + counts.SkippedModified + counts.SkippedEndedLease - keys.Count;
+        Console.Error.WriteLine(omitted > 0 ? $"... and {omitted} more\n" : "");
+    }
+}
