@@ -67,7 +67,6 @@ spec:
                   x-kubernetes-validations:
                     - rule: has(self.time) != has(self.revision)
                       message: set exactly one of time and revision
-                  default: {}
                   description: The state to return to.
                 requestedRevision:
                   type: integer

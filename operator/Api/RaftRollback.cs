@@ -45,7 +45,7 @@ public sealed class RaftRollbackSpec
 
     [Description("The state to return to.")]
     [Required]
-    public RollbackTargetSpec Target { get; set; } = new();
+    public RollbackTargetSpec? Target { get; set; }
 
     [Description("The cluster's revision at the time of the request. Keys that change after it are left alone. Optional for a preview.")]
     [RangeMinimum(1)]

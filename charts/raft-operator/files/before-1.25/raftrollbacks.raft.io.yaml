@@ -64,7 +64,6 @@ spec:
                       format: int64
                       description: The state at this revision.
                       minimum: 1
-                  default: {}
                   description: The state to return to.
                 requestedRevision:
                   type: integer

@@ -23,7 +23,7 @@ internal sealed class RollbackRule() : JobRule<RollbackView, RaftRollbackStatus>
         var store = view.StoreName is { } storeName ? view.FindStore(storeName) : null;
         var task = new RollbackTask(
             new(cluster.Namespace(), cluster.Name(), spec.ClusterId), AgentMounts.Service(cluster), spec.Prefix,
-            new(spec.Target.Time?.ToUniversalTime(), spec.Target.Revision), AgentMounts.Scratch)
+            new(spec.Target?.Time?.ToUniversalTime(), spec.Target?.Revision), AgentMounts.Scratch)
         {
             RequestedRevision = spec.RequestedRevision,
             IsPreview = spec.Preview,

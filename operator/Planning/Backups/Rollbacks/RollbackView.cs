@@ -38,7 +38,7 @@ internal sealed class RollbackView(RaftRollback rollback, ClusterBackups backups
     /// <summary>The reason why this spec can never run. Kubernetes before 1.25 does not apply the validation rules.</summary>
     public AgentProblem? Refusal => this switch
     {
-        _ when Spec.Target.Time is null == Spec.Target.Revision is null =>
+        _ when Spec.Target?.Time is null == Spec.Target?.Revision is null =>
             new("InvalidSpec", "set one of time and revision in spec.target"),
         { Spec: { Preview: false, RequestedRevision: null } } => new("InvalidSpec", "set spec.requestedRevision to the current revision"),
         { Cluster.Status.ClusterId: { } id } when id != Spec.ClusterId => new(

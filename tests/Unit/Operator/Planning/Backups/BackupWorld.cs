@@ -101,7 +101,7 @@ internal sealed class BackupWorld
             ClusterRef = { Name = "store" },
             ClusterId = "c1",
             Prefix = "/app/",
-            Target = { Revision = 5 },
+            Target = new() { Revision = 5 },
             RequestedRevision = 9,
         };
         configure?.Invoke(spec);
