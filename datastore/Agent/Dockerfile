@@ -22,7 +22,7 @@ FROM ${BASE}
 ARG VERSION=dev
 LABEL org.opencontainers.image.title="raft-agent" org.opencontainers.image.version="${VERSION}"
 # Disables diagnostics sockets and dumps, because the root file system of a pod is read-only.
-ENV DOTNET_EnableDiagnostics=0
+ENV DOTNET_EnableDiagnostics=0 MALLOC_ARENA_MAX=1
 COPY --from=build /image/ /
 USER 65532:65532
 ENTRYPOINT ["/app/Raft.Agent"]

@@ -17,7 +17,7 @@ public enum RollbackSource
     Backup,
 }
 
-/// <summary>What a rollback does with a key that differs from its target state.</summary>
+/// <summary>The action of a rollback for a key that differs from its target state.</summary>
 public enum RollbackAction
 {
     Create,
@@ -48,7 +48,7 @@ public sealed record RollbackReport(RollbackStage Stage)
     /// <summary>The number of keys that differ from their target state, once it is known.</summary>
     public long? Total { get; init; }
 
-    /// <summary>What the run has done so far, or, for a preview, what it would do.</summary>
+    /// <summary>The actions so far or, for a preview, the planned ones.</summary>
     public RollbackCounts Counts { get; init; } = new();
 
     /// <summary>Up to <see cref="KeysMax"/> of the keys in a preview. Only the result has them, because the status is public.</summary>

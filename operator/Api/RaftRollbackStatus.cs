@@ -28,7 +28,7 @@ public sealed record RaftRollbackStatus : JobOwnerStatus
     [Description("Whether the history or an archive will keep the revision of the request.")]
     public string? Undo { get; set; }
 
-    [Description("What the finished attempts have done, or what a preview would do.")]
+    [Description("The keys that the finished attempts have handled or, for a preview, the planned ones.")]
     public RollbackCountsStatus? Counts { get; set; }
 
     [Description("True if an attempt has ended without a result, so that the counts can lack its last writes.")]
@@ -70,7 +70,7 @@ public sealed record RollbackProgressStatus
     [Description("Number of keys that differ from their target state.")]
     public long? Total { get; set; }
 
-    [Description("What this attempt has done so far.")]
+    [Description("The keys that this attempt has handled so far.")]
     public RollbackCountsStatus? Counts { get; set; }
 
     [Description("Time of this report.")]

@@ -279,7 +279,7 @@ spec:
                       type: integer
                       format: int64
                       description: Keys that were left alone, because their lease has ended.
-                  description: What the finished attempts have done, or what a preview would do.
+                  description: The keys that the finished attempts have handled or, for a preview, the planned ones.
                 countsIncomplete:
                   type: boolean
                   description: True if an attempt has ended without a result, so that the counts can lack its last writes.
@@ -320,7 +320,7 @@ spec:
                           type: integer
                           format: int64
                           description: Keys that were left alone, because their lease has ended.
-                      description: What this attempt has done so far.
+                      description: The keys that this attempt has handled so far.
                     observedAt:
                       type: string
                       format: date-time

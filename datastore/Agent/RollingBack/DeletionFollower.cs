@@ -21,7 +21,7 @@ internal sealed class DeletionFollower(LiveCluster cluster, ScratchTables tables
             return;
         throw new AgentException(
             AgentFailureReason.SourceCompacted,
-            $"The changes after revision {Covered} have been compacted, so the rollback cannot tell which keys were deleted after the "
+            $"The changes after revision {Covered} have been compacted, so the rollback cannot find the keys that were deleted after the "
             + "request. Request a new rollback.");
     }
 

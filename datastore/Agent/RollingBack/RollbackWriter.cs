@@ -9,7 +9,7 @@ using Raft.Protocol.Etcd;
 namespace Raft.Agent.RollingBack;
 
 /// <summary>
-/// Executes the planned writes. Each key has its own condition, so a key that somebody changes does not delay the others.
+/// Executes the planned writes. Each key has its own condition, so a key that a client changes does not delay the others.
 /// </summary>
 /// <param name="count">Receives the outcome for each key, once.</param>
 internal sealed class RollbackWriter(

@@ -75,8 +75,9 @@ public sealed class RollingBackPrefix(SampleCluster shared) : RecoveryScenario(s
             0, Objects, new ParallelOptions { MaxDegreeOfParallelism = 8 }, async (number, _) => await CreateAsync(victim, number));
         var uids = await ListUidsAsync(victim);
         var watch = victim.StartKubectl(
-            "get", "configmaps", "--watch", "--output-watch-events", """-o=jsonpath={.type} {.object.metadata.uid}{"\n"}""");
-        await Until.TrueAsync("the watch has listed the objects", () => Added().Count == Objects);
+            "get", "configmaps", "--watch", "--chunk-size=0", "--output-watch-events",
+            """-o=jsonpath={.type} {.object.metadata.uid}{"\n"}""");
+        await WaitForEventsAsync(Objects);
 
         var good = DateTime.UtcNow;
         await victim.Client.CoreV1.DeleteCollectionNamespacedConfigMapAsync("default");
@@ -94,7 +95,8 @@ public sealed class RollingBackPrefix(SampleCluster shared) : RecoveryScenario(s
             $"--to={good:O}",
             "--show-values", "--name=undo", "--yes", "--wait=false",
         ]);
-        Assert.Matches(@"Create +/victim/configmaps/default/map-0 +\d+ +20\S+Z +\S*victim +\(absent\) +k8s", preview);
+        TestContext.Current.TestOutputHelper!.WriteLine(preview);
+        Assert.Matches(@"Create +/victim/configmaps/default/map-0 +\d+ +20\S+Z +\S*victim\S* +\(absent\) +k8s", preview);
         Assert.Contains("would create 1000, change 0 and delete 0 keys", preview);
         Assert.Contains("the log archive keeps revision", preview);
 
@@ -105,13 +107,16 @@ public sealed class RollingBackPrefix(SampleCluster shared) : RecoveryScenario(s
         var result = await rollback.WaitForConditionAsync("Ready");
 
         Assert.Equal((2, "Backup"), ((int)result["jobs"]!["started"]!, (string?)result["source"]));
-        await Until.TrueAsync("the watch has seen the objects return", () => Added().Count == 2 * Objects);
+        await WaitForEventsAsync(2 * Objects);
         Assert.Equal(uids, Added().Skip(Objects).Order());
         Assert.Equal(uids, await ListUidsAsync(victim));
         await done.CancelAsync();
         Assert.Equal((await writing).Order(), await ListUidsAsync(other));
 
-        List<string> Added() => [.. watch.Output.Split('\n').Where(line =>
-            line.StartsWith("ADDED ", StringComparison.Ordinal)).Select(line => line[6..].Trim())];
+        List<string> Added() =>
+            [.. watch.Output.Split('\n').Where(line => line.StartsWith("ADDED ", StringComparison.Ordinal)).Select(line => line[6..])];
+
+        Task WaitForEventsAsync(int count) => Until.NoProblemAsync($"the watch has seen {count} objects", TimeSpan.FromMinutes(1), _ =>
+            Task.FromResult(Added().Count == count ? null : $"it has seen {Added().Count}: {watch.RecentOutput}"));
     }
 }

@@ -3,9 +3,10 @@
 using System.Security.Cryptography;
 using k8s;
 using Raft.EndToEnd.Tests.Backups;
+using Raft.EndToEnd.Tests.Environment;
 using Raft.Processes;
 
-namespace Raft.EndToEnd.Tests.Environment;
+namespace Raft.EndToEnd.Tests.Scenarios.Recovery;
 
 /// <summary>
 /// A kube-apiserver on this machine. It stores its objects in a RaftCluster, as a RaftUser that is limited to one prefix.
