@@ -8,7 +8,7 @@ export DOTNET_CLI_TELEMETRY_OPTOUT := 1
 export DOTNET_NOLOGO := 1
 
 .DEFAULT_GOAL := help
-.PHONY: help build up down run test test-all test-extended quick scenarios-update docs-update e2e upgrade-test test-arm64 recovery-scenarios scale scale-faults sim lab robustness differential bench bench-backup images charts package test-packages crds lint
+.PHONY: help build up down run test test-all test-extended quick scenarios-update docs-update e2e upgrade-test test-arm64 recovery-scenarios scale scale-faults sim lab exercise robustness differential bench bench-backup images charts package test-packages crds lint
 
 help: ## show this list
 	@awk 'BEGIN { FS = ":.*## " } /^[a-z0-9-]+:.*## / { printf "  make %-18s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -78,6 +78,9 @@ sim: ## run the simulator (SEED=42 replays a run, SEEDS=1000 FROM=5000 runs many
 
 lab: ## build the lab, a web page that runs the consensus core, and open it (SEEDS="3 42" or none selects simulator timelines)
 	@SEEDS="$(SEEDS)" docs/lab/Web/build.sh --open
+
+exercise: ## write Raft's rules yourself, in MyRules.cs, and let the simulator grade them (STAGE=elections, HINT=1)
+	@tests/Simulation/Exercise/run.sh '$(STAGE)' $(if $(HINT),--hint)
 
 robustness: ## inject faults into a cluster of real processes (MINUTES=60, SEED=7 repeats the faults)
 	@tests/Integration/Robustness/run.sh --minutes $(or $(MINUTES),5) $(if $(SEED),--seed $(SEED))

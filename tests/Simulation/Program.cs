@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using Raft.Simulation.Tests;
+using Raft.Simulation.Tests.Exercise;
 
-// Runs the simulator if a simulator option is given. Otherwise, runs the tests in the same way as xunit's generated entry point.
+// Runs the exercise or the simulator if their options are given. Otherwise, runs the tests like xunit's generated entry point.
+if (args is ["--exercise", var stage, var hint, "--pages", var pages])
+    return new ExerciseCommand(new MyRules(), pages, Console.Out).Run(stage, givesHint: hint == "--hint");
 if (SimulatorCommand.TryParse(args, out var command))
     return command.Run();
 return args.Any(argument => argument is "--server" or "--internal-msbuild-node")

@@ -124,6 +124,26 @@ internal sealed record RunSettings
     /// <summary>The time after which a request to another member fails without a response.</summary>
     public int CallTimeoutMilliseconds { get; init; } = 3_000;
 
+    /// <summary>Returns these settings with a reliable network, fast disks, and members that never stop.</summary>
+    public RunSettings WithoutFaults() => this with
+    {
+        LossChance = 0,
+        DuplicationChance = 0,
+        DelayMilliseconds = 2,
+        SyncMilliseconds = 2,
+        CrashChance = 0,
+        PauseChance = 0,
+        SuspendedLeaderChance = 0,
+        AbandonedSnapshotChance = 0,
+        DiskFaultChance = 0,
+        BitFlipChance = 0,
+        ClockJumpChance = 0,
+        FalseRefusedConnectionChance = 0,
+        PartitionChance = 0,
+        TransferChance = 0,
+        MixesVersions = false,
+    };
+
     public static RunSettings Draw(SeededRandom random)
     {
         int OftenZero(int most) => random.Below(3) == 0 ? 0 : random.Between(1, most);

@@ -37,9 +37,10 @@ internal sealed class Simulator : ISimulator
     {
         Trace = new Trace(() => Now, keepsTrace, timeline);
         _random = new SeededRandom(seed);
-        var settings = RunSettings.Draw(_random.Fork());
+        components ??= Components.Standard;
+        var settings = components.Settings(RunSettings.Draw(_random.Fork()));
         Trace.Start($"seed {seed} {settings}");
-        _cluster = new ClusterUnderTest(_scheduler, Trace, settings, components ?? Components.Standard, _random);
+        _cluster = new ClusterUnderTest(_scheduler, Trace, settings, components, _random);
         _history = new ClientHistory(_cluster.Reference);
         _membershipNemesis = new MembershipNemesis(_cluster, _random.Fork());
         _nemesis = new Nemesis(_cluster, _membershipNemesis, _random.Fork());

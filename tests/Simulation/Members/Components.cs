@@ -16,6 +16,8 @@ internal class Components
 
     public virtual ConsensusRules Rules => ConsensusRules.Standard;
 
+    public virtual RunSettings Settings(RunSettings drawn) => drawn;
+
     public virtual MemberSoftware CreateSoftware() => new();
 
     public virtual IDisk Disk(IDisk disk) => disk;

@@ -24,6 +24,9 @@ public sealed class TimelineRecorder(ulong seed, string description)
     private readonly Dictionary<string, int> _words = [];
     private readonly Dictionary<MemberId, int> _members = [];
 
+    /// <summary>Whether the page shows the first violation when it opens, instead of the start of the run.</summary>
+    public bool OpensAtViolation { get; set; }
+
     /// <summary>Adds a lane for an initial member or for a member that joins later.</summary>
     public void Lane(long at, MemberId member) => _events.Add("n", at, Position(member));
 
@@ -92,7 +95,9 @@ public sealed class TimelineRecorder(ulong seed, string description)
     {
         var words = JsonSerializer.Serialize(_words.OrderBy(word => word.Value).Select(word => word.Key));
         var members = JsonSerializer.Serialize(_members.OrderBy(member => member.Value).Select(member => member.Key.ToString()));
-        return $$"""{"seed":"{{seed}}","description":{{JsonSerializer.Serialize(description)}},"members":{{members}},"words":{{words}},"events":{{_events}}}""";
+        var header = $"\"seed\":\"{seed}\",\"description\":{JsonSerializer.Serialize(description)}"
+            + (OpensAtViolation ? ",\"opensAtViolation\":true" : "");
+        return $$"""{{{header}},"members":{{members}},"words":{{words}},"events":{{_events}}}""";
     }
 
     private int PositionOrCluster(MemberId? member) => member is { } one ? Position(one) : -1;

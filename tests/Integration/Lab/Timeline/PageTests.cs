@@ -47,6 +47,20 @@ public sealed class PageTests(Browser browser)
     }
 
     [Fact]
+    public async Task The_page_of_an_exercise_opens_at_the_violation()
+    {
+        var run = SyntheticRun.Story();
+        run.Recorder.OpensAtViolation = true;
+
+        await using var open = await browser.OpenAsync(run);
+
+        Assert.InRange(
+            await open.EvaluateAsync<double>("timeline.run.violations[0].at"), await open.EvaluateAsync<double>("timeline.visible().from"),
+            await open.EvaluateAsync<double>("timeline.visible().to"));
+        await Assertions.Expect(open.Page.Locator("#details")).ToContainTextAsync("index 9 holds two entries of term 2");
+    }
+
+    [Fact]
     public async Task Pressing_v_jumps_to_the_violation()
     {
         await using var open = await browser.OpenAsync(SyntheticRun.Story());

@@ -22,6 +22,7 @@ class Run {
   constructor(json) {
     this.seed = json.seed;
     this.description = json.description;
+    this.opensAtViolation = json.opensAtViolation === true;
     this.members = json.members;
     this.items = [];
     this.messages = [];

@@ -156,6 +156,7 @@ class Timeline {
     if (item) this.choose(item);
     const time = Number(place.get('t') ?? NaN);
     if (!Number.isNaN(time)) this.goTo(time);
+    else if (!item && this.run.opensAtViolation) this.nextViolation();
   }
 
   // Describes the contents of the viewport, for tests and for the browser console.
