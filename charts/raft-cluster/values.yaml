@@ -13,7 +13,9 @@ image: raft-datastore
 # Image tag or digest. Default: the chart's appVersion. Changing it starts a rolling update.
 version: ""
 
+# Pull policy of that image.
 imagePullPolicy: IfNotPresent
+# Secrets with credentials for the registry, for example [{name: registry}].
 imagePullSecrets: []
 
 storage:
@@ -56,6 +58,7 @@ tls:
   extraSubjectNames: []
 
 disruptionBudget:
+  # Whether a PodDisruptionBudget keeps drains from evicting a majority.
   enabled: true
   # Number of members that can be evicted at the same time. Default: derived from the quorum size.
   # maxUnavailable: 1
@@ -98,10 +101,13 @@ auth: {}
 # Limits on which pods can connect, for example {enabled: true, clients: [{podSelector: {matchLabels: {app: shop}}}]}.
 networkPolicy: {}
 
+# Additional labels of the pods.
 podLabels: {}
+# Additional annotations of the pods.
 podAnnotations: {}
 # Additions to the pods, for example {containers: [{name: raft, env: [{name: TZ, value: UTC}]}]}.
 podSpec: {}
+# PriorityClass of the pods.
 priorityClassName: ""
 
 # Whether to pause the operator for this cluster.
@@ -110,10 +116,12 @@ paused: false
 # Scheduled backups. All values except enabled and store are fields of the RaftBackupSchedule spec, such as retention and verification;
 # see `kubectl explain raftbackupschedule.spec`. Uninstalling the release does not delete backups.
 backups:
+  # Whether to create a RaftBackupSchedule.
   enabled: false
   # Spec of a RaftBackupStore to create, for example {s3: {bucket: backups, credentialsSecretRef: {name: s3-key}}}. The store is named after
   # the cluster, and remains after an uninstall because a restore needs it. To use an existing store, set storeRef.name instead.
   store: {}
+  # Times of the full backups, as a cron expression.
   schedule: "0 */6 * * *"
   archiving:
     # Whether to archive the log between full backups, for point-in-time recovery.

@@ -7,6 +7,7 @@ image:
   repository: raft-operator
   # Image tag. Default: the chart's appVersion.
   tag: ""
+  # Pull policy of the images.
   pullPolicy: IfNotPresent
 
 # Secrets with credentials for the registry, for example [{name: registry}].
@@ -82,8 +83,10 @@ monitoring:
 serviceAccount:
   # Name of an existing service account. Default: the release creates one.
   name: ""
+  # Annotations of the service account that the release creates.
   annotations: {}
 
+# CPU and memory of the operator.
 resources:
   requests:
     cpu: 50m
@@ -91,10 +94,15 @@ resources:
   limits:
     memory: 512Mi
 
+# Additional annotations of the operator's pods.
 podAnnotations: {}
+# Additional labels of the operator's pods.
 podLabels: {}
+# Labels of the nodes on which the operator can run.
 nodeSelector: {}
 # Unless this list has the keys node.kubernetes.io/not-ready and node.kubernetes.io/unreachable, the pod leaves a dead node at once.
 tolerations: []
+# Affinity of the operator's pods.
 affinity: {}
+# PriorityClass of the operator's pods.
 priorityClassName: ""

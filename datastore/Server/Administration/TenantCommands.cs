@@ -47,7 +47,7 @@ internal sealed class TenantCommands(Func<string, string?> environment, TextWrit
         ClusterConnection.Flags.ToList().ForEach(command.Add);
         try
         {
-            var root = new Command("Raft.Server") { new HelpOption(), command };
+            var root = new Command("raft-server") { new HelpOption(), command };
             var parsed = root.Parse(arguments, new() { ResponseFileTokenReplacer = null });
             var unknown = parsed.Errors.Count == 0 && parsed.CommandResult.Command.Arguments.Count > 0 && !arguments.Contains("--")
                 && parsed.GetValue(_prefix) is ['-', _, ..] flag ? $"unknown flag {flag}" : null;
@@ -58,7 +58,7 @@ internal sealed class TenantCommands(Func<string, string?> environment, TextWrit
         catch (Exception problem) when (
             problem is SettingException or IOException or UnauthorizedAccessException or CryptographicException or ArgumentException)
         {
-            await error.WriteLineAsync($"{problem.Message.TrimEnd('.')}. 'Raft.Server {Name} --help' describes the commands.");
+            await error.WriteLineAsync($"{problem.Message.TrimEnd('.')}. 'raft-server {Name} --help' describes the commands.");
             return OptionsReader.BadSettings;
         }
         catch (RpcException problem)

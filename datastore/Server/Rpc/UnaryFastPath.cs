@@ -9,7 +9,7 @@ namespace Raft.Server.Rpc;
 
 /// <summary>
 /// Serves the common form of a unary call: a single uncompressed message that has been fully received. All other requests pass through to
-/// gRPC for ASP.NET Core, which responds in the same way at a higher cost (see <c>docs/decisions/2026-12-25-unary-fast-path.md</c>).
+/// gRPC for ASP.NET Core, which responds in the same way at a higher cost (see <c>docs/decisions/README.md</c>).
 /// </summary>
 /// <param name="handler">Implements the method. Its task may fail only with an <see cref="RpcException"/>.</param>
 /// <param name="bytesMax">The maximum size of a request, in bytes.</param>

@@ -35,7 +35,7 @@ internal static class SnapshotCommands
             };
 
             // RootCommand would mistake ".Server" in the name of the native executable for a file extension.
-            var parsed = new Command("Raft.Server") { new HelpOption(), command }.Parse([Name, .. arguments]);
+            var parsed = new Command("raft-server") { new HelpOption(), command }.Parse([Name, .. arguments]);
             if (parsed.Errors.Count > 0)
             {
                 throw new SettingException(string.Join(' ', parsed.Errors.Select(problem => problem.Message)));
@@ -47,7 +47,7 @@ internal static class SnapshotCommands
         catch (SettingException problem)
         {
             await error.WriteLineAsync(
-                $"{problem.Message.TrimEnd('.')}. Nothing was changed. 'Raft.Server {Name} --help' describes the commands.");
+                $"{problem.Message.TrimEnd('.')}. Nothing was changed. 'raft-server {Name} --help' describes the commands.");
             return OptionsReader.BadSettings;
         }
         catch (Protocol.NewerDataException problem)

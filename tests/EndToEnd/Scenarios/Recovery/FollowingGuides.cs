@@ -83,7 +83,7 @@ public sealed class FollowingGuides(SampleCluster shared) : RecoveryScenario(sha
         await guide.RunAsync("Cut over");
         await AssertContainsAsync("guide: use the mirrored cluster", migrated, 3, writes);
 
-        await guide.RunAsync("Move back to etcd");
+        await migrated.PluginAsync("ctl", "--", "snapshot", "save", Path.Combine(guide.Folder, "snapshot.db"));
         await Command.RunAsync("etcdctl", ["snapshot", "status", Path.Combine(guide.Folder, "snapshot.db")]);
 
         await (await CreateSwiftStoreAsync()).WriteAsync("etcd/snapshot.db", await etcd.SaveSnapshotAsync());

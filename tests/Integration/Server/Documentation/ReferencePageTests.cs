@@ -29,6 +29,7 @@ public sealed partial class ReferencePageTests
     [InlineData("raftuser")]
     [InlineData("raftrole")]
     [InlineData("raftquota")]
+    [InlineData("raftrollback")]
     public void The_reference_page_for_each_resource_matches_its_CRD(string resource)
     {
         var yaml = new YamlStream();
@@ -36,6 +37,46 @@ public sealed partial class ReferencePageTests
         yaml.Load(file);
         var schema = yaml.Documents[0].RootNode["spec"]["versions"][0]["schema"]["openAPIV3Schema"]["properties"];
         new ReferencePage($"{resource}.md").Verify([.. FieldsOf(schema["spec"], "spec"), .. FieldsOf(schema["status"], "status")]);
+    }
+
+    /// <summary>The description of a value is the comment above it, apart from settings that are commented out.</summary>
+    [Theory]
+    [InlineData("raft-operator")]
+    [InlineData("raft-cluster")]
+    public void The_reference_page_for_each_chart_matches_its_values(string chart)
+    {
+        var (rows, path, comment) = (new List<(string, string[])>(), new List<string>(), new List<string>());
+        foreach (var line in File.ReadLines(Path.Combine(Repository.Root, "charts", chart, "values.yaml")))
+        {
+            if (ChartValue().Match(line) is not { Success: true } value)
+            {
+                comment = line is "" || ChartValue().IsMatch(line.Replace("# ", "", StringComparison.Ordinal))
+                    ? []
+                    : [.. comment, line.TrimStart(' ', '#')];
+                continue;
+            }
+
+            path = [.. path.Take(value.Groups["indent"].Length / 2), value.Groups["name"].Value];
+            var given = value.Groups["value"].Value;
+            if (given.Length > 0 || comment.Count > 0)
+            {
+                rows.Add((string.Join('.', path), [given.Length > 0 ? $"`{given}`" : "", string.Join(' ', comment)]));
+            }
+
+            comment = [];
+        }
+
+        new ReferencePage($"chart-{chart}.md").Verify(rows);
+    }
+
+    [Fact]
+    public void The_labels_reference_has_exactly_the_names_that_the_operator_uses()
+    {
+        var sources = Directory.EnumerateFiles(Path.Combine(Repository.Root, "operator"), "*.cs", SearchOption.AllDirectories);
+        var used = sources.SelectMany(file => OperatorName().Matches(File.ReadAllText(file)));
+        var documented = OperatorName().Matches(File.ReadAllText(Path.Combine(Repository.Root, "docs", "reference", "labels.md")));
+
+        Assert.Equal(used.Select(name => name.Value).Distinct().Order(), documented.Select(name => name.Value).Order());
     }
 
     [Fact]
@@ -105,6 +146,12 @@ public sealed partial class ReferencePageTests
 
     private static string TextOf(YamlMappingNode node, string key) =>
         node.Children.TryGetValue(key, out var value) && value is YamlScalarNode { Value: { } text } ? text : "";
+
+    [GeneratedRegex(@"^(?<indent> *)(?<name>[a-z]\w*): ?(?<value>""[^""]*""|\S*)$")]
+    private static partial Regex ChartValue();
+
+    [GeneratedRegex(@"(?<=[""`])raft\.io/(?!v1)[a-z-]+")]
+    private static partial Regex OperatorName();
 
     [GeneratedRegex(@"^# HELP (?<name>\S+) (?<help>.*)\n# TYPE \S+ (?<type>\S+)$", RegexOptions.Multiline)]
     private static partial Regex Metric();

@@ -29,12 +29,14 @@ public sealed partial class MigrationGuideTests
             string.Concat(ShellBlock().Matches(guide).Select(block => block.Groups[1].Value)),
             port => $"{(ports.TryGetValue(port.Value, out var known) ? known : ports[port.Value] = FreePort.Take())}");
 
+        File.CreateSymbolicLink(Path.Combine(source.Folder, "raft-server"), ServerProgram.Raft.Path);
+
         // The timeout command passes SIGTERM on to the servers that the guide starts in the background.
         await using var shell = ChildProcess.Start(
             "timeout", ["300", "bash", "-ec", $"trap 'kill $(jobs -p); wait' EXIT; cd '{source.Folder}'\n{commands}echo GUIDE-END; wait"],
             new Dictionary<string, string>
             {
-                ["PATH"] = $"{EtcdInstance.Folder}:{AppContext.BaseDirectory}:{Environment.GetEnvironmentVariable("PATH")}",
+                ["PATH"] = $"{EtcdInstance.Folder}:{source.Folder}:{Environment.GetEnvironmentVariable("PATH")}",
                 ["ETCDCTL_USER"] = "root:root",
                 ["ETCDCTL_DIAL_TIMEOUT"] = "60s",
                 ["ETCDCTL_COMMAND_TIMEOUT"] = "60s",

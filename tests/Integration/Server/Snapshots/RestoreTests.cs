@@ -256,7 +256,7 @@ public sealed class RestoreTests : IDisposable
 
     [Fact]
     public async Task The_help_text_includes_the_program_name() =>
-        Assert.Contains("Raft.Server snapshot [", (await ServerCommand.RunAsync("snapshot", "--help")).Output, StringComparison.Ordinal);
+        Assert.Contains("raft-server snapshot [", (await ServerCommand.RunAsync("snapshot", "--help")).Output, StringComparison.Ordinal);
 
     [Fact]
     [Trait("Needs", "programs")]
