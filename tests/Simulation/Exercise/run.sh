@@ -18,4 +18,5 @@ if ! log=$(dotnet build "$here/.." -c Release --nologo -v quiet -p:Exercise=true
   grep ' error ' <<< "$log" | sed 's/ \[[^]]*proj\]$//' | sort -u || echo "$log"
   exit 1
 fi
-exec "$here/../bin/exercise/Raft.Simulation.Tests" --exercise "${1:-}" "${2:-}" --pages "$repository/artifacts/exercise"
+# A stage is too short to gain from profile-guided compilation.
+DOTNET_TieredPGO=0 exec "$here/../bin/exercise/Raft.Simulation.Tests" --exercise "${1:-}" "${2:-}" --pages "$repository/artifacts/exercise"
