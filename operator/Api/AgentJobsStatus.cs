@@ -42,7 +42,7 @@ public sealed record ActiveJobStatus
     [Description("UID of the Job. Unset until the Job exists.")]
     public string? Uid { get; set; }
 
-    [Description("Task of the Job: probe, backup, verify, copy, retention or delete.")]
+    [Description("Task of the Job: probe, backup, verify, copy, retention, delete or rollback.")]
     public string Purpose { get; set; } = string.Empty;
 
     [Description("RaftBackupStore to which the task applies.")]

@@ -55,7 +55,7 @@ public sealed class RaftRollbackSpec
     [DefaultValue(false)]
     public bool Preview { get; set; }
 
-    [Description("RaftBackupStore with the cluster's backups. If unset, the store of its schedule or of its newest backup is used.")]
+    [Description("RaftBackupStore with the cluster's backups. Default: that of its schedule or newest backup, if reachable.")]
     public LocalReference? StoreRef { get; set; }
 
     [Description("Time limit for each of the five attempts.")]

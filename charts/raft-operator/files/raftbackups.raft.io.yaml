@@ -188,7 +188,7 @@ spec:
                           description: UID of the Job. Unset until the Job exists.
                         purpose:
                           type: string
-                          description: 'Task of the Job: probe, backup, verify, copy, retention or delete.'
+                          description: 'Task of the Job: probe, backup, verify, copy, retention, delete or rollback.'
                         store:
                           type: string
                           description: RaftBackupStore to which the task applies.

@@ -19,6 +19,9 @@ internal sealed class PrefixRollback(
     RollbackTask task, Func<StoreSettings, BackupRepository> openStore, BackupSafeguards safeguards, Action<AgentStatus> report,
     TimeProvider time, ILogger logger)
 {
+    /// <summary>A target such as "5s ago" follows the user's clock, which can be ahead.</summary>
+    private static readonly TimeSpan ClockDifferenceMax = TimeSpan.FromMinutes(1);
+
     private RollbackReport Progress
     {
         get;
@@ -72,13 +75,15 @@ internal sealed class PrefixRollback(
         var current = await cluster.ReadRevisionAsync();
         if (Math.Max(task.RequestedRevision ?? 0, task.Target.Revision ?? 0) is var highest && highest > current)
             throw Invalid($"Revision {highest} is in the future: the cluster is at revision {current}.");
+        if (task.Target.Time - time.GetUtcNow() > ClockDifferenceMax)
+            throw Invalid($"The time {task.Target.Time:u} is in the future. Check its time zone.");
 
         var inHistory = task.Target.Revision is { } wanted && await cluster.HasRevisionAsync(wanted) ? task.Target.Revision : null;
         if (inHistory is null && task.Store is null)
         {
             throw new AgentException(AgentFailureReason.TargetUnreachable, task.Target.Time is null
-                ? $"Revision {task.Target.Revision} has been compacted, and the cluster has no backups."
-                : "Only a log archive knows the time of each write, and the cluster has none. Give a revision instead.");
+                ? $"Revision {task.Target.Revision} has been compacted, and no reachable store has backups of this cluster."
+                : "Only a log archive knows the time of each write, and none is reachable. Give a revision instead.");
         }
 
         // Read the deletions before a long restore, during which a compaction can remove them. A preview also dates the earlier ones.

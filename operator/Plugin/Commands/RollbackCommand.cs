@@ -21,7 +21,7 @@ internal static class RollbackCommand
     private static readonly Option<string> To = new("--to") { Description = "The time to return to: \"10m ago\" or 2026-12-17T01:30:00Z." };
     private static readonly Option<long?> Revision = new("--revision") { Description = "The revision to return to." };
     private static readonly Option<bool> ShowValues = new("--show-values") { Description = "Show the values of the listed keys." };
-    private static readonly Option<string> Name = new("--name") { Description = "The RaftRollback. Default: CLUSTER-rollback-TIME." };
+    private static readonly Option<string> Name = new("--name") { Description = "The RaftRollback. Default: a unique name." };
 
     public static Command Create() => new Command("rollback", "Return the keys under a prefix to an earlier state, after a preview.")
     {
@@ -40,6 +40,10 @@ internal static class RollbackCommand
             throw new PluginException("the prefix is empty; to return all keys to an earlier state, use `kubectl raft restore`");
 
         var cluster = await call.GetClusterAsync();
+        var name = call.Get(Name) ?? $"{cluster.Name()}-rollback-{DateTime.UtcNow:yyyyMMdd}-{NewSuffix()}";
+        if (!call.Get(Flags.DryRun) && await call.Api.FindAsync<RaftRollback>(name) is not null)
+            throw new PluginException($"RaftRollback {name} exists; choose another --name");
+
         var request = new
         {
             ClusterRef = new LocalReference { Name = cluster.Name() },
@@ -59,11 +63,12 @@ internal static class RollbackCommand
 
         await Console.Error.WriteLineAsync(summary);
         call.Confirm($"To undo it, together with later writes, use --revision {requested}: {preview.Undo}.");
-        var name = call.Get(Name) ?? $"{cluster.Name()}-rollback-{DateTime.UtcNow:yyyyMMdd-HHmmss}";
         var spec = Merge(request, new { Target = new { Revision = preview.TargetRevision }, RequestedRevision = requested });
         if (await call.CreateAsync<RaftRollback>(name, spec))
-            call.Say($"The rollback has {Ready(await WaitAsync(call, name, _ => false))!.Message}.");
+            call.Say($"The rollback has {Ready(await WaitAsync(call, name, "but the rollback continues"))!.Message}.");
     }
+
+    private static string NewSuffix() => RandomNumberGenerator.GetHexString(6, lowercase: true);
 
     private static JsonNode Merge(object first, object second) =>
         MergePatch.Apply(ResourceApi.ToJson(first), ResourceApi.ToJson(second));
@@ -72,8 +77,9 @@ internal static class RollbackCommand
 
     private static async Task<RaftRollbackStatus> PreviewAsync(Invocation call, string cluster, object spec)
     {
+        const string Abandoned = "in the preview, so nothing is rolled back";
         var values = call.Get(ShowValues) ? new PreviewValues() : null;
-        var name = $"{cluster}-preview-{RandomNumberGenerator.GetHexString(6, lowercase: true)}";
+        var name = $"{cluster}-preview-{NewSuffix()}";
         await call.Api.ListAsync<RaftRollback>(); // explains a missing definition
         await call.Api.CreateAsync<RaftRollback>(ResourceApi.ToJson(new
         {
@@ -84,9 +90,9 @@ internal static class RollbackCommand
         }));
         try
         {
-            var status = await WaitAsync(call, name, current => current.Progress?.Stage == nameof(RollbackStage.ServingValues));
+            var status = await WaitAsync(call, name, Abandoned, untilStage: nameof(RollbackStage.ServingValues));
             var shown = values is not null && status.Jobs?.Active is { } job ? await values.FetchAsync(call, job.Name) : null;
-            status = await WaitAsync(call, name, _ => false);
+            status = await WaitAsync(call, name, Abandoned);
             PrintKeys(status, shown);
             return status;
         }
@@ -96,17 +102,20 @@ internal static class RollbackCommand
         }
     }
 
-    private static async Task<RaftRollbackStatus> WaitAsync(Invocation call, string name, Func<RaftRollbackStatus, bool> endsEarly)
+    private static async Task<RaftRollbackStatus> WaitAsync(Invocation call, string name, string afterTimeout, string untilStage = "")
     {
         var deadline = DateTime.UtcNow + Patience;
-        return (await call.WaitAsync<RaftRollback>(name, rollback => rollback.Status switch
+        return (await call.WaitAsync<RaftRollback>(name, rollback => GetProgress(rollback.Status), afterTimeout)).Status;
+
+        string? GetProgress(RaftRollbackStatus? status) => status?.Phase switch
         {
-            { Phase: BackupPhases.Failed } status => throw new PluginException(Ready(status)!.Message),
-            { Phase: { } phase } status => phase == BackupPhases.Completed || endsEarly(status) ? null : Ready(status)!.Message,
+            BackupPhases.Failed => throw new PluginException(Ready(status)!.Message),
+            BackupPhases.Completed => null,
+            not null => status.Progress?.Stage == untilStage ? null : Ready(status)!.Message,
             _ => DateTime.UtcNow < deadline
                 ? "waiting for the operator"
                 : throw new PluginException("the operator does not respond; it must be running, with the chart value backups.enabled"),
-        })).Status;
+        };
     }
 
     /// <summary>Writes to standard error, so that standard output contains only the resource.</summary>

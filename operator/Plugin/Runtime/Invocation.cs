@@ -77,7 +77,8 @@ internal sealed class Invocation(ParseResult parsed, ResourceApi api, Cancellati
         PatchAsync<T>(name, new() { ["metadata"] = new JsonObject { ["annotations"] = new JsonObject { [key] = value } } });
 
     /// <summary>Polls an object and shows its progress, until that is null.</summary>
-    public async Task<T> WaitAsync<T>(string name, Func<T, string?> getProgress)
+    /// <param name="afterTimeout">Describes the consequence of a timeout.</param>
+    public async Task<T> WaitAsync<T>(string name, Func<T, string?> getProgress, string afterTimeout = "but the operator continues")
         where T : class, IKubernetesObject<V1ObjectMeta>
     {
         var deadline = DateTime.UtcNow + TimeText.ParseDuration(Get(Flags.Timeout)!);
@@ -87,7 +88,7 @@ internal sealed class Invocation(ParseResult parsed, ResourceApi api, Cancellati
             for (string? shown = null; getProgress(current) is { } progress; current = await api.GetAsync<T>(name))
             {
                 if (DateTime.UtcNow > deadline)
-                    throw new PluginException($"timed out, but the operator continues: {progress}");
+                    throw new PluginException($"timed out, {afterTimeout}: {progress}");
                 if (progress != shown)
                     show(shown = progress);
                 await Task.Delay(TimeSpan.FromSeconds(0.5), stop);

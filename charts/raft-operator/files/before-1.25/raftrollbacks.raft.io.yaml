@@ -84,7 +84,7 @@ spec:
                       pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                   required:
                     - name
-                  description: RaftBackupStore with the cluster's backups. If unset, the store of its schedule or of its newest backup is used.
+                  description: "RaftBackupStore with the cluster's backups. Default: that of its schedule or newest backup, if reachable."
                 deadlineSeconds:
                   type: integer
                   format: int32
@@ -180,7 +180,7 @@ spec:
                           description: UID of the Job. Unset until the Job exists.
                         purpose:
                           type: string
-                          description: 'Task of the Job: probe, backup, verify, copy, retention or delete.'
+                          description: 'Task of the Job: probe, backup, verify, copy, retention, delete or rollback.'
                         store:
                           type: string
                           description: RaftBackupStore to which the task applies.

@@ -20,7 +20,7 @@ internal sealed class RollbackRule() : JobRule<RollbackView, RaftRollbackStatus>
         if (view is not { IsFinished: false, Refusal: null, Obstacle: null, Cluster: { } cluster, Spec: var spec })
             yield break;
 
-        var store = view.StoreName is { } storeName ? view.FindStore(storeName) : null;
+        var store = view.Store;
         var task = new RollbackTask(
             new(cluster.Namespace(), cluster.Name(), spec.ClusterId), AgentMounts.Service(cluster), spec.Prefix,
             new(spec.Target?.Time?.ToUniversalTime(), spec.Target?.Revision), AgentMounts.Scratch)

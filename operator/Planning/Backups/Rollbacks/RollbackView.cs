@@ -7,6 +7,7 @@ using Raft.Operator.Planning.Backups.Full;
 using Raft.Operator.Planning.Backups.Jobs;
 using Raft.Operator.Planning.Objects;
 using Raft.Operator.Planning.Observation;
+using Raft.Operator.Planning.Reporting;
 
 namespace Raft.Operator.Planning.Backups.Rollbacks;
 
@@ -30,6 +31,12 @@ internal sealed class RollbackView(RaftRollback rollback, ClusterBackups backups
         ?? backups.Schedules.MaxBy(schedule => schedule.Spec.Archiving.Enabled)?.Spec.StoreRef.Name
         ?? backups.Backups.Where(backup => backup.Status.Position?.ClusterId == Spec.ClusterId)
             .MaxBy(backup => backup.Status.CompletedAt)?.Status.Store;
+
+    /// <summary>The store for the Job. A broken one could keep the pod from starting, so it is used only if the spec names it.</summary>
+    public RaftBackupStore? Store => StoreName is { } name && FindStore(name) is { } store
+        && (Spec.StoreRef is not null || Finding.Read(store.Status.Conditions, BackupConditionTypes.Reachable)?.Status != false)
+            ? store
+            : null;
 
     /// <summary>The schedule that archives the log into that store, if any.</summary>
     public RaftBackupSchedule? Archive =>

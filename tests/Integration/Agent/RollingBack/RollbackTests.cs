@@ -66,9 +66,11 @@ public sealed class RollbackTests(ITestOutputHelper output)
         await scenario.FailAsync(task with { RequestedRevision = good - 1 }, AgentFailureReason.InvalidTask, "after the request");
         await scenario.FailAsync(
             task with { Target = new(DateTimeOffset.UtcNow) }, AgentFailureReason.TargetUnreachable, "Give a revision");
+        await scenario.FailAsync(
+            task with { Target = new(DateTimeOffset.UtcNow.AddHours(1)) }, AgentFailureReason.InvalidTask, "time zone");
 
         await scenario.CompactAsync();
-        await scenario.FailAsync(task, AgentFailureReason.TargetUnreachable, "has no backups");
+        await scenario.FailAsync(task, AgentFailureReason.TargetUnreachable, "no reachable store");
         task = task with { Store = scenario.Store };
         await scenario.FailAsync(task, AgentFailureReason.SourceCompacted, "Request a new rollback");
         await scenario.FailAsync(task with { Target = new(Revision: bad) }, AgentFailureReason.TargetUnreachable, $"is revision {good}");

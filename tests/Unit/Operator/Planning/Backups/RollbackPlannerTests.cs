@@ -44,6 +44,20 @@ public sealed class RollbackPlannerTests
         Assert.Equal(("primary", hasArchive), (Tasks.Single().Store?.S3?.Bucket, Tasks.Single().IsArchiving));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Uses_an_unreachable_store_only_if_the_spec_names_it(bool isNamed)
+    {
+        _world.Fails = task => task is ProbeTask ? AgentFailureReason.StoreUnreachable : null;
+        _world.AddSchedule();
+        _world.Run();
+        _world.AddRollback(spec => spec.StoreRef = isNamed ? new() { Name = "primary" } : null);
+        _world.Run();
+
+        Assert.Equal(isNamed, Tasks.Single().Store is not null);
+    }
+
     [Fact]
     public void Waits_for_its_cluster_and_refuses_another_one_with_the_same_name()
     {
