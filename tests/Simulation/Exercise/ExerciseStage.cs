@@ -42,7 +42,7 @@ internal sealed record ExerciseStage(string Name, string Question, string Readin
             "reads", "How does a leader serve a read without a log entry, and never return stale data?", "paper, §8; thesis, §6.4", new()
             {
                 [nameof(Rules.CanRead)] = "A new leader has all committed entries. When does it learn which of its entries these are?",
-                [nameof(Rules.NeedsReadRound)] = "A leader that is cut off does not know that it has a successor. When can it have none?",
+                [nameof(Rules.NeedsReadRound)] = "A leader that is cut off does not know that it has a successor. How can it find out?",
                 [nameof(Rules.NextReadRound)] = "A response can be delayed for seconds. It must never pass for one to a later round.",
             }),
         new(

@@ -29,10 +29,12 @@ internal sealed record GradedRun(GradedRunKind Kind, ulong Seed)
         "Stable Leader", "While nothing fails, a leader stays until it is removed, because each election interrupts the clients.");
 
     /// <summary>The core stops a member just before it would violate these properties, so the checkers never see the violation.</summary>
-    private static readonly (string Symptom, SafetyRule Property)[] Prevented =
+    private static readonly (string Symptom, SafetyRule Property, string Event)[] Prevented =
     [
-        ("must not vote for", SafetyRule.SingleVote), ("has no entry", SafetyRule.LogMatching), ("two leaders", SafetyRule.ElectionSafety),
-        ("does not continue the log", SafetyRule.DurableApply),
+        ("must not vote for", SafetyRule.SingleVote, "a member is about to vote although it already has a vote in this term"),
+        ("has no entry", SafetyRule.LogMatching, "a member has accepted entries that do not continue its log"),
+        ("two leaders", SafetyRule.ElectionSafety, "a member hears from a second leader"),
+        ("does not continue the log", SafetyRule.DurableApply, "a member has applied an entry before it was on its disk"),
     ];
 
     public string Description => Kind switch
@@ -67,9 +69,9 @@ internal sealed record GradedRun(GradedRunKind Kind, ulong Seed)
     private static SafetyViolationException Name(Exception failure)
     {
         var violation = failure as SafetyViolationException ?? new(SafetyRule.InternalInvariant, failure.Message, cause: failure);
-        var property = Prevented.FirstOrDefault(one => violation.Observation.Contains(one.Symptom, StringComparison.Ordinal)).Property;
+        var (_, property, plain) = Prevented.FirstOrDefault(one => violation.Observation.Contains(one.Symptom, StringComparison.Ordinal));
         return violation.Rule == SafetyRule.InternalInvariant && property is not null
-            ? new(property, violation.Observation, violation.Member, violation)
+            ? new(property, $"{plain} ({violation.Observation})", violation.Member, violation)
             : violation;
     }
 

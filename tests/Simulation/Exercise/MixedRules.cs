@@ -37,7 +37,10 @@ internal class MixedRules(ConsensusRules answers, IEnumerable<string> decisions)
 
     public override bool CanRead(Term committedTerm, Term currentTerm) => Select().CanRead(committedTerm, currentTerm);
 
-    public override bool NeedsReadRound(int quorum) => Select().NeedsReadRound(quorum);
+    /// <summary>
+    /// A single voter's round would succeed at once, but the core waits for a response. Either answer is therefore right.
+    /// </summary>
+    public override bool NeedsReadRound(int quorum) => Select().NeedsReadRound(quorum) && quorum > 1;
 
     public override ulong NextReadRound(ulong round) => Select().NextReadRound(round);
 

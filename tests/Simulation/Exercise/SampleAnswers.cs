@@ -24,7 +24,7 @@ internal static class SampleAnswers
         public override bool DependsOnWrite(Message message) =>
             message.Kind is not (MessageKind.AppendRequest or MessageKind.HeartbeatRequest or MessageKind.HeartbeatResponse);
 
-        public override bool NeedsReadRound(int quorum) => quorum != 1;
+        public override bool NeedsReadRound(int quorum) => true;
 
         public override ulong NextReadRound(ulong round) => round + 10;
 

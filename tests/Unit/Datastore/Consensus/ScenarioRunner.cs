@@ -19,21 +19,38 @@ internal sealed class ScenarioRunner
     private ModuleCluster _cluster = new(0);
     private bool _showsMessages;
 
+    private ModuleHost Leader => _cluster.Members.Any(static member => member.IsUp && member.Status.Role == Role.Leader)
+        ? _cluster.Leader
+        : throw new InvalidDataException("the cluster has no leader; elect one with 'timeout 1' or 'tick 30'");
+
     /// <summary>Runs all commands.</summary>
     /// <returns>The scenario text, with the expected output replaced by the actual output.</returns>
     public static string Run(string file)
     {
         var scenario = new ScenarioRunner();
-        foreach (var line in file.TrimEnd('\n').Split('\n'))
+        foreach (var (index, line) in file.ReplaceLineEndings("\n").TrimEnd('\n').Split('\n').Index())
         {
             if (line.StartsWith(OutputPrefix, StringComparison.Ordinal))
                 continue;
             scenario._output.Append(line).Append('\n');
             if (line.StartsWith(CommandPrefix, StringComparison.Ordinal))
-                scenario.Execute(line[CommandPrefix.Length..]);
+                scenario.ExecuteLine(index + 1, line[CommandPrefix.Length..]);
         }
 
         return scenario._output.ToString();
+    }
+
+    private void ExecuteLine(int number, string command)
+    {
+        try
+        {
+            Execute(command);
+        }
+        catch (Exception error)
+        {
+            var cause = error is KeyNotFoundException ? "the cluster has no such member" : error.Message;
+            throw new InvalidDataException($"line {number}, '{command}': {cause}");
+        }
     }
 
     private void Execute(string command)
@@ -61,7 +78,7 @@ internal sealed class ScenarioRunner
                 _cluster.Tick((int)numbers[0]);
                 break;
             case ["write", var value]:
-                Write($"the leader returns {_cluster.Leader.Module.Propose(ModuleCluster.Bytes(value)).Outcome}");
+                Write($"the leader returns {Leader.Module.Propose(ModuleCluster.Bytes(value)).Outcome}");
                 break;
             case ["write", var value, "at", _]:
                 Write($"{numbers[0]} returns {_cluster[numbers[0]].Module.Propose(ModuleCluster.Bytes(value)).Outcome}");
@@ -102,13 +119,13 @@ internal sealed class ScenarioRunner
                 Change(ConfigurationChangeKind.RemoveMember, numbers[0]);
                 break;
             case ["transfer", "to", _]:
-                Write($"the leader returns {_cluster.Leader.Module.TransferLeadership(new MemberId(numbers[0]))}");
+                Write($"the leader returns {Leader.Module.TransferLeadership(new MemberId(numbers[0]))}");
                 break;
             case ["logs"]:
                 WriteLogs();
                 break;
             default:
-                throw new InvalidDataException($"unknown command '{command}': see tests/Scenarios/README.md");
+                throw new InvalidDataException("unknown command; see tests/Scenarios/README.md");
         }
 
         _cluster.Settle();
@@ -133,7 +150,7 @@ internal sealed class ScenarioRunner
     private void Change(ConfigurationChangeKind kind, ulong id)
     {
         var change = new ConfigurationChange(kind, new MemberId(id), ReadOnlyMemory<byte>.Empty);
-        Write($"the leader returns {_cluster.Leader.Module.ProposeChange(change).Outcome}");
+        Write($"the leader returns {Leader.Module.ProposeChange(change).Outcome}");
     }
 
     /// <summary>Cuts all links between the groups in a command such as "partition 1 2 | 3 4 5".</summary>

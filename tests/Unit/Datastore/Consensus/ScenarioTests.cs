@@ -17,7 +17,7 @@ public class ScenarioTests
     public void Each_scenario_produces_its_documented_output(string file)
     {
         var path = Path.Combine(Folder, file);
-        var documented = File.ReadAllText(path);
+        var documented = File.ReadAllText(path).ReplaceLineEndings("\n");
 
         var actual = ScenarioRunner.Run(documented);
 
@@ -25,5 +25,17 @@ public class ScenarioTests
             File.WriteAllText(path, actual);
         else
             Assert.Equal(documented, actual);
+    }
+
+    [Theory]
+    [InlineData("write a", "has no leader")]
+    [InlineData("crash 4", "has no such member")]
+    [InlineData("timout 1", "unknown command")]
+    public void A_mistake_is_reported_with_its_line(string command, string cause)
+    {
+        var error = Assert.Throws<InvalidDataException>(
+            () => ScenarioRunner.Run($"A question\r\n> cluster 3\r\n> logs\r\n> {command}\r\n"));
+
+        Assert.Matches($"^line 4, '{command}': .*{cause}", error.Message);
     }
 }
