@@ -77,9 +77,9 @@ recovery:
   proposeAfterSeconds: 300
 
 # Data from which a new cluster starts. Set at most one of backup, etcd and etcdSnapshot, for example:
-#   backup: {name: before-upgrade}
-#   backup: {storeRef: {name: offsite}, clusterName: sample, target: {time: "2026-12-17T01:30:00Z"}}
-#   etcd: {endpoints: ["https://etcd.example.com:2379"], tlsSecretRef: {name: etcd-client}}
+#   backup: {name: before-upgrade}, or
+#   backup: {storeRef: {name: offsite}, clusterName: sample, target: {time: "2026-12-17T01:30:00Z"}}, or
+#   etcd: {endpoints: ["https://etcd.example.com:2379"], tlsSecretRef: {name: etcd-client}}, or
 #   etcdSnapshot: {storeRef: {name: offsite}, key: etcd/snapshot.db}
 bootstrap: {}
 
