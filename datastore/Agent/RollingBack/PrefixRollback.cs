@@ -22,13 +22,13 @@ internal sealed class PrefixRollback(
     /// <summary>A target such as "5s ago" follows the user's clock, which can be ahead.</summary>
     private static readonly TimeSpan ClockDifferenceMax = TimeSpan.FromMinutes(1);
 
+    private RollbackReport _progress = new(RollbackStage.Comparing);
+
     private RollbackReport Progress
     {
-        get;
-        set => report(new() { Rollback = field = value });
+        get => _progress;
+        set => report(new() { Rollback = _progress = value });
     }
-
-    = new(RollbackStage.Comparing);
 
     public async Task<RollbackReport> RunAsync(CancellationToken cancellationToken)
     {
