@@ -20,7 +20,7 @@ internal sealed class MyRules : ConsensusRules
     /// <summary>How many of the voters must agree to elect a leader, or to commit an entry?</summary>
     public override int QuorumSize(int voters) => throw new NotImplementedException();
 
-    /// <summary>A member enters a new term. For whom has it voted in that term?</summary>
+    /// <summary>A member enters a new term. Which vote does it have in that term?</summary>
     public override MemberId VoteInNewTerm(MemberId previousVote) => throw new NotImplementedException();
 
     /// <summary>May a member vote for this candidate? The other two are its vote and the leader that it knows in this term.</summary>
