@@ -100,7 +100,12 @@ public sealed class ConsensusModule
     public bool ReportsHealth
     {
         get => _raft.ReportsHealth;
-        set => _raft.ReportsHealth = value;
+        set
+        {
+            _raft.ReportsHealth = value;
+            if (_raft.LeaderState is { } leader)
+                Diagnosis.MeasureRoom(_raft, leader);
+        }
     }
 
     /// <summary>The number of bytes that this member can still store, apart from a reserve. Negative once it uses the reserve.</summary>
@@ -110,8 +115,8 @@ public sealed class ConsensusModule
         set => _raft.Health.Room = value;
     }
 
-    /// <summary>The <see cref="Room"/> that a quorum has, as the leader has last measured it.</summary>
-    public long QuorumRoom => _raft.Health.QuorumRoom;
+    /// <summary>The <see cref="Room"/> that a quorum has, as the leader has last measured it. Null before the first report.</summary>
+    public long? QuorumRoom => _raft.Health.QuorumRoom;
 
     /// <summary>Whether commits are held up while the leader writes to its log, according to its latest report.</summary>
     public bool IsLeaderWaitingForDisk => _raft.Health.IsLeaderWaitingForDisk;

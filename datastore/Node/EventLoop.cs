@@ -87,6 +87,7 @@ internal sealed class EventLoop
             ports.Log.Append(new LogWrite(0, recovery.State.HardState, [], recovery.State.Base), PostWritten);
         Membership.HandleChange();
         ReportVersion();
+        Proposals.Space.Publish();
         _status = CreateStatus();
     }
 
@@ -209,6 +210,7 @@ internal sealed class EventLoop
         }
 
         ReportVersion();
+        Proposals.Space.Publish();
         Transfers.Advance();
         if (!_applyQueue.HasExpensiveCommand)
             HistoryCompaction.RunStep();

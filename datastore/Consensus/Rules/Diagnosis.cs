@@ -69,7 +69,7 @@ internal static class Diagnosis
     public static HealthReport? Report(RaftState raft, Progress? follower = null) => !raft.ReportsHealth ? null : new(
         Of(raft), IsWriting: raft.Writes.Completed < raft.Writes.Started, raft.CommitIndex, raft.LastApplied, raft.Health.CommitDelay,
         IsSendingSnapshot: follower is { State: ReplicationState.Snapshot, FailedSnapshots: 0 },
-        Room: raft.Role == Role.Leader ? raft.Health.QuorumRoom : raft.Health.Room, raft.Health.SuspectsLinks);
+        Room: (raft.Role == Role.Leader ? raft.Health.QuorumRoom : null) ?? raft.Health.Room, raft.Health.SuspectsLinks);
 
     public static void HandleLeaderReport(RaftState raft, HealthReport? received)
     {

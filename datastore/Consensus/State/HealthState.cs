@@ -35,7 +35,7 @@ internal sealed class HealthState
     public long Room { get; set; } = long.MaxValue;
 
     /// <inheritdoc cref="ConsensusModule.QuorumRoom"/>
-    public long QuorumRoom { get; set; } = long.MaxValue;
+    public long? QuorumRoom { get; set; }
 
     /// <inheritdoc cref="ConsensusModule.IsLeaderWaitingForDisk"/>
     public bool IsLeaderWaitingForDisk { get; set; }

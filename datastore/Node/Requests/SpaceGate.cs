@@ -20,21 +20,27 @@ internal sealed class SpaceGate(NodeOptions options, ConsensusModule consensus)
 
     /// <summary>The size of the writes of the last few ticks, which the members' reports may not include yet.</summary>
     private long _recentBytes;
-    private long _room = long.MaxValue;
+    private volatile bool _isFull;
+    private long _deletedBytesMax;
 
     /// <summary>Whether writes that add data are rejected. Safe to read from any thread.</summary>
-    public bool IsFull => Volatile.Read(ref _room) <= 0;
+    public bool IsFull => _isFull;
 
     /// <summary>The disk space that one delete may take. Safe to read from any thread.</summary>
-    public long DeletedBytesMax => Math.Clamp(Volatile.Read(ref _room), 0, long.MaxValue / 2) + (options.ReserveBytes / 8);
+    public long DeletedBytesMax => Volatile.Read(ref _deletedBytesMax);
 
     /// <summary>Whether deletes have used their part of the reserve, and must wait until space has been reclaimed.</summary>
     public bool DelaysDeletes => consensus.QuorumRoom < -options.ReserveBytes / 4;
 
-    public void Tick()
+    public void Tick() => _recentBytes = _recentBytes * 3 / 4;
+
+    /// <summary>Updates the values that other threads read.</summary>
+    public void Publish()
     {
-        _recentBytes = _recentBytes * 3 / 4;
-        Volatile.Write(ref _room, consensus.QuorumRoom);
+        // A follower serves requests before the leader's first report. Until then, it assumes that the others are like itself.
+        var room = consensus.QuorumRoom ?? (consensus.ReportsHealth ? consensus.Room : long.MaxValue);
+        Volatile.Write(ref _deletedBytesMax, Math.Clamp(room, 0, long.MaxValue / 2) + (options.ReserveBytes / 8));
+        _isFull = consensus.QuorumRoom <= 0;
     }
 
     public bool Rejects(Command? command) => consensus.QuorumRoom <= 0 && AddsData(command);
