@@ -59,8 +59,7 @@ internal sealed class WriteAdmission(ServerOptions options, TimeProvider time)
     private async Task<IDisposable?> AdmitLargeAsync(Node.Node node, Command command, HttpContext context)
     {
         var limits = new WriteLimits(
-            options.Memory.WriteBytes, options.MaxRequestKeys > 0 ? options.MaxRequestKeys : null, ResponseBudget.GetCopies(context),
-            node.DeletedBytesMax);
+            options.Memory.WriteBytes, options.MaxRequestKeys > 0 ? options.MaxRequestKeys : null, ResponseBudget.GetCopies(context));
         int? rescannedKeysMax = null;
         RpcErrors.ThrowIfError(
             command.Txn is { } txn ? RequestValidator.ValidateScans(txn, options.MaxTxnOps, out rescannedKeysMax) : null);
@@ -79,7 +78,7 @@ internal sealed class WriteAdmission(ServerOptions options, TimeProvider time)
             return null;
         }
 
-        var turn = await WaitForTurnAsync(CallRecord.TurnNameOf(context), context.RequestAborted);
+        var turn = await GrpcTimeout.WaitAsync(context, ended => WaitForTurnAsync(CallRecord.TurnNameOf(context), ended));
         var started = time.GetTimestamp();
         try
         {
@@ -96,6 +95,8 @@ internal sealed class WriteAdmission(ServerOptions options, TimeProvider time)
 
         StoreError? Check(StoreView view)
         {
+            // Read the free space only now: the member may just have started, or the previous write may have used it.
+            limits = limits with { DiskBytes = node.DeletedBytesMax };
             if (command.LeaseRevoke is not { } revoke)
             {
                 return view.IsRetry(command) ? null

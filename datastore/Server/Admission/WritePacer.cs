@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using System.Runtime.CompilerServices;
-using Grpc.Core;
 using Raft.KeyValue.Requests;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
@@ -22,9 +21,6 @@ internal sealed class WritePacer(TimeProvider time)
 
     /// <summary>The limit for one timer.</summary>
     private const double DelaySecondsMax = 86_400;
-
-    /// <summary>The client must notice its deadline first (see <see cref="UnaryFastPath{TRequest, TResponse}"/>).</summary>
-    private static readonly TimeSpan DeadlineMargin = TimeSpan.FromMilliseconds(50);
 
     /// <summary>A changed quota is another object, so it starts with a full bucket.</summary>
     private readonly ConditionalWeakTable<Quota, Bucket> _buckets = [];
@@ -48,25 +44,21 @@ internal sealed class WritePacer(TimeProvider time)
             group put.Key.Length + put.Value.Length by quota into sizes
             orderby Convert.ToHexString(sizes.Key.Prefix.Span)
             select (Quota: sizes.Key, Bytes: sizes.Sum())).ToList();
-        if (parts is [] || IsDenied(store, command))
-        {
-            return null;
-        }
+        return parts is [] || IsDenied(store, command)
+            ? null
+            : await GrpcTimeout.WaitAsync(context, ended => DelayAsync(store, parts, CallRecord.TurnNameOf(context), ended));
+    }
 
-        // The server does not signal RequestAborted once it has answered that the deadline has passed.
-        using var ended = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted);
-        if (GrpcTimeout.Parse(context.Request.Headers.GrpcTimeout.ToString()) is { TotalSeconds: >= 0 and < DelaySecondsMax } timeout)
-        {
-            ended.CancelAfter(timeout + DeadlineMargin);
-        }
-
+    private async ValueTask<HeldTurns> DelayAsync(
+        ConcurrentStore store, List<(Quota Quota, int Bytes)> parts, string user, CancellationToken ended)
+    {
         var held = new HeldTurns();
         try
         {
             foreach (var (quota, bytes) in parts)
             {
                 var bucket = _buckets.GetValue(quota, static _ => new());
-                var turn = await bucket.Turns.TakeAsync(CallRecord.TurnNameOf(context), cost: 1, ended.Token);
+                var turn = await bucket.Turns.TakeAsync(user, cost: 1, ended);
                 var seconds = Refill(bucket, quota, store);
                 if (seconds * quota.WriteRate >= bytes)
                 {
@@ -76,15 +68,10 @@ internal sealed class WritePacer(TimeProvider time)
 
                 // Keep the turn until the write has been counted. Otherwise, all waiting writes would pass at once.
                 held.Add(turn);
-                await Task.Delay(TimeSpan.FromSeconds(Math.Clamp(-seconds, 0, DelaySecondsMax)), time, ended.Token);
+                await Task.Delay(TimeSpan.FromSeconds(Math.Clamp(-seconds, 0, DelaySecondsMax)), time, ended);
             }
 
             return held;
-        }
-        catch (OperationCanceledException) when (!context.RequestAborted.IsCancellationRequested)
-        {
-            held.Dispose();
-            throw new RpcException(GrpcTimeout.Exceeded);
         }
         catch
         {

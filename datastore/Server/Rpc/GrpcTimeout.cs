@@ -10,6 +10,33 @@ internal static class GrpcTimeout
 {
     public static readonly Status Exceeded = new(StatusCode.DeadlineExceeded, "Deadline Exceeded");
 
+    /// <summary>The client must notice its deadline first (see <see cref="UnaryFastPath{TRequest, TResponse}"/>).</summary>
+    private static readonly TimeSpan Margin = TimeSpan.FromMilliseconds(50);
+
+    /// <summary>
+    /// Ends a wait when the client cancels the call, or its timeout passes. <see cref="HttpContext.RequestAborted"/> alone is not enough,
+    /// because the server no longer signals it once it has answered that the deadline has passed.
+    /// </summary>
+    /// <exception cref="OperationCanceledException">The client has canceled the call.</exception>
+    /// <exception cref="RpcException">The timeout has passed.</exception>
+    public static async ValueTask<T> WaitAsync<T>(HttpContext context, Func<CancellationToken, ValueTask<T>> wait)
+    {
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted);
+        if (Parse(context.Request.Headers.GrpcTimeout.ToString()) is { TotalMilliseconds: < int.MaxValue } timeout)
+        {
+            ended.CancelAfter(timeout + Margin);
+        }
+
+        try
+        {
+            return await wait(ended.Token);
+        }
+        catch (OperationCanceledException) when (!context.RequestAborted.IsCancellationRequested)
+        {
+            throw new RpcException(Exceeded);
+        }
+    }
+
     /// <summary>
     /// Whether the deadline had passed when the client sent the call, as in a retry after a timeout. gRPC for ASP.NET Core would run such
     /// a call without any deadline.

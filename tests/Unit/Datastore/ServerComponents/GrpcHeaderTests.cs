@@ -2,6 +2,7 @@
 
 using Grpc.Core;
 using Microsoft.AspNetCore.Http;
+using Raft.Server.Admission;
 using Raft.Server.Rpc;
 
 namespace Raft.ServerComponents.Tests;
@@ -20,4 +21,20 @@ public sealed class GrpcHeaderTests
 
     [Fact]
     public void A_timeout_that_overflows_is_ignored() => Assert.Null(GrpcTimeout.Parse("2000000000H"));
+
+    [Fact]
+    public async Task A_wait_ends_at_the_deadline_even_if_the_call_is_not_aborted()
+    {
+        var context = new DefaultHttpContext { Request = { Headers = { GrpcTimeout = "1m" } } };
+        var turns = new WeightedTurns(capacity: 1);
+        var previous = turns.TryTake(cost: 1)!.Value;
+
+        var waiting = GrpcTimeout.WaitAsync(context, ended => turns.TakeAsync("late", cost: 1, ended)).AsTask();
+
+        var error = await Assert.ThrowsAsync<RpcException>(
+            () => waiting.WaitAsync(TimeSpan.FromMinutes(1), TestContext.Current.CancellationToken));
+        Assert.Equal(StatusCode.DeadlineExceeded, error.StatusCode);
+        previous.Dispose();
+        Assert.NotNull(turns.TryTake(cost: 1));
+    }
 }
