@@ -51,6 +51,12 @@ public sealed class AccessTests : IAsyncLifetime
         ]);
         await Until.TrueAsync("the member is ready", () => _server.Output.Contains("ready to serve", StringComparison.Ordinal));
         _operator = Connect(_secrets.Client);
+        await Until.TrueAsync("the cluster version has risen", async () =>
+        {
+            using var call = _operator.Status.Watch(new() { Once = true }, Options);
+            var status = await call.ResponseStream.ReadAllAsync(Stop).SingleAsync(Stop);
+            return status.ClusterVersion == status.MaxClusterVersion;
+        });
     }
 
     public async ValueTask DisposeAsync()
