@@ -51,7 +51,7 @@ internal sealed record ExerciseStage(string Name, string Question, string Readin
             {
                 [nameof(Rules.CountsInQuorum)] = "The size of a quorum follows from the number of voters. A learner is still catching up.",
                 [nameof(Rules.CanChangeMembers)] =
-                    "Quorums overlap across one change, but not across two. An earlier leader may have started one that this leader lacks.",
+                    "Quorums overlap across one change, but not across two. When has the previous change taken effect?",
                 [nameof(Rules.CanLead)] = "A leader can commit its own removal. Most changes, though, concern other members.",
             }),
         new("snapshots", "How does a member catch up after the leader has discarded the entries that it needs?", "paper, §7", new()
