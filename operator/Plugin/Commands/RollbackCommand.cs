@@ -3,6 +3,7 @@
 using System.CommandLine;
 using System.Security.Cryptography;
 using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
 using k8s.Models;
 using Raft.AgentApi;
 using Raft.Operator.Api;
@@ -12,7 +13,7 @@ using Raft.Operator.Plugin.Runtime;
 namespace Raft.Operator.Plugin.Commands;
 
 /// <summary>Previews a rollback with one resource, and then requests exactly the previewed revisions with a second one.</summary>
-internal static class RollbackCommand
+internal static partial class RollbackCommand
 {
     /// <summary>How long the operator may take to notice a new resource.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
@@ -38,6 +39,11 @@ internal static class RollbackCommand
         };
         if (call.Get(Prefix) is not { Length: > 0 } prefix)
             throw new PluginException("the prefix is empty; to return all keys to an earlier state, use `kubectl raft restore`");
+
+        // The API server would reject the name only after the preview.
+        if (call.Get(Name) is { } given && !ResourceName().IsMatch(given))
+            throw new PluginException(
+                $"'{given}' is not a valid --name; use lowercase letters and digits, with hyphens or dots in between");
 
         var cluster = await call.GetClusterAsync();
         var name = call.Get(Name) ?? $"{cluster.Name()}-rollback-{DateTime.UtcNow:yyyyMMdd}-{NewSuffix()}";
@@ -67,6 +73,9 @@ internal static class RollbackCommand
         if (await call.CreateAsync<RaftRollback>(name, spec))
             call.Say($"The rollback has {Ready(await WaitAsync(call, name, "but the rollback continues"))!.Message}.");
     }
+
+    [GeneratedRegex(@"^(?=.{1,253}\z)[a-z0-9]+((-+|\.)[a-z0-9]+)*\z")]
+    private static partial Regex ResourceName();
 
     private static string NewSuffix() => RandomNumberGenerator.GetHexString(6, lowercase: true);
 

@@ -24,6 +24,7 @@ public sealed class PluginTests(ApiServer server) : IAsyncLifetime
     [InlineData("plan --set spec.replica=5", "unknown field \"spec.replica\"")]
     [InlineData("put sample key --dry-run", "unknown flag --dry-run")]
     [InlineData("put sample key", "VALUE is missing")]
+    [InlineData("rollback --prefix a --revision 1 --name My_Undo", "'My_Undo' is not a valid --name")]
     [InlineData("recover --yes", "no loss of quorum")]
     public Task A_mistake_gives_one_message(string command, string expected) => AssertFailsAsync(server.Kubeconfig, command, expected);
 
@@ -184,7 +185,8 @@ public sealed class PluginTests(ApiServer server) : IAsyncLifetime
         await server.KubectlAsync(
             ["apply", "-n", _namespace, "-f", "-"],
             "apiVersion: raft.io/v1alpha1\nkind: RaftBackupStore\nmetadata: {name: kept}\nspec: {volume: {claimName: kept}}");
-        await PatchStatusAsync("raftbackupstore/kept", $$"""{"probedAt": {{At(5)}}, "clusters": [{{Stored("b2", 3)}}, {{Stored("a1", 1)}}]}""");
+        await PatchStatusAsync(
+            "raftbackupstore/kept", $$"""{"probedAt": {{At(5)}}, "clusters": [{{Stored("b2", 3)}}, {{Stored("a1", 1)}}]}""");
 
         static string At(int hour) => $"\"2026-01-01T0{hour}:00:00Z\"";
 
