@@ -45,7 +45,7 @@ internal sealed class DeletionFollower(LiveCluster cluster, ScratchTables tables
             Filters = { WatchCreateRequest.Types.FilterType.Noput },
             Fragment = true,
         };
-        await watch.RequestStream.WriteAsync(new() { CreateRequest = create }, cancellationToken);
+        await SendAsync(watch.RequestStream, new() { CreateRequest = create });
         await foreach (var response in watch.ResponseStream.ReadAllAsync(cancellationToken))
         {
             if (response.CompactRevision > 0)
@@ -62,9 +62,22 @@ internal sealed class DeletionFollower(LiveCluster cluster, ScratchTables tables
             Covered = response.Created ? Covered : Math.Max(Covered, response.Header.Revision);
             if (Covered >= current)
                 return true;
-            await watch.RequestStream.WriteAsync(new() { ProgressRequest = new() }, cancellationToken);
+            await SendAsync(watch.RequestStream, new() { ProgressRequest = new() });
         }
 
         throw new RpcException(new Status(StatusCode.Unavailable, "the member closed the watch"));
+    }
+
+    /// <summary>If the connection breaks during a write, the client library throws no <see cref="RpcException"/> by itself.</summary>
+    private async Task SendAsync(IClientStreamWriter<WatchRequest> requests, WatchRequest request)
+    {
+        try
+        {
+            await requests.WriteAsync(request, cancellationToken);
+        }
+        catch (IOException error)
+        {
+            throw new RpcException(new Status(StatusCode.Unavailable, error.Message, error));
+        }
     }
 }
