@@ -119,7 +119,7 @@ internal sealed class LeaseHolder : IDisposable
             await send(Microseconds());
             return true;
         }
-        catch (RpcException)
+        catch (Exception error) when (error is RpcException or IOException) // a write to a broken stream throws the latter
         {
             _connections.SwitchMember();
             await Task.Delay(PauseAfterFailure);

@@ -50,7 +50,7 @@ internal sealed class RecordingWatcher : IDisposable
             {
                 await StreamAsync(ending.Token);
             }
-            catch (Exception end) when (end is RpcException or OperationCanceledException)
+            catch (Exception end) when (end is RpcException or IOException or OperationCanceledException)
             {
                 await Task.Delay(Pause, CancellationToken.None);
             }
