@@ -189,7 +189,8 @@ public sealed class StoreRetryTests
 
         var exception = await StoreAssert.FailsAsync(StoreFailure.Unavailable, () => store.PutAsync("a", TwoParts, default));
 
-        Assert.Equal($"cannot write {store.GetUri("a")} at {proxy.Endpoint}: the store did not respond for 0.2 s", exception.Message);
+        var server = kind == StoreKind.Azurite ? "" : $" at {proxy.Endpoint}"; // Azure's URIs contain the server
+        Assert.Equal($"cannot write {store.GetUri("a")}{server}: the store did not respond for 0.2 s", exception.Message);
     }
 
     [Theory]
