@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using System.Globalization;
+using CsCheck;
+
 namespace Raft.Tests;
 
-/// <summary>Scales the number of random test cases. All test projects include this file.</summary>
+/// <summary>Scales and seeds the random test cases. All test projects include this file.</summary>
 internal static class RandomCases
 {
     /// <summary>Whether the tests were started by <c>make quick</c>, which must finish within a minute.</summary>
@@ -10,4 +13,17 @@ internal static class RandomCases
 
     /// <summary>Returns the given count for a full run, or a tenth of it for a quick run.</summary>
     public static int Scale(int count) => IsQuickRun ? Math.Max(1, count / 10) : count;
+
+    /// <summary>Makes each run try the same cases; CsCheck's own seed fixes only the first. <c>CASES=7</c> selects other ones.</summary>
+    public static Gen<T> Seeded<T>(this Gen<T> cases) => new SeededGen<T>(
+        cases, Environment.GetEnvironmentVariable("CASES") is { Length: > 0 } set ? uint.Parse(set, CultureInfo.InvariantCulture) : 0);
+
+    private sealed class SeededGen<T>(Gen<T> cases, uint set) : Gen<T>
+    {
+        private ulong _drawn;
+
+        // Consecutive seeds would give similar cases, so multiply them by the golden ratio.
+        public override T Generate(PCG pcg, Size? min, out Size size) =>
+            cases.Generate(new PCG(set, unchecked(Interlocked.Increment(ref _drawn) * 0x9E3779B97F4A7C15)), min, out size);
+    }
 }

@@ -10,7 +10,7 @@ public sealed class HashTests
     [Fact]
     public void Stores_with_the_same_history_have_the_same_hash_regardless_of_later_commands_and_compaction() =>
         Gen.Select(Gen.Int[0, 40], Gen.Int[0, 1000], Gen.Int[0, 1000], Gen.Int[1, 50])
-        .Sample((ahead, leftCompaction, rightCompaction, steps) =>
+        .Seeded().Sample((ahead, leftCompaction, rightCompaction, steps) =>
         {
             var (left, right) = (new TestStore(), new TestStore());
             for (var i = 0; i < 40 + ahead; i++)

@@ -14,7 +14,7 @@ public sealed class HistoryTests
 {
     [Fact]
     public void Reads_return_the_correct_value_at_every_uncompacted_revision() =>
-        Gen.Select(Gen.Int[1, 150], Gen.Int, Gen.Int[0, 150], Gen.Int[1, 40]).Sample((changes, seed, compacted, step) =>
+        Gen.Select(Gen.Int[1, 150], Gen.Int, Gen.Int[0, 150], Gen.Int[1, 40]).Seeded().Sample((changes, seed, compacted, step) =>
         {
             var (store, random) = (new TestStore(), new Random(seed));
             var expected = new Dictionary<long, string?> { [1] = null };

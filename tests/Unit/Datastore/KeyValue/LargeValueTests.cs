@@ -18,7 +18,7 @@ public sealed class LargeValueTests
 
     [Fact]
     public void Responses_cost_limits_and_hashes_equal_those_of_format_4_at_every_stage_of_the_conversion() =>
-        Gen.Select(Gen.Select(RandomRequests.Any, Gen.Int[0, 80]).Array[1, 60], Gen.Int[0, 40]).Sample((history, upgradeAt) =>
+        Gen.Select(Gen.Select(RandomRequests.Any, Gen.Int[0, 80]).Array[1, 60], Gen.Int[0, 40]).Seeded().Sample((history, upgradeAt) =>
         {
             var (old, converted) = (new TestStore(version: ClusterVersion.Initial), new TestStore(version: ClusterVersion.Initial));
             foreach (var (index, (relative, limit)) in history.Index())
@@ -26,7 +26,11 @@ public sealed class LargeValueTests
                 var request = relative.At(old.Revision);
                 var command = Command(
                     request is RangeRequest range ? new TxnRequest { Success = { new RequestOp { RequestRange = range } } } : request);
-                command.CostLimit = limit % 2 == 0 ? new() { Keys = limit, CheckedRevision = old.Revision - 3 } : null;
+
+                // Format 5 drops the versions that the compacted revision replaced, which this one check would count. Release 0.1.0
+                // cannot be a member by then, and no other release proposes cost limits.
+                var needsDropped = index > upgradeAt && old.Store.CompactedRevision == old.Revision - 2;
+                command.CostLimit = limit % 2 == 0 && !needsDropped ? new() { Keys = limit, CheckedRevision = old.Revision - 3 } : null;
                 Assert.Equal(old.Apply(command), converted.Apply(command));
                 converted.Commit(transaction =>
                 {

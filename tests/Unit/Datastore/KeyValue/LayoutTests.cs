@@ -20,7 +20,7 @@ public sealed class LayoutTests
 
     [Fact]
     public void Index_entries_are_sorted_by_user_key_and_position() =>
-        Gen.Select(UserKey, Position, UserKey, Position).Sample((leftKey, leftPosition, rightKey, rightPosition) =>
+        Gen.Select(UserKey, Position, UserKey, Position).Seeded().Sample((leftKey, leftPosition, rightKey, rightPosition) =>
         {
             var order = leftKey.AsSpan().SequenceCompareTo(rightKey);
             if (order == 0)
@@ -32,7 +32,7 @@ public sealed class LayoutTests
 
     [Fact]
     public void No_position_sorts_between_a_position_and_its_successor() =>
-        Position.Sample(position =>
+        Position.Seeded().Sample(position =>
         {
             if (position.Main == long.MaxValue)
                 return;
@@ -43,7 +43,7 @@ public sealed class LayoutTests
 
     [Fact]
     public void Encodes_and_decodes_changes() =>
-        Gen.Select(Gen.Bool, Gen.Bool, UserKey, Gen.Bool, Gen.Int[0, 16]).Sample((isDelete, isIndexed, key, replaces, age) =>
+        Gen.Select(Gen.Bool, Gen.Bool, UserKey, Gen.Bool, Gen.Int[0, 16]).Seeded().Sample((isDelete, isIndexed, key, replaces, age) =>
         {
             if (key.Length == 0)
                 return;
@@ -68,7 +68,7 @@ public sealed class LayoutTests
 
     [Fact]
     public void Current_versions_are_sorted_by_user_key() =>
-        Gen.Select(UserKey, UserKey).Sample((left, right) =>
+        Gen.Select(UserKey, UserKey).Seeded().Sample((left, right) =>
         {
             Assert.Equal(
                 Math.Sign(left.AsSpan().SequenceCompareTo(right)),
@@ -78,7 +78,7 @@ public sealed class LayoutTests
 
     [Fact]
     public void Changes_are_sorted_by_position() =>
-        Gen.Select(Revision, Gen.Int[0, 70_000], Revision, Gen.Int[0, 70_000]).Sample((leftMain, leftSub, rightMain, rightSub) =>
+        Gen.Select(Revision, Gen.Int[0, 70_000], Revision, Gen.Int[0, 70_000]).Seeded().Sample((leftMain, leftSub, rightMain, rightSub) =>
         {
             var (left, right) = (new ChangePosition(leftMain, leftSub), new ChangePosition(rightMain, rightSub));
             Assert.Equal(left, KeyLayout.PositionOf(KeyLayout.ChangeKey(left)));
@@ -91,7 +91,7 @@ public sealed class LayoutTests
     [Fact]
     public void Key_value_pairs_are_encoded_exactly_as_in_protobuf() =>
         Gen.Select(UserKey, Gen.Long, Gen.Long, Gen.Long, Gen.Byte.Array[0, 300], Gen.Long)
-            .Sample((key, created, modified, version, value, lease) =>
+            .Seeded().Sample((key, created, modified, version, value, lease) =>
             {
                 var message = new Protocol.Etcd.KeyValue
                 {
@@ -110,7 +110,7 @@ public sealed class LayoutTests
 
     [Fact]
     public void Decoding_random_bytes_throws_only_InvalidDataException() =>
-        Gen.Byte.Array[0, 40].Sample(bytes =>
+        Gen.Byte.Array[0, 40].Seeded().Sample(bytes =>
         {
             try
             {

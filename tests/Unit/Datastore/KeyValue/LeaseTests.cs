@@ -86,7 +86,7 @@ public sealed class LeaseTests
     /// <summary>Compares the keys stored for each lease with the lease ID in each key-value pair.</summary>
     [Fact]
     public void The_lease_index_stays_consistent_with_the_stored_keys_under_random_requests() =>
-        Gen.Int[1, int.MaxValue].Sample(
+        Gen.Int[1, int.MaxValue].Seeded().Sample(
             static seed =>
             {
                 var (random, store) = (new Random(seed), new TestStore());

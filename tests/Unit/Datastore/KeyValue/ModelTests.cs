@@ -21,7 +21,7 @@ public sealed class ModelTests
 
     [Fact]
     public void Responses_match_the_model_regardless_of_batching_and_compaction() =>
-        Gen.Select(History, Batching).Sample((history, batching) =>
+        Gen.Select(History, Batching).Seeded().Sample((history, batching) =>
         {
             var (store, model) = (new TestStore(), new ModelStore());
             Replay(store, model, history, batching);
@@ -32,7 +32,7 @@ public sealed class ModelTests
 
     [Fact]
     public void The_same_commands_produce_the_same_data_on_disk_regardless_of_batching() =>
-        Gen.Select(History, Batching, Batching).Sample((history, one, other) =>
+        Gen.Select(History, Batching, Batching).Seeded().Sample((history, one, other) =>
         {
             var (left, right) = (new TestStore(), new TestStore());
             Replay(left, new ModelStore(), history, one);
@@ -46,7 +46,7 @@ public sealed class ModelTests
 
     [Fact]
     public void The_hash_of_a_revision_does_not_depend_on_later_revisions() =>
-        Gen.Select(History, Batching).Sample((history, batching) =>
+        Gen.Select(History, Batching).Seeded().Sample((history, batching) =>
         {
             var (store, model) = (new TestStore(), new ModelStore());
             var hashes = new Dictionary<long, uint>();
@@ -65,7 +65,7 @@ public sealed class ModelTests
 
     [Fact]
     public void Events_contain_all_changes_of_a_revision() =>
-        History.Sample(history =>
+        History.Seeded().Sample(history =>
         {
             var store = new TestStore();
             foreach (var relative in history)
@@ -104,7 +104,7 @@ public sealed class ModelTests
 
     [Fact]
     public void A_paginated_range_returns_the_same_keys_as_a_single_request() =>
-        Gen.Select(History, RandomRequests.Range.Array[1, 10], Gen.Int[1, 40]).Sample((history, ranges, pageBytes) =>
+        Gen.Select(History, RandomRequests.Range.Array[1, 10], Gen.Int[1, 40]).Seeded().Sample((history, ranges, pageBytes) =>
         {
             var store = new TestStore();
             Replay(store, new ModelStore(), history, (1, 0));

@@ -46,11 +46,11 @@ public sealed class CommandReaderTests
 
     [Fact]
     public void Random_commands_survive_a_round_trip() =>
-        Commands.Sample(command => Assert.Equal(command, CommandReader.Read(command.ToByteArray())));
+        Commands.Seeded().Sample(command => Assert.Equal(command, CommandReader.Read(command.ToByteArray())));
 
     /// <summary>The input is truncated, has a modified byte, or contains extra fields such as a newer member might write.</summary>
     [Fact]
-    public void Matches_the_protobuf_parser_on_corrupt_input() => Gen.Select(Commands, Gen.Int[0, 200], Gen.Byte, Bytes).Sample(
+    public void Matches_the_protobuf_parser_on_corrupt_input() => Gen.Select(Commands, Gen.Int[0, 200], Gen.Byte, Bytes).Seeded().Sample(
         (command, position, changed, added) =>
         {
             var bytes = command.ToByteArray();

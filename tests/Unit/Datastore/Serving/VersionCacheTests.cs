@@ -114,7 +114,7 @@ public sealed class VersionCacheTests
     [Fact]
     public void Returns_the_version_visible_to_each_view_in_random_histories()
     {
-        Gen.Int[0, int.MaxValue].Sample(
+        Gen.Int[0, int.MaxValue].Seeded().Sample(
             seed =>
             {
                 var random = new Random(seed);

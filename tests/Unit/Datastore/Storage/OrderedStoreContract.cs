@@ -124,7 +124,7 @@ public abstract class OrderedStoreContract
 
     [Fact]
     public void Behaves_like_a_sorted_map_for_random_writes() =>
-        Gen.Int.Sample(seed =>
+        Gen.Int.Seeded().Sample(seed =>
         {
             var random = new Random(seed);
             using var store = Create();

@@ -36,7 +36,7 @@ public sealed class SegmentedLogTests
 
     [Fact]
     public void Recovers_the_log_after_random_writes_conflicts_snapshots_and_compactions() =>
-        Gen.Int.Sample(seed =>
+        Gen.Int.Seeded().Sample(seed =>
         {
             var random = new Random(seed);
             var disk = NewDisk();
@@ -70,7 +70,7 @@ public sealed class SegmentedLogTests
 
     [Fact]
     public void A_crash_at_any_operation_leaves_a_log_prefix_that_includes_all_acknowledged_writes() =>
-        Gen.Int.Sample(seed =>
+        Gen.Int.Seeded().Sample(seed =>
         {
             var random = new Random(seed);
             var disk = NewDisk();

@@ -12,7 +12,7 @@ public sealed class MessageMappingTests
 {
     [Fact]
     public void Random_messages_survive_a_round_trip() =>
-        Gen.Int.Sample(seed =>
+        Gen.Int.Seeded().Sample(seed =>
         {
             var message = RandomMessage(new Random(seed));
             var wire = RaftMessage.Parser.ParseFrom(MessageMapping.ToWire(message).ToByteArray());

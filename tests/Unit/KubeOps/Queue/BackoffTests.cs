@@ -20,7 +20,7 @@ public sealed class BackoffTests
 
     [Fact]
     public void The_delay_is_bounded_after_any_number_of_failures() =>
-        Gen.Select(Gen.Int[0, int.MaxValue], Gen.Double[0, 1]).Sample((previousFailures, random) =>
+        Gen.Select(Gen.Int[0, int.MaxValue], Gen.Double[0, 1]).Seeded().Sample((previousFailures, random) =>
         {
             var delay = new Backoff(Initial, Maximum, () => random).GetDelay(previousFailures);
             return delay >= Initial / 2 && delay <= Maximum;

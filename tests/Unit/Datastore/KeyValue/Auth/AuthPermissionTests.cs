@@ -198,7 +198,7 @@ public sealed class AuthPermissionTests
     /// <summary>A user can read a range if and only if the permissions include each of its keys, whether or not the keys exist.</summary>
     [Fact]
     public void Several_permissions_cover_a_range_if_there_is_no_gap_between_them() =>
-        Gen.Select(Gen.Select(Key, Key).Array[0, 4], Key, Key).Sample((permissions, first, end) =>
+        Gen.Select(Gen.Select(Key, Key).Array[0, 4], Key, Key).Seeded().Sample((permissions, first, end) =>
         {
             if (string.CompareOrdinal(first, end) >= 0)
                 return;

@@ -22,7 +22,7 @@ public sealed class SessionModelTests
 
     [Fact]
     public void Each_request_takes_effect_at_most_once_regardless_of_delays_and_duplicates() =>
-        Actions.Sample(actions =>
+        Actions.Seeded().Sample(actions =>
         {
             var (store, model, client) = (new TestStore(Limits), new SessionModel(), new Clients());
             foreach (var step in actions)
@@ -42,7 +42,7 @@ public sealed class SessionModelTests
 
     [Fact]
     public void The_same_commands_produce_the_same_sessions_on_disk_regardless_of_batching() =>
-        Gen.Select(Actions, Gen.Int[2, 9]).Sample((actions, batchSize) =>
+        Gen.Select(Actions, Gen.Int[2, 9]).Seeded().Sample((actions, batchSize) =>
         {
             var (left, right, client) = (new TestStore(Limits), new TestStore(Limits), new Clients());
             foreach (var batch in actions.Chunk(batchSize))

@@ -11,7 +11,7 @@ public sealed class WatchModelTests
 {
     [Fact]
     public void Each_watcher_receives_each_event_once_in_order_and_in_complete_revisions() =>
-        Gen.Int[1, int.MaxValue].Sample(
+        Gen.Int[1, int.MaxValue].Seeded().Sample(
             static seed =>
             {
                 using var run = new WatchRun(seed);

@@ -71,7 +71,7 @@ public sealed class ObjectCacheTests
     {
         var list = Gen.Select(Gen.Int[0, 9], Gen.Int[0, 2], Gen.Int[0, 3], (name, owner, version) => Object($"n{name}", $"{version}", $"o{owner}"))
             .List[0, 12].Select(objects => objects.DistinctBy(each => each.Metadata.Name).ToList());
-        Gen.Select(list, list).Sample((before, after) =>
+        Gen.Select(list, list).Seeded().Sample((before, after) =>
         {
             var cache = NewCache(TimeProvider.System);
             cache.Replace(before);
