@@ -40,7 +40,10 @@ public sealed partial class FreeSpaceGuideTests
             await cluster.WaitUntilReadyAsync();
             await cluster.WaitForLatestVersionAsync();
 
-            Assert.InRange(await FillAsync(cluster, "/old/", valueBytes, bytesMax: 256 << 20), 100 << 20, 200 << 20);
+            // The manual asks for a volume of three times the quota. How much more fits depends on the timing of flushes and merges.
+            var stored = await FillAsync(cluster, "/old/", valueBytes, bytesMax: 256 << 20);
+            TestContext.Current.TestOutputHelper!.WriteLine($"stored {stored >> 20} MiB");
+            Assert.InRange(stored, (256 << 20) / 3, 200 << 20);
             Assert.Empty((await new Maintenance.MaintenanceClient(cluster.GetChannel(cluster.Members[0])).AlarmAsync(new())).Alarms);
             Assert.All(cluster.Members, member => Assert.True(member.IsRunning, member.Process!.RecentOutput));
             await Task.WhenAll(cluster.Members.Select(member => member.Process!.KillAsync()));
