@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 
-# Checks C# formatting and analyzer rules, documentation prose and links, shell scripts, Helm charts and GitHub workflows. Runs all checks
-# even if one fails.
+# Checks the repository's root, C# formatting and analyzer rules, documentation prose and links, shell scripts, Helm charts and GitHub
+# workflows. Runs all checks even if one fails.
 set -uo pipefail
 
 CDPATH='' cd "$(dirname "$0")/.." || exit 1
@@ -21,6 +21,16 @@ shell_scripts() { git ls-files -z --cached --others --exclude-standard | xargs -
 
 lint_shell() { shell_scripts | xargs shellcheck --external-sources --severity=warning; }
 
+# Output that a mistyped command leaves in the root would otherwise be committed unnoticed.
+lint_root() {
+  local known=(
+    .ci .devcontainer .dockerignore .editorconfig .github .gitignore CHANGELOG.md CONTRIBUTING.md Directory.Build.props
+    Directory.Packages.props LICENSE Makefile NOTICE README.md Raft.sln SECURITY.md charts crds datastore docs global.json operator tests
+  ) unknown
+  unknown=$(git ls-files --cached --others --exclude-standard | cut -d / -f 1 | sort -u | grep -vxF "$(printf '%s\n' "${known[@]}")")
+  [ -z "$unknown" ] || { printf 'Unknown entries in the root; delete them, or list them in tests/lint.sh:\n%s\n' "$unknown"; return 1; }
+}
+
 lint_charts() {
   local chart code=0
   for chart in charts/*/Chart.yaml; do helm lint --strict --quiet "$(dirname "$chart")" || code=1; done
@@ -29,6 +39,7 @@ lint_charts() {
 
 need_packages shellcheck || exit 1
 need_tools helm actionlint || exit 1
+check 'entries in the root' lint_root
 # The build runs the analyzers and the style rules. Unlike a complete `dotnet format`, its result is reused by the tests.
 check 'C# analyzers and types' dotnet build Raft.sln -c "${CONFIGURATION:-Release}" --nologo -v quiet
 check 'C# formatting' dotnet format whitespace --folder --verify-no-changes --exclude artifacts '**/obj' '**/bin'
