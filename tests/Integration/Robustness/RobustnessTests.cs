@@ -4,7 +4,7 @@ using Raft.Robustness.Tests.Testbed;
 
 namespace Raft.Robustness.Tests;
 
-/// <summary>Injects every fault once, which takes about two minutes. <c>run.sh</c> runs longer tests.</summary>
+/// <summary>Injects every fault once, which takes about two minutes. <c>run.sh</c> tries other seeds.</summary>
 [Trait("Needs", "programs")]
 public sealed class RobustnessTests(ITestOutputHelper output)
 {
@@ -13,9 +13,9 @@ public sealed class RobustnessTests(ITestOutputHelper output)
     {
         var problem = await Requirements.FindProblemAsync();
         Assert.SkipWhen(problem is not null, problem ?? "");
-        var seed = Random.Shared.Next();
+        const int Seed = 1;
 
-        var totals = await RobustnessCommand.RunAsync(seed, (run, schedule) => run.RoundsAsync(schedule.EachOnce()), output.WriteLine);
+        var totals = await RobustnessCommand.RunAsync(Seed, (run, schedule) => run.RoundsAsync(schedule.EachOnce()), output.WriteLine);
 
         Assert.Empty(totals.Undecided);
     }

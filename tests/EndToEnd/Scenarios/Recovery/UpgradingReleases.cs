@@ -7,6 +7,7 @@ using Raft.EndToEnd.Tests.Backups;
 using Raft.EndToEnd.Tests.Environment;
 using Raft.EndToEnd.Tests.Workload;
 using Raft.KeyValue.Ports;
+using Raft.Protocol;
 using Raft.Storage;
 
 namespace Raft.EndToEnd.Tests.Scenarios.Recovery;
@@ -18,6 +19,7 @@ public sealed class UpgradingReleases(SampleCluster shared) : RecoveryScenario(s
     private const string First = "8fdf3c5f";
     private const string Second = "d45b4d55";
     private const string Third = "4570d8fd";
+    private const string Fourth = "2a9dbd1a";
 
     private string Current => Environment.FirstTag;
 
@@ -78,22 +80,24 @@ public sealed class UpgradingReleases(SampleCluster shared) : RecoveryScenario(s
         await AssertContainsAsync("restore to a point after the upgrade from a backup before it", restored, 1, writes);
     }
 
-    [Fact]
-    public async Task Upgrades_the_third_release_and_rolls_back_to_it()
+    [Theory]
+    [InlineData(Third, 3)]
+    [InlineData(Fourth, 5)]
+    public async Task Upgrades_a_release_and_rolls_back_to_it(string release, int version)
     {
-        await Environment.Operator.InstallReleasedAsync(Third, isFirstRelease: false);
-        await Sample.CreateAsync(3, Third);
-        await Cluster.WaitAsync("the release's cluster version", status => (int?)status["clusterVersion"] == 3);
+        await Environment.Operator.InstallReleasedAsync(release, isFirstRelease: false);
+        await Sample.CreateAsync(3, release);
+        await Cluster.WaitAsync("the release's cluster version", status => (int?)status["clusterVersion"] == version);
         await using var streams = await StreamingClient.StartAsync(Sample.Membership);
 
-        await ChangeAsync($"upgrade the operator from {Third}", Third, () => Environment.Operator.InstallAsync());
+        await ChangeAsync($"upgrade the operator from {release}", release, () => Environment.Operator.InstallAsync());
         await Sample.PatchAsync("""{"updates": {"holdClusterVersion": true}}""");
-        await ChangeAsync($"upgrade from {Third}, and hold the version", Current, () => UseVersionAsync(Current));
-        await ChangeAsync($"roll back to {Third}", Third, () => UseVersionAsync(Third));
-        await ChangeAsync($"upgrade from {Third}", Current, async () =>
+        await ChangeAsync($"upgrade from {release}, and hold the version", Current, () => UseVersionAsync(Current));
+        await ChangeAsync($"roll back to {release}", release, () => UseVersionAsync(release));
+        await ChangeAsync($"upgrade from {release}", Current, async () =>
         {
             await Sample.PatchAsync($$"""{"version": "{{Current}}", "updates": null}""");
-            await Cluster.WaitAsync("a higher cluster version", status => (int?)status["clusterVersion"] > 3);
+            await Cluster.WaitAsync("the latest cluster version", status => (uint?)status["clusterVersion"] == ClusterVersion.Latest);
         });
 
         await streams.VerifyAsync();

@@ -13,6 +13,7 @@ internal sealed record Release(string Commit)
     public const string First = "8fdf3c5f";
     public const string Second = "d45b4d55";
     public const string Third = "4570d8fd";
+    public const string Fourth = "2a9dbd1a";
 
     public ServerProgram Server => ServerProgram.Raft with { Path = FindProgram("Server") };
 

@@ -28,6 +28,8 @@ public sealed class ReleasedDataTests : IAsyncDisposable
     [InlineData(Release.Second, "killed")]
     [InlineData(Release.Third, "stopped")]
     [InlineData(Release.Third, "killed")]
+    [InlineData(Release.Fourth, "stopped")]
+    [InlineData(Release.Fourth, "killed")]
     public async Task Opens_a_data_directory(string release, string directory)
     {
         UseDirectory(release, directory);
@@ -53,6 +55,7 @@ public sealed class ReleasedDataTests : IAsyncDisposable
     [InlineData(Release.First)]
     [InlineData(Release.Second)]
     [InlineData(Release.Third)]
+    [InlineData(Release.Fourth)]
     public async Task Restores_a_snapshot(string release)
     {
         new Release(release).ExtractFixture(_cluster.Folder);
@@ -71,6 +74,8 @@ public sealed class ReleasedDataTests : IAsyncDisposable
     [InlineData(Release.Second, "encrypted")]
     [InlineData(Release.Third, "plain")]
     [InlineData(Release.Third, "encrypted")]
+    [InlineData(Release.Fourth, "plain")]
+    [InlineData(Release.Fourth, "encrypted")]
     public async Task Verifies_and_restores_a_backup_with_its_archived_log(string release, string name)
     {
         new Release(release).ExtractFixture(_cluster.Folder);
