@@ -30,6 +30,9 @@ public enum Ailment : byte
 
     /// <summary>The member is far behind, but a snapshot or the entries are arriving. This needs no remedy.</summary>
     CatchingUp = 8,
+
+    /// <summary>The log has moved on faster than the member after a snapshot. Only the leader knows this, so no heartbeat has it.</summary>
+    TooSlow = 9,
 }
 
 public static class Ailments

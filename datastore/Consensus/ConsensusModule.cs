@@ -108,6 +108,23 @@ public sealed class ConsensusModule
         }
     }
 
+    /// <summary>
+    /// Whether committed entries pile up faster than the state machine applies them. A follower then withholds its acknowledgements, so
+    /// that the leader's flow control bounds its memory.
+    /// </summary>
+    public bool IsBacklogged
+    {
+        get => _raft.Health.IsBacklogged;
+        set => _raft.Health.IsBacklogged = value;
+    }
+
+    /// <summary>Whether the store accepts no writes, and has written nothing to its files since the last tick.</summary>
+    public bool IsStoreStuck
+    {
+        get => _raft.Health.IsStoreStuck;
+        set => _raft.Health.IsStoreStuck = value;
+    }
+
     /// <summary>The number of bytes that this member can still store, apart from a reserve. Negative once it uses the reserve.</summary>
     public long Room
     {
@@ -231,6 +248,7 @@ public sealed class ConsensusModule
             Entries = entries,
             Committed = committed,
             ReleasedReads = PendingOutput.Take(_raft.Output.ReleasedReads),
+            Loads = PendingOutput.Take(_raft.Output.Loads),
             DroppedReads = PendingOutput.Take(_raft.Output.DroppedReads),
             Messages = PendingOutput.Take(_raft.Output.Messages),
         };
@@ -256,6 +274,22 @@ public sealed class ConsensusModule
             return null;
         return (new EntryId(term, from.Previous), log.Slice(from, log.LimitBytes(from, LogIndex.Min(to, log.Last.Index), bytesMax)));
     }
+
+    /// <summary>
+    /// Reports that the caller can load the compacted entries after an index. By default it can load none, and members that need them
+    /// get a snapshot.
+    /// </summary>
+    public void SpareLogStartsAfter(LogIndex index) => _raft.SpareBase = index;
+
+    /// <summary>Completes one of <see cref="Output.Loads"/>.</summary>
+    /// <param name="loaded">
+    /// The entry before the requested index, and at least one entry from there. Null if the spare log has lost them.
+    /// </param>
+    public void EntriesLoaded(EntryLoad load, (EntryId Previous, IReadOnlyList<LogEntry> Entries)? loaded) =>
+        SpareEntries.HandleLoaded(_raft, load, loaded);
+
+    /// <summary>Reports that a part of a large message has arrived since the last tick.</summary>
+    public void Receiving(MemberId from) => _raft.Health.HasReceivedBytes |= from == Leader;
 
     /// <summary>Reports whether a requested snapshot was delivered.</summary>
     public void SnapshotSent(MemberId to, bool delivered) => Snapshots.HandleSent(_raft, to, delivered);

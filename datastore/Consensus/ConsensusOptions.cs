@@ -31,6 +31,9 @@ public sealed record ConsensusOptions
     /// <summary>Maximum number of append requests in flight to one member.</summary>
     public int AppendsInFlightMax { get; init; } = 256;
 
+    /// <summary>Maximum total size of the append requests in flight to one member, in bytes. The last request may exceed it.</summary>
+    public long AppendBytesInFlightMax { get; init; } = 32 * 1024 * 1024;
+
     /// <summary>Maximum number of ReadIndex rounds in flight. Further reads wait and share the next round.</summary>
     public int ReadRoundsInFlightMax { get; init; } = 1;
 

@@ -25,6 +25,9 @@ public sealed record ConsensusStatus
 
     public Ailment Ailment { get; init; }
 
+    /// <summary>Whether this member follows a leader that has recently reported that it can serve clients.</summary>
+    public bool HasHealthyLeader { get; init; }
+
     /// <summary>On a leader, the target of the leadership transfer in progress, or <see cref="MemberId.None"/>.</summary>
     public required MemberId TransferTarget { get; init; }
 
@@ -34,7 +37,13 @@ public sealed record ConsensusStatus
     /// <summary>The last compacted entry, or <see cref="EntryId.Zero"/>.</summary>
     public required EntryId Base { get; init; }
 
+    /// <inheritdoc cref="RaftState.LastDiscarded"/>
+    public LogIndex LastDiscarded { get; init; }
+
     public required LogIndex Commit { get; init; }
+
+    /// <summary>The highest commit index that this member has heard of. Its log may not reach that far.</summary>
+    public LogIndex ClusterCommit { get; init; }
 
     public required LogIndex Applied { get; init; }
 
@@ -52,10 +61,14 @@ public sealed record ConsensusStatus
         Leader = raft.LeaderId,
         TicksWithoutLeader = raft.TicksWithoutLeader,
         Ailment = Diagnosis.Of(raft),
+        HasHealthyLeader = raft is { Role: Role.Follower, Health.LeaderAilment: { } ailment } && !ailment.PreventsServing()
+            && raft.TicksWithoutLeader < raft.Options.ElectionTicks,
         TransferTarget = raft.LeaderState?.TransferTarget ?? MemberId.None,
         Last = raft.Log.Last,
         Base = raft.Log.Base,
+        LastDiscarded = raft.LastDiscarded,
         Commit = raft.CommitIndex,
+        ClusterCommit = LogIndex.Max(raft.CommitIndex, LogIndex.Max(raft.LeaderCommit, raft.Health.ClusterCommit)),
         Applied = raft.LastApplied,
         Configuration = raft.Configuration,
         Progress = (raft.LeaderState?.Members ?? []).ToDictionary(
@@ -65,7 +78,7 @@ public sealed record ConsensusStatus
                 member.Next,
                 member.Id == raft.Id || member.IsActive,
                 member.State == ReplicationState.Snapshot,
-                member.Ailment)),
+                member.WastedSnapshots > 0 && !member.Ailment.IsOwn() ? Ailment.TooSlow : member.Ailment)),
     };
 }
 
@@ -74,6 +87,6 @@ public sealed record ConsensusStatus
 /// <param name="Next">The index of the next entry to send.</param>
 /// <param name="RecentlyActive">Whether the member has responded within the last one or two election timeouts.</param>
 /// <param name="ReceivingSnapshot">Whether the leader has sent a snapshot that the member has not installed yet.</param>
-/// <param name="Ailment">The ailment in the member's latest report.</param>
+/// <param name="Ailment">The ailment in the member's latest report, or one that the leader has found.</param>
 public readonly record struct MemberProgress(
     LogIndex Match, LogIndex Next, bool RecentlyActive, bool ReceivingSnapshot, Ailment Ailment = Ailment.None);

@@ -3,7 +3,10 @@
 namespace Raft.Consensus;
 
 /// <summary>A member's report about itself, sent with a heartbeat. It affects only who leads and who serves, and never safety.</summary>
-/// <param name="IsWriting">Whether a log write is in progress. This distinguishes a slow disk from entries that do not arrive.</param>
+/// <param name="IsWriting">
+/// Whether the member is busy with entries: it receives, writes or is backlogged with them. This distinguishes a slow link or disk from
+/// entries that do not arrive.
+/// </param>
 /// <param name="Commit">The commit index. Unlike <see cref="Message.Commit"/>, it is not limited to the receiver's log.</param>
 /// <param name="CommitDelay">The number of ticks that the cluster currently needs to commit an entry.</param>
 /// <param name="IsSendingSnapshot">Whether the leader is sending the receiver a snapshot, and no earlier attempt has failed.</param>

@@ -14,6 +14,12 @@ public sealed record Output
     /// </summary>
     public IReadOnlyList<Message> Messages { get; init; } = [];
 
+    /// <summary>
+    /// The members that need entries which only the spare log has. Read those entries, and pass them to
+    /// <see cref="ConsensusModule.EntriesLoaded"/>.
+    /// </summary>
+    public IReadOnlyList<EntryLoad> Loads { get; init; } = [];
+
     /// <summary>The snapshot that must replace the log and the state machine, or null. Its data has already been received.</summary>
     public SnapshotMetadata? InstallSnapshot { get; init; }
 
@@ -48,3 +54,7 @@ public sealed record Output
 /// <param name="Context">The context that was passed to <see cref="ConsensusModule.RequestRead"/>.</param>
 /// <param name="Index">The index that must be applied before the read is served.</param>
 public readonly record struct ReleasedRead(ulong Context, LogIndex Index);
+
+/// <summary>A request to read entries from the spare log. They are committed, so they never change.</summary>
+/// <param name="From">The first index that the member needs.</param>
+public readonly record struct EntryLoad(MemberId Member, LogIndex From);

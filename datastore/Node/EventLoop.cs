@@ -26,7 +26,11 @@ internal sealed class EventLoop
     /// </summary>
     private const int LightLoadMax = 2;
 
+    /// <summary>Requests in flight get the time for an election, in election timeouts. Without a quorum, waiting longer is useless.</summary>
+    private const int DrainTimeouts = 3;
+
     private readonly NodePorts _ports;
+    private readonly int _drainTicks;
     private readonly TickClock _clock = new();
     private readonly RequestIntake _intake;
     private readonly ProposalQueue _proposalQueue = new();
@@ -46,6 +50,11 @@ internal sealed class EventLoop
     private bool _hasFailed;
     private long _leaderChanges;
     private long _lateTicks;
+    private (PendingCall<bool> Call, long Deadline)? _drain;
+
+    // Other threads set these too often to post an input each time. Each tick clears them.
+    private ulong _receivingFrom;
+    private bool _hasStoreAdvanced;
 
     /// <remarks>
     /// Construction order matters, because each component depends on earlier ones. The consensus core starts from the applied index that
@@ -54,6 +63,7 @@ internal sealed class EventLoop
     public EventLoop(NodeOptions options, NodePorts ports, RecoveredLog log)
     {
         _ports = ports;
+        _drainTicks = DrainTimeouts * options.Consensus.ElectionTicks;
         Inbox = new Inbox(options, ports.Wake);
         Store = new ConcurrentStore(ports.State, options.VersionCacheBytes);
         Watches = new WatchHub(Store, options.Watching);
@@ -75,16 +85,21 @@ internal sealed class EventLoop
         _leaseExpiry = new LeaseExpiry(options, Consensus, Store, _clock, ports, Inbox, _halt);
         Leases = new LeaseRequests(options, ports.Forwarder, Inbox, Reads, _leaseExpiry, _halt);
         CommitBatching = new CommitBatching(Consensus, ports.Wake);
-        HistoryCompaction = new HistoryCompaction(options, Store, Inbox, _halt);
-        Conversion = new ConversionSteps(options, Store, Inbox, _applyQueue, _halt);
+        HistoryCompaction = new HistoryCompaction(options, Store, Inbox, _applyQueue, _halt);
+        Conversion = new ConversionSteps(options, Store, Inbox, _applyQueue);
         Snapshots = new SnapshotSender(Consensus, ports, Inbox, _applyQueue, _applier, _halt);
         _logCompactor = new LogCompactor(options, Consensus, ports, Inbox, Snapshots, _halt);
+        SpareLog = new SpareLogKeeper(options, Consensus, ports, Inbox, Snapshots);
         _snapshotInstaller = new SnapshotInstaller(ports.State, _applier, _leaseExpiry, _proposalQueue, _logCompactor, Membership);
         _outbox = new Outbox(ports.Peers, Snapshots);
 
         _logCompactor.Recover([.. recovery.State.Entries.TakeWhile(entry => entry.Id.Index <= recovery.State.Applied)]);
         if (recovery.MustResetLog)
+        {
             ports.Log.Append(new LogWrite(0, recovery.State.HardState, [], recovery.State.Base), PostWritten);
+            SpareLog.HandleSnapshot(recovery.State.Base.Index);
+        }
+
         Membership.HandleChange();
         ReportVersion();
         Proposals.Space.Publish();
@@ -116,6 +131,8 @@ internal sealed class EventLoop
     public LeadershipTransfers Transfers { get; }
 
     public SnapshotSender Snapshots { get; }
+
+    public SpareLogKeeper SpareLog { get; }
 
     public HistoryCompaction HistoryCompaction { get; }
 
@@ -177,8 +194,14 @@ internal sealed class EventLoop
     private void Process(Output output, IReceivedSnapshot? received)
     {
         _outbox.Send(output.Messages); // send first, so that the network transfer overlaps with the disk write
+        foreach (var load in output.Loads)
+            SpareLog.Load(load);
         if (output.InstallSnapshot is { } snapshot)
+        {
             _snapshotInstaller.Install(snapshot, received!);
+            SpareLog.HandleSnapshot(snapshot.Last.Index);
+        }
+
 
         if (output.PersistSequence > 0)
         {
@@ -212,8 +235,14 @@ internal sealed class EventLoop
         ReportVersion();
         Proposals.Space.Publish();
         Transfers.Advance();
-        if (!_applyQueue.HasExpensiveCommand)
-            HistoryCompaction.RunStep();
+        if (_drain is var (call, deadline) && (_intake.Limiter.PendingRequests == 0 || _clock.Now >= deadline))
+        {
+            _drain = null;
+            call.Complete(true);
+        }
+
+        HistoryCompaction.RunStep();
+        Consensus.IsBacklogged = _applyQueue.IsBacklogged;
         Volatile.Write(ref _status, CreateStatus());
     }
 
@@ -228,6 +257,9 @@ internal sealed class EventLoop
         CommitBatching.MeasureWriteRate();
         _applyQueue.Tick();
         _leaderProbe.Tick();
+        if (Interlocked.Exchange(ref _receivingFrom, 0) is not 0 and var sender)
+            Consensus.Receiving(new MemberId(sender));
+        Consensus.IsStoreStuck = !Interlocked.Exchange(ref _hasStoreAdvanced, false) && _applyQueue.IsStalled;
         Consensus.Tick();
         Proposals.Space.Tick();
         // Timeouts detect a lack of progress. A large write takes as long as its data requires, and others wait for it.
@@ -240,11 +272,23 @@ internal sealed class EventLoop
             _leaseExpiry.Tick(_applier.Record.Last, Proposals.Space.DeletedBytesMax);
     }
 
+    /// <inheritdoc cref="Node.Receiving"/>
+    public void NoteReceiving(MemberId from) => Volatile.Write(ref _receivingFrom, from.Value);
+
+    /// <inheritdoc cref="Node.ReportStoreProgress"/>
+    public void NoteStoreProgress() => Volatile.Write(ref _hasStoreAdvanced, true);
+
+    public void HandleSpace(SpaceReport space)
+    {
+        Consensus.Room = space.RoomBytes;
+        SpareLog.Trim(space);
+    }
+
     public void HandleSnapshot(ReceivedSnapshot snapshot)
     {
         // Apply pending entries first: they precede the snapshot and must not be applied on top of it.
         _applyQueue.ApplyAllPending();
-        if (_applyQueue.HasExpensiveCommand)
+        if (_applyQueue.IsBusy)
         {
             _applyQueue.PostponeUntilCompleted(() => Inbox.Post(snapshot));
             return;
@@ -257,11 +301,21 @@ internal sealed class EventLoop
         }
     }
 
-    /// <summary>Rejects all pending and future requests.</summary>
+    /// <inheritdoc cref="Node.DrainAsync"/>
+    public Task DrainAsync() => Inbox.CallAsync<bool>(call => _drain = (call, _clock.Now + _drainTicks));
+
+    /// <inheritdoc cref="Node.RejectRequests"/>
+    public void RejectRequests()
+    {
+        _intake.Close(NodeError.Stopped);
+        _intake.RejectAll(NodeError.Stopped);
+    }
+
+    /// <summary>Rejects all pending and future requests and inputs.</summary>
     public void RejectAll()
     {
         Inbox.Close(NodeError.Stopped);
-        _intake.RejectAll(NodeError.Stopped);
+        RejectRequests();
     }
 
     private void HandleHalt()
@@ -322,6 +376,7 @@ internal sealed class EventLoop
     {
         Consensus = Consensus.Status,
         PendingProposals = _proposalQueue.InLog,
+        QuorumRoom = Consensus.QuorumRoom,
         IsHalted = _halt.IsHalted,
         IsRemoved = Membership.IsSelfRemoved,
         IsLearner = Membership.IsSelfLearner,

@@ -115,6 +115,9 @@ public sealed class Node
     /// <summary>Processes a message from another member.</summary>
     public void Receive(Message message) => _loop.Inbox.Post(new ReceivedMessage(_loop.Consensus, message));
 
+    /// <summary>Reports that a part of a message has arrived, which shows that a slow link still works.</summary>
+    public void Receiving(MemberId from) => _loop.NoteReceiving(from);
+
     /// <summary>
     /// Processes a snapshot from the leader. The data must be complete and durable. The node takes ownership of the data.
     /// </summary>
@@ -197,8 +200,11 @@ public sealed class Node
     /// </summary>
     public void ReportDamage() => _loop.Inbox.Post(_loop.Consensus.StoreDamaged);
 
-    /// <inheritdoc cref="ConsensusModule.Room"/>
-    public void ReportRoom(long bytes) => _loop.Inbox.Post(() => _loop.Consensus.Room = bytes);
+    /// <summary>Reports the state of the volume. Call it regularly, because the spare log is trimmed only then.</summary>
+    public void ReportSpace(SpaceReport space) => _loop.Inbox.Post(() => _loop.HandleSpace(space));
+
+    /// <summary>Reports that the files of a stalled store have changed, which shows that it is only slow.</summary>
+    public void ReportStoreProgress() => _loop.NoteStoreProgress();
 
     /// <summary>Raises the cluster version as far as all members accept, and returns the resulting version.</summary>
     /// <exception cref="RequestRejectedException">This member is not the leader, or the change was rejected or timed out.</exception>
@@ -216,6 +222,13 @@ public sealed class Node
     /// </summary>
     public Task PrepareShutdownAsync() => _loop.Transfers.PrepareShutdownAsync();
 
+    /// <summary>Completes when no requests are pending, or after three election timeouts. Call it once, to shut down.</summary>
+    /// <exception cref="RequestRejectedException">The node has stopped.</exception>
+    public Task DrainAsync() => _loop.DrainAsync();
+
+    /// <summary>Rejects all pending and future requests. The member still takes part in the cluster.</summary>
+    public void RejectRequests() => _loop.Inbox.Post(_loop.RejectRequests);
+
     /// <summary>Returns a copy of the current state for a backup, and a view of the same state. The caller must dispose both.</summary>
     /// <exception cref="RequestRejectedException">The node has stopped.</exception>
     public Task<(IStateSnapshot Files, StoreView View)> TakeSnapshotAsync() => _loop.Snapshots.CreateAsync(Store);
@@ -224,6 +237,14 @@ public sealed class Node
     /// <exception cref="RequestRejectedException">The node has stopped.</exception>
     public Task<(EntryId Previous, IReadOnlyList<LogEntry> Entries)?> ReadLogAsync(LogIndex from, LogIndex to, long bytesMax) =>
         _loop.Inbox.CallAsync<(EntryId, IReadOnlyList<LogEntry>)?>(call => call.Complete(_loop.Consensus.ReadLog(from, to, bytesMax)));
+
+    /// <summary>Returns some compacted entries from an index on, and the ID of the entry before them, or null if they are gone.</summary>
+    /// <exception cref="RequestRejectedException">The node has stopped.</exception>
+    public async Task<(EntryId Previous, IReadOnlyList<LogEntry> Entries)?> ReadSpareLogAsync(LogIndex from)
+    {
+        var status = await _loop.Inbox.CallAsync<ConsensusStatus>(call => call.Complete(_loop.Consensus.Status)).ConfigureAwait(false);
+        return await _loop.SpareLog.ReadAsync(from, status).ConfigureAwait(false);
+    }
 
     /// <summary>
     /// Completes when this member has removed the revisions that were compacted before the call. Later compactions do not delay it.

@@ -88,16 +88,22 @@ public sealed record NodeOptions
     public long SnapshotBytes { get; init; } = 16L * 1024 * 1024;
 
     /// <summary>
-    /// Number of entries that remain after a compaction, so that a follower that was briefly unreachable does not need a snapshot.
+    /// Number of entries that remain in memory after a compaction, for followers that were briefly unreachable.
     /// Their size is limited to half of <see cref="SnapshotBytes"/>.
     /// </summary>
     public int CatchUpEntries { get; init; } = 5_000;
 
     /// <summary>
-    /// Limit on the log entries retained for lagging but active followers, as a multiple of <see cref="SnapshotEntries"/> and
-    /// <see cref="SnapshotBytes"/>. Followers that need older entries receive a snapshot.
+    /// Limit on the entries retained in memory for lagging but active followers, as a multiple of <see cref="SnapshotEntries"/> and
+    /// <see cref="SnapshotBytes"/>. Older entries come from the spare log.
     /// </summary>
     public int LagFactorMax { get; init; } = 4;
+
+    /// <summary>How long the spare log keeps entries that no member is known to need, in milliseconds.</summary>
+    public long LogRetentionMs { get; init; } = 3_600_000;
+
+    /// <summary>The size of the spare log that is kept even for a small store, in bytes. It covers a restart of the archiver.</summary>
+    public long SpareLogBytesMin { get; init; } = 256L * 1024 * 1024;
 
     // ---- Membership ----
 

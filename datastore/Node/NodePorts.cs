@@ -29,6 +29,12 @@ public sealed record NodePorts(
     /// </summary>
     public Action Removed { get; init; } = static () => { };
 
+    /// <summary>The compacted part of the log. Without it, a member that needs a compacted entry always gets a snapshot.</summary>
+    public ISpareLog? SpareLog { get; init; }
+
+    /// <summary>Called from any thread if a part of the spare log cannot be read. The member continues without that part.</summary>
+    public Action<Exception> SpareLogLost { get; init; } = static _ => { };
+
     /// <summary>Whether an error means that the store is damaged. The node then halts the store, but keeps running.</summary>
     public Func<Exception, bool> IsDamage { get; init; } = static _ => false;
 

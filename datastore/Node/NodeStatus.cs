@@ -16,6 +16,9 @@ public sealed record NodeStatus
     /// <summary>Number of proposals in the log whose callers are waiting for the result.</summary>
     public required int PendingProposals { get; init; }
 
+    /// <inheritdoc cref="ConsensusModule.QuorumRoom"/>
+    public long? QuorumRoom { get; init; }
+
     /// <summary>
     /// Whether this member has applied its own removal from the cluster. A member that was down at the time does not learn of its removal
     /// from the log; the other members reject its messages.

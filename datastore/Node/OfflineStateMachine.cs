@@ -65,11 +65,16 @@ public sealed class OfflineStateMachine : IDisposable
     /// <summary>Applies the next entry. Also deletes some compacted revisions, so that a long log does not fill the disk.</summary>
     public void Apply(LogEntry entry)
     {
-        _applier.Apply([entry], shouldStop: static () => false, out var expensive);
-        if (expensive is not null)
+        var batch = _applier.Prepare([entry], shouldStop: static () => false);
+        if (batch.Expensive is { } expensive)
         {
             var (result, leaseChanges) = _applier.Run(expensive);
             _applier.Complete(expensive, result, leaseChanges);
+        }
+        else
+        {
+            _applier.Write(batch);
+            _applier.Complete(batch);
         }
 
         if (_store.HasCompactionWork)

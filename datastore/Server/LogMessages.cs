@@ -205,4 +205,12 @@ internal static partial class LogMessages
     public static partial void SlowRequest(
         this ILogger logger, string method, string client, string key, long totalMs, long queuedMs, long consensusMs, long readingMs,
         long responseBytes, int omitted);
+
+    [LoggerMessage(
+        106, LogLevel.Warning,
+        "Dropping the oldest part of the spare log; members that need it get a snapshot. Check the disk. {Error}")]
+    public static partial void SpareLogLost(this ILogger logger, string error);
+
+    [LoggerMessage(107, LogLevel.Warning, "Asking clients to reconnect to another member, because this one cannot serve them: {Reason}")]
+    public static partial void RedirectingClients(this ILogger logger, string reason);
 }

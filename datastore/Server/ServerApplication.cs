@@ -106,6 +106,8 @@ internal static class ServerApplication
         services.AddSingleton<SocketTransportFactory>();
         services.AddSingleton<ConnectionLimiter>();
         services.AddSingleton<IConnectionListenerFactory>(static provider => provider.GetRequiredService<ConnectionLimiter>());
+        services.AddSingleton<ClientRedirection>();
+        services.AddHostedService(static provider => provider.GetRequiredService<ClientRedirection>());
         services.AddSingleton<ErrorConverter>();
         services.AddSingleton<ErrorInterceptor>();
         services.AddSingleton<KvService>();

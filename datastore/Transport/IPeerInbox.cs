@@ -13,6 +13,11 @@ public interface IPeerInbox
     /// <summary>Receives a Raft message. The implementation may drop it.</summary>
     void Receive(Message message);
 
+    /// <summary>Reports that a part of a frame has arrived from a member.</summary>
+    void Receiving(MemberId from)
+    {
+    }
+
     /// <summary>
     /// Receives a complete, durable snapshot along with its Raft message. The receiver owns the snapshot and must install or dispose it.
     /// </summary>

@@ -31,6 +31,8 @@ public sealed class NodeInbox(
 
     public void Receive(Message message) => _node?.Receive(message);
 
+    public void Receiving(MemberId from) => _node?.Receiving(from);
+
     public void ReceiveSnapshot(Message message, IReceivedSnapshot snapshot)
     {
         if (_node is { } node)

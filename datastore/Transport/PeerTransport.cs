@@ -49,6 +49,9 @@ public sealed class PeerTransport : IPeers, IForwarder, IAsyncDisposable
         ReplacePeers(options.InitialPeers);
     }
 
+    /// <inheritdoc cref="OutgoingSnapshots.Unsent"/>
+    public IEnumerable<(MemberId To, long Bytes)> UnsentSnapshots => _snapshots.Unsent;
+
     /// <remarks>
     /// If the list is empty, the initial peers from the options are used. A new member has no member list until it receives a snapshot, but
     /// must be able to respond to the leader before then.

@@ -121,6 +121,19 @@ internal sealed record RunSettings
     /// <summary>Whether the initial members start with different software versions.</summary>
     public required bool MixesVersions { get; init; }
 
+    /// <summary>The free space that the spare log may use, or null if the members have no spare log.</summary>
+    public required long? SlackBytes { get; init; }
+
+    public required int LogRetentionMilliseconds { get; init; }
+
+    /// <summary>Chance that the store stalls a write, which then runs in the background.</summary>
+    public required int StallChance { get; init; }
+
+    public required int AppendBytesInFlightMax { get; init; }
+
+    /// <summary>The time that every snapshot transfer takes, during which other messages pass it.</summary>
+    public int TransferMilliseconds { get; init; }
+
     /// <summary>The time after which a request to another member fails without a response.</summary>
     public int CallTimeoutMilliseconds { get; init; } = 3_000;
 
@@ -198,6 +211,10 @@ internal sealed record RunSettings
                 CatchUpChangesMax = random.Pick([1, 10, 1_000]),
             },
             MixesVersions = random.Below(3) == 0,
+            SlackBytes = random.Pick<long?>([null, 0, 30_000, 1_000_000]),
+            LogRetentionMilliseconds = random.Pick([0, 3_000, 60_000]),
+            StallChance = random.Pick([0, 0, 500]),
+            AppendBytesInFlightMax = random.Pick([500, 1_000_000, 1_000_000]),
         };
     }
 }

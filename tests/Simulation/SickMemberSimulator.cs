@@ -15,7 +15,7 @@ namespace Raft.Simulation.Tests;
 /// <summary>
 /// Runs one seed whose faults never end. <see cref="Simulator"/> checks progress only after it has cleared all faults, and so cannot see a
 /// sick member that holds up a healthy majority. Other seeds check the opposite: slowness for which no member is to blame must cause
-/// neither an election nor an alarm.
+/// neither an election nor an alarm. In every fifth seed, a member returns while the writes continue, and must catch up.
 /// </summary>
 internal sealed class SickMemberSimulator : ISimulator
 {
@@ -61,7 +61,7 @@ internal sealed class SickMemberSimulator : ISimulator
     public static RunSettings SettingsOf(ulong seed)
     {
         var random = new SeededRandom(seed).Fork();
-        return RunSettings.Draw(random) with
+        var settings = RunSettings.Draw(random) with
         {
             Voters = random.Pick([3, 3, 5]),
             DurationMilliseconds = 30_000,
@@ -78,12 +78,31 @@ internal sealed class SickMemberSimulator : ISimulator
             AppendBytesMax = 100_000,
             KeysPerIterationMax = 256,
             MixesVersions = false,
+            BitFlipChance = 0,
+            StallChance = 0,
+            AppendBytesInFlightMax = 1_000_000,
+        };
+
+        // Far more is written during a transfer than memory holds.
+        return seed % 5 != 0 ? settings : settings with
+        {
+            SnapshotEntries = 5,
+            CatchUpEntries = 5,
+            SlackBytes = long.MaxValue,
+            LogRetentionMilliseconds = random.Pick([0, 60_000]),
+            TransferMilliseconds = random.Between(5_000, 15_000),
         };
     }
 
     public void Run()
     {
         WarmUp();
+        if (_cluster.Settings.TransferMilliseconds > 0)
+        {
+            ReturnAfterAbsence();
+            return;
+        }
+
         switch (_random.Below(8))
         {
             case 0:
@@ -144,6 +163,33 @@ internal sealed class SickMemberSimulator : ISimulator
                     $"member {member.Id} still leads with a slow disk");
             }
         });
+    }
+
+    /// <summary>A member needs no snapshot if the others retain the log, even after a leader change. Otherwise, it needs one.</summary>
+    private void ReturnAfterAbsence()
+    {
+        var absent = _random.Pick([.. _cluster.Members]);
+        var others = _cluster.Members.Where(member => member != absent).ToList();
+        absent.Crash("is stopped");
+        RunFor(_random.Between(8_000, 20_000), static _ => { });
+        if (_random.Below(2) == 0 && Leader is { } leader)
+        {
+            leader.Crash("restarts");
+            leader.Start();
+            _clients[leader].Begin();
+            RunFor(WaitMillisecondsMax, static _ => { });
+        }
+
+        var allowed = _cluster.Network.Snapshots + (_cluster.Settings.LogRetentionMilliseconds == 0 ? 1 : 0);
+        absent.Start();
+        _clients[absent].Begin();
+        RunFor(_cluster.Settings.TransferMilliseconds + SettlingMilliseconds, _ =>
+        {
+            Verify(_cluster.Network.Snapshots <= allowed, $"member {absent.Id} needs more snapshots than its absence justifies");
+            others.ForEach(member => VerifyServed(member, 2 * WaitMillisecondsMax));
+        });
+        VerifyServed(absent, WaitMillisecondsMax);
+        VerifyNoAlarm(absent);
     }
 
     /// <summary>An election takes a sync of the candidate and then of a voter, which together outlast the election timeout.</summary>

@@ -12,8 +12,8 @@ internal sealed class LogArchiver(
     ArchiveTask task, BackupRepository repository, Action<AgentStatus> report, TimeProvider time, ILogger logger)
 {
     /// <summary>
-    /// Maximum number of batches waiting to be uploaded. Members keep only a short log, so the archiver continues to read while an upload
-    /// is slow.
+    /// Maximum number of batches waiting to be uploaded. The members' logs are bounded, so the archiver continues to read while an
+    /// upload is slow.
     /// </summary>
     private const int QueuedBatchesMax = 8;
 

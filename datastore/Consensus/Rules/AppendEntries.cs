@@ -17,7 +17,7 @@ internal static class AppendEntries
         if (previous.Index < raft.CommitIndex)
         {
             // The request is stale. This log already matches the leader's up to the commit index, so acknowledge that index.
-            Accept(raft, request.From, raft.CommitIndex);
+            Acknowledge(raft, request.From, raft.CommitIndex);
             return;
         }
 
@@ -33,7 +33,7 @@ internal static class AppendEntries
         var last = new LogIndex(previous.Index.Value + (ulong)request.Entries.Count);
         if (request.Commit > raft.CommitIndex)
             CommitRule.FollowLeaderCommit(raft, LogIndex.Max(raft.CommitIndex, LogIndex.Min(request.Commit, last)));
-        Accept(raft, request.From, last);
+        Acknowledge(raft, request.From, last);
     }
 
     /// <summary>
@@ -58,7 +58,15 @@ internal static class AppendEntries
         Log = request.Log,
         Reject = true,
         Hint = hint,
+        Commit = raft.Writes.DurableCommit,
     });
+
+    /// <summary>A backlogged member stays silent. The leader assumes a loss and asks again, but sends no further entries.</summary>
+    private static void Acknowledge(RaftState raft, MemberId leader, LogIndex upTo)
+    {
+        if (!raft.Health.IsBacklogged)
+            Accept(raft, leader, upTo);
+    }
 
     /// <summary>
     /// Removes the first conflicting entry and all that follow it, and appends the new entries (steps 3 and 4).

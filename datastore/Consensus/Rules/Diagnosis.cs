@@ -25,6 +25,9 @@ internal static class Diagnosis
     /// <summary>How long a member may stay on an entry that another has applied. Large commands vary in duration.</summary>
     private const int StoreTimeouts = 20;
 
+    /// <summary>How long a store that accepts no writes may leave its files unchanged, while another member applies entries.</summary>
+    private const int StuckStoreTimeouts = 2;
+
     /// <summary>How long log writes must be slow before the disk counts as slow, and fast before it has recovered.</summary>
     private const int SlowTimeouts = 5;
 
@@ -39,6 +42,7 @@ internal static class Diagnosis
         var health = raft.Health;
         health.CannotReplicateTicks = Math.Max(0, health.CannotReplicateTicks - 1);
         health.SlowResignationPause = Math.Max(0, health.SlowResignationPause - 1);
+        (health.IsReceiving, health.HasReceivedBytes) = (health.HasReceivedBytes, false);
         if (raft.LeaderState is { } leader)
         {
             CheckReplication(raft, leader);
@@ -56,6 +60,7 @@ internal static class Diagnosis
         { IsDamaged: true } => Ailment.DamagedStore,
         { Disk.IsLate: true } => Ailment.StalledDisk,
         { Log.IsLate: true, Disk: { IsIdle: false } disk } when disk.Delay >= raft.Options.ElectionTicks => Ailment.StalledDisk,
+        { Store.IsLate: true, IsBacklogged: true } => Ailment.StalledStore,
         { Log.IsLate: true, IsReceivingSnapshot: false } when raft.Health.Log.Stuck > raft.Options.ElectionTicks => Ailment.MissingEntries,
         { Log.IsLate: true } => Ailment.CatchingUp,
         { Store.IsLate: true } => Ailment.StalledStore,
@@ -67,7 +72,7 @@ internal static class Diagnosis
 
     /// <summary>Returns the report for a heartbeat, or null if some members would not understand it.</summary>
     public static HealthReport? Report(RaftState raft, Progress? follower = null) => !raft.ReportsHealth ? null : new(
-        Of(raft), IsWriting: raft.Writes.Completed < raft.Writes.Started, raft.CommitIndex, raft.LastApplied, raft.Health.CommitDelay,
+        Of(raft), IsWriting: IsBusy(raft), raft.CommitIndex, raft.LastApplied, raft.Health.CommitDelay,
         IsSendingSnapshot: follower is { State: ReplicationState.Snapshot, FailedSnapshots: 0 },
         Room: (raft.Role == Role.Leader ? raft.Health.QuorumRoom : null) ?? raft.Health.Room, raft.Health.SuspectsLinks);
 
@@ -83,6 +88,7 @@ internal static class Diagnosis
         health.IsLeaderWaitingForDisk = report.IsWriting && report.CommitDelay >= raft.Options.ElectionTicks;
         health.SuspectsLinks = report.SuspectsLinks;
         health.QuorumRoom = report.Room;
+        health.LeaderAilment = report.Ailment;
         health.IsReceivingSnapshot = report.IsSendingSnapshot;
 
         // The pause applies to the whole cluster, so the successor of a slow leader observes it too.
@@ -95,6 +101,9 @@ internal static class Diagnosis
         member.Health = report;
         raft.Health.ClusterApplied = LogIndex.Max(raft.Health.ClusterApplied, report?.Applied ?? LogIndex.Zero);
     }
+
+    private static bool IsBusy(RaftState raft) =>
+        raft.Writes.Completed < raft.Writes.Started || (raft.Role != Role.Leader && (raft.Health.IsReceiving || raft.Health.IsBacklogged));
 
     /// <summary>Measures how long commits take, and checks whether the followers would be better off with another leader.</summary>
     private static void CheckReplication(RaftState raft, LeaderState leader)
@@ -155,15 +164,19 @@ internal static class Diagnosis
     {
         var (health, limit) = (raft.Health, raft.Options.ElectionTicks * (raft.Role == Role.Leader ? 1 : FollowerTimeouts));
         health.Log.Tick(
-            LogIndex.Min(raft.CommitIndex, raft.Writes.DurableIndex).Value, LogIndex.Max(raft.CommitIndex, health.ClusterCommit).Value);
+            LogIndex.Min(raft.CommitIndex, raft.Writes.DurableIndex).Value, LogIndex.Max(raft.CommitIndex, health.ClusterCommit).Value,
+            isAdvancing: raft.Role != Role.Leader && (health.IsReceiving || health.IsBacklogged));
         health.Log.Judge(raft.Rules.IsLeftBehind(health.Log.Excess, health.CommitDelay, limit)
             || raft.Rules.IsLeftBehind(health.Log.Waiting, health.CommitDelay, BehindTimeouts * raft.Options.ElectionTicks));
     }
 
     private static void CheckStore(RaftState raft)
     {
-        var store = raft.Health.Store;
-        store.Tick(raft.LastApplied.Value, LogIndex.Min(raft.LastApplying, raft.Health.ClusterApplied).Value);
-        store.Judge(store.Excess > StoreTimeouts * raft.Options.ElectionTicks);
+        var (health, timeout) = (raft.Health, raft.Options.ElectionTicks);
+        health.Store.Tick(raft.LastApplied.Value, LogIndex.Min(raft.LastApplying, health.ClusterApplied).Value);
+        health.StoreStuckTicks = health.IsStoreStuck ? health.StoreStuckTicks + 1 : 0;
+        health.Store.Judge(health.Store.Excess > StoreTimeouts * timeout
+            || raft.Rules.IsLeftBehind(
+                health.StoreStuckTicks, health.CommitDelay, (health.Store.Stuck > 0 ? StuckStoreTimeouts : DiskTimeouts) * timeout));
     }
 }

@@ -171,7 +171,7 @@ internal static class Membership
         if (removed != raft.Id && leader.Find(removed) is { State: ReplicationState.Replicate } member && member.Next > raft.Log.Base.Index)
         {
             LogEntry[] entries = [];
-            Replication.SendAppend(raft, member, ref entries);
+            Replication.SendAppend(raft, raft.Log, member, ref entries);
         }
     }
 

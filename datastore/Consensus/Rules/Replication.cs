@@ -34,32 +34,38 @@ internal static class Replication
         {
             while (member.Id != raft.Id && IsAppendDue(raft, member))
             {
-                if (member.Next <= raft.Log.Base.Index)
-                    Snapshots.Send(raft, member);
+                if (SpareEntries.FindSource(raft, member) is { } log)
+                    SendAppend(raft, log, member, ref entries);
+                else if (member.Next > raft.LastDiscarded)
+                    SpareEntries.Load(raft, member);
                 else
-                    SendAppend(raft, member, ref entries);
+                    Snapshots.Send(raft, member);
             }
         }
     }
 
     /// <summary>Sends one append request, even if there are no new entries.</summary>
     /// <param name="entries">The entries of the previous request. They are reused if they start at the same index.</param>
-    public static void SendAppend(RaftState raft, Progress member, ref LogEntry[] entries)
+    public static void SendAppend(RaftState raft, RaftLog log, Progress member, ref LogEntry[] entries)
     {
         var previous = member.Next.Previous;
         var commit = Membership.CommitIndexFor(raft, member);
-        var sent = member.CanSend(raft.Options.AppendsInFlightMax) ? GetEntries(raft, member.Next, ref entries) : [];
+        var sent = member.CanSend(raft.Options) ? GetEntries(raft, log, member.Next, ref entries) : [];
         raft.Send(new Message
         {
             Kind = MessageKind.AppendRequest,
             From = raft.Id,
             To = member.Id,
             Term = raft.CurrentTerm,
-            Log = new EntryId(raft.Log.TermAt(previous), previous),
+            Log = new EntryId(log.TermAt(previous), previous),
             Commit = commit,
             Entries = sent,
         });
-        member.RecordSent(new LogIndex(previous.Value + (ulong)sent.Length), commit);
+
+        var bytes = 0L;
+        foreach (var entry in sent)
+            bytes += entry.Data.Length;
+        member.RecordSent(new LogIndex(previous.Value + (ulong)sent.Length), bytes, commit);
     }
 
     public static void HandleAppendResponse(RaftState raft, Message response)
@@ -77,32 +83,36 @@ internal static class Replication
     /// <summary>Falls back to probing, one request at a time, because recent requests to the member were probably lost.</summary>
     public static void HandleUnreachable(RaftState raft, MemberId id)
     {
-        if (raft.LeaderState?.Find(id) is { State: ReplicationState.Replicate } member)
+        if (raft.LeaderState?.Find(id) is not { } member)
+            return;
+
+        // The member may be down, so it needs no entries for now, and a further snapshot would not show that it is too slow.
+        (member.Loaded, member.IsCatchingUpFromSnapshot) = (null, false);
+        if (member.State == ReplicationState.Replicate)
             member.BecomeProbe(member.Match.Next);
     }
 
     private static bool IsAppendDue(RaftState raft, Progress member)
     {
-        if (member.NeedsLossCheck)
-            return true;
-        if (!member.CanSend(raft.Options.AppendsInFlightMax))
+        if (!member.NeedsLossCheck && !member.CanSend(raft.Options))
             return false;
 
-        // The member needs a snapshot because its next entry has been compacted. Snapshots are expensive, so send one only to an active
-        // member.
-        if (member.Next <= raft.Log.Base.Index)
-            return member.RecentlyActive && member.SnapshotPause == 0;
-        return member.State == ReplicationState.Probe
+        // The next entry has been compacted. Loads and snapshots are expensive, so only an active member gets them.
+        if (SpareEntries.FindSource(raft, member) is null)
+            return member is { RecentlyActive: true, IsLoading: false } && (member.Next > raft.LastDiscarded || member.SnapshotPause == 0);
+
+        return member.NeedsLossCheck
+            || member.State == ReplicationState.Probe
             || member.Next <= raft.Log.Last.Index
             || (!raft.DefersCommitUpdates && member.SentCommit < Membership.CommitIndexFor(raft, member));
     }
 
-    private static LogEntry[] GetEntries(RaftState raft, LogIndex from, ref LogEntry[] entries)
+    private static LogEntry[] GetEntries(RaftState raft, RaftLog log, LogIndex from, ref LogEntry[] entries)
     {
-        if (from > raft.Log.Last.Index)
+        if (from > log.Last.Index)
             return [];
         if (entries.Length == 0 || entries[0].Id.Index != from)
-            entries = raft.Log.Slice(from, raft.Log.LimitBytes(from, raft.Log.Last.Index, raft.Options.AppendBytesMax));
+            entries = log.Slice(from, log.LimitBytes(from, log.Last.Index, raft.Options.AppendBytesMax));
         return entries;
     }
 
@@ -113,7 +123,7 @@ internal static class Replication
             $"{member.Id} must not acknowledge {index}: the last entry of the leader's log is {raft.Log.Last}");
         var hasIncreased = member.Acknowledge(index);
         var isProbeAccepted = member.State == ReplicationState.Probe && index >= member.Match;
-        var isSnapshotInstalled = member.State == ReplicationState.Snapshot && member.Match >= raft.Log.Base.Index;
+        var isSnapshotInstalled = member.State == ReplicationState.Snapshot && member.Match >= raft.LastDiscarded;
         if (isProbeAccepted || isSnapshotInstalled)
             member.BecomeReplicate();
         if (!hasIncreased)
@@ -143,8 +153,12 @@ internal static class Replication
                 member.BecomeProbe(member.Match.Next);
                 break;
             case ReplicationState.Probe when response.Log.Index == member.Next.Previous:
-                var match = raft.Log.LastWithTermAtMost(response.Hint.Term, response.Hint.Index);
-                member.BecomeProbe(LogIndex.Min(match.Index, response.Log.Index.Previous).Next);
+                var match = raft.Log.LastWithTermAtMost(response.Hint.Term, response.Hint.Index).Index;
+
+                // The terms of the spare log are not in memory, so it cannot be searched. But committed entries always match.
+                if (response.Log.Index < raft.Log.Base.Index)
+                    match = LogIndex.Min(match, member.DurableCommit);
+                member.BecomeProbe(LogIndex.Min(match, response.Log.Index.Previous).Next);
 
                 // The voter has lost an entry that it previously acknowledged. It will stop at the next heartbeat, so avoid
                 // probing again before then.

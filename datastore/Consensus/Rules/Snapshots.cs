@@ -13,9 +13,22 @@ internal static class Snapshots
     /// <summary>The longest pause after a failed transfer, in election timeouts.</summary>
     private const int PauseTimeoutsMax = 10;
 
+    /// <summary>The longest pause after a wasted snapshot, as a multiple of its transfer time and in election timeouts.</summary>
+    private const int PauseTransfersMax = 4;
+    private const int WastedPauseTimeoutsMax = 600;
+
     /// <summary>Requests a snapshot transfer. The caller adds the metadata and the data.</summary>
     public static void Send(RaftState raft, Progress member)
     {
+        if (member.IsCatchingUpFromSnapshot)
+        {
+            // The member's disk or link is slower than the writes, so the next snapshot would probably be wasted too.
+            member.IsCatchingUpFromSnapshot = false;
+            var pause = member.TransferTicks * Math.Min(++member.WastedSnapshots, PauseTransfersMax);
+            member.SnapshotPause = Math.Clamp(pause, 1, WastedPauseTimeoutsMax * raft.Options.ElectionTicks);
+            return;
+        }
+
         member.BecomeSnapshot();
         raft.Send(new Message
         {
@@ -36,6 +49,7 @@ internal static class Snapshots
             // The member responds once it has installed the snapshot. Tick handles the case where no response arrives.
             member.TicksSinceSnapshot = 0;
             member.FailedSnapshots = 0;
+            member.IsCatchingUpFromSnapshot = true;
         }
         else
         {
@@ -48,13 +62,19 @@ internal static class Snapshots
     }
 
     /// <summary>
-    /// Probes members that have not acknowledged a delivered snapshot, because they may have crashed before installing it.
+    /// Follows the transfers. Probes members that have not acknowledged a delivered snapshot, because they may have crashed before
+    /// installing it.
     /// </summary>
     public static void Tick(RaftState raft, LeaderState leader)
     {
         foreach (var member in leader.Members)
         {
             member.SnapshotPause = Math.Max(0, member.SnapshotPause - 1);
+            if (member is { State: ReplicationState.Snapshot, TicksSinceSnapshot: < 0 })
+                member.TransferTicks++;
+            if (member.State == ReplicationState.Replicate && member.Match >= raft.Log.Base.Index)
+                (member.IsCatchingUpFromSnapshot, member.WastedSnapshots) = (false, 0);
+
             if (member.State == ReplicationState.Snapshot
                 && member.TicksSinceSnapshot >= 0
                 && ++member.TicksSinceSnapshot > 2 * raft.Options.ElectionTicks)

@@ -31,6 +31,21 @@ internal sealed class HealthState
     /// <inheritdoc cref="HealthReport.IsSendingSnapshot"/>
     public bool IsReceivingSnapshot { get; set; }
 
+    /// <summary>Whether a part of a message has arrived from the leader in the current tick.</summary>
+    public bool HasReceivedBytes { get; set; }
+
+    /// <summary>The value of <see cref="HasReceivedBytes"/> at the end of the previous tick.</summary>
+    public bool IsReceiving { get; set; }
+
+    /// <inheritdoc cref="ConsensusModule.IsBacklogged"/>
+    public bool IsBacklogged { get; set; }
+
+    /// <inheritdoc cref="ConsensusModule.IsStoreStuck"/>
+    public bool IsStoreStuck { get; set; }
+
+    /// <summary>The number of consecutive ticks with <see cref="IsStoreStuck"/>.</summary>
+    public int StoreStuckTicks { get; set; }
+
     /// <inheritdoc cref="ConsensusModule.Room"/>
     public long Room { get; set; } = long.MaxValue;
 
@@ -42,6 +57,9 @@ internal sealed class HealthState
 
     /// <inheritdoc cref="HealthReport.SuspectsLinks"/>
     public bool SuspectsLinks { get; set; }
+
+    /// <summary>The ailment in the latest report of a leader, or null before the first one.</summary>
+    public Ailment? LeaderAilment { get; set; }
 
     public bool IsDamaged { get; set; }
 

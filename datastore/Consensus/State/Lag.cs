@@ -36,11 +36,12 @@ internal sealed class Lag
 
     public bool IsLate { get; private set; }
 
-    public void Tick(ulong reached, ulong goal)
+    /// <param name="isAdvancing">Whether there is progress that the counter does not show yet.</param>
+    public void Tick(ulong reached, ulong goal, bool isAdvancing = false)
     {
         _next = (goal, goal == _next.Goal && _reached < goal ? _next.Age + 1 : 0);
         _hasReachedGoal = reached >= _goal;
-        Stuck = !_hasReachedGoal && reached == _reached ? Stuck + 1 : 0;
+        Stuck = !_hasReachedGoal && reached == _reached && !isAdvancing ? Stuck + 1 : 0;
         _reached = reached;
         if (!_hasReachedGoal)
         {

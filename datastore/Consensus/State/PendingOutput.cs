@@ -7,6 +7,8 @@ internal sealed class PendingOutput
 {
     public List<Message> Messages { get; } = [];
 
+    public List<EntryLoad> Loads { get; } = [];
+
     public List<ReleasedRead> ReleasedReads { get; } = [];
 
     public List<ulong> DroppedReads { get; } = [];

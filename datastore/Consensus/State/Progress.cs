@@ -23,10 +23,11 @@ internal enum ReplicationState
 /// </summary>
 internal sealed class Progress(MemberId id, LogIndex next)
 {
-    // A ring buffer with the last index of each append request in flight, oldest first.
-    private LogIndex[] _inFlight = new LogIndex[8];
+    // A ring buffer with the last index and the size of each append request in flight, oldest first.
+    private (LogIndex Last, long Bytes)[] _inFlight = new (LogIndex, long)[8];
     private int _oldest;
     private int _inFlightCount;
+    private long _inFlightBytes;
 
     // In the Probe state, whether a request is in flight or probing is paused.
     private bool _isProbeSent;
@@ -72,7 +73,7 @@ internal sealed class Progress(MemberId id, LogIndex next)
     /// <summary>Whether the member could take part in a working quorum under another leader.</summary>
     public bool IsFit => IsVoter && IsActive && (!Ailment.IsOwn() || Ailment == Ailment.SlowDisk);
 
-    /// <summary>The number of ticks for which the member has lacked entries, although its disk had nothing to write.</summary>
+    /// <summary>The number of ticks for which the member has lacked entries, although it was not busy with any.</summary>
     public int StarvedTicks { get; private set; }
 
     /// <summary>The latest ReadIndex round that the member has confirmed.</summary>
@@ -102,15 +103,29 @@ internal sealed class Progress(MemberId id, LogIndex next)
     /// <summary>The number of ticks until the leader may send another snapshot.</summary>
     public int SnapshotPause { get; set; }
 
-    public bool CanSend(int inFlightMax) => State switch
+    /// <summary>The number of ticks that the latest snapshot transfer has taken.</summary>
+    public int TransferTicks { get; set; }
+
+    /// <summary>Whether the member has received a snapshot, and has not caught up since.</summary>
+    public bool IsCatchingUpFromSnapshot { get; set; }
+
+    /// <summary>The number of snapshots in a row after which the log has moved on faster than the member.</summary>
+    public int WastedSnapshots { get; set; }
+
+    /// <summary>The part of the spare log that is being sent to the member.</summary>
+    public RaftLog? Loaded { get; set; }
+
+    public bool IsLoading { get; set; }
+
+    public bool CanSend(ConsensusOptions options) => State switch
     {
         ReplicationState.Probe => !_isProbeSent,
-        ReplicationState.Replicate => _inFlightCount < inFlightMax,
+        ReplicationState.Replicate => _inFlightCount < options.AppendsInFlightMax && _inFlightBytes < options.AppendBytesInFlightMax,
         _ => false,
     };
 
     /// <summary>Records an append request with entries up to <paramref name="last"/> and the leader's commit index.</summary>
-    public void RecordSent(LogIndex last, LogIndex commit)
+    public void RecordSent(LogIndex last, long bytes, LogIndex commit)
     {
         // The member cannot advance its commit index beyond the last entry that it has received.
         SentCommit = LogIndex.Max(SentCommit, LogIndex.Min(commit, last));
@@ -122,7 +137,9 @@ internal sealed class Progress(MemberId id, LogIndex next)
         else if (last >= Next)
         {
             Next = last.Next;
-            Push(last);
+            Push(last, bytes);
+            if (Next > Loaded?.Last.Index)
+                Loaded = null;
         }
     }
 
@@ -130,7 +147,7 @@ internal sealed class Progress(MemberId id, LogIndex next)
     /// <returns>Whether <see cref="Match"/> has increased.</returns>
     public bool Acknowledge(LogIndex index)
     {
-        while (_inFlightCount > 0 && _inFlight[_oldest] <= index)
+        while (_inFlightCount > 0 && _inFlight[_oldest].Last <= index)
             Pop();
         var hasIncreased = index > Match;
         if (hasIncreased)
@@ -159,7 +176,7 @@ internal sealed class Progress(MemberId id, LogIndex next)
     public void BecomeSnapshot()
     {
         Enter(ReplicationState.Snapshot);
-        TicksSinceSnapshot = -1;
+        (TicksSinceSnapshot, TransferTicks, Loaded) = (-1, 0, null);
     }
 
     /// <summary>Delays the next probe until the member has responded to a heartbeat.</summary>
@@ -184,12 +201,12 @@ internal sealed class Progress(MemberId id, LogIndex next)
 
     /// <summary>
     /// Detects requests that were probably lost. Call this once per heartbeat interval. A probe may have been lost if the member has
-    /// responded to a heartbeat, but not to the probe; append requests may have been lost if <see cref="Match"/> has not changed for an
-    /// interval.
+    /// responded to a heartbeat, but is not busy with the probe; append requests may have been lost if <see cref="Match"/> has not changed
+    /// for an interval.
     /// </summary>
     public void DetectLosses(LogIndex last)
     {
-        if (_hasRespondedToHeartbeat)
+        if (_hasRespondedToHeartbeat && Health is not { IsWriting: true })
             _isProbeSent = false;
         NeedsLossCheck = State == ReplicationState.Replicate && Match < last && Match == _previousMatch;
         _hasRespondedToHeartbeat = false;
@@ -218,24 +235,27 @@ internal sealed class Progress(MemberId id, LogIndex next)
         NeedsLossCheck = false;
         _oldest = 0;
         _inFlightCount = 0;
+        _inFlightBytes = 0;
     }
 
-    private void Push(LogIndex last)
+    private void Push(LogIndex last, long bytes)
     {
         if (_inFlightCount == _inFlight.Length)
         {
-            var larger = new LogIndex[_inFlight.Length * 2];
+            var larger = new (LogIndex, long)[_inFlight.Length * 2];
             for (var i = 0; i < _inFlightCount; i++)
                 larger[i] = _inFlight[(_oldest + i) % _inFlight.Length];
             _inFlight = larger;
             _oldest = 0;
         }
 
-        _inFlight[(_oldest + _inFlightCount++) % _inFlight.Length] = last;
+        _inFlight[(_oldest + _inFlightCount++) % _inFlight.Length] = (last, bytes);
+        _inFlightBytes += bytes;
     }
 
     private void Pop()
     {
+        _inFlightBytes -= _inFlight[_oldest].Bytes;
         _oldest = (_oldest + 1) % _inFlight.Length;
         _inFlightCount--;
     }

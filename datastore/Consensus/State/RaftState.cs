@@ -47,6 +47,12 @@ internal sealed class RaftState
 
     public RaftLog Log { get; }
 
+    /// <summary>The index after which the caller can load compacted entries from its spare log, or null if it has none.</summary>
+    public LogIndex? SpareBase { get; set; }
+
+    /// <summary>The last entry that is neither in memory nor in the spare log. A member that lacks it needs a snapshot.</summary>
+    public LogIndex LastDiscarded => LogIndex.Min(SpareBase ?? Log.Base.Index, Log.Base.Index);
+
     // ---- Volatile state on all members: LastApplied <= LastApplying <= CommitIndex. ----
 
     /// <summary>Highest log index known to be committed. Never decreases.</summary>
@@ -258,6 +264,7 @@ internal sealed class RaftState
     public void InstallSnapshot(SnapshotMetadata snapshot)
     {
         Log.ResetTo(snapshot.Last);
+        SpareBase = null;
         Writes.Reset(snapshot.Last.Index);
         Configuration = snapshot.Configuration;
         CommitIndex = LastApplying = LastApplied = snapshot.Last.Index;

@@ -30,7 +30,7 @@ internal sealed class Applier
     private readonly int _keysMax;
     private readonly VersionRules _versions;
 
-    // Used only during Apply; the list is reused to avoid an allocation for each batch.
+    // The results of the prepared batch. The list is reused to avoid an allocation for each batch.
     private readonly List<(PendingProposal Proposal, CommandResult Result)> _results = [];
 
     public Applier(
@@ -55,13 +55,12 @@ internal sealed class Applier
         _watches?.HandleReload();
     }
 
-    /// <summary>Applies entries in one batch, up to the first expensive command.</summary>
+    /// <summary>Executes entries in one transaction, up to the first expensive command. The store does not change yet.</summary>
     /// <param name="entries">The committed entries.</param>
     /// <param name="shouldStop">Called between entries. If it returns true, the batch ends early.</param>
-    /// <param name="expensive">The expensive command that ended the batch, or null. It was not applied.</param>
-    public AppliedBatch Apply(IReadOnlyList<LogEntry> entries, Func<bool> shouldStop, out ExpensiveCommand? expensive)
+    public PreparedBatch Prepare(IReadOnlyList<LogEntry> entries, Func<bool> shouldStop)
     {
-        expensive = null;
+        ExpensiveCommand? expensive = null;
         var transaction = _store.Begin();
         var record = Record;
         var membersChanged = false;
@@ -102,20 +101,25 @@ internal sealed class Applier
             applied++;
         }
 
-        if (applied == 0)
-            return new AppliedBatch([], false, false, []);
         if (membersChanged)
             _directory.Write(transaction);
-        Commit(transaction, record);
-        Record = record;
-        var hasForwarded = CompleteProposals();
-        return new AppliedBatch(
-            applied == entries.Count ? entries : [.. entries.Take(applied)], membersChanged, hasForwarded, transaction.LeaseChanges);
+        return new PreparedBatch(
+            applied == entries.Count ? entries : [.. entries.Take(applied)], transaction, record, membersChanged, expensive);
+    }
+
+    /// <summary>Writes a batch that has entries. It can run on a background thread, under the same rules as <see cref="Run"/>.</summary>
+    public void Write(PreparedBatch batch) => Commit(batch.Transaction, batch.Record);
+
+    /// <summary>Records a written batch and completes its proposals. Runs in the event loop.</summary>
+    public AppliedBatch Complete(PreparedBatch batch)
+    {
+        Record = batch.Record;
+        return new AppliedBatch(batch.Entries, batch.MembersChanged, CompleteProposals(), batch.Transaction.LeaseChanges);
     }
 
     /// <summary>
     /// Applies an expensive command on a background thread. In the meantime, the event loop must not start another transaction, and it must
-    /// not use <see cref="Record"/> until <see cref="Complete"/> is called, because the store is ahead of the record.
+    /// not use <see cref="Record"/> until the command has been completed, because the store is ahead of the record.
     /// </summary>
     public (CommandResult Result, IReadOnlyList<LeaseChange> LeaseChanges) Run(ExpensiveCommand expensive)
     {
@@ -220,6 +224,12 @@ internal sealed class Applier
         _ => new MemberRemoveResponse { Members = { _directory.List } },
     };
 }
+
+/// <summary>Entries that have been executed, but not written.</summary>
+/// <param name="Record">The applied record after the entries.</param>
+/// <param name="Expensive">The expensive command that ended the batch, or null. It was not executed.</param>
+internal readonly record struct PreparedBatch(
+    IReadOnlyList<LogEntry> Entries, StoreTransaction Transaction, AppliedRecord Record, bool MembersChanged, ExpensiveCommand? Expensive);
 
 /// <summary>A command that accesses too many keys to be applied in the event loop.</summary>
 /// <param name="Proposal">The pending proposal for this command, or null if this member has none.</param>

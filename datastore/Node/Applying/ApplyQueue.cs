@@ -1,17 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using Raft.Consensus;
+using Raft.KeyValue;
+using Raft.KeyValue.Leases;
 using Raft.Node.Inputs;
 
 namespace Raft.Node.Applying;
 
 /// <summary>
 /// Determines when committed entries are applied. Usually the event loop applies them as soon as the consensus core returns them. There are
-/// three exceptions. An expensive command runs in the background, so that heartbeats and log replication continue; later entries wait until
-/// it completes. For the same reason, a slow batch continues in the next iteration. An idle follower writes new entries to its log before
-/// it applies committed ones; see <see cref="Add"/>.
+/// three exceptions. An expensive command, or a write that the store may stall, runs in the background, so that heartbeats and log
+/// replication continue; later entries wait until it completes. For the same reason, a slow batch continues in the next iteration. An idle
+/// follower writes new entries to its log before it applies committed ones; see <see cref="Add"/>.
 /// </summary>
-/// <param name="ports">Runs the expensive commands.</param>
+/// <param name="ports">Runs the background work.</param>
 /// <param name="onApplied">Called after each batch.</param>
 /// <param name="onMembersTracked">Called after a membership change that a halted store could not record.</param>
 internal sealed class ApplyQueue(
@@ -27,7 +29,8 @@ internal sealed class ApplyQueue(
     private const int IterationMs = 50;
 
     private readonly List<LogEntry> _pending = [];
-    private readonly List<Action> _afterExpensive = [];
+    private readonly List<Action> _postponed = [];
+    private long _pendingBytes;
     private ulong _awaitedWrite;
     private ulong _durableWrite;
     private bool _hasAppliedPending;
@@ -35,10 +38,17 @@ internal sealed class ApplyQueue(
     private Func<bool>? _isPastDeadline;
     private volatile int _lastBatchSize;
 
-    /// <summary>
-    /// Whether an expensive command blocks the queue. Until the command completes, the store may be ahead of the applied record.
-    /// </summary>
+    /// <summary>Whether an expensive command is running in the background.</summary>
     public bool HasExpensiveCommand { get; private set; }
+
+    /// <summary>Whether a write is running in the background, because the store may stall it.</summary>
+    public bool IsStalled { get; private set; }
+
+    /// <summary>Whether background work blocks the queue. Until it completes, the store may be ahead of the applied record.</summary>
+    public bool IsBusy => HasExpensiveCommand || IsStalled;
+
+    /// <inheritdoc cref="ConsensusModule.IsBacklogged"/>
+    public bool IsBacklogged => _pendingBytes > options.Consensus.AppendBytesInFlightMax;
 
     /// <summary>
     /// Size of the most recent batch, or 0 if nothing has been applied since the last tick. Safe to read from any thread.
@@ -62,10 +72,10 @@ internal sealed class ApplyQueue(
     /// </param>
     public void Add(IReadOnlyList<LogEntry> committed, ulong afterWrite)
     {
-        if (_pending.Count == 0 && !HasExpensiveCommand && afterWrite == 0)
+        if (_pending.Count == 0 && !IsBusy && afterWrite == 0)
         {
             if (IsPastDeadline())
-                _pending.AddRange(committed);
+                Enqueue(_pending.Count, committed);
             else
                 Apply(committed);
             ScheduleRemainingEntries();
@@ -76,7 +86,7 @@ internal sealed class ApplyQueue(
         // constant load.
         if (afterWrite == 0 || _pending.Count == 0)
             _awaitedWrite = afterWrite;
-        _pending.AddRange(committed);
+        Enqueue(_pending.Count, committed);
     }
 
     /// <summary>
@@ -86,7 +96,7 @@ internal sealed class ApplyQueue(
     /// <returns>Whether entries were applied. The consensus core may then have new output.</returns>
     public bool ApplyPending()
     {
-        if (_hasAppliedPending || _pending.Count == 0 || HasExpensiveCommand || _durableWrite < _awaitedWrite)
+        if (_hasAppliedPending || _pending.Count == 0 || IsBusy || _durableWrite < _awaitedWrite)
             return false;
 
         _hasAppliedPending = true;
@@ -95,24 +105,36 @@ internal sealed class ApplyQueue(
         return true;
     }
 
-    /// <summary>Applies all pending entries up to the next expensive command. Called before a snapshot replaces the state.</summary>
+    /// <summary>Applies all pending entries until one has to run in the background. Called before a snapshot replaces the state.</summary>
     public void ApplyAllPending()
     {
-        while (_pending.Count > 0 && !HasExpensiveCommand)
+        while (_pending.Count > 0 && !IsBusy)
         {
             _deadline = null;
             Apply(TakeBatch());
         }
     }
 
-    /// <summary>Schedules an action to run in the event loop after the current expensive command completes.</summary>
-    public void PostponeUntilCompleted(Action action) => _afterExpensive.Add(action);
+    /// <summary>Schedules an action to run in the event loop after the current background work completes.</summary>
+    public void PostponeUntilCompleted(Action action) => _postponed.Add(action);
+
+    /// <summary>Runs other work on the store between two batches.</summary>
+    /// <param name="done">Called in the event loop. The argument is false if the store is halted.</param>
+    public void Write(Action write, Action<bool> done)
+    {
+        if (IsBusy)
+            PostponeUntilCompleted(() => Write(write, done));
+        else if (!halt.IsHalted && ports.State.MayStall)
+            RunInBackground(isExpensive: false, write, done);
+        else
+            done(halt.TryRun(write));
+    }
 
     private bool IsPastDeadline() => _deadline is { } deadline && Now >= deadline;
 
     private void ScheduleRemainingEntries()
     {
-        if (_pending.Count == 0 || HasExpensiveCommand)
+        if (_pending.Count == 0 || IsBusy)
             return;
         _hasAppliedPending = true;
         inbox.Post(static () => { }); // continue in the next iteration
@@ -126,39 +148,57 @@ internal sealed class ApplyQueue(
 
         var batch = _pending[..count].ToArray();
         _pending.RemoveRange(0, count);
+        _pendingBytes -= bytes;
         return batch;
+    }
+
+    private void Enqueue(int position, IReadOnlyList<LogEntry> entries)
+    {
+        _pending.InsertRange(position, entries);
+        for (var i = 0; i < entries.Count; i++)
+            _pendingBytes += entries[i].Data.Length;
     }
 
     private void Apply(IReadOnlyList<LogEntry> entries)
     {
         var started = Now;
         _deadline ??= started + IterationMs;
-        if (TryApply(entries, out var expensive) is not { } batch)
+        if (TryPrepare(entries) is not { } batch)
         {
-            // The entries remain in the log. The member must still know its peers, to vote and to find out when it can leave.
-            if (applier.TrackMembers(entries))
-                onMembersTracked();
+            TrackMembers(entries);
             return;
         }
 
-        HasExpensiveCommand = expensive is not null;
-        var taken = batch.Entries.Count + (HasExpensiveCommand ? 1 : 0);
+        var taken = batch.Entries.Count + (batch.Expensive is null ? 0 : 1);
         if (taken < entries.Count)
-            _pending.InsertRange(0, entries.Skip(taken));
+            Enqueue(0, [.. entries.Skip(taken)]);
 
-        if (batch.Entries.Count > 0)
-            Report(batch, started);
-        if (expensive is not null)
-            RunInBackground(expensive);
+        if (batch.Entries.Count == 0)
+        {
+            Run(batch.Expensive!);
+            return;
+        }
+
+        Write(() => applier.Write(batch), isWritten =>
+        {
+            if (!isWritten)
+            {
+                TrackMembers(batch.Entries);
+                return;
+            }
+
+            Report(applier.Complete(batch), started);
+            if (batch.Expensive is { } expensive)
+                Run(expensive);
+        });
     }
 
     /// <summary>Returns null if the store is halted.</summary>
-    private AppliedBatch? TryApply(IReadOnlyList<LogEntry> entries, out ExpensiveCommand? expensive)
+    private PreparedBatch? TryPrepare(IReadOnlyList<LogEntry> entries)
     {
-        expensive = null;
         try
         {
-            return halt.IsHalted ? null : applier.Apply(entries, _isPastDeadline ??= IsPastDeadline, out expensive);
+            return halt.IsHalted ? null : applier.Prepare(entries, _isPastDeadline ??= IsPastDeadline);
         }
         catch (IOException error)
         {
@@ -167,38 +207,53 @@ internal sealed class ApplyQueue(
         }
     }
 
-    private void RunInBackground(ExpensiveCommand expensive)
+    /// <summary>The entries remain in the log. The member must still know its peers, to vote and to find out when it can leave.</summary>
+    private void TrackMembers(IReadOnlyList<LogEntry> entries)
+    {
+        if (applier.TrackMembers(entries))
+            onMembersTracked();
+    }
+
+    private void Run(ExpensiveCommand expensive)
     {
         var started = Now;
+        (CommandResult Result, IReadOnlyList<LeaseChange> LeaseChanges) outcome = (default, []);
+        RunInBackground(isExpensive: true, () => outcome = applier.Run(expensive), isWritten =>
+        {
+            if (isWritten)
+                Report(applier.Complete(expensive, outcome.Result, outcome.LeaseChanges), started);
+        });
+    }
+
+    private void RunInBackground(bool isExpensive, Action write, Action<bool> done)
+    {
+        (HasExpensiveCommand, IsStalled) = (isExpensive, !isExpensive);
         ports.RunInBackground(() =>
         {
             try
             {
-                var (result, leaseChanges) = applier.Run(expensive);
-                inbox.Post(() =>
-                {
-                    var batch = applier.Complete(expensive, result, leaseChanges);
-                    HasExpensiveCommand = false;
-                    Report(batch, started);
-                    RunPostponed();
-                });
+                write();
+                inbox.Post(() => Complete(done, error: null));
             }
             catch (Exception error)
             {
-                inbox.Post(() =>
-                {
-                    halt.Handle(error);
-                    HasExpensiveCommand = false;
-                    RunPostponed();
-                });
+                inbox.Post(() => Complete(done, error));
             }
         });
     }
 
-    private void RunPostponed()
+    private void Complete(Action<bool> done, Exception? error)
     {
-        _afterExpensive.ForEach(static action => action());
-        _afterExpensive.Clear();
+        if (error is not null)
+            halt.Handle(error);
+        (HasExpensiveCommand, IsStalled) = (false, false);
+        done(error is null);
+
+        // An action that finds the queue busy again postpones itself.
+        var postponed = _postponed.ToArray();
+        _postponed.Clear();
+        foreach (var action in postponed)
+            action();
     }
 
     private void Report(AppliedBatch batch, long started)

@@ -9,7 +9,7 @@ namespace Raft.Node.Applying;
 /// Removes compacted revisions from the store (etcd's <c>Compact</c>). Each iteration of the event loop removes a limited number, so that
 /// writes are not blocked.
 /// </summary>
-internal sealed class HistoryCompaction(NodeOptions options, ConcurrentStore store, Inbox inbox, StoreHalt halt)
+internal sealed class HistoryCompaction(NodeOptions options, ConcurrentStore store, Inbox inbox, ApplyQueue queue, StoreHalt halt)
 {
     /// <summary>
     /// The time after which a step ends, in milliseconds. Limits on its size do not bound its duration, because old revisions are rarely
@@ -19,6 +19,7 @@ internal sealed class HistoryCompaction(NodeOptions options, ConcurrentStore sto
 
     private readonly List<(long Revision, PendingCall<bool> Call)> _waiters = [];
     private volatile bool _isRunning;
+    private bool _isStepPending;
 
     /// <summary>Whether compacted revisions remain to be removed. Safe to read from any thread.</summary>
     public bool IsRunning => _isRunning;
@@ -31,10 +32,35 @@ internal sealed class HistoryCompaction(NodeOptions options, ConcurrentStore sto
         return inbox.CallAsync<bool>(call => _waiters.Add((revision, call)));
     }
 
-    /// <summary>Removes the next batch of compacted revisions. Do not call this while an expensive command is running.</summary>
+    /// <summary>Removes the next batch of compacted revisions. Behind background work, the step is next, so that it cannot starve.</summary>
     public void RunStep()
     {
-        _isRunning = store.HasCompactionWork && halt.TryRun(RemoveBatch) && store.HasCompactionWork;
+        if (_isStepPending)
+            return;
+
+        _isStepPending = true;
+        if (queue.IsBusy)
+        {
+            queue.PostponeUntilCompleted(() =>
+            {
+                _isStepPending = false;
+                RunStep();
+            });
+        }
+        else if (store.HasCompactionWork)
+        {
+            queue.Write(RemoveBatch, CompleteStep);
+        }
+        else
+        {
+            CompleteStep(isWritten: false);
+        }
+    }
+
+    private void CompleteStep(bool isWritten)
+    {
+        _isStepPending = false;
+        _isRunning = isWritten && store.HasCompactionWork;
         if (_isRunning)
             inbox.Post(static () => { }); // continue in the next iteration
 

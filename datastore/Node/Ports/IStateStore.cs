@@ -10,6 +10,9 @@ namespace Raft.Node.Ports;
 /// </summary>
 public interface IStateStore : IOrderedStore
 {
+    /// <summary>Whether the next write may have to wait, because the files are written more slowly than the data arrives.</summary>
+    bool MayStall => false;
+
     /// <summary>Makes all previous writes durable. Further writes can continue in the meantime.</summary>
     Task FlushAsync();
 

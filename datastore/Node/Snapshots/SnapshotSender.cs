@@ -50,7 +50,7 @@ internal sealed class SnapshotSender(
             consensus.SnapshotSent(message.To, delivered: false);
     });
 
-    /// <summary>Returns the last index of the latest snapshot that was sent to a member, or null.</summary>
+    /// <summary>Returns the last index of the latest snapshot that was sent to a member, or null if its transfer has failed.</summary>
     public LogIndex? GetSentIndex(MemberId member) => _sentIndexes.TryGetValue(member, out var index) ? index : null;
 
     private bool IsDamaged => consensus.Status.Ailment == Ailment.DamagedStore;
@@ -64,16 +64,21 @@ internal sealed class SnapshotSender(
         ports.Peers.SendSnapshot(
             message with { Snapshot = new SnapshotMetadata(record.Last, record.Configuration) },
             ports.State.TakeSnapshot(),
-            isDelivered => inbox.Post(() => consensus.SnapshotSent(message.To, isDelivered)));
+            isDelivered => inbox.Post(() =>
+            {
+                if (!isDelivered && GetSentIndex(message.To) == record.Last.Index)
+                    _sentIndexes.Remove(message.To);
+                consensus.SnapshotSent(message.To, isDelivered);
+            }));
     }
 
     /// <summary>
-    /// Flushes the store and then invokes the callback, so that taking the snapshot blocks the event loop for only milliseconds. If an
-    /// expensive command is running, the snapshot is postponed, because the store may be ahead of the applied record.
+    /// Flushes the store and then invokes the callback, so that taking the snapshot blocks the event loop for only milliseconds. While
+    /// the store is written in the background, the snapshot is postponed, because the store may be ahead of the applied record.
     /// </summary>
     private void Prepare(Action<Exception?> copy) => inbox.PostWhenCompleted(ports.State.FlushAsync(), error =>
     {
-        if (queue.HasExpensiveCommand)
+        if (queue.IsBusy)
             queue.PostponeUntilCompleted(() => Prepare(copy));
         else
             copy(error);

@@ -55,7 +55,7 @@ internal sealed class ArchiveService(MemberHost host, ServerOptions options, Cal
             response.ClusterId = call.Member.Identity.ClusterId;
             response.MemberId = call.Member.Identity.MemberId;
             response.Applied = view.GetPosition();
-            response.FirstIndex = status.Base.Index.Next.Value;
+            response.FirstIndex = status.LastDiscarded.Next.Value;
             response.CommitIndex = Math.Max(status.Commit.Value, response.Applied.LogIndex); // the status can be older than the view
             response.Hashes = request.Hash ? await HashAsync(call, view, request.Revision) : null;
         });

@@ -17,10 +17,9 @@ internal sealed class LogFeed(
     ArchiveCall call, IServerStreamWriter<FollowResponse> responses, Func<ValueTask> authorizeAsync, TimeProvider time)
 {
     private const int MessageBytesMax = 1 << 20;
+    private const int EntryOverheadBytes = 24;
 
-    /// <summary>
-    /// The polling interval. It is short because, under full load, the entries that a log compaction retains cover only about 100 ms.
-    /// </summary>
+    /// <summary>The polling interval. It is short, so that the entries are still in memory even under full load.</summary>
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(20);
 
     private static readonly TimeSpan ConfirmationInterval = TimeSpan.FromSeconds(1);
@@ -62,17 +61,30 @@ internal sealed class LogFeed(
     {
         do
         {
-            await authorizeAsync();
-            var (previous, entries) = await _node.ReadLogAsync(next, commit, MessageBytesMax) ?? throw Compacted(next);
-            next = new LogIndex(next.Value + (ulong)entries.Count);
-            await call.SendAsync(responses, new FollowResponse
+            var (previous, entries) = await _node.ReadLogAsync(next, commit, MessageBytesMax)
+                ?? await _node.ReadSpareLogAsync(next)
+                ?? throw Compacted(next);
+            var (term, position) = (previous.Term, 0);
+            do
             {
-                ClusterId = call.Member.Identity.ClusterId,
-                PreviousTerm = previous.Term.Value,
-                Entries = { entries.Select(EntryMapping.ToWire) },
-                CommitIndex = commit.Value,
-                CompleteUnixMs = next > commit ? completeUnixMs : 0,
-            });
+                await authorizeAsync();
+                var response = new FollowResponse
+                {
+                    ClusterId = call.Member.Identity.ClusterId,
+                    PreviousTerm = term.Value,
+                    CommitIndex = commit.Value,
+                };
+                for (var bytes = 0; bytes < MessageBytesMax && position < entries.Count && next <= commit; next = next.Next)
+                {
+                    var entry = entries[position++];
+                    response.Entries.Add(entry.ToWire());
+                    (term, bytes) = (entry.Id.Term, bytes + entry.Data.Length + EntryOverheadBytes);
+                }
+
+                response.CompleteUnixMs = next > commit ? completeUnixMs : 0;
+                await call.SendAsync(responses, response);
+            }
+            while (position < entries.Count && next <= commit);
         }
         while (next <= commit);
     }
@@ -91,7 +103,7 @@ internal sealed class LogFeed(
     private RpcException Compacted(LogIndex index)
     {
         // The status may not reflect the compaction yet.
-        var first = LogIndex.Max(index, _node.Status.Consensus.Base.Index).Next.Value;
+        var first = LogIndex.Max(index, _node.Status.Consensus.LastDiscarded).Next.Value;
         return new RpcException(
             new Status(StatusCode.OutOfRange, $"raftserver: log entry {index.Value} has been compacted; the log starts at index {first}"),
             new Metadata { { "raft-first-index", first.ToString(CultureInfo.InvariantCulture) } });

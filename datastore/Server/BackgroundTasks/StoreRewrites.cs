@@ -13,7 +13,8 @@ namespace Raft.Server.BackgroundTasks;
 /// <param name="waitForCompaction">Completes when the compacted revisions have been removed.</param>
 [SuppressMessage("Design", "CA1001", Justification = "A rewrite can outlive the member, and holds the semaphore.")]
 internal sealed class StoreRewrites(
-    RocksStore files, ConcurrentStore store, Func<Task> waitForCompaction, long quotaBytes, TimeProvider time, ILogger logger)
+    RocksStore files, ConcurrentStore store, Func<Task> waitForCompaction, Func<long> getSpareLogBytes, long quotaBytes, TimeProvider time,
+    ILogger logger)
 {
     private static readonly TimeSpan FileCheckInterval = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan RetryDelayMin = TimeSpan.FromSeconds(2);
@@ -41,14 +42,15 @@ internal sealed class StoreRewrites(
     }
 
     /// <inheritdoc cref="RocksStore.Fit"/>
-    public long Fit()
+    public Node.SpaceReport Fit()
     {
         lock (_fitting)
         {
             // RocksDB judges a merge by its input. If that is mostly garbage, only this class knows that the output fits.
             var outputFits = _isRunning && store.Live.Bytes * 5 / 4 < files.Volume.MergeBytes;
-            Volatile.Write(ref _room, files.Fit(limitsMerges: !outputFits));
-            return _room;
+            var space = files.Fit(limitsMerges: !outputFits, getSpareLogBytes());
+            Volatile.Write(ref _room, space.RoomBytes);
+            return space;
         }
     }
 

@@ -57,6 +57,11 @@ internal static class ListenerConfiguration
             var limit = kestrel.ApplicationServices.GetRequiredService<ConnectionLimiter>().Limit(listen, listener);
             listen.UseGracefulClose();
             listen.Mark(listener);
+            if (listener is Listeners.Client or Listeners.ClientHttp)
+            {
+                kestrel.ApplicationServices.GetRequiredService<ClientRedirection>().Track(listen);
+            }
+
             if (alsoServesHttp)
             {
                 listen.UseOptionalTls(() => certificates!.ForServer(protocols));

@@ -17,6 +17,8 @@ internal sealed class Readiness(MemberHost host)
     private const string Unpublished = "the member list does not have this member's client URLs yet";
     private const string Damaged = "the store is damaged; see the member's log";
 
+    private volatile bool _hasCaughtUp;
+
     /// <summary>
     /// The <c>/livez</c> checks, which fail only if restarting the process could help. A restart does not help a member that is
     /// uninitialized, has been removed, has no leader, has an active alarm, or waits for its disk or the network.
@@ -115,9 +117,15 @@ internal sealed class Readiness(MemberHost host)
             return MemberHealth.Describe(member.Health.Ailment);
         }
 
-        return status.Role != Role.Leader && status.Commit.Value - status.Applied.Value > LagMax ? "catching up"
-            : member.Attributes.IsPending ? Unpublished
-            : null;
+        // A returning member is not ready until it has caught up. Later, a burst of writes must not make it unready at once.
+        var commit = _hasCaughtUp ? status.Commit : status.ClusterCommit;
+        if (status.Role != Role.Leader && commit.Value - status.Applied.Value > LagMax)
+        {
+            return "catching up";
+        }
+
+        _hasCaughtUp = true;
+        return member.Attributes.IsPending ? Unpublished : null;
     }
 
     private bool IsCorrupt()

@@ -16,7 +16,7 @@ namespace Raft.Server.Lifecycle;
 internal static class MemberConfiguration
 {
     /// <summary>
-    /// Maximum number of log entries retained after log compaction, so that slightly lagging followers can catch up without a snapshot.
+    /// Maximum number of log entries that stay in memory after a log compaction, for slightly lagging followers.
     /// </summary>
     private const int CatchUpEntriesMax = 5_000;
 
@@ -45,7 +45,8 @@ internal static class MemberConfiguration
     };
 
     /// <summary>Recovery reads whole segments into memory, so their size follows that of the log.</summary>
-    public static LogOptions CreateLogOptions(ServerOptions options) => new() { SegmentBytes = GetLogBytes(options) >> 20 << 20 };
+    public static LogOptions CreateLogOptions(ServerOptions options) =>
+        new() { SegmentBytes = GetLogBytes(options) >> 20 << 20, KeepsSpare = true };
 
     public static NodeOptions CreateNodeOptions(ServerOptions options, MemberIdentity identity) => new()
     {
@@ -55,6 +56,7 @@ internal static class MemberConfiguration
             Random = RandomNumberGenerator.GetInt32,
             ElectionTicks = options.ElectionTicks,
             SlowResignationPauseTicks = (int)(TimeSpan.FromMinutes(10) / options.HeartbeatInterval),
+            AppendBytesInFlightMax = Math.Max(8L << 20, 2 * options.Memory.LogBytes),
             UncommittedBytesMax = Math.Max(2 * options.Memory.RequestBytes, 2L * options.MaxRequestBytes),
         },
         JoinedMembers = identity.FormedCluster ? [] : InitialIdentity.GetMembers(identity),
@@ -69,6 +71,7 @@ internal static class MemberConfiguration
         WriteBytesMax = options.Memory.WriteBytes,
         SnapshotBytes = GetLogBytes(options),
         ReserveBytes = Volume.Of(options.DataDirectory).ReserveBytes,
+        LogRetentionMs = (long)options.LogRetention.TotalMilliseconds,
         SnapshotEntries = options.SnapshotCount,
         CatchUpEntries = Math.Min(CatchUpEntriesMax, options.SnapshotCount),
         Watching = new WatchLimits

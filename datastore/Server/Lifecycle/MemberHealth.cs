@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using Raft.Consensus;
+using Raft.Node.Ports;
 
 namespace Raft.Server.Lifecycle;
 
@@ -8,7 +9,7 @@ namespace Raft.Server.Lifecycle;
 /// Tells probes, clients and the operator what is wrong with this member. The consensus core makes the diagnosis, except if the store
 /// blocks the event loop, in which case the core does not run.
 /// </summary>
-internal sealed class MemberHealth(Node.Node node, NodeLoop loop, TimeSpan electionTimeout, ILogger logger)
+internal sealed class MemberHealth(Node.Node node, NodeLoop loop, IForwarder peers, TimeSpan electionTimeout, ILogger logger)
 {
     private const int BlockedTimeoutsMax = 3;
 
@@ -34,8 +35,35 @@ internal sealed class MemberHealth(Node.Node node, NodeLoop loop, TimeSpan elect
         Ailment.MissingEntries => "committed entries do not arrive from the leader",
         Ailment.LeaderUnreachable => "requests that it forwards to the leader get no response",
         Ailment.CatchingUp => "catching up",
+        Ailment.TooSlow => "it cannot catch up, because its disk or its link is slower than the writes; the leader pauses between snapshots",
         _ => $"it reports the ailment {ailment}",
     };
+
+    /// <summary>Whether another member is known to serve clients.</summary>
+    public async Task<bool> IsAnotherHealthyAsync(CancellationToken stop)
+    {
+        var status = node.Status.Consensus;
+        if (!IsBlocked)
+        {
+            return status.HasHealthyLeader;
+        }
+
+        // The status is as old as the blockage. Only a working leader with a quorum can confirm a read.
+        foreach (var voter in status.Configuration.Voters.Remove(status.Id))
+        {
+            try
+            {
+                await peers.ReadIndexAsync(voter, stop);
+                return true;
+            }
+            catch (ForwardingException)
+            {
+                // This voter does not lead.
+            }
+        }
+
+        return false;
+    }
 
     /// <summary>Returns the ailment of this member and, on a leader, those of its followers, if they need a remedy.</summary>
     public Dictionary<MemberId, Ailment> GetKnownAilments()

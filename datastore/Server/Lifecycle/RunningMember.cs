@@ -35,7 +35,8 @@ internal sealed class RunningMember : IAsyncDisposable
         _watchLoop = new WatchLoop(node.Watches);
         _hashing = new StateHashing(node, store.Damage);
         _tasks = new BackgroundTaskRunner(time, _logger);
-        Rewrites = new StoreRewrites(store, node.Store, node.WaitForCompactionAsync, options.QuotaBackendBytes, time, _logger);
+        Rewrites = new StoreRewrites(
+            store, node.Store, node.WaitForCompactionAsync, () => log.SpareBytes, options.QuotaBackendBytes, time, _logger);
         Attributes = new AttributePublisher(
             new MemberAttributes
             {
@@ -44,7 +45,7 @@ internal sealed class RunningMember : IAsyncDisposable
                 ClientUrls = { options.AdvertiseClientUrls.Select(SettingValues.Canonical) },
             },
             () => node.Members, command => node.ProposeAsync(command));
-        Health = new MemberHealth(node, loop, options.ElectionTimeout, _logger);
+        Health = new MemberHealth(node, loop, transport, options.ElectionTimeout, _logger);
         Corruption = new CorruptionCheck(node, _hashing, transport, identity.MemberId, loggers.CreateLogger<CorruptionCheck>());
     }
 
@@ -61,6 +62,12 @@ internal sealed class RunningMember : IAsyncDisposable
     public StoreRewrites Rewrites { get; }
 
     public AttributePublisher Attributes { get; }
+
+    /// <inheritdoc cref="WriteAheadLog.SpareBytes"/>
+    public long SpareLogBytes => _log.SpareBytes;
+
+    /// <inheritdoc cref="PeerTransport.UnsentSnapshots"/>
+    public IEnumerable<(MemberId To, long Bytes)> UnsentSnapshots => _transport.UnsentSnapshots;
 
     public bool HasLeader => Node.Status.Consensus.Leader != MemberId.None;
 
@@ -100,6 +107,8 @@ internal sealed class RunningMember : IAsyncDisposable
         var loop = new NodeLoop(options.HeartbeatInterval, log);
         var ports = new NodePorts(log, store, transport, transport, loop.Wake, loop.RunInBackground, failed)
         {
+            SpareLog = log,
+            SpareLogLost = error => loggers.CreateLogger<RunningMember>().SpareLogLost(error.Message),
             IsDamage = DataDamage.IsReportedBy,
             Removed = () => removed("local Raft log"),
             ClusterVersionApplied = version =>
@@ -136,7 +145,7 @@ internal sealed class RunningMember : IAsyncDisposable
             node.Campaign(); // a sole voter does not need to wait for the election timeout
         }
 
-        var volume = new VolumeMonitor(node, member.Rewrites, store.Volume.ReserveBytes, time, member._logger);
+        var volume = new VolumeMonitor(node, store, member.Rewrites, time, member._logger);
         volume.Check();
         member._tasks.StartPeriodic("Checking the volume", volume.Check, options.HeartbeatInterval);
         loop.Start(node);
@@ -146,12 +155,17 @@ internal sealed class RunningMember : IAsyncDisposable
         return member;
     }
 
-    /// <summary>Transfers leadership if this member is the leader, and rejects new requests. Gives up after the timeout.</summary>
+    /// <summary>
+    /// Transfers leadership if this member is the leader, rejects new requests, and lets those in flight finish. They need the peers, so
+    /// call this before the connections close. Whatever remains after the timeout is rejected.
+    /// </summary>
     public async Task PrepareShutdownAsync(TimeSpan timeout)
     {
+        using var expiry = new CancellationTokenSource(timeout);
         try
         {
             await Node.PrepareShutdownAsync().WaitAsync(timeout);
+            await Node.DrainAsync().WaitAsync(expiry.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             _logger.ReadyToStop();
         }
         catch (TimeoutException)
@@ -162,6 +176,8 @@ internal sealed class RunningMember : IAsyncDisposable
         {
             // The node has already stopped, so it cannot transfer leadership.
         }
+
+        Node.RejectRequests();
     }
 
     /// <summary>

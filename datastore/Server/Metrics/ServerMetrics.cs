@@ -79,8 +79,12 @@ internal sealed class ServerMetrics
             "raft_server_corruption_found_total", "Corruption checks that found a mismatch.", static member => member.Corruption.Found);
         All.ObserveGauge("raft_server_volume_bytes", "Size of the volume that contains the data directory.", () => Volume()?.TotalSize);
         All.ObserveGauge(
-            "raft_server_volume_free_bytes", "Free space on the volume that contains the data directory.",
-            () => Volume()?.AvailableFreeSpace);
+            "raft_server_volume_free_bytes", "Free space on the volume that contains the data directory, including the spare log.",
+            () => Volume()?.AvailableFreeSpace + (_host.Running?.SpareLogBytes ?? 0));
+        All.ObserveGauge(
+            "raft_server_room_bytes", "Bytes that the volumes of a majority can still store. Absent until the leader has reported it.",
+            () => _host.Running?.Node.Status.QuorumRoom);
+        Gauge("raft_server_spare_log_bytes", "Disk space of the spare log.", static member => member.SpareLogBytes);
     }
 
     private void AddWatches()

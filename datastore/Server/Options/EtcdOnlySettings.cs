@@ -41,7 +41,7 @@ internal static class EtcdOnlySettings
             ],
             switches: ["memory-mlock", "txn-mode-write-with-shared-buffer"]),
         .. Ignored(
-            "--snapshot-count and the memory limit bound the log",
+            "--log-retention and the size of the store bound the log",
             ["max-wals", "max-snapshots", "snapshot-catchup-entries", "snapshot-catch-up-entries"]),
         .. Ignored("defragmentation does not block requests", [], switches: ["stop-grpc-service-on-defrag"]),
         .. Ignored("writes are always synced", [], switches: ["unsafe-no-fsync"]),

@@ -74,6 +74,8 @@ internal sealed record ServerOptions
 
     public int SnapshotCount { get; init; }
 
+    public TimeSpan LogRetention { get; init; }
+
     public long QuotaBackendBytes { get; init; }
 
     public MemoryLimits Memory { get; init; } = ProcessMemory.Detected;

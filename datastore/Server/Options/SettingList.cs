@@ -95,6 +95,11 @@ internal static class SettingList
             ZeroIsDefault = true,
         },
         new(
+            "log-retention", "1h",
+            "How long compacted log entries, and thus deleted values, may stay on disk for returning members and the log archive. "
+            + "With 0, they stay only while a member catches up.",
+            (o, v) => o with { LogRetention = DurationOrZero(v, TimeSpan.FromSeconds(1)) }),
+        new(
             "quota-backend-bytes", "0",
             "Store size in bytes above which the NOSPACE alarm is raised. 0 means 2 GiB; a negative value disables the quota.",
             (o, v) => o with

@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using Grpc.Core;
+using Raft.Node;
+using Raft.Server.Lifecycle;
 
 namespace Raft.Server.Rpc;
 
 /// <summary>Converts exceptions thrown by a call to gRPC statuses, and logs those that indicate a bug.</summary>
-internal sealed class ErrorConverter(ILogger<ErrorConverter> logger)
+internal sealed class ErrorConverter(MemberHost host, ILogger<ErrorConverter> logger)
 {
     /// <param name="error">Any exception except an <see cref="RpcException"/>.</param>
     public RpcException Convert(Exception error, ServerCallContext context) => Convert(error, context.Method, context.CancellationToken);
@@ -34,6 +36,13 @@ internal sealed class ErrorConverter(ILogger<ErrorConverter> logger)
 
     private RpcException Convert(Exception error, string method, CancellationToken cancellation)
     {
+        // Some clients resend after Unavailable, and even after Unknown. The next member would then apply the write a second time.
+        if (error is RequestRejectedException { IsDefiniteError: false, Error: { Kind: NodeErrorKind.Unavailable } cause }
+            && host.IsLosingClients)
+        {
+            return new RpcException(new Status(StatusCode.DataLoss, $"{cause.Message}; the write may have taken effect on the other members"));
+        }
+
         if (RpcErrors.FromRejection(error) is { } rejection)
         {
             return rejection;

@@ -102,6 +102,12 @@ internal sealed class MemberStatusService(MemberHost host, ServerOptions options
         response.LastLogTerm = status.Consensus.Last.Term.Value;
         response.LastLogIndex = status.Consensus.Last.Index.Value;
         response.AreVolumesFull = member.Node.AreVolumesFull;
+        response.VolumeFreeBytes += (ulong)member.SpareLogBytes;
+        foreach (var (receiver, bytes) in member.UnsentSnapshots)
+        {
+            response.UnsentSnapshotBytes[receiver.Value] = bytes;
+        }
+
         response.IsLearner = status.IsLearner;
         response.ClusterVersion = member.Node.ClusterVersion;
         response.MaxClusterVersion = Protocol.ClusterVersion.Latest;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using System.Buffers.Binary;
+using Raft.Consensus;
 using Raft.Protocol;
 using Raft.Storage.Disk;
 
@@ -39,6 +40,16 @@ internal static class LogFormat
             ? number
             : null;
 
+    /// <summary>The name describes the segment, so that a start need not read it. Releases before 0.4.0 ignore such files.</summary>
+    public static string SpareName(LogIndex first, LogIndex last, long unixMs) => $"{first.Value:x16}-{last.Value:x16}-{unixMs:x16}.spare";
+
+    /// <summary>Parses the name of a spare segment. Returns null for other files.</summary>
+    public static (LogIndex First, LogIndex Last, long UnixMs)? ParseSpareName(string name) =>
+        name.Split('-', '.') is [var first, var last, var time, "spare"]
+        && ParseNumber(first) is { } from && ParseNumber(last) is { } to && ParseNumber(time) is { } unixMs
+            ? (new(from), new(to), (long)unixMs)
+            : null;
+
     /// <summary>Returns the size of a frame, including the header and the end mark (1 to 8 bytes).</summary>
     public static long FrameBytes(uint bodyBytes) => (FrameHeaderBytes + (long)bodyBytes + Alignment) / Alignment * Alignment;
 
@@ -48,6 +59,9 @@ internal static class LogFormat
 
     /// <summary>Computes the checksum of a frame header.</summary>
     public static uint HeaderChecksum(uint salt, ReadOnlySpan<byte> frame) => Crc32C.Append(salt, frame[..28]);
+
+    private static ulong? ParseNumber(string text) =>
+        ulong.TryParse(text, System.Globalization.NumberStyles.AllowHexSpecifier, null, out var number) ? number : null;
 }
 
 internal readonly record struct FrameHeader(

@@ -23,4 +23,10 @@ public sealed record LogOptions
     /// the filling is skipped while frames are large.
     /// </summary>
     public bool ZeroAhead { get; init; } = true;
+
+    /// <summary>Whether compacted segments become the <see cref="SpareLog"/>, which the owner must trim. If not, they are deleted.</summary>
+    public bool KeepsSpare { get; init; }
+
+    /// <summary>Returns the wall-clock time in Unix milliseconds, which dates the spare segments.</summary>
+    public Func<long> UnixTimeMs { get; init; } = static () => DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
 }

@@ -28,6 +28,7 @@ internal static class LogRecovery
             var reader = new SegmentReader(disk.Describe(name), content, isLast: number == numbers[^1]);
             ReadSegment(ref reader, ref chain, replay, segments, identity);
             (position, salt, hasTornFrame) = (reader.Position, reader.Salt, reader.HasTornFrame);
+            segment.Bytes = position;
         }
 
         var lastName = LogFormat.SegmentName(numbers[^1]);

@@ -59,8 +59,7 @@ internal sealed class LogReplay
                 case RecordKind.Entry:
                     var entry = new LogEntry(ReadId(record), (EntryKind)record[17], record[LogFormat.EntryHeaderBytes..].ToArray());
                     Append(entry);
-                    LogSegment.Truncate(segments, entry.Id.Index);
-                    segments[^1].Last = entry.Id.Index;
+                    LogSegment.Append(segments, entry.Id.Index, entry.Id.Index);
                     break;
                 case RecordKind.Snapshot:
                     _entries.Clear();
@@ -132,7 +131,7 @@ internal sealed class LogReplay
         }
     }
 
-    private static int GetRecordBytes(ReadOnlySpan<byte> body)
+    public static int GetRecordBytes(ReadOnlySpan<byte> body)
     {
         var size = body.IsEmpty ? 0 : (RecordKind)body[0] switch
         {
@@ -148,7 +147,7 @@ internal sealed class LogReplay
             : throw new InvalidDataException("a frame contains a record of an unknown kind or with an invalid length.");
     }
 
-    private static EntryId ReadId(ReadOnlySpan<byte> record) => new(new(ReadUInt64(record[1..])), new(ReadUInt64(record[9..])));
+    public static EntryId ReadId(ReadOnlySpan<byte> record) => new(new(ReadUInt64(record[1..])), new(ReadUInt64(record[9..])));
 
     private static ulong ReadUInt64(ReadOnlySpan<byte> bytes) => BinaryPrimitives.ReadUInt64LittleEndian(bytes);
 }

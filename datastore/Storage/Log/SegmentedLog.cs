@@ -11,7 +11,7 @@ namespace Raft.Storage.Log;
 /// <summary>
 /// The synchronous core of the write-ahead log: when a method returns, its changes are durable. The simulator uses it directly;
 /// <see cref="WriteAheadLog"/> adds a thread and group commit. Not thread-safe, except for <see cref="PrepareNextSegment"/> and
-/// <see cref="DeleteSegments"/>. Do not use the log after a method has thrown an exception.
+/// <see cref="Spare"/>. Do not use the log after a method has thrown an exception.
 /// </summary>
 public sealed class SegmentedLog : IDisposable
 {
@@ -33,8 +33,8 @@ public sealed class SegmentedLog : IDisposable
     private readonly LogIdentity _identity;
     private readonly FrameWriter _frame = new();
 
-    // The segments, oldest first. The next frame is written to the last segment, at _position in _file.
-    private readonly List<LogSegment> _segments;
+    // The next frame is written to the current segment, at _position in _file.
+    private readonly SegmentList _segments;
     private SegmentFile? _file;
     private SegmentFile? _prepared;
     private long _position;
@@ -47,8 +47,12 @@ public sealed class SegmentedLog : IDisposable
     internal SegmentedLog(IDisk disk, LogOptions options, LogIdentity identity, LogEnd end)
     {
         (_disk, _options, _identity) = (disk, options, identity);
-        (_segments, _file, _position, _salt, _chain, _tail) = (end.Segments, end.File, end.Position, end.Salt, end.Chain, end.Tail);
+        (_file, _position, _salt, _chain, _tail) = (end.File, end.Position, end.Salt, end.Chain, end.Tail);
+        _segments = new(end.Segments, end.Segments.Find(static segment => !segment.IsEmpty)?.First ?? _tail.Base.Index.Next);
+        Spare = new(disk, options, identity, _segments);
     }
+
+    public SpareLog Spare { get; }
 
     /// <summary>
     /// Whether <see cref="PrepareNextSegment"/> should be called, which is the case once the current segment is half full of small frames.
@@ -104,35 +108,30 @@ public sealed class SegmentedLog : IDisposable
             _tail = tail;
             for (; first < next; first++)
             {
-                TrackEntries(writes[first]);
+                _segments.Track(writes[first], _position);
             }
         }
 
         return syncs;
     }
 
-    /// <summary>Deletes the segments that contain no entries after the given entry.</summary>
+    /// <summary>Deletes, or makes spare, the segments that contain no entries after the given entry.</summary>
     /// <exception cref="IOException">The segments could not be deleted.</exception>
-    public void CompactUpTo(EntryId last) => DeleteSegments(ReleaseSegments(last));
+    public void CompactUpTo(EntryId last) => Spare.Retire(ReleaseSegments(last));
 
     /// <summary>
-    /// Removes from the log all segments that contain no entries after the given entry, and returns their file names.
+    /// Removes from the log all segments that contain no entries after the given entry, and returns them.
     /// </summary>
     /// <exception cref="IOException">A write or sync failed.</exception>
-    internal string[] ReleaseSegments(EntryId last)
+    internal LogSegment[] ReleaseSegments(EntryId last)
     {
         if (last.Index > _tail.Base.Index)
         {
             _tail = _tail.CompactedUpTo(last);
         }
 
-        var count = 0;
-        while (count < _segments.Count - 1 && _segments[count].Last <= _tail.Base.Index)
-        {
-            count++;
-        }
-
-        if (count == 0)
+        var released = _segments.FindCompacted(_tail.Base.Index);
+        if (released.Length == 0)
         {
             return [];
         }
@@ -141,24 +140,8 @@ public sealed class SegmentedLog : IDisposable
         _frame.Begin();
         _frame.AddCompaction(_tail.Base);
         WriteFrame();
-        string[] released = [.. _segments[..count].Select(static segment => LogFormat.SegmentName(segment.Number))];
-        _segments.RemoveRange(0, count);
+        _segments.Release(released.Length, _options.KeepsSpare);
         return released;
-    }
-
-    /// <summary>
-    /// Deletes the files of released segments. This method can run concurrently with the other methods, but the segments must be deleted in
-    /// the order of their release.
-    /// </summary>
-    /// <exception cref="IOException">A segment could not be deleted. Later segments must not be deleted.</exception>
-    internal void DeleteSegments(string[] names)
-    {
-        foreach (var name in names)
-        {
-            // Each deletion is made durable before the next one, so that a crash cannot leave a gap between segments.
-            _disk.Delete(name);
-            _disk.SyncDirectory();
-        }
     }
 
     /// <summary>
@@ -225,13 +208,13 @@ public sealed class SegmentedLog : IDisposable
     private void WriteFrame()
     {
         var frameBytes = LogFormat.FrameBytes((uint)(_frame.LengthBytes - LogFormat.FrameHeaderBytes));
-        if (_position + frameBytes > _options.SegmentBytes && _segments[^1].HasFrames)
+        if (_position + frameBytes > _options.SegmentBytes && _segments.Current!.HasFrames)
         {
             BeginSegment();
         }
 
         Write(_frame);
-        _segments[^1].HasFrames = true;
+        _segments.Current!.HasFrames = true;
         _file!.File.Sync();
     }
 
@@ -253,7 +236,7 @@ public sealed class SegmentedLog : IDisposable
         _file?.File.Dispose();
         _file = Interlocked.Exchange(ref _prepared, null)
             ?? new(_disk.Create(LogFormat.UnpreparedName, _options.SegmentBytes), LogFormat.UnpreparedName);
-        var number = _segments.Count == 0 ? 1 : _segments[^1].Number + 1;
+        var number = (_segments.Current?.Number ?? 0) + 1;
         var salt = CreateSalt(number);
         (_position, _salt, _writtenToSegment) = (0, 0, default);
 
@@ -268,20 +251,6 @@ public sealed class SegmentedLog : IDisposable
         _disk.SyncDirectory();
         _segments.Add(new(number));
         _salt = salt;
-    }
-
-    private void TrackEntries(LogWrite write)
-    {
-        if (write.Snapshot is not null)
-        {
-            LogSegment.Truncate(_segments, new(1));
-        }
-
-        if (write.Entries is [var first, ..])
-        {
-            LogSegment.Truncate(_segments, first.Id.Index);
-            _segments[^1].Last = write.Entries[^1].Id.Index;
-        }
     }
 
     /// <summary>

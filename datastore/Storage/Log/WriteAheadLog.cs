@@ -26,7 +26,7 @@ namespace Raft.Storage.Log;
 /// log.Dispose(); // completes the pending writes
 /// </code>
 /// </example>
-public sealed class WriteAheadLog : IWriteAheadLog, IDisposable
+public sealed class WriteAheadLog : IWriteAheadLog, ISpareLog, IDisposable
 {
     /// <summary>The write latency threshold (2 ms). <see cref="TryWriteInline"/> returns false if the previous write took longer.</summary>
     private static readonly long FastWriteTicksMax = Stopwatch.Frequency / 500;
@@ -42,6 +42,9 @@ public sealed class WriteAheadLog : IWriteAheadLog, IDisposable
     private int _inlineThread;
     private bool _isStopping;
     private LogFailedException? _failure;
+
+    // The deletions of spare segments, which only the event loop starts.
+    private volatile Task _dropping = Task.CompletedTask;
 
     // Owned by the thread that has set _isWriting.
     private readonly List<LogWrite> _writes = [];
@@ -60,6 +63,13 @@ public sealed class WriteAheadLog : IWriteAheadLog, IDisposable
         _writer = new Thread(RunWriter) { IsBackground = true, Name = "log writer" };
         _writer.Start();
     }
+
+    public LogIndex Oldest => _log.Spare.Oldest;
+
+    public IReadOnlyList<SpareSegment> Segments => _log.Spare.Segments;
+
+    /// <inheritdoc cref="SpareLog.Bytes"/>
+    public long SpareBytes => _log.Spare.Bytes;
 
     /// <summary>Opens a log and starts the writer thread.</summary>
     /// <exception cref="CorruptLogException">The log is damaged. No files were modified.</exception>
@@ -104,6 +114,23 @@ public sealed class WriteAheadLog : IWriteAheadLog, IDisposable
         }
     }
 
+    public Task<(EntryId Previous, IReadOnlyList<LogEntry> Entries)?> ReadAsync(LogIndex from, LogIndex last) => Task.Factory.StartNew(
+        () => _log.Spare.Read(from, last), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+
+    public void DropBefore(LogIndex index)
+    {
+        if (_log.Spare.DropBefore(index) is { } delete)
+        {
+            _dropping = _dropping.ContinueWith(
+                previous =>
+                {
+                    previous.GetAwaiter().GetResult();
+                    delete();
+                },
+                CancellationToken.None, TaskContinuationOptions.LongRunning, TaskScheduler.Default);
+        }
+    }
+
     /// <summary>Completes the pending writes, then stops the thread and closes the files.</summary>
     public void Dispose()
     {
@@ -115,7 +142,7 @@ public sealed class WriteAheadLog : IWriteAheadLog, IDisposable
 
         _writer.Join();
         _preparation.Wait();
-        _deletion.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing).GetAwaiter().GetResult();
+        Task.WhenAll(_deletion, _dropping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing).GetAwaiter().GetResult();
         _log.Dispose();
     }
 
@@ -219,7 +246,7 @@ public sealed class WriteAheadLog : IWriteAheadLog, IDisposable
     }
 
     /// <summary>
-    /// Compacts the log. The segments are deleted in the background, because a deletion can block for seconds, for example while the file
+    /// Compacts the log. The segments are retired in the background, because a deletion can block for seconds, for example while the file
     /// system discards the blocks.
     /// </summary>
     private void Compact(EntryId last)
@@ -236,7 +263,7 @@ public sealed class WriteAheadLog : IWriteAheadLog, IDisposable
                 // Waiting for the previous deletion keeps the order, and applies backpressure before the disk fills up.
                 _deletion.GetAwaiter().GetResult();
                 _deletion = Task.Factory.StartNew(
-                    () => _log.DeleteSegments(released), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+                    () => _log.Spare.Retire(released), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
             }
 
             _compacted = last;
@@ -249,9 +276,9 @@ public sealed class WriteAheadLog : IWriteAheadLog, IDisposable
 
     private void ThrowIfDeletionFailed()
     {
-        if (_deletion.IsFaulted)
+        if ((_deletion.IsFaulted ? _deletion : _dropping) is { IsFaulted: true } failed)
         {
-            _deletion.GetAwaiter().GetResult();
+            failed.GetAwaiter().GetResult();
         }
     }
 

@@ -2,6 +2,7 @@
 
 using System.Diagnostics;
 using Raft.KeyValue.Ports;
+using Raft.Node;
 using Raft.Node.Ports;
 using Raft.Storage.Disk;
 using Raft.Storage.Rocks;
@@ -30,6 +31,9 @@ public sealed class RocksStore : IStateStore, ISnapshotReceiver
     /// <summary>The disk space that one merge can need, however large the store is.</summary>
     private const long MergeBytesMax = 2L << 30;
 
+    /// <summary>Asking RocksDB for its state takes its mutex. This much data cannot fill more than one write buffer.</summary>
+    private const long StallCheckBytes = 64 << 10;
+
     private readonly string _path;
     private readonly string _staging;
     private readonly StoreOptions _options;
@@ -40,6 +44,8 @@ public sealed class RocksStore : IStateStore, ISnapshotReceiver
     private ulong _number;
     private int _snapshots;
     private bool _disposed;
+    private long _uncheckedBytes;
+    private volatile bool _mayStall;
 
     private RocksStore(
         string path, string staging, StoreOptions options, RocksSettings settings, Generation current, ulong number, StoreDamage damage)
@@ -65,6 +71,22 @@ public sealed class RocksStore : IStateStore, ISnapshotReceiver
             }
         }
     }
+
+    public bool MayStall
+    {
+        get
+        {
+            if (_mayStall || _uncheckedBytes >= StallCheckBytes)
+            {
+                (_mayStall, _uncheckedBytes) = (_current.Database.MayStall, 0);
+            }
+
+            return _mayStall;
+        }
+    }
+
+    /// <summary>While writes may stall, the size of all files, including those that are being written. Otherwise, null.</summary>
+    public long? StalledFileBytes => _mayStall ? TableFiles.Sum(static file => file.Length) : null;
 
     public Volume Volume => Volume.Of(_path);
 
@@ -171,6 +193,8 @@ public sealed class RocksStore : IStateStore, ISnapshotReceiver
                 bytes += key.Length + value.Length;
             }
 
+            _uncheckedBytes += bytes;
+
             // A write buffer accepts a batch of any size. Only one oversized buffer may be in memory at a time.
             var isOversized = bytes > _options.WriteBufferBytes;
             if (isOversized)
@@ -209,21 +233,22 @@ public sealed class RocksStore : IStateStore, ISnapshotReceiver
 
     /// <summary>Adapts the merges to the free space. Call this several times a second, from one thread at a time.</summary>
     /// <param name="limitsMerges">False if the output of all merges is known to fit, however large their input is.</param>
-    /// <returns>The number of bytes that the store can still take, apart from the reserve.</returns>
-    public long Fit(bool limitsMerges = true)
+    /// <param name="spareBytes">The size of the spare log.</param>
+    public SpaceReport Fit(bool limitsMerges = true, long spareBytes = 0)
     {
         var (generation, volume) = (Acquire(), Volume);
         try
         {
             var unflushed = generation.Database.Sum("rocksdb.cur-size-all-mem-tables");
-            var needed = Math.Min(SizeBytes.Total, MergeBytesMax) + (4 * volume.ReserveBytes);
-            var isTight = volume.FreeBytes < (generation.Shape.FileBytes > 0 ? 2 * needed : needed);
+            var (size, free) = (SizeBytes.Total, volume.FreeBytes + spareBytes);
+            var needed = Math.Min(size, MergeBytesMax) + (4 * volume.ReserveBytes);
+            var isTight = free < (generation.Shape.FileBytes > 0 ? 2 * needed : needed);
             Reshape(generation, isTight ? Math.Max(256 << 10, volume.ReserveBytes / 16) : 0);
             _settings.Budget.Set(limitsMerges ? volume.MergeBytes : long.MaxValue);
 
             // Merges that fall behind grow, so writes must slow down while they still fit.
             var backlog = isTight ? generation.Database.Sum("rocksdb.estimate-pending-compaction-bytes") : 0;
-            return volume.FreeBytes - volume.ReserveBytes - unflushed - Math.Min(backlog, volume.ReserveBytes / 2);
+            return new(free - volume.ReserveBytes - unflushed - Math.Min(backlog, volume.ReserveBytes / 2), size, free - needed);
         }
         finally
         {

@@ -33,6 +33,11 @@ internal sealed unsafe class RocksDatabase : IDisposable
     /// <summary>The family of large values, or null if it has not been created.</summary>
     public nint? ValueFamily => _families is [_, var values] ? values : null;
 
+    /// <summary>Whether RocksDB throttles or stops writes, or would stop them as soon as its last write buffer is full.</summary>
+    public bool MayStall =>
+        _families.Any(family => GetProperty("rocksdb.num-immutable-mem-table", family) >= 2)
+        || GetProperty("rocksdb.actual-delayed-write-rate") > 0 || GetProperty("rocksdb.is-write-stopped") > 0;
+
     /// <exception cref="RocksException">The files are damaged, locked or missing.</exception>
     public static RocksDatabase Open(string path, nint options, nint valueOptions, bool isReadOnly = false)
     {

@@ -56,6 +56,9 @@ internal sealed class PeerConnection : IDisposable
     /// <summary>Size of the last received frame, in bytes.</summary>
     public int ReadBytes { get; private set; }
 
+    /// <summary>Called whenever data has arrived that does not complete a frame.</summary>
+    public Action? Receiving { get; set; }
+
     /// <summary>Creates a connection over a stream.</summary>
     public static PeerConnection Over(Stream stream, PeerOptions options)
     {
@@ -113,6 +116,7 @@ internal sealed class PeerConnection : IDisposable
             else
             {
                 _input.AdvanceTo(buffer.Start, buffer.End);
+                Receiving?.Invoke();
             }
         }
     }

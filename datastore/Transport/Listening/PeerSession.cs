@@ -93,6 +93,7 @@ internal sealed class PeerSession(
         reply.Directories.Add(transport.KnownDirectories);
         await connection.WriteAsync(reply).ConfigureAwait(false);
         transport.NotifyConnected(_from);
+        connection.Receiving = () => inbox.Receiving(_from);
 
         var receivedBytes = TransportMetrics.ReceivedBytes.With(_from);
         using var removalCheck = CloseAfterRemoval(inbox);

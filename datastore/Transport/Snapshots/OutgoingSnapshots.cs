@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using System.Buffers;
+using System.Collections.Concurrent;
 using System.Diagnostics;
 using Google.Protobuf;
 using Microsoft.Extensions.Logging;
@@ -22,9 +23,30 @@ internal sealed class OutgoingSnapshots(PeerOptions options, ILogger logger)
     /// <summary>The receiver verifies the snapshot before it confirms it. A slow disk reads this much per idle timeout.</summary>
     private const long BytesVerifiedPerTimeout = 512L << 20;
 
+    private readonly ConcurrentDictionary<IStateSnapshot, (MemberId To, long Bytes)> _unsent = new();
+
+    /// <summary>The number of bytes that remain to be sent, for each member with a transfer in progress.</summary>
+    public IEnumerable<(MemberId To, long Bytes)> Unsent => _unsent.Values;
+
     /// <summary>Sends the snapshot to the first URL that accepts it. Does not throw exceptions.</summary>
     /// <returns>Whether the receiver has stored the snapshot.</returns>
     public async Task<bool> SendAsync(
+        Message message, IStateSnapshot snapshot, IReadOnlyList<string> urls, CancellationToken cancellation)
+    {
+        _unsent[snapshot] = (message.To, SizeOf(snapshot));
+        try
+        {
+            return await VerifyAndSendAsync(message, snapshot, urls, cancellation).ConfigureAwait(false);
+        }
+        finally
+        {
+            _unsent.TryRemove(snapshot, out _);
+        }
+    }
+
+    private static long SizeOf(IStateSnapshot snapshot) => snapshot.Files.Sum(static file => file.LengthBytes);
+
+    private async Task<bool> VerifyAndSendAsync(
         Message message, IStateSnapshot snapshot, IReadOnlyList<string> urls, CancellationToken cancellation)
     {
         var error = "the member has no peer URL";
@@ -82,7 +104,7 @@ internal sealed class OutgoingSnapshots(PeerOptions options, ILogger logger)
         try
         {
             await SendAsync(new() { Start = MessageMapping.ToWire(message) }).ConfigureAwait(false);
-            long total = 0;
+            var (size, total) = (SizeOf(snapshot), 0L);
             foreach (var (path, length) in snapshot.Files)
             {
                 var file = snapshot.OpenFile(path);
@@ -95,6 +117,7 @@ internal sealed class OutgoingSnapshots(PeerOptions options, ILogger logger)
                         await file.ReadExactlyAsync(data, progress.Token).ConfigureAwait(false);
                         await SendAsync(new() { Chunk = CreateChunk(path, data) }).ConfigureAwait(false);
                         sent += data.Length;
+                        _unsent[snapshot] = (message.To, size - total - sent);
                     }
                     while (sent < length); // an empty file is sent as one empty chunk
                     total += sent;

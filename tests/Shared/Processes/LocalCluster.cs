@@ -47,7 +47,7 @@ public sealed class LocalCluster : IAsyncDisposable
     /// <summary>Starts a new cluster with the server from this build and waits until all members are ready.</summary>
     public static Task<LocalCluster> StartAsync(int size, params string[] options) => StartAsync(ServerProgram.Raft.With(options), size);
 
-    /// <summary>Starts a new cluster and waits until all members are ready.</summary>
+    /// <summary>Starts a new cluster and waits until all members are ready, and behave as they do from then on.</summary>
     public static async Task<LocalCluster> StartAsync(ServerProgram program, int size = 1, string? parentFolder = null)
     {
         var cluster = new LocalCluster(program, size, parentFolder);
@@ -55,6 +55,8 @@ public sealed class LocalCluster : IAsyncDisposable
         {
             cluster.StartAll();
             await cluster.WaitUntilReadyAsync();
+            if (program.Path == ServerProgram.Raft.Path && !program.Options.Contains("--hold-cluster-version"))
+                await cluster.WaitUntilSettledAsync();
             return cluster;
         }
         catch
@@ -201,6 +203,21 @@ public sealed class LocalCluster : IAsyncDisposable
         }
 
         _folder.Delete(recursive: true);
+    }
+
+    /// <summary>A member is ready before the cluster version has risen, and before the leader has reported the free space.</summary>
+    private async Task WaitUntilSettledAsync()
+    {
+        using var http = new HttpClient();
+        foreach (var member in Members)
+        {
+            await WaitUntilAsync("the cluster has its version and knows its free space", member, async () =>
+            {
+                var metrics = await http.GetStringAsync(new Uri(member.MetricsUrl + "/metrics"));
+                return metrics.Contains($"\nraft_server_cluster_version {Protocol.ClusterVersion.Latest}", StringComparison.Ordinal)
+                    && metrics.Contains("\nraft_server_room_bytes ", StringComparison.Ordinal);
+            });
+        }
     }
 
     private GrpcChannel GetChannel(string url)

@@ -34,6 +34,11 @@ internal sealed class SimulatedStore : IStateStore
     /// <summary>Schedules an action to run after the simulated flush latency.</summary>
     public Action<Action> Later { get; set; } = static done => done();
 
+    /// <summary>Decides whether the next write is stalled.</summary>
+    public Func<bool> Stalls { get; set; } = static () => false;
+
+    public bool MayStall => Stalls();
+
     public InMemoryOrderedStore Present => _present;
 
     /// <summary>The applied index of the durable state.</summary>

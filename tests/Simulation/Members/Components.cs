@@ -26,6 +26,8 @@ internal class Components
 
     public virtual IWriteAheadLog Log(SimulatedLog log) => log;
 
+    public virtual ISpareLog? SpareLog(SimulatedLog log) => log;
+
     public virtual IStateStore Store(SimulatedStore store) => store;
 
     public virtual NodeOptions Options(NodeOptions options) => options;

@@ -21,6 +21,22 @@ internal sealed class MemberDisk(ClusterUnderTest cluster, SimulatedMember membe
     /// <summary>Whether a bit has been flipped. The member must detect the corruption and fail to start.</summary>
     public bool IsCorrupt { get; private set; }
 
+    public bool HasDamagedSpare { get; private set; }
+
+    /// <summary>Flips one bit in a spare segment. The member must neither stop nor pass the damage on.</summary>
+    public void FlipSpareBit()
+    {
+        if (Content.List().Where(name => name.EndsWith(".spare", StringComparison.Ordinal)).ToList() is not { Count: > 0 } files)
+            return;
+
+        var name = member.Random.Pick(files);
+        var bytes = Content[name];
+        bytes[member.Random.Below(bytes.Length)] ^= (byte)(1 << member.Random.Below(8));
+        Content[name] = bytes;
+        HasDamagedSpare = true;
+        cluster.Trace.Fault(member.Id, $"member {member.Id}: a bit of a spare segment flips");
+    }
+
     /// <summary>Returns a random duration for the next sync, including any remaining stall.</summary>
     public int DrawSyncMs() =>
         member.Random.Below(cluster.SyncMilliseconds + 1) + ExtraSyncMs + (int)Math.Max(0, StalledUntil - cluster.Scheduler.Now);

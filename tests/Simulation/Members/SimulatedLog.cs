@@ -12,7 +12,7 @@ namespace Raft.Simulation.Tests.Members;
 /// The log of a running member: the production code with a simulated disk. A sync takes time, writes that arrive during a sync are batched
 /// into the next sync, and the power can fail during any operation.
 /// </summary>
-internal sealed class SimulatedLog : IWriteAheadLog
+internal sealed class SimulatedLog : IWriteAheadLog, ISpareLog
 {
     private readonly SimulatedMember _member;
     private readonly SegmentedLog _log;
@@ -35,6 +35,33 @@ internal sealed class SimulatedLog : IWriteAheadLog
 
     /// <summary>The last entry, which may not be durable yet.</summary>
     public EntryId Last => _member.Monitor.Memory.Last;
+
+    public LogIndex Oldest => _log.Spare.Oldest;
+
+    public IReadOnlyList<SpareSegment> Segments => _log.Spare.Segments;
+
+    public Task<(EntryId Previous, IReadOnlyList<LogEntry> Entries)?> ReadAsync(LogIndex from, LogIndex last)
+    {
+        var read = new TaskCompletionSource<(EntryId, IReadOnlyList<LogEntry>)?>();
+        _member.After(_member.Disk.DrawSyncMs(), () =>
+        {
+            try
+            {
+                read.SetResult(_log.Spare.Read(from, last));
+            }
+            catch (IOException error)
+            {
+                read.SetException(error);
+            }
+        });
+        return read.Task;
+    }
+
+    public void DropBefore(LogIndex index)
+    {
+        if (_log.Spare.DropBefore(index) is { } delete)
+            _member.After(_member.Disk.DrawSyncMs(), () => _member.Disk.Access(delete));
+    }
 
     public void Append(LogWrite write, Action<LogWrite, Exception?> completed)
     {

@@ -59,6 +59,7 @@ internal sealed class SimulatedMember : INetworkHost
         if (initialMembers is not null)
             InitialState.WriteAsync(Store, initialMembers).GetAwaiter().GetResult();
         Store.OnStep = CrashIfDue;
+        Store.Stalls = () => !cluster.IsHealing && cluster.Settings.StallChance > 0 && Random.Chance(cluster.Settings.StallChance);
         Store.OnApplied = Monitor.OnApplied;
         Store.OnInstalled = Monitor.OnInstalled;
         Store.Later = done => After(Random.Below(Disk.DrawSyncMs() + 1), done);
@@ -98,8 +99,14 @@ internal sealed class SimulatedMember : INetworkHost
 
     public bool IsLeader => Node?.Status.IsLeader == true;
 
-    private LogOptions LogOptions =>
-        new() { SegmentBytes = _cluster.Settings.SegmentBytes, FrameBytesMax = 4096, ZeroAhead = _cluster.Settings.ZeroAhead };
+    private LogOptions LogOptions => new()
+    {
+        SegmentBytes = _cluster.Settings.SegmentBytes,
+        FrameBytesMax = 4096,
+        ZeroAhead = _cluster.Settings.ZeroAhead,
+        KeepsSpare = _cluster.Settings.SlackBytes is not null,
+        UnixTimeMs = UnixTimeMs,
+    };
 
     private LogImage DurableLog => Log?.Durable ?? _durableAtCrash;
 
@@ -151,6 +158,8 @@ internal sealed class SimulatedMember : INetworkHost
         _stepsUntilCrash = int.MaxValue;
         Disk.Crash();
         Store.Crash(Random);
+        if (!_cluster.IsHealing && Random.Chance(_cluster.Settings.BitFlipChance))
+            Disk.FlipSpareBit();
     }
 
     /// <summary>Stops the member permanently.</summary>
@@ -205,7 +214,12 @@ internal sealed class SimulatedMember : INetworkHost
         var ports = new NodePorts(
             _cluster.Components.Log(log), _cluster.Components.Store(Store), Ports, _cluster.Components.Forwarder(this),
             _iteration.Schedule,
-            command => After(Random.Between(1, ExpensiveCommandMsMax), command), error => _failure = error);
+            command => After(Random.Between(1, ExpensiveCommandMsMax), command), error => _failure = error)
+        {
+            SpareLog = LogOptions.KeepsSpare ? _cluster.Components.SpareLog(log) : null,
+            SpareLogLost = error => SafetyChecker.Verify(
+                Disk.HasDamagedSpare, SafetyRule.DurableLog, $"member {Id} cannot read its intact spare log: {error.Message}", Id),
+        };
         try
         {
             return new Node.Node(_cluster.Components.Options(_cluster.CreateNodeOptions(this)), ports, recovered);
@@ -229,6 +243,8 @@ internal sealed class SimulatedMember : INetworkHost
     private void Tick()
     {
         Node!.Tick();
+        if (_cluster.Settings.SlackBytes is { } slack)
+            Node.ReportSpace(new SpaceReport(RoomBytes: long.MaxValue, SlackBytes: slack));
         Monitor.OnTick();
         PublishName();
         After(TickMilliseconds, Tick);

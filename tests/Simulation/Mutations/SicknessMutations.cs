@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using Raft.Consensus;
+using Raft.Node;
+using Raft.Node.Ports;
 using Raft.Simulation.Tests.Members;
 
 namespace Raft.Simulation.Tests.Mutations;
@@ -15,6 +17,8 @@ internal static class SicknessMutations
         Broken("a leader is slow even if all disks are slow", new SlowWithoutComparison()),
         Broken("a leader whose entries reach no quorum stays", new NeverCutOff()),
         Broken("slow votes do not extend an election", new FixedElectionTimer()),
+        new("the log is only as long as its part in memory", new NoSpareLog(), NeedsSickMembers: true),
+        new("the log moves on during a snapshot transfer", new HoldsNoEntries(), NeedsSickMembers: true),
     ];
 
     private static Mutation Broken(string name, ConsensusRules rules) => new(name, new WithRules(rules), NeedsSickMembers: true);
@@ -27,6 +31,17 @@ internal static class SicknessMutations
     private sealed class LeftBehindWithoutComparison : ConsensusRules
     {
         public override bool IsLeftBehind(int wait, int commitDelay, int limit) => wait > limit;
+    }
+
+    private sealed class NoSpareLog : Components
+    {
+        public override ISpareLog? SpareLog(SimulatedLog log) => null;
+    }
+
+    private sealed class HoldsNoEntries : Components
+    {
+        public override NodeOptions Options(NodeOptions options) =>
+            options.LogRetentionMs == 0 ? options with { SpareLogBytesMin = 0 } : options;
     }
 
     private sealed class NeverSlow : ConsensusRules

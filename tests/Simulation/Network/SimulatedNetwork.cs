@@ -35,6 +35,9 @@ internal sealed class SimulatedNetwork(
     /// <summary>The number of duplicated messages.</summary>
     public long Repeated { get; private set; }
 
+    /// <summary>The number of snapshot transfers that have started.</summary>
+    public int Snapshots { get; private set; }
+
     public void Send(Message message)
     {
         var copies = !_isHealed && random.Chance(settings.DuplicationChance) ? 2 : 1;
@@ -49,7 +52,16 @@ internal sealed class SimulatedNetwork(
     /// </summary>
     public void SendSnapshot(Message message, InMemoryOrderedStore content, Action<bool> completed)
     {
+        Snapshots++;
         var sender = FindRunning(message.From)!;
+        if (settings.TransferMilliseconds == 0)
+            DeliverSnapshot(sender, message, content, completed);
+        else
+            sender.After(settings.TransferMilliseconds, () => DeliverSnapshot(sender, message, content, completed));
+    }
+
+    private void DeliverSnapshot(INetworkHost sender, Message message, InMemoryOrderedStore content, Action<bool> completed)
+    {
         var incarnation = sender.Incarnation;
         var isReported = false;
         void Report(bool delivered)
@@ -65,7 +77,9 @@ internal sealed class SimulatedNetwork(
 
         Transmit(
             new Packet(message),
-            extraMs: isAbandoned || (!_isHealed && random.Below(4) == 0) ? random.Between(0, LargeSnapshotMs) : 2 * Delay,
+            extraMs: isAbandoned || (!_isHealed && settings.TransferMilliseconds == 0 && random.Below(4) == 0)
+                ? random.Between(0, LargeSnapshotMs)
+                : 2 * Delay,
             () =>
             {
                 var receiver = FindRunning(message.To);

@@ -44,10 +44,29 @@ public sealed class LogArchiverTests
     }
 
     [Fact]
+    public async Task A_restarted_archiver_continues_from_the_spare_log()
+    {
+        await using var scenario = await BackupScenario.StartAsync(options: ["--snapshot-count=20", "--memory-limit=256Mi"]);
+        await using (var first = scenario.StartArchiver())
+        {
+            await scenario.BackUpAsync("before");
+            await first.WaitForStateAsync(ArchiverState.Archiving);
+        }
+
+        await scenario.FillAsync(mebibytes: 40);
+        await using var archiver = scenario.StartArchiver();
+        await scenario.Writers.StopAsync();
+        var last = await scenario.WaitUntilArchivedAsync(archiver);
+
+        Assert.Equal(ArchiverState.Archiving, archiver.Status.Archive!.State);
+        Assert.Equal(last.Revision, (await scenario.RestoreAsync(scenario.Named("before", RecoveryPoint.Latest))).Revision);
+    }
+
+    [Fact]
     [Trait("Scenario", "B5")]
     public async Task A_stopped_archiver_does_not_delay_compaction_and_reports_the_gap_until_the_next_backup()
     {
-        await using var scenario = await BackupScenario.StartAsync(options: "--snapshot-count=1000");
+        await using var scenario = await BackupScenario.StartAsync(options: ["--snapshot-count=1000", "--log-retention=0"]);
         await using var destination = await RestoreDestination.StartAsync();
         await using (var agent = new AgentProcess(scenario.Archiving()))
         {

@@ -14,11 +14,14 @@ public sealed class MixedVersionTests
     /// <summary>Each stopped member misses enough entries to need a snapshot, so that snapshots pass in both directions.</summary>
     private const string FrequentSnapshots = "--snapshot-count=3";
 
+    private static readonly ServerProgram WithoutSpareLog = ServerProgram.Raft.With("--log-retention=0");
+
     /// <summary>Writes a missing fixture, which must then be checked in.</summary>
     [Theory]
     [InlineData(Release.First)]
     [InlineData(Release.Second)]
     [InlineData(Release.Third)]
+    [InlineData(Release.Fourth)]
     public async Task Each_release_has_a_fixture(string commit)
     {
         var release = new Release(commit);
@@ -65,7 +68,7 @@ public sealed class MixedVersionTests
     {
         var old = new Release(release).Server;
         await using var cluster = await LocalCluster.StartAsync(old.With(FrequentSnapshots), size: 3);
-        await RollAsync(cluster, ServerProgram.Raft.With("--hold-cluster-version"), old, ServerProgram.Raft);
+        await RollAsync(cluster, WithoutSpareLog.With("--hold-cluster-version"), old, WithoutSpareLog);
 
         var last = cluster.Members[2];
         await cluster.WaitForLatestVersionAsync();
@@ -73,6 +76,45 @@ public sealed class MixedVersionTests
         await ReplaceAsync(cluster, last, old);
         Assert.Equal(exitCode, await last.Process.WaitForExitAsync());
         Assert.Matches("Start the version that wrote|A newer version of this software wrote", last.Process.Output);
+    }
+
+    [Fact]
+    public async Task Upgrades_the_fourth_release_and_returns_to_it_with_snapshots()
+    {
+        var old = new Release(Release.Fourth).Server;
+        await using var cluster = await LocalCluster.StartAsync(old.With(FrequentSnapshots), size: 3);
+        await cluster.WaitForLatestVersionAsync();
+
+        await RollAsync(cluster, WithoutSpareLog.With("--hold-cluster-version"), old, WithoutSpareLog);
+    }
+
+    [Fact]
+    public async Task The_fourth_release_ignores_the_spare_log_and_catches_up_from_that_of_others()
+    {
+        var (old, current) = (new Release(Release.Fourth).Server, ServerProgram.Raft.With("--hold-cluster-version"));
+        await using var cluster = await LocalCluster.StartAsync(old, size: 3);
+        await cluster.WaitForLatestVersionAsync();
+        await RollAsync(cluster, current);
+        var (member, writer) = (cluster.Members[0], new KV.KVClient(cluster.GetChannel(cluster.Members[1])));
+        var token = await SampleData.LogInAsync(cluster.GetChannel(cluster.Members[1]));
+        var put = new RequestOp { RequestPut = new() { Key = ByteString.CopyFromUtf8("k"), Value = ByteString.CopyFrom(new byte[1 << 20]) } };
+        await Until.TrueAsync("the member has a spare segment", async () =>
+        {
+            await writer.TxnAsync(new() { Failure = { put } }, token);
+            return Directory.EnumerateFiles(Path.Combine(member.DataDirectory, "log"), "*.spare").Any();
+        });
+
+        foreach (var program in new[] { old, current })
+        {
+            await member.Process!.TerminateAsync();
+            await cluster.WaitUntilReadyAsync(cluster.Members[1]);
+            for (var megabytes = 0; megabytes < 40; megabytes++)
+                await writer.TxnAsync(new() { Failure = { put } }, token);
+            await ReplaceAsync(cluster, member, program);
+
+            await AssertAllHaveAsync(cluster, await SampleData.DescribeAsync(cluster.GetChannel(cluster.Members[1])));
+            Assert.DoesNotContain("Received a snapshot", member.Process.Output, StringComparison.Ordinal);
+        }
     }
 
     /// <summary>Restarts one member at a time with each program, and checks the data of all members after each restart.</summary>

@@ -19,7 +19,7 @@ public sealed class RolledBackCountsTests
     {
         var random = new Random(seed);
         var old = new Release(Release.Third).Server.With("--snapshot-count=3");
-        var current = ServerProgram.Raft.With("--snapshot-count=3", "--hold-cluster-version");
+        var current = ServerProgram.Raft.With("--snapshot-count=3", "--log-retention=0", "--hold-cluster-version");
         await using var cluster = await LocalCluster.StartAsync(old, size: 3);
         var member = cluster.Members[0];
         var (writer, reader) = (new KV.KVClient(cluster.GetChannel(cluster.Members[1])), new KV.KVClient(cluster.GetChannel(member)));

@@ -85,8 +85,8 @@ internal sealed class TestbedMember : IAsyncDisposable
             ServerProgram.Raft.Path,
             .. ServerProgram.GetClusterFlags(
                 Name, Disk.DataDirectory, ClientUrl, PeerUrl, initialCluster, isNewCluster ? "new" : "existing"),
-            // A low value ensures that even a briefly stopped member needs a snapshot.
-            "--snapshot-count=1000",
+            // Depending on the leader, even a briefly stopped member needs the spare log or a snapshot.
+            "--snapshot-count=1000", $"--log-retention={(Index % 2 == 0 ? "0" : "1h")}",
         ];
         Restart();
     }

@@ -21,7 +21,7 @@ public sealed class DamageTests : IAsyncDisposable
     [Fact]
     public async Task A_damaged_leader_resigns_and_exits_without_infecting_a_follower_that_needs_a_snapshot()
     {
-        var leader = await StartAsync(3, "--snapshot-count=10");
+        var leader = await StartAsync(3, "--snapshot-count=10", "--log-retention=0");
         var behind = _cluster.Members.First(member => member != leader);
         await behind.Process!.KillAsync();
         await Until.TrueAsync("the leader has dropped the follower's entries", async () =>
@@ -60,6 +60,26 @@ public sealed class DamageTests : IAsyncDisposable
         _cluster.Restart(down);
         Assert.Equal(ServerCommand.DataDamaged, await damaged.Process.WaitForExitAsync());
         await Kv(down).PutAsync(new() { Key = Other });
+    }
+
+    [Fact]
+    public async Task A_follower_that_cannot_serve_asks_its_clients_to_reconnect_and_stays_reachable()
+    {
+        var leader = await StartAsync(2);
+        var follower = _cluster.Members.First(member => member != leader);
+        using var client = await RawHttp2Client.ConnectAsync(follower.ClientUrl);
+        using var watch = new Watch.WatchClient(_cluster.GetChannel(follower)).Watch();
+        await watch.RequestStream.WriteAsync(new() { CreateRequest = new() { Key = Other } });
+        Assert.True(await watch.ResponseStream.MoveNext());
+
+        await DamageAsync(follower);
+        await AssertFailsAsync(StatusCode.Unavailable, Kv(follower).RangeAsync(new() { Key = Key }).ResponseAsync);
+
+        var (frame, _) = await client.ReadUntilAsync(0, RawHttp2Client.FrameType.GoAway).WaitAsync(TimeSpan.FromMinutes(1));
+        Assert.Equal(RawHttp2Client.FrameType.GoAway, frame);
+        Assert.NotEqual(0UL, (await Maintenance(follower).StatusAsync(new())).Leader);
+        await Kv(leader).PutAsync(new() { Key = Other });
+        Assert.True(await watch.ResponseStream.MoveNext()); // calls in flight continue
     }
 
     [Fact]
@@ -130,7 +150,6 @@ public sealed class DamageTests : IAsyncDisposable
     private async Task<LocalMember> StartAsync(int size, params string[] options)
     {
         _cluster = await LocalCluster.StartAsync(size, options);
-        await _cluster.WaitForLatestVersionAsync();
         var leader = await _cluster.WaitForLeaderAsync();
         await Kv(leader).PutAsync(new() { Key = Key, Value = Value });
         return leader;

@@ -17,7 +17,6 @@ public sealed partial class FreeSpaceGuideTests
     public async Task The_guide_ends_a_NOSPACE_alarm()
     {
         await using var cluster = await LocalCluster.StartAsync(3, $"--quota-backend-bytes={16 << 20}");
-        await cluster.WaitForLatestVersionAsync();
         await FillAsync(cluster, "/old/", valueBytes: 400, bytesMax: long.MaxValue);
 
         await FollowGuideAsync(cluster);

@@ -86,7 +86,7 @@ public sealed class ArchiveServiceTests
     [Trait("Scenario", "B5")]
     public async Task Stalled_calls_count_towards_the_call_limit_but_do_not_delay_log_compaction()
     {
-        await using var cluster = await LocalCluster.StartAsync(size: 1, "--snapshot-count=4");
+        await using var cluster = await LocalCluster.StartAsync(size: 1, "--snapshot-count=4", "--log-retention=0");
         using var client = new BackupClient(cluster.Members[0]);
         using var stalled = new BackupClient(cluster.Members[0]);
         var staging = Path.Combine(cluster.Members[0].DataDirectory, "staging");

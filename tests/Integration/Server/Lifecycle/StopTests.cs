@@ -2,11 +2,13 @@
 
 using System.Net.Sockets;
 using System.Text;
+using Google.Protobuf;
 using Grpc.Core;
+using Raft.Protocol.Etcd;
 
 namespace Raft.Server.Tests.Lifecycle;
 
-/// <summary>Verifies that a stopping member does not wait for clients that keep a connection open.</summary>
+/// <summary>Verifies that a stopping member neither strands its clients nor waits for them.</summary>
 public sealed class StopTests
 {
     private static CancellationToken Stop => TestContext.Current.CancellationToken;
@@ -49,5 +51,46 @@ public sealed class StopTests
         using var reader = new StreamReader(json.GetStream());
         Assert.StartsWith("HTTP/1.1 503", await reader.ReadLineAsync(Stop), StringComparison.Ordinal);
         Assert.DoesNotContain(" fail: ", member.Process.Output, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_write_in_flight_gets_its_result_or_an_error_that_clients_do_not_resend(bool doesLeaderReturn)
+    {
+        // With two members, no other leader can take over.
+        await using var cluster = await LocalCluster.StartAsync(2, "--election-timeout=2000", "--shutdown-timeout=600000");
+        var leader = await cluster.WaitForLeaderAsync();
+        var follower = cluster.Members.First(member => member != leader);
+        var kv = new KV.KVClient(cluster.GetChannel(follower));
+        var request = new PutRequest { Key = ByteString.CopyFromUtf8("k"), Value = ByteString.CopyFrom(new byte[100_000]) };
+        await kv.PutAsync(request);
+        var sent = await GetSentBytesAsync();
+        await leader.Process!.SuspendAsync();
+        var put = kv.PutAsync(request).ResponseAsync;
+        await Until.TrueAsync("the put is forwarded", async () => await GetSentBytesAsync() >= sent + request.Value.Length);
+
+        var stopping = follower.Process!.TerminateAsync();
+        await Until.TrueAsync("the member is stopping", async () =>
+        {
+            var read = kv.RangeAsync(new() { Key = request.Key }, deadline: DateTime.UtcNow.AddMilliseconds(50)).ResponseAsync;
+            return (await Assert.ThrowsAsync<RpcException>(() => read)).StatusCode == StatusCode.Unavailable;
+        });
+        if (doesLeaderReturn)
+        {
+            await leader.Process.ResumeAsync();
+            Assert.Equal(3, (await put).Header.Revision);
+        }
+        else
+        {
+            var error = await Assert.ThrowsAsync<RpcException>(() => put);
+            Assert.Equal(StatusCode.DataLoss, error.StatusCode);
+            Assert.StartsWith("etcdserver: server stopped; the write may have taken effect", error.Status.Detail, StringComparison.Ordinal);
+        }
+
+        Assert.Equal(0, await stopping);
+
+        async Task<double> GetSentBytesAsync() => (await Scrape.ReadAsync(follower.MetricsUrl)).Samples
+            .Where(sample => sample.Key.StartsWith("etcd_network_peer_sent_bytes_total", StringComparison.Ordinal)).Sum(sample => sample.Value);
     }
 }

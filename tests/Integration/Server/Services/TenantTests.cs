@@ -16,7 +16,6 @@ public sealed class TenantTests
     public async Task The_command_limits_a_prefix_and_sums_the_load_of_all_members()
     {
         await using var cluster = await LocalCluster.StartAsync(3);
-        await cluster.WaitForLatestVersionAsync();
         var watches = cluster.Members.ConvertAll(member => new Watch.WatchClient(cluster.GetChannel(member)).Watch());
         foreach (var watch in watches)
         {
@@ -67,7 +66,6 @@ public sealed class TenantTests
     public async Task A_write_rate_holds_across_members_and_does_not_delay_deletes_or_other_prefixes()
     {
         await using var cluster = await LocalCluster.StartAsync(3);
-        await cluster.WaitForLatestVersionAsync();
         await RunAsync(cluster, "quota", "slow/", "--write-rate", "10k");
         var started = Stopwatch.GetTimestamp();
 

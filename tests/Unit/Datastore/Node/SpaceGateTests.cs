@@ -16,7 +16,7 @@ public sealed class SpaceGateTests
         foreach (var member in cluster.Running.ToList())
         {
             member.Restart();
-            member.Node.ReportRoom(0);
+            member.Node.ReportSpace(new(RoomBytes: 0));
         }
 
         cluster.Elect();
@@ -29,7 +29,7 @@ public sealed class SpaceGateTests
     {
         var cluster = new TestCluster().Elect().UseLatestVersion();
         cluster[3].Restart();
-        cluster[3].Node.ReportRoom(0);
+        cluster[3].Node.ReportSpace(new(RoomBytes: 0));
         cluster.Settle();
         Assert.False(cluster[3].Node.AreVolumesFull);
 

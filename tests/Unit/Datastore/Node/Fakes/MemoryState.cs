@@ -26,6 +26,8 @@ internal sealed class MemoryState : IStateStore
     /// <summary>Whether all writes fail with <see cref="Damage"/>.</summary>
     public bool IsDamaged { get; set; }
 
+    public bool MayStall { get; set; }
+
     public static IOException Damage { get; } = new("A checksum is wrong.");
 
     /// <summary>The number of atomic batches that were written.</summary>

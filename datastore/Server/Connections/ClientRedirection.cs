@@ -1,0 +1,72 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using System.Collections.Concurrent;
+using Microsoft.AspNetCore.Connections.Features;
+using Microsoft.AspNetCore.Http.Features;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Raft.Server.Lifecycle;
+
+namespace Raft.Server.Connections;
+
+/// <summary>
+/// Asks the clients of a sick member to reconnect (GOAWAY in HTTP/2). A client keeps its connection however many requests time out, and
+/// a Service or a load balancer can route only new connections to another member. Calls in flight continue, and new connections are
+/// accepted, so that the operator and the probes still reach the member.
+/// </summary>
+internal sealed class ClientRedirection(MemberHost host, TimeProvider time, ILogger<ClientRedirection> logger) : BackgroundService
+{
+    /// <summary>Limits the handshakes that the healthy members get at once.</summary>
+    private const int ConnectionsPerRoundMax = 250;
+
+    private static readonly TimeSpan RoundInterval = TimeSpan.FromMilliseconds(500);
+
+    /// <summary>A client that knows only this member comes back at once, and must not spend its time reconnecting.</summary>
+    private static readonly TimeSpan AgeMin = TimeSpan.FromSeconds(5);
+
+    /// <summary>The open connections that have not been asked yet, with the time at which they were accepted.</summary>
+    private readonly ConcurrentDictionary<IConnectionLifetimeNotificationFeature, long> _connections = new();
+
+    public void Track(ListenOptions listen) => listen.Use(next => async connection =>
+    {
+        var lifetime = connection.Features.GetRequiredFeature<IConnectionLifetimeNotificationFeature>();
+        _connections[lifetime] = time.GetTimestamp();
+        try
+        {
+            await next(connection);
+        }
+        finally
+        {
+            _connections.TryRemove(lifetime, out _);
+        }
+    });
+
+    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    {
+        using var timer = new PeriodicTimer(RoundInterval, time);
+        var hasLogged = false;
+        while (await timer.WaitForNextTickAsync(stoppingToken))
+        {
+            if (host.Running?.Health is not { TurnsClientsAway: true } health)
+            {
+                hasLogged = false;
+            }
+            else if (await health.IsAnotherHealthyAsync(stoppingToken) && RedirectSome() && !hasLogged)
+            {
+                hasLogged = true;
+                logger.RedirectingClients(MemberHealth.Describe(health.Ailment));
+            }
+        }
+    }
+
+    private bool RedirectSome()
+    {
+        var due = _connections.Where(open => time.GetElapsedTime(open.Value) >= AgeMin).Take(ConnectionsPerRoundMax).ToList();
+        foreach (var (connection, _) in due)
+        {
+            _connections.TryRemove(connection, out _);
+            connection.RequestClose();
+        }
+
+        return due.Count > 0;
+    }
+}
