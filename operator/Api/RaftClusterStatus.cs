@@ -120,6 +120,10 @@ public sealed class MemberStatus
     [Description("Time since which the member has not kept up with the leader.")]
     public DateTime? LaggingSince { get; set; }
 
+    [Description("What the member still has to receive. Unset once it has caught up.")]
+    [XMapType(XMapType.Atomic)]
+    public CatchUpStatus? CatchUp { get; set; }
+
     [Description("Healthy, Lagging, Unhealthy, Waiting (uninitialized) or Unknown (no response).")]
     public string? Health { get; set; }
 
@@ -147,6 +151,25 @@ public sealed class MemberStatus
     [Description("Recent exits of the server that may indicate damaged data.")]
     [XMapType(XMapType.Atomic)]
     public MemberFailure? Failure { get; set; }
+}
+
+/// <summary>The progress of a member that is behind the leader.</summary>
+public sealed record CatchUpStatus
+{
+    [Description("Number of log entries that the leader has applied, but the member has not.")]
+    public long RemainingEntries { get; set; }
+
+    [Description("Bytes of a snapshot that the leader still has to send. Unset unless a transfer is in progress.")]
+    public long? RemainingBytes { get; set; }
+
+    [Description("Lowest remainingEntries so far. Only a lower value counts as progress.")]
+    public long? LowestEntries { get; set; }
+
+    [Description("Lowest remainingBytes so far. Only a lower value counts as progress, so a repeated transfer does not.")]
+    public long? LowestBytes { get; set; }
+
+    [Description("Time of the latest progress.")]
+    public DateTime? ProgressAt { get; set; }
 }
 
 /// <summary>Records that a member's server has exited, possibly repeatedly, with a given exit code.</summary>

@@ -40,6 +40,12 @@ internal sealed record MemberSlot
 
     public bool CaughtUp { get; init; }
 
+    /// <summary>If the member is <see cref="Serving"/>, the entries that the leader has applied and it has not.</summary>
+    public long RemainingEntries { get; init; }
+
+    /// <summary>The bytes that remain of a snapshot transfer to the member, or null if there is none.</summary>
+    public long? RemainingBytes { get; init; }
+
     public bool IsVoter => Member is { IsLearner: false };
 
     /// <summary>The ailment that the member reports, or else the leader.</summary>

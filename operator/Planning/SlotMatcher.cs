@@ -10,7 +10,7 @@ namespace Raft.Operator.Planning;
 /// </summary>
 internal static class SlotMatcher
 {
-    private sealed record Leader(MemberId Id, ulong AppliedIndex, ImmutableDictionary<MemberId, AilmentReport> Ailments);
+    private sealed record Leader(MemberId Id, MemberReport Report);
 
     /// <summary>
     /// Returns the slots that have a pod, a volume or a member, or that the spec or the StatefulSet requires, in ascending order.
@@ -85,7 +85,7 @@ internal static class SlotMatcher
             if (StatusOf(slot, clusterId) is not { } status || status.Leader != slot.Member!.Id || status.Term < term)
                 continue;
             term = status.Term;
-            leader = new Leader(slot.Member.Id, status.AppliedIndex, status.Ailments);
+            leader = new Leader(slot.Member.Id, status);
         }
 
         return leader;
@@ -95,12 +95,18 @@ internal static class SlotMatcher
     {
         var status = StatusOf(slot, clusterId);
         var serving = status is not null && status.Leader == leader.Id && !IsCorrupt(status, slot.Member!.Id);
+        var id = slot.Member?.Id ?? MemberId.None;
+        var ailment = leader.Report.Ailments.GetValueOrDefault(id);
+        var entries = serving ? leader.Report.AppliedIndex - Math.Min(status!.AppliedIndex, leader.Report.AppliedIndex) : 0;
+        long? bytes = leader.Report.UnsentSnapshotBytes.TryGetValue(id, out var unsent) ? unsent : null;
         return slot with
         {
             IsLeader = slot.Member?.Id == leader.Id,
             Serving = serving,
-            Ailment = slot.Ailment ?? (slot.Member is { } member ? leader.Ailments.GetValueOrDefault(member.Id) : null),
-            CaughtUp = serving && status!.AppliedIndex + MemberSlot.LagMax >= leader.AppliedIndex,
+            Ailment = ailment is { IsTooSlow: true } ? ailment : slot.Ailment ?? ailment,
+            CaughtUp = serving && entries <= MemberSlot.LagMax && bytes is null,
+            RemainingEntries = (long)entries,
+            RemainingBytes = bytes,
         };
     }
 

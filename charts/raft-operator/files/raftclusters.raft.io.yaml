@@ -1294,6 +1294,31 @@ spec:
                         type: string
                         format: date-time
                         description: Time since which the member has not kept up with the leader.
+                      catchUp:
+                        type: object
+                        properties:
+                          remainingEntries:
+                            type: integer
+                            format: int64
+                            description: Number of log entries that the leader has applied, but the member has not.
+                          remainingBytes:
+                            type: integer
+                            format: int64
+                            description: Bytes of a snapshot that the leader still has to send. Unset unless a transfer is in progress.
+                          lowestEntries:
+                            type: integer
+                            format: int64
+                            description: Lowest remainingEntries so far. Only a lower value counts as progress.
+                          lowestBytes:
+                            type: integer
+                            format: int64
+                            description: Lowest remainingBytes so far. Only a lower value counts as progress, so a repeated transfer does not.
+                          progressAt:
+                            type: string
+                            format: date-time
+                            description: Time of the latest progress.
+                        description: What the member still has to receive. Unset once it has caught up.
+                        x-kubernetes-map-type: atomic
                       health:
                         type: string
                         description: Healthy, Lagging, Unhealthy, Waiting (uninitialized) or Unknown (no response).

@@ -50,6 +50,7 @@ internal static class MemberProber
             MaxClusterVersion = Math.Max((int)status.MaxClusterVersion, MemberReport.InitialVersion),
             VolumeBytes = ((long)status.VolumeBytes, (long)status.VolumeFreeBytes),
             AreVolumesFull = status.AreVolumesFull,
+            UnsentSnapshotBytes = status.UnsentSnapshotBytes.ToImmutableDictionary(each => new MemberId(each.Key), each => each.Value),
             Ailments = status.Ailments.ToImmutableDictionary(
                 ailment => new MemberId(ailment.MemberId), ailment => new AilmentReport(ailment.Name, ailment.Description)),
         });

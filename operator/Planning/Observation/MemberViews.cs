@@ -22,7 +22,11 @@ internal abstract record MemberProbe
 }
 
 /// <summary>The fault of a member that is running, for example a stalled disk.</summary>
-internal sealed record AilmentReport(string Name, string Description);
+internal sealed record AilmentReport(string Name, string Description)
+{
+    /// <summary>Whether the member cannot catch up. Only the leader knows this.</summary>
+    public bool IsTooSlow => Name == "TooSlow";
+}
 
 /// <summary>The status that a member reports (etcd's <c>Maintenance.Status</c>).</summary>
 /// <param name="Leader">The leader that the member follows, or null if no leader is known.</param>
@@ -59,6 +63,9 @@ internal sealed record MemberReport(
 
     /// <summary>The member's own ailment and, from a leader, those of its followers.</summary>
     public ImmutableDictionary<MemberId, AilmentReport> Ailments { get; init; } = ImmutableDictionary<MemberId, AilmentReport>.Empty;
+
+    /// <summary>From a leader, the bytes that remain of each snapshot transfer, by receiver.</summary>
+    public ImmutableDictionary<MemberId, long> UnsentSnapshotBytes { get; init; } = ImmutableDictionary<MemberId, long>.Empty;
 
     /// <summary>Whether any member has an active NOSPACE alarm. All members then reject writes that add data.</summary>
     public bool HasNoSpaceAlarm => FindAlarms("NOSPACE").Any();

@@ -6,7 +6,7 @@ namespace Raft.Operator.Planning.Reporting;
 
 /// <summary>
 /// Decides whether a RaftCluster is ready: it has reached its spec once, and accepts writes. The repair of a member does not change that,
-/// so it does not hold up the deployments that depend on the cluster.
+/// so it does not hold up the deployments that depend on the cluster, unless the member cannot catch up.
 /// </summary>
 internal static class ReadinessReport
 {
@@ -31,6 +31,12 @@ internal static class ReadinessReport
 
         if (Read(ConditionTypes.StorageResized) is { Reason: "ClassCannotExpand" or "ExpansionRejected" } fixedSize)
             return ReadyState.Stalled(fixedSize);
+
+        foreach (var slot in view.Slots)
+        {
+            if (Rules.CatchUp.FindObstacle(view, slot) is { } obstacle)
+                return ReadyState.Stalled(new(false, "NotCatchingUp", $"{slot.Name}: {obstacle}"));
+        }
 
         var available = Read(ConditionTypes.Available);
         if (step is Step.Nothing || rule.Phase == Phases.Paused || HasReachedSpec(view))

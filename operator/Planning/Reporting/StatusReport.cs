@@ -68,6 +68,7 @@ internal static class StatusReport
                     Health = Health(slot),
                     Ailment = slot.Ailment?.Name,
                     LaggingSince = LaggingSince(view, slot),
+                    CatchUp = CatchUp.Find(view, slot),
                     Version = slot.Probe switch
                     {
                         MemberProbe.Uninitialized { SoftwareVersion: { Length: > 0 } version } => version,

@@ -13,7 +13,8 @@ internal static class HealthRule
             && slot is not { IsVoter: true, Healthy: true, CaughtUp: true });
         if (unhealthy is null)
             return null;
-        var problem = LostPodRule.DescribeOutage(view, unhealthy) ?? unhealthy.Ailment?.Description ?? unhealthy.Trouble ?? unhealthy.Pod switch
+        var cause = LostPodRule.DescribeOutage(view, unhealthy) ?? unhealthy.Ailment?.Description ?? CatchUp.Describe(view, unhealthy);
+        var problem = cause ?? unhealthy.Trouble ?? unhealthy.Pod switch
         {
             null => "the pod does not exist",
             { Ready: false } => "the pod is not ready",

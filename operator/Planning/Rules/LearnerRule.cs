@@ -48,7 +48,9 @@ internal static class LearnerRule
 
         return slot is { Healthy: true, CaughtUp: true }
             ? new Step.PromoteLearner($"promoting learner {slot.Name}, which has caught up", slot.Name, learner.Id)
-            : new Step.Wait($"learner {slot.Name} is catching up", RequeueIntervals.Short);
+            : new Step.Wait(
+                $"learner {slot.Name} is catching up{(CatchUp.Describe(view, slot) is { } rest ? $": {rest}" : "")}",
+                RequeueIntervals.Short);
     }
 
     private static Step Initialize(ClusterView view, MemberSlot slot, ListedMember learner) =>

@@ -34,7 +34,7 @@ internal static class LostPodRule
     /// replacement.
     /// </summary>
     public static bool IsLost(ClusterView view, MemberSlot slot) => slot.Pod is { NodeLost: true } pod
-        && (pod.ReplacementRequested || view.Now >= pod.DeletionTimestamp + Patience(view));
+        && (pod.ReplacementRequested || (view.Now >= pod.DeletionTimestamp + Patience(view) && !CatchUp.IsAdvancing(view, slot)));
 
     /// <summary>Describes the outage of the slot's node, the next step, and how to speed it up. Returns null if the node is up.</summary>
     public static string? DescribeOutage(ClusterView view, MemberSlot slot)

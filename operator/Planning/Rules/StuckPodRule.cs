@@ -64,6 +64,9 @@ internal static class StuckPodRule
         if (slot.AwaitsIdentity)
             return true;
         var isOverdue = view.Now - (pod.ReadyChangedAt ?? pod.CreatedAt) > StartTimeout;
+        if (CatchUp.IsAdvancing(view, slot))
+            return false;
+
         // A member that follows the leader counts towards the quorum, even if its pod is not ready.
         return slot.Serving
             ? isOverdue && ServingVotersWithout(view, slot) >= Quorum.Size(view.VoterCount)

@@ -74,7 +74,8 @@ internal static class UpgradeRule
 
     public static bool IsOverdue(ClusterView view, MemberSlot canary) =>
         (view.Now - canary.Pod!.CreatedAt).TotalSeconds
-        >= (view.Desired.Cluster.Spec.Updates.CanaryTimeoutSeconds ?? DefaultCanaryTimeoutSeconds);
+        >= (view.Desired.Cluster.Spec.Updates.CanaryTimeoutSeconds ?? DefaultCanaryTimeoutSeconds)
+        && !CatchUp.IsAdvancing(view, canary);
 
     public static string DescribeUnhealthy(MemberSlot canary) =>
         $"{canary.Name} is not healthy with the new image: {canary.Ailment?.Description ?? canary.Trouble ?? "it has not caught up"}";

@@ -10,9 +10,10 @@ using Raft.Operator.Plugin.Runtime;
 namespace Raft.Operator.Plugin.Commands;
 
 /// <param name="Lag">The number of log entries that another member has applied, but this one has not.</param>
+/// <param name="SnapshotBytes">The bytes that remain of a snapshot transfer to this member, or null if there is none.</param>
 internal sealed record MemberSummary(
     string Name, string? Role, string? Health, string? Node, string? Version, ulong? Lag, long? StoreBytes, long? QuotaBytes,
-    string? Ailment);
+    string? Ailment, long? SnapshotBytes);
 
 /// <summary>The current state of the members. The status can be old, because the operator may have failed together with a member.</summary>
 /// <param name="Contradiction">A fact that the status does not show, or null if there is none.</param>
@@ -47,7 +48,9 @@ internal sealed record MemberSurvey(List<MemberSummary> Members, int Tolerance, 
             return new MemberSummary(
                 member.Name, role, health, member.Node, ImageName.VersionOf(member.Image) ?? member.Version,
                 reports.Max(report => (ulong?)report.AppliedIndex) - answer.Report?.AppliedIndex, answer.Report?.StoreBytes,
-                answer.Report?.QuotaBytes, member.Ailment);
+                answer.Report?.QuotaBytes, member.Ailment,
+                reports.SelectMany(report => report.UnsentSnapshotBytes).Where(unsent => unsent.Key.ToString() == member.Id)
+                    .Min(unsent => (long?)unsent.Value));
         }).ToList();
 
         var pairs = recorded.Zip(rows, (Then, Now) => (Then, Now)).ToList();

@@ -51,7 +51,10 @@ internal static class Remedies
     };
 
     /// <summary>Returns null if the condition is no problem.</summary>
-    public static string? Find(ClusterCondition condition) => ByCondition.TryGetValue((condition.Type, condition.Status), out var general)
-        ? ByReason.GetValueOrDefault(condition.Reason ?? "", general)
+    public static string? Find(ClusterCondition condition) =>
+        ByCondition.TryGetValue((condition.Type, condition.Status), out var general)
+            ? ByReason.GetValueOrDefault(condition.Reason ?? "", general)
+        : condition is { Type: ConditionTypes.Stalled, Reason: "NotCatchingUp" }
+            ? "give the member a faster disk or link, or reduce the writes until it has caught up"
         : null;
 }

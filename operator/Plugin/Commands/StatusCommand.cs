@@ -58,7 +58,8 @@ internal static class StatusCommand
             """);
         Terminal.Table(["MEMBER", "ROLE", "HEALTH", "NODE", "VERSION", "LAG", "SIZE"], summary.Members.Select(member => new object?[]
         {
-            member.Name, member.Role, member.Ailment ?? member.Health, member.Node, member.Version, member.Lag,
+            member.Name, member.Role, member.Ailment ?? member.Health, member.Node, member.Version,
+            member.SnapshotBytes is { } unsent ? $"{TenantTables.Bytes(unsent)} of a snapshot" : member.Lag,
             member is { StoreBytes: { } used, QuotaBytes: { } quota }
                 ? $"{TenantTables.Bytes(used)} of {TenantTables.Bytes(quota)}"
                 : null,
