@@ -45,7 +45,7 @@ internal sealed class LoadCommand
         var part = options.GetValue(_part) ?? Part.Workloads;
         var (plan, commit) = (CreatePlan(options), options.GetValue(_commit) ?? "unknown");
         plan.Data.Create();
-        var hasOwnLoad = part is Part.Store or Part.Growth or Part.Tenants or Part.Disk;
+        var hasOwnLoad = part is Part.Store or Part.Growth or Part.Tenants or Part.ControlPlane or Part.Disk;
         var setup = await MachineDescription.DescribeAsync(plan, commit, hasOwnLoad);
         var report = await (part switch
         {
@@ -54,6 +54,7 @@ internal sealed class LoadCommand
             Part.Store => new StorePart(plan, GetPath(options, _tool), options.GetValue(_only)?.Split(','), stop).RunAsync(),
             Part.Growth => new GrowthPart(plan, options.GetValue(_only)?.Split(','), stop).RunAsync(),
             Part.Tenants => new TenantsPart(plan, options.GetValue(_only)?.Split(','), stop).RunAsync(),
+            Part.ControlPlane => new ControlPlanePart(plan, options.GetValue(_only)?.Split(','), stop).RunAsync(),
             Part.Disk => new DiskPart(plan, stop).RunAsync(),
             _ => new WorkloadsPart(plan, stop).RunAsync(),
         });
@@ -78,7 +79,7 @@ internal sealed class LoadCommand
         {
             Part.Workloads when options.GetValue(_newerEtcd) is null => [ServerKind.Raft, ServerKind.Etcd, ServerKind.Ceiling],
             Part.Workloads => [ServerKind.Raft, ServerKind.Etcd, ServerKind.NewerEtcd, ServerKind.Ceiling],
-            Part.Store or Part.Growth or Part.Tenants => [ServerKind.Raft, ServerKind.Etcd],
+            Part.Store or Part.Growth or Part.Tenants or Part.ControlPlane => [ServerKind.Raft, ServerKind.Etcd],
             _ => [ServerKind.Raft],
         };
         if (options.GetValue(_baseline) is not null)
@@ -93,6 +94,7 @@ internal sealed class LoadCommand
                 Part.Large when !isQuick => LargePart.DefaultKeys,
                 Part.Store => StorePart.DefaultKeys,
                 Part.Growth or Part.Tenants when !isQuick => GrowthPart.DefaultKeys,
+                Part.ControlPlane => ControlPlanePart.DefaultKeys / (isQuick ? 10 : 1),
                 Part.Disk => DiskPart.DefaultKeys,
                 _ => KeySpace.DefaultKeys,
             },

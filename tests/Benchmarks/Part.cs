@@ -8,6 +8,7 @@ internal enum Part
     Store,
     Growth,
     Tenants,
+    ControlPlane,
     Workloads,
     Disk,
     Large,

@@ -9,6 +9,7 @@
 #   run.sh --part store        compares this server and etcd with large values, in about 8 minutes; another name is tool
 #   run.sh --part growth       compares operations on 100,000 and 1,000,000 keys; this takes about 25 minutes
 #   run.sh --part tenants      measures how a busy user delays a quiet one, in about 6 minutes
+#   run.sh --part control-plane  compares a store of 3 GB under 250 puts of 10 KB per second; this takes about an hour
 #   run.sh --part disk         measures the disk usage during 30 minutes of a workload shaped like Kubernetes
 #   run.sh --quick             runs one short round, which takes about three minutes
 #   run.sh --baseline PATH     also runs another build of this server
@@ -65,8 +66,9 @@ fi
 
 options=()
 if [[ $* =~ --part[\ =]tool ]]; then set -- "${@/%tool/store}"; fi
-if [[ $* =~ ^(--part[\ =][a-z]+)?$ ]]; then options+=(--report "$repository/docs/benchmarks.md"); fi
+if [[ $* =~ ^(--part[\ =][a-z-]+)?$ ]]; then options+=(--report "$repository/docs/benchmarks.md"); fi
 if [[ $* =~ --part[\ =]store ]]; then options+=(--tool "$("$project/etcd-benchmark.sh")"); fi
+set -- "${@/%control-plane/ControlPlane}"
 if [ -n "${NEWER_ETCD:-}" ]; then options+=(--newer-etcd "$NEWER_ETCD"); fi
 etcd=$("$repository/operator/deploy/etcd.sh")
 exec "$program" --data "$data" --raft "$server" --etcd "$etcd" --commit "$(commit | paste -sd ' ')" "${options[@]}" "$@"

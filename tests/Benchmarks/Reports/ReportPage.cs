@@ -12,6 +12,7 @@ internal static class ReportPage
         (Part.Store, "Large values"),
         (Part.Growth, "Ten times the data"),
         (Part.Tenants, "A busy and a quiet user"),
+        (Part.ControlPlane, "A large control plane"),
         (Part.Workloads, "Workloads"),
         (Part.Disk, "Disk usage"),
         (Part.Large, "Large data set"),
@@ -47,9 +48,10 @@ internal static class ReportPage
             are medians across rounds, with the minimum and maximum in parentheses. Server CPU is the CPU time per request, summed over all
             members.
 
-            `make bench PART=NAME` measures one part of this page: `store`, `growth`, `tenants`, `workloads`, `disk`, `large` or `pause`.
+            `make bench PART=NAME` measures one part of this page: `store`, `growth`, `tenants`, `control-plane`, `workloads`, `disk`,
+            `large` or `pause`.
 
-            {UpdateSetup(FindSection(page, MethodTitle), part.ToString().ToLowerInvariant(), setup)}
+            {UpdateSetup(FindSection(page, MethodTitle), System.Text.Json.JsonNamingPolicy.KebabCaseLower.ConvertName(part.ToString()), setup)}
 
             """;
     }

@@ -40,6 +40,33 @@ internal sealed class MeasuredCluster(ServerKind kind, DirectoryInfo data, int s
 
     public void Restart(LocalMember member) => _cluster.Restart(member);
 
+    /// <summary>Removes a member and deletes its data. Returns its successor, which has been added as a learner and is starting.</summary>
+    public async Task<(LocalMember Member, ulong Id)> ReplaceAsync(LocalMember member, LocalMember leader)
+    {
+        var members = new Cluster.ClusterClient(_cluster.GetChannel(leader));
+        var id = (await new Maintenance.MaintenanceClient(_cluster.GetChannel(member)).StatusAsync(new())).Header.MemberId;
+        await member.Process!.DisposeAsync();
+        _cluster.Members.Remove(member);
+        Directory.Delete(member.DataDirectory, recursive: true);
+
+        // etcd accepts a change only after it has been connected to the other members for some seconds.
+        var successor = _cluster.AddMember($"{member.Name}2");
+        await LocalCluster.WaitUntilAsync("the member is removed", leader, async () => await members.MemberRemoveAsync(new() { ID = id }) is { });
+        await LocalCluster.WaitUntilAsync("a learner is added", leader, async () =>
+            (id = (await members.MemberAddAsync(new() { PeerURLs = { successor.PeerUrl }, IsLearner = true })).Member.ID) != 0);
+        _cluster.Start(successor, "existing");
+        return (successor, id);
+    }
+
+    /// <summary>Returns the sum of all series of a metric.</summary>
+    public static async Task<double> ReadMetricAsync(LocalMember member, string name)
+    {
+        using var http = new HttpClient();
+        return (await http.GetStringAsync(new Uri(member.MetricsUrl + "/metrics"))).Split('\n')
+            .Where(line => line.Split('{', ' ')[0] == name)
+            .Sum(static line => double.Parse(line[line.LastIndexOf(' ')..], System.Globalization.CultureInfo.InvariantCulture));
+    }
+
     /// <summary>Starts all members and waits until each has acknowledged a write.</summary>
     /// <returns>The time until the first acknowledged write.</returns>
     public async Task<TimeSpan> StartAsync()
