@@ -26,7 +26,7 @@ internal sealed class EventLoop
     /// </summary>
     private const int LightLoadMax = 2;
 
-    /// <summary>Requests in flight get the time for an election, in election timeouts. Without a quorum, waiting longer is useless.</summary>
+    /// <summary>Requests in flight get the time for an election, in election timeouts. Without a quorum, more is useless.</summary>
     private const int DrainTimeouts = 3;
 
     private readonly NodePorts _ports;

@@ -11,7 +11,7 @@ namespace Raft.Consensus.Rules;
 /// <remarks>The core does no I/O, so it asks the caller to load a part of the spare log, and then sends that part as usual.</remarks>
 internal static class SpareEntries
 {
-    /// <summary>Returns the log in memory that a member's next request is taken from, or null if its entries must be loaded first.</summary>
+    /// <summary>Returns the log in memory that a member's next request comes from, or null if the entries must be loaded.</summary>
     public static RaftLog? FindSource(RaftState raft, Progress member) =>
         member.Next > raft.Log.Base.Index ? raft.Log
         : member.Loaded is { } loaded && member.Next > loaded.Base.Index && member.Next <= loaded.Last.Index ? loaded

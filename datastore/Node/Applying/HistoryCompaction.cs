@@ -32,7 +32,7 @@ internal sealed class HistoryCompaction(NodeOptions options, ConcurrentStore sto
         return inbox.CallAsync<bool>(call => _waiters.Add((revision, call)));
     }
 
-    /// <summary>Removes the next batch of compacted revisions. Behind background work, the step is next, so that it cannot starve.</summary>
+    /// <summary>Removes the next batch of compacted revisions. Behind background work, the step is next, so it cannot starve.</summary>
     public void RunStep()
     {
         if (_isStepPending)

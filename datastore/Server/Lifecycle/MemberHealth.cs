@@ -35,7 +35,8 @@ internal sealed class MemberHealth(Node.Node node, NodeLoop loop, IForwarder pee
         Ailment.MissingEntries => "committed entries do not arrive from the leader",
         Ailment.LeaderUnreachable => "requests that it forwards to the leader get no response",
         Ailment.CatchingUp => "catching up",
-        Ailment.TooSlow => "it cannot catch up, because its disk or its link is slower than the writes; the leader pauses between snapshots",
+        Ailment.TooSlow =>
+            "it cannot catch up, because its disk or its link is slower than the writes; the leader pauses between snapshots",
         _ => $"it reports the ailment {ailment}",
     };
 

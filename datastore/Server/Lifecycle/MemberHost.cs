@@ -71,7 +71,8 @@ internal sealed class MemberHost(
     public CancellationToken Stopping => _stopping.Token;
 
     /// <summary>Whether clients are moving to other members, because this one is stopping or sick.</summary>
-    public bool IsLosingClients => lifetime.ApplicationStopping.IsCancellationRequested || Running is not { Health.TurnsClientsAway: false };
+    public bool IsLosingClients =>
+        lifetime.ApplicationStopping.IsCancellationRequested || Running is not { Health.TurnsClientsAway: false };
 
     /// <summary>Returns the running member.</summary>
     /// <exception cref="Grpc.Core.RpcException">The member is uninitialized, removed or fenced.</exception>

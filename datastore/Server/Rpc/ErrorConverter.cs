@@ -40,7 +40,8 @@ internal sealed class ErrorConverter(MemberHost host, ILogger<ErrorConverter> lo
         if (error is RequestRejectedException { IsDefiniteError: false, Error: { Kind: NodeErrorKind.Unavailable } cause }
             && host.IsLosingClients)
         {
-            return new RpcException(new Status(StatusCode.DataLoss, $"{cause.Message}; the write may have taken effect on the other members"));
+            return new RpcException(
+                new Status(StatusCode.DataLoss, $"{cause.Message}; the write may have taken effect on the other members"));
         }
 
         if (RpcErrors.FromRejection(error) is { } rejection)

@@ -24,7 +24,7 @@ public sealed record LogOptions
     /// </summary>
     public bool ZeroAhead { get; init; } = true;
 
-    /// <summary>Whether compacted segments become the <see cref="SpareLog"/>, which the owner must trim. If not, they are deleted.</summary>
+    /// <summary>Whether compacted segments become the <see cref="SpareLog"/>, which the owner must trim, or are deleted.</summary>
     public bool KeepsSpare { get; init; }
 
     /// <summary>Returns the wall-clock time in Unix milliseconds, which dates the spare segments.</summary>

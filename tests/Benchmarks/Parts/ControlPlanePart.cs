@@ -27,7 +27,8 @@ internal sealed class ControlPlanePart(BenchmarkPlan plan, string[]? only, Cance
 
         var rows =
             from title in _results.Select(static result => result.Title).Distinct()
-            select (string[])[title, .. plan.Servers.Select(kind => Of(kind.Name, title).FormatSpread("#,0.##").Replace("Infinity", "∞"))];
+            select (string[])
+                [title, .. plan.Servers.Select(kind => Of(kind.Name, title).FormatSpread("#,0.##").Replace("Infinity", "∞"))];
         var text = string.Create(CultureInfo.InvariantCulture, $"""
             {Markdown.Table(["measurement", .. plan.Servers.Select(static kind => kind.Name)], rows)}
 

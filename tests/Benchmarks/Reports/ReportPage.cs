@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using System.Text.Json;
+
 namespace Raft.Benchmarks.Reports;
 
 /// <summary>Creates <c>docs/benchmarks.md</c>: a section with the results of each part, followed by the method and the hardware.</summary>
@@ -51,7 +53,7 @@ internal static class ReportPage
             `make bench PART=NAME` measures one part of this page: `store`, `growth`, `tenants`, `control-plane`, `workloads`, `disk`,
             `large` or `pause`.
 
-            {UpdateSetup(FindSection(page, MethodTitle), System.Text.Json.JsonNamingPolicy.KebabCaseLower.ConvertName(part.ToString()), setup)}
+            {UpdateSetup(FindSection(page, MethodTitle), JsonNamingPolicy.KebabCaseLower.ConvertName(part.ToString()), setup)}
 
             """;
     }

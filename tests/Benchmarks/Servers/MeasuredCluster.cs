@@ -51,7 +51,8 @@ internal sealed class MeasuredCluster(ServerKind kind, DirectoryInfo data, int s
 
         // etcd accepts a change only after it has been connected to the other members for some seconds.
         var successor = _cluster.AddMember($"{member.Name}2");
-        await LocalCluster.WaitUntilAsync("the member is removed", leader, async () => await members.MemberRemoveAsync(new() { ID = id }) is { });
+        await LocalCluster.WaitUntilAsync(
+            "the member is removed", leader, async () => await members.MemberRemoveAsync(new() { ID = id }) is { });
         await LocalCluster.WaitUntilAsync("a learner is added", leader, async () =>
             (id = (await members.MemberAddAsync(new() { PeerURLs = { successor.PeerUrl }, IsLearner = true })).Member.ID) != 0);
         _cluster.Start(successor, "existing");

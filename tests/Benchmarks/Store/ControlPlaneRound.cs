@@ -57,7 +57,8 @@ internal sealed class ControlPlaneRound(
             using var direct = new StoreClient(member, limit);
             await RetryAsync(async () => await GetAppliedAsync(client, limit) <= await GetAppliedAsync(direct, limit) + 1_000, limit);
             await RetryAsync(async () =>
-                await new Cluster.ClusterClient(client.Channel).MemberPromoteAsync(new() { ID = id }, cancellationToken: limit) is { }, limit);
+                await new Cluster.ClusterClient(client.Channel).MemberPromoteAsync(new() { ID = id }, cancellationToken: limit) is { },
+                limit);
             await ServeAsync(member, limit);
         });
         record($"{title}: {Snapshots}", await CountSnapshotsAsync(member));

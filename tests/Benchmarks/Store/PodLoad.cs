@@ -99,7 +99,8 @@ internal sealed class PodLoad(StoreClient client, int pods, CancellationToken st
     {
         using var call = new Watch.WatchClient(client.Channel).Watch(cancellationToken: _end.Token);
         var all = StoreClient.All(Prefix);
-        await call.RequestStream.WriteAsync(new() { CreateRequest = new() { Key = all.Key, RangeEnd = all.RangeEnd, PrevKv = true } }, stop);
+        await call.RequestStream.WriteAsync(
+            new() { CreateRequest = new() { Key = all.Key, RangeEnd = all.RangeEnd, PrevKv = true } }, stop);
         while (await call.ResponseStream.MoveNext(_end.Token))
         {
             if (call.ResponseStream.Current.Canceled)

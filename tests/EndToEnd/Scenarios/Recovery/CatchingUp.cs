@@ -23,7 +23,8 @@ public sealed class CatchingUp(SampleCluster shared) : RecoveryScenario(shared)
         await Sample.WaitUntilStableAsync(3);
         var leader = await Sample.Membership.LeaderAsync();
         foreach (var numbers in Enumerable.Range(0, Pods).Chunk(PodsPerTransaction))
-            await leader.KeyValue.TxnAsync(new() { Success = { numbers.Select(number => new RequestOp { RequestPut = CreatePut(number) }) } });
+            await leader.KeyValue.TxnAsync(
+                new() { Success = { numbers.Select(number => new RequestOp { RequestPut = CreatePut(number) }) } });
 
         using var stop = new CancellationTokenSource();
         var writing = WriteAsync(stop.Token);

@@ -97,7 +97,8 @@ public sealed class MixedVersionTests
         await RollAsync(cluster, current);
         var (member, writer) = (cluster.Members[0], new KV.KVClient(cluster.GetChannel(cluster.Members[1])));
         var token = await SampleData.LogInAsync(cluster.GetChannel(cluster.Members[1]));
-        var put = new RequestOp { RequestPut = new() { Key = ByteString.CopyFromUtf8("k"), Value = ByteString.CopyFrom(new byte[1 << 20]) } };
+        var value = ByteString.CopyFrom(new byte[1 << 20]);
+        var put = new RequestOp { RequestPut = new() { Key = ByteString.CopyFromUtf8("k"), Value = value } };
         await Until.TrueAsync("the member has a spare segment", async () =>
         {
             await writer.TxnAsync(new() { Failure = { put } }, token);

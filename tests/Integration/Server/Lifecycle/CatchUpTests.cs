@@ -56,7 +56,8 @@ public sealed class CatchUpTests
 
         await Until.TrueAsync("it has been deleted", () => ListSpare(member) is []);
 
-        await Until.TrueAsync("its space is free", async () => (await Scrape.ReadAsync(member.MetricsUrl))["raft_server_spare_log_bytes"] == 0);
+        await Until.TrueAsync(
+            "its space is free", async () => (await Scrape.ReadAsync(member.MetricsUrl))["raft_server_spare_log_bytes"] == 0);
     }
 
     private static string[] ListSpare(LocalMember member) => Directory.GetFiles(Path.Combine(member.DataDirectory, "log"), "*.spare");

@@ -91,6 +91,7 @@ public sealed class StopTests
         Assert.Equal(0, await stopping);
 
         async Task<double> GetSentBytesAsync() => (await Scrape.ReadAsync(follower.MetricsUrl)).Samples
-            .Where(sample => sample.Key.StartsWith("etcd_network_peer_sent_bytes_total", StringComparison.Ordinal)).Sum(sample => sample.Value);
+            .Where(sample => sample.Key.StartsWith("etcd_network_peer_sent_bytes_total", StringComparison.Ordinal))
+            .Sum(sample => sample.Value);
     }
 }

@@ -33,7 +33,8 @@ public sealed class LogRetentionTests
             LogRetentionMs = retentionMinutes * 60_000L,
         };
         SpareSegment[] segments =
-            [.. Enumerable.Range(1, 1_000).Select(last => new SpareSegment(new((ulong)last), SegmentBytes, (last - 1_000L) * minutesEach * 60_000))];
+            [.. Enumerable.Range(1, 1_000)
+                .Select(last => new SpareSegment(new((ulong)last), SegmentBytes, (last - 1_000L) * minutesEach * 60_000))];
 
         var oldest = LogRetention.FindOldest(
             options, segments, new(0, store * SegmentBytes, slack * SegmentBytes), compacted: new(1_001),

@@ -60,7 +60,8 @@ public sealed class SpareLogTests
 
         Assert.Empty(recovered.Entries);
         Assert.Equal(new LogIndex(1), reopened.Spare.Oldest);
-        Assert.Contains(name, Assert.Throws<IOException>(() => reopened.Spare.Read(damaged.Last, new(40))).Message, StringComparison.Ordinal);
+        var failure = Assert.Throws<IOException>(() => reopened.Spare.Read(damaged.Last, new(40)));
+        Assert.Contains(name, failure.Message, StringComparison.Ordinal);
         Assert.Equal(damaged.Last.Next, reopened.Spare.Oldest);
         Assert.NotNull(reopened.Spare.Read(damaged.Last.Next.Next, new(40)));
     }
@@ -90,7 +91,8 @@ public sealed class SpareLogTests
         return (disk, log);
     }
 
-    private static string[] ListSpare(InMemoryDisk disk) => [.. disk.List().Where(name => name.EndsWith(".spare", StringComparison.Ordinal))];
+    private static string[] ListSpare(InMemoryDisk disk) =>
+        [.. disk.List().Where(name => name.EndsWith(".spare", StringComparison.Ordinal))];
 
     private static string Describe(LogEntry entry) => $"{entry.Id} {entry.Kind} {Convert.ToHexString(entry.Data.Span)}";
 }

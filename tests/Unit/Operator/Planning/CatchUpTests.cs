@@ -20,7 +20,8 @@ public sealed class CatchUpTests
 
         Assert.Equal(3 * GiB, transfer.Status.Members![2].CatchUp!.RemainingBytes);
         Assert.Equal("waiting for store-2: 3072 MiB of a snapshot remain", transfer.Step.Reason);
-        Assert.Equal((20_000, null), (replay.Status.Members![2].CatchUp!.RemainingEntries, replay.Status.Members[2].CatchUp!.RemainingBytes));
+        var remaining = replay.Status.Members![2].CatchUp!;
+        Assert.Equal((20_000, null), (remaining.RemainingEntries, remaining.RemainingBytes));
         Assert.Equal("waiting for store-2: 20000 log entries remain", replay.Step.Reason);
         Assert.Null(done.Status.Members![2].CatchUp);
     }
@@ -78,7 +79,8 @@ public sealed class CatchUpTests
     {
         var cluster = Behind();
 
-        var plans = Enumerable.Range(0, 16).Select(minute => Observe(cluster, minutes: 1, entries: 90_000, bytes: (3 - (minute % 4)) * GiB));
+        var plans = Enumerable.Range(0, 16)
+            .Select(minute => Observe(cluster, minutes: 1, entries: 90_000, bytes: (3 - (minute % 4)) * GiB));
 
         Assert.Equal([.. Enumerable.Repeat<string?>(null, 13), .. Enumerable.Repeat("NotCatchingUp", 3)], plans.Select(FindStall));
     }
@@ -89,7 +91,8 @@ public sealed class CatchUpTests
         var id = ObservationBuilder.Id(2);
         var cluster = Behind().WithStatus(2, applied: 1).WithReports(status => status with
         {
-            Ailments = status.Ailments.Add(id, status.AppliedIndex == 1 ? new("MissingEntries", "none arrive") : new("TooSlow", "slow link")),
+            Ailments = status.Ailments.Add(
+                id, status.AppliedIndex == 1 ? new("MissingEntries", "none arrive") : new("TooSlow", "slow link")),
         });
 
         var status = cluster.Plan().Status;
@@ -118,11 +121,13 @@ public sealed class CatchUpTests
         cluster.Now += TimeSpan.FromMinutes(minutes);
         cluster.WithStatus(0).WithStatus(2, applied: (ulong)(100_000 - entries));
         if (bytes is { } unsent)
-            cluster.WithReports(status => status with { UnsentSnapshotBytes = status.UnsentSnapshotBytes.SetItem(ObservationBuilder.Id(2), unsent) });
+            cluster.WithReports(status =>
+                status with { UnsentSnapshotBytes = status.UnsentSnapshotBytes.SetItem(ObservationBuilder.Id(2), unsent) });
         var plan = cluster.Plan();
         cluster.Cluster.Status.Members = plan.Status.Members;
         return plan;
     }
 
-    private static string? FindStall(Plan plan) => plan.Status.Conditions!.FirstOrDefault(one => one.Type == ConditionTypes.Stalled)?.Reason;
+    private static string? FindStall(Plan plan) =>
+        plan.Status.Conditions!.FirstOrDefault(one => one.Type == ConditionTypes.Stalled)?.Reason;
 }
