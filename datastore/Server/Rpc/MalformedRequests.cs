@@ -21,7 +21,7 @@ internal static class MalformedRequests
 
     /// <summary>
     /// The message that gRPC for ASP.NET Core returns for an unhandled exception. The services convert all of their exceptions (see
-    /// <see cref="ErrorConverter"/>), so on a unary call this message means that the request was malformed.
+    /// <c>ErrorConverter</c>), so on a unary call this message means that the request was malformed.
     /// </summary>
     private const string HandlerFailed = "Exception was thrown by handler.";
 

@@ -3,8 +3,9 @@
 using Grpc.Core;
 using Raft.Node;
 using Raft.Server.Lifecycle;
+using Raft.Server.Rpc;
 
-namespace Raft.Server.Rpc;
+namespace Raft.Server.Services;
 
 /// <summary>Converts exceptions thrown by a call to gRPC statuses, and logs those that indicate a bug.</summary>
 internal sealed class ErrorConverter(MemberHost host, ILogger<ErrorConverter> logger)
