@@ -17,7 +17,6 @@ using Raft.Server.Lifecycle;
 using Raft.Server.Metrics;
 using Raft.Server.Options;
 using Raft.Server.Restoring;
-using Raft.Server.Rpc;
 using Raft.Server.Services;
 using Raft.Server.Snapshots;
 using Raft.Server.Tls;
