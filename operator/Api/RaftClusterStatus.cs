@@ -120,7 +120,7 @@ public sealed class MemberStatus
     [Description("Time since which the member has not kept up with the leader.")]
     public DateTime? LaggingSince { get; set; }
 
-    [Description("What the member still has to receive. Unset once it has caught up.")]
+    [Description("The data that the member still has to receive. Unset once it has caught up.")]
     [XMapType(XMapType.Atomic)]
     public CatchUpStatus? CatchUp { get; set; }
 

@@ -1317,7 +1317,7 @@ spec:
                             type: string
                             format: date-time
                             description: Time of the latest progress.
-                        description: What the member still has to receive. Unset once it has caught up.
+                        description: The data that the member still has to receive. Unset once it has caught up.
                         x-kubernetes-map-type: atomic
                       health:
                         type: string

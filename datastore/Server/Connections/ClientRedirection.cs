@@ -40,7 +40,20 @@ internal sealed class ClientRedirection(MemberHost host, TimeProvider time, ILog
         }
     });
 
+    /// <summary>If the host fails to start, it cancels this task, and would log the cancellation as a crash.</summary>
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    {
+        try
+        {
+            await RunAsync(stoppingToken);
+        }
+        catch (OperationCanceledException) when (stoppingToken.IsCancellationRequested)
+        {
+            // The server is stopping.
+        }
+    }
+
+    private async Task RunAsync(CancellationToken stoppingToken)
     {
         using var timer = new PeriodicTimer(RoundInterval, time);
         var hasLogged = false;

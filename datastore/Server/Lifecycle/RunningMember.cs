@@ -157,7 +157,7 @@ internal sealed class RunningMember : IAsyncDisposable
 
     /// <summary>
     /// Transfers leadership if this member is the leader, rejects new requests, and lets those in flight finish. They need the peers, so
-    /// call this before the connections close. Whatever remains after the timeout is rejected.
+    /// call this before the connections close. Requests that remain after the timeout are rejected.
     /// </summary>
     public async Task PrepareShutdownAsync(TimeSpan timeout)
     {

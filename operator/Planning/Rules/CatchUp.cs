@@ -22,7 +22,7 @@ internal static class CatchUp
         if (slot.Pod is not { } pod || (view.MembersKnown && slot.Member is null))
             return null;
 
-        // The member falls further behind while it is away, so its entries are counted anew afterwards.
+        // The member falls further behind while it is away, so its entries are counted again afterwards.
         var previous = view.Status.Members?.FirstOrDefault(member => member.PodUid == pod.Uid)?.CatchUp;
         if (!slot.Serving)
             return previous is null ? null : previous with { LowestEntries = null };
