@@ -97,7 +97,7 @@ internal static class SettingList
         new(
             "log-retention", "1h",
             "How long compacted log entries, and thus deleted values, may stay on disk for returning members and the log archive. "
-            + "With 0, they stay only while a member catches up.",
+            + "At least 1s, or 0 to keep them only while a member catches up.",
             (o, v) => o with { LogRetention = DurationOrZero(v, TimeSpan.FromSeconds(1)) }),
         new(
             "quota-backend-bytes", "0",

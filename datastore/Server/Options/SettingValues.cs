@@ -97,7 +97,7 @@ internal static class SettingValues
     public static TimeSpan Duration(string text, TimeSpan min) => GoDuration.TryParse(text) is { } duration && duration >= min
         ? duration
         : throw new SettingException(
-            $"invalid duration '{text}': expected at least {min.TotalMilliseconds}ms, such as 500ms, 90s or 1h30m");
+            $"invalid duration '{text}': expected at least {min.TotalMilliseconds}ms, in the units ms, s, m or h, such as 90s or 1h30m");
 
     public static long Number(string text, long min, long max) =>
         ParseInteger(text) is { } number && number >= min && number <= max

@@ -58,6 +58,8 @@ public sealed class StopTests
     [InlineData(false)]
     public async Task A_write_in_flight_gets_its_result_or_an_error_that_clients_do_not_resend(bool doesLeaderReturn)
     {
+        Assert.SkipUnless(OperatingSystem.IsLinux(), "only Linux lists the queues of sockets");
+
         // With two members, no other leader can take over.
         await using var cluster = await LocalCluster.StartAsync(2, "--election-timeout=2000", "--shutdown-timeout=600000");
         var leader = await cluster.WaitForLeaderAsync();
@@ -65,10 +67,9 @@ public sealed class StopTests
         var kv = new KV.KVClient(cluster.GetChannel(follower));
         var request = new PutRequest { Key = ByteString.CopyFromUtf8("k"), Value = ByteString.CopyFrom(new byte[100_000]) };
         await kv.PutAsync(request);
-        var sent = await GetSentBytesAsync();
         await leader.Process!.SuspendAsync();
         var put = kv.PutAsync(request).ResponseAsync;
-        await Until.TrueAsync("the put is forwarded", async () => await GetSentBytesAsync() >= sent + request.Value.Length);
+        await Until.TrueAsync("the put is forwarded", () => GetUnreadBytes(new Uri(leader.PeerUrl).Port) >= request.Value.Length / 2);
 
         var stopping = follower.Process!.TerminateAsync();
         await Until.TrueAsync("the member is stopping", async () =>
@@ -90,8 +91,9 @@ public sealed class StopTests
 
         Assert.Equal(0, await stopping);
 
-        async Task<double> GetSentBytesAsync() => (await Scrape.ReadAsync(follower.MetricsUrl)).Samples
-            .Where(sample => sample.Key.StartsWith("etcd_network_peer_sent_bytes_total", StringComparison.Ordinal))
-            .Sum(sample => sample.Value);
+        static long GetUnreadBytes(int port) => Directory.GetFiles("/proc/net", "tcp*").SelectMany(File.ReadLines)
+            .Select(static line => line.Split(' ', StringSplitOptions.RemoveEmptyEntries))
+            .Where(socket => socket[1].EndsWith($":{port:X4}", StringComparison.Ordinal))
+            .Sum(static socket => Convert.ToInt64(socket[4].Split(':')[1], 16));
     }
 }
