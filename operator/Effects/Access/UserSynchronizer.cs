@@ -40,7 +40,10 @@ internal sealed class UserSynchronizer(
         foreach (var user in users)
             user.Status.Identity ??= await FindIdentityAsync(user).ConfigureAwait(false);
 
-        var declared = new DeclaredAccess(cluster, users, roles, self);
+        var members = DeclaredAccess.IsDisablingAuthentication(cluster) ? cluster.Status.Members : null;
+        var pods = await Task.WhenAll((members ?? []).Select(member => kubernetes.GetAsync<V1Pod>(member.Name, cluster.Namespace(), stop)))
+            .ConfigureAwait(false);
+        var declared = new DeclaredAccess(cluster, users, roles, self, pods.OfType<V1Pod>());
         var (passwords, rootProblem) = (new Dictionary<string, string>(), (string?)null);
         foreach (var (name, user) in declared.Users.Where(user => DeclaredAccess.UsesPassword(user.Resource)))
             passwords[name] = await ChoosePasswordAsync(user, declared.Problems).ConfigureAwait(false);

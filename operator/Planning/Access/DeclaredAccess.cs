@@ -4,6 +4,7 @@ using k8s;
 using k8s.Models;
 using Raft.Operator.Api;
 using Raft.Operator.Planning.Certificates;
+using Raft.Operator.Planning.Objects;
 using Raft.Operator.Planning.Reporting;
 using Raft.Server.Authentication;
 
@@ -16,9 +17,11 @@ internal sealed class DeclaredAccess
     private const int NameLengthMax = 64;
 
     /// <param name="self">The operator's user.</param>
-    public DeclaredAccess(RaftCluster cluster, IEnumerable<RaftUser> users, IEnumerable<RaftRole> roles, string self)
+    /// <param name="pods">The members' pods. They matter only while <see cref="IsDisablingAuthentication"/>.</param>
+    public DeclaredAccess(
+        RaftCluster cluster, IEnumerable<RaftUser> users, IEnumerable<RaftRole> roles, string self, IEnumerable<V1Pod>? pods = null)
     {
-        State = new(MustKeepAuthentication(cluster) ? null : cluster.Spec.Auth?.Enabled, [], []);
+        State = new(MustKeepAuthentication(cluster, pods ?? []) ? null : cluster.Spec.Auth?.Enabled, [], []);
         if (cluster.Spec.Auth?.RootPasswordSecretRef is not null)
             State.Roles[AccessPlanner.RootMarker] = [];
         foreach (var (name, role) in Accept(roles, role => role.Spec, reserved: AccessPlanner.Root))
@@ -53,11 +56,18 @@ internal sealed class DeclaredAccess
     /// <inheritdoc cref="RaftUserStatus.Identity"/>
     public static string IdentityOf(RaftUser user) => user.Status?.Identity ?? user.Uid().Split('-')[0];
 
-    /// <summary>Members that still run with <c>--require-auth</c> would reject their clients if authentication were disabled.</summary>
-    private static bool MustKeepAuthentication(RaftCluster cluster) =>
-        cluster is { Spec.Auth.Enabled: false, Status.Access.AuthEnabled: true } && ClientModes.IsRelaxed(cluster.Spec.Tls.ClientMode)
-        && cluster.Status.Conditions?.Any(one =>
-            one is { Type: ConditionTypes.UpToDate, Status: "True" } && one.ObservedGeneration == cluster.Generation()) != true;
+    public static bool IsDisablingAuthentication(RaftCluster cluster) =>
+        cluster is { Spec.Auth.Enabled: false, Status.Access.AuthEnabled: true };
+
+    /// <summary>
+    /// For open access, members that still run with <c>--require-auth</c> would reject their clients. For protection by certificates,
+    /// passwords protect the members that do not require certificates yet.
+    /// </summary>
+    private static bool MustKeepAuthentication(RaftCluster cluster, IEnumerable<V1Pod> pods) =>
+        IsDisablingAuthentication(cluster) && (ClientModes.IsRelaxed(cluster.Spec.Tls.ClientMode)
+            ? cluster.Status.Conditions?.Any(one =>
+                one is { Type: ConditionTypes.UpToDate, Status: "True" } && one.ObservedGeneration == cluster.Generation()) != true
+            : pods.Any(pod => pod.Spec.Containers.Any(container => container.Args?.Contains(ServerFlags.OptionalCertificates) == true)));
 
     private static string MakeUnique(string name, RaftUser user)
     {

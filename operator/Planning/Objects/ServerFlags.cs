@@ -11,6 +11,8 @@ namespace Raft.Operator.Planning.Objects;
 /// </summary>
 internal static class ServerFlags
 {
+    public const string OptionalCertificates = "--client-cert-optional=true";
+
     /// <summary>Flags that users cannot set: the operator sets them, or relies on their defaults.</summary>
     public static readonly FrozenSet<string> Reserved = FrozenSet.ToFrozenSet(
     [
@@ -53,7 +55,7 @@ internal static class ServerFlags
             yield return flag;
         if (ClientModes.IsRelaxed(cluster.Spec.Tls.ClientMode))
         {
-            yield return "--client-cert-optional=true";
+            yield return OptionalCertificates;
             yield return $"--require-auth={(cluster.Spec.Auth?.Enabled == false ? "false" : "true")}";
         }
 

@@ -57,6 +57,23 @@ public sealed class ChoosingClientModes(SampleCluster shared) : RecoveryScenario
     });
 
     [Fact]
+    public Task No_anonymous_request_succeeds_while_certificates_replace_passwords() => WithCleanupAsync(async () =>
+    {
+        await Sample.PatchAsync("""{"tls": {"clientMode": "Plaintext"}, "auth": {"enabled": true}}""");
+        await Sample.WaitUntilStableAsync(3);
+        await using var anonymous = new AnonymousClient(Kubernetes, [.. Enumerable.Repeat(Sample, 8)]);
+        await anonymous.AssertRejectedAsync(Sample);
+
+        await Sample.PatchAsync("""{"tls": {"clientMode": "Mutual"}, "auth": {"enabled": false}}""");
+        await Sample.KubectlAsync(
+            "wait", "raftcluster/sample", "--for=jsonpath={.status.access.authEnabled}=false", "--timeout=10m");
+
+        Assert.All(await Sample.Membership.PodsAsync(), pod => Assert.DoesNotContain("--require-auth=true", pod.Spec.Containers[0].Args));
+        await Sample.WaitUntilStableAsync(3);
+        await anonymous.AssertRejectedAsync(Sample);
+    });
+
+    [Fact]
     public async Task The_status_reports_a_missing_root_password_and_an_open_port()
     {
         var cluster = Track("open");

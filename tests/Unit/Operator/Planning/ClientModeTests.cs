@@ -55,4 +55,22 @@ public sealed class ClientModeTests
 
         Assert.Equal(desired, new DeclaredAccess(_cluster, [], [], "operator").State.IsEnabled);
     }
+
+    [Theory]
+    [InlineData(ClientModes.Plaintext, null)]
+    [InlineData(ClientModes.ServerOnly, null)]
+    [InlineData(ClientModes.Mutual, false)]
+    public void Certificates_replace_passwords_only_after_all_members_require_them(string lastMember, bool? desired)
+    {
+        k8s.Models.V1Pod CreatePod(string mode)
+        {
+            _cluster.Spec.Tls.ClientMode = mode;
+            return new() { Spec = new() { Containers = [new() { Args = [.. ServerFlags.Of(_cluster)] }] } };
+        }
+
+        (_cluster.Spec.Auth, _cluster.Status) = (new() { Enabled = false }, new() { Access = new() { AuthEnabled = true } });
+        var pods = new[] { lastMember, ClientModes.Mutual, ClientModes.Mutual }.Select(CreatePod).ToList();
+
+        Assert.Equal(desired, new DeclaredAccess(_cluster, [], [], "operator", pods).State.IsEnabled);
+    }
 }
