@@ -81,6 +81,14 @@ spec:
         summary: Cluster {{ $cluster }} has reached its quota.
         description: A member has exceeded its storage quota and raised the NOSPACE alarm. The cluster rejects writes that add data.
         runbook_url: {{ $runbooks }}/RaftNoSpace.md
+    - alert: RaftVolumesFull
+      expr: max by (namespace, cluster) (raft_server_room_bytes{ {{- $of -}} }) <= 0
+      for: 1m
+      labels: {severity: critical}
+      annotations:
+        summary: The volumes of cluster {{ $cluster }} are full.
+        description: A majority of the members has no space left beyond the reserve. The cluster rejects writes that add data.
+        runbook_url: {{ $runbooks }}/RaftVolumesFull.md
     - alert: RaftQuotaNearlyReached
       expr: max by (namespace, cluster) (etcd_mvcc_db_total_size_in_bytes{ {{- $of -}} } / etcd_server_quota_backend_bytes{ {{- $of -}} }) > 0.8
       for: 10m
@@ -95,7 +103,7 @@ spec:
       labels: {severity: warning}
       annotations:
         summary: The volume of {{ `{{ $labels.pod }}` }} in cluster {{ $cluster }} is nearly full.
-        description: Only {{ `{{ $value | humanizePercentage }}` }} of the volume is free. The member will exit if it fills up.
+        description: Only {{ `{{ $value | humanizePercentage }}` }} of the volume is free. Puts fail once the volumes of a majority are full.
         runbook_url: {{ $runbooks }}/RaftVolumeNearlyFull.md
     - alert: RaftSlowFsync
       expr: histogram_quantile(0.99, sum by (namespace, cluster, pod, le) (rate(etcd_disk_wal_fsync_duration_seconds_bucket{ {{- $of -}} }[5m]))) > 0.5

@@ -48,6 +48,7 @@ public sealed partial class AlertTests
             [$"raft_cluster_condition{{{OfCluster},type=\"Degraded\",status=\"False\"}} 1x200"]),
         new("RaftDataCorrupt", [$"raft_server_corrupt_alarms{{{OfMember}}} 1x200"], [$"raft_server_corrupt_alarms{{{OfMember}}} 0x200"]),
         new("RaftNoSpace", [$"raft_server_nospace_alarms{{{OfMember}}} 1x200"], [$"raft_server_nospace_alarms{{{OfMember}}} 0x200"]),
+        new("RaftVolumesFull", [$"raft_server_room_bytes{{{OfMember}}} -5x200"], [$"raft_server_room_bytes{{{OfMember}}} 5x200"]),
         new("RaftQuotaNearlyReached",
             [$"etcd_mvcc_db_total_size_in_bytes{{{OfMember}}} 90x200", $"etcd_server_quota_backend_bytes{{{OfMember}}} 100x200"],
             [$"etcd_mvcc_db_total_size_in_bytes{{{OfMember}}} 70x200", $"etcd_server_quota_backend_bytes{{{OfMember}}} 100x200"],
