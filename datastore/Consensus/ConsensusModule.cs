@@ -125,7 +125,7 @@ public sealed class ConsensusModule
         set => _raft.Health.IsStoreStuck = value;
     }
 
-    /// <summary>The number of bytes that this member can still store, apart from a reserve. Negative once it uses the reserve.</summary>
+    /// <summary>The bytes that this member can store after the applied entries, apart from a reserve. Negative once it uses that.</summary>
     public long Room
     {
         get => _raft.Health.Room;
@@ -140,9 +140,6 @@ public sealed class ConsensusModule
 
     /// <summary>Whether this or another follower gets no responses from the leader.</summary>
     public bool SuspectsLinks => _raft.Health.SuspectsLinks || _raft.Health.UnreachableLeader == Leader;
-
-    /// <summary>On a leader, the total size of the entries that are not committed yet.</summary>
-    public long UncommittedBytes => _raft.LeaderState?.UncommittedBytes ?? 0;
 
     /// <summary>Whether <see cref="TakeOutput"/> would return any work.</summary>
     public bool HasOutput =>
@@ -305,4 +302,9 @@ public sealed class ConsensusModule
 
     /// <summary>Reports that a member's host refused a connection, which indicates that the member is not running.</summary>
     public void ConnectionRefused(MemberId member) => Election.HandleConnectionRefused(_raft, member);
+
+    /// <summary>On a leader, returns the <see cref="QuorumRoom"/> that will remain once the members have applied the whole log.</summary>
+    /// <param name="getBytesAfter">Returns the space that the entries after an index will take.</param>
+    public long? PredictQuorumRoom(Func<LogIndex, long> getBytesAfter) =>
+        _raft.LeaderState is { } leader ? Diagnosis.FindRoom(_raft, leader, getBytesAfter) : null;
 }

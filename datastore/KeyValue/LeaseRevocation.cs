@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using Raft.KeyValue.Leases;
+using Raft.KeyValue.Requests;
 using Raft.Protocol.V1;
 
 namespace Raft.KeyValue;
@@ -13,15 +14,15 @@ namespace Raft.KeyValue;
 /// </remarks>
 public static class LeaseRevocation
 {
-    /// <summary>Returns the command that revokes the whole lease, or else its first batch. Reads the keys of the lease.</summary>
-    /// <param name="bytesMax">The memory that one write may use.</param>
-    /// <param name="diskBytesMax">The disk space that one write may use.</param>
-    public static Command Start(StoreView view, long lease, AuthIdentity? identity, long bytesMax, long diskBytesMax = long.MaxValue)
+    /// <summary>Returns the cost of a revocation, after changing it into its first batch if it exceeds the limits.</summary>
+    public static WriteCost Fit(StoreView view, Command revocation, WriteLimits limits)
     {
-        var command = new Command { LeaseRevoke = new() { ID = lease }, Identity = identity };
-        if (view.CheckFootprint(command, new(bytesMax, DiskBytes: diskBytesMax)) is not null)
-            command.RevocationBatch = new() { Keys = RevocationBatches.CostMax };
-        return command;
+        revocation.RevocationBatch = null;
+        if (view.Measure(revocation, limits) is var cost && cost.Check(limits) is null)
+            return cost;
+
+        revocation.RevocationBatch = new() { Keys = RevocationBatches.CostMax };
+        return WriteCost.Estimate(revocation);
     }
 
     /// <summary>Returns the next batch of a revocation that is in progress.</summary>

@@ -35,6 +35,9 @@ public enum StoreErrorKind
     /// <summary>The requested revision is compacted or in the future, or the sequence number has already been acknowledged.</summary>
     OutOfRange = 11,
 
+    /// <summary>The request has had no effect, and the client should retry it.</summary>
+    Unavailable = 14,
+
     /// <summary>The data differs between members.</summary>
     DataLoss = 15,
 

@@ -67,12 +67,6 @@ public sealed class StoreTransaction
     /// <summary>The counts of executed operations.</summary>
     public OperationCounts Operations => _operations;
 
-    /// <summary>The total size of the keys that <see cref="CompactStep"/> has deleted from the ordered store, in bytes.</summary>
-    public long CompactedKeyBytes { get; private set; }
-
-    /// <summary>The total size of the large values that <see cref="CompactStep"/> has deleted, in bytes.</summary>
-    public long CompactedValueBytes { get; private set; }
-
     /// <inheritdoc cref="Overlay.LiveGrowth"/>
     internal long LiveGrowth => _overlay.LiveGrowth;
 
@@ -152,10 +146,7 @@ public sealed class StoreTransaction
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(maxChanges);
         if (!_state.HasCompactionWork)
             return false;
-        var (next, keyBytes, valueBytes) = Compaction.Step(_overlay, _state, maxChanges, shouldStop);
-        _state = _state with { NextCompaction = next };
-        CompactedKeyBytes += keyBytes;
-        CompactedValueBytes += valueBytes;
+        _state = _state with { NextCompaction = Compaction.Step(_overlay, _state, maxChanges, shouldStop) };
         return _state.HasCompactionWork;
     }
 

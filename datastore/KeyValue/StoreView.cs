@@ -42,6 +42,8 @@ public sealed class StoreView : IDisposable
     /// <summary>Whether a CORRUPT alarm is active. The store then rejects all writes.</summary>
     public bool IsCorrupt => State.Alarms.HasFlag(ActiveAlarms.Corrupt);
 
+    public bool HasNoSpaceAlarm => State.Alarms.HasFlag(ActiveAlarms.NoSpace);
+
     /// <summary>Whether <see cref="StoreTransaction.ConvertStep"/> has work to do.</summary>
     public bool IsConverting => Reader.TryGet(KeyLayout.Conversion.Span, out _);
 
@@ -82,7 +84,7 @@ public sealed class StoreView : IDisposable
             throw new ArgumentException("The transaction contains writes.", nameof(request));
         var metered = new MeteredReader(Reader, read);
         return RequestValidator.ValidateOperations(request, int.MaxValue) is { } invalid ? invalid
-            : State.Auth.IsEnabled && new RequestAccess(Auth, identity, Reader).Check(request) is { } denied ? denied
+            : ChecksAccess(identity) && new RequestAccess(Auth, identity, Reader).Check(request) is { } denied ? denied
             : TransactionExecutor.ReadOnly(metered, State, read, CreateCounter(metered)).Run(request);
     }
 
@@ -105,11 +107,14 @@ public sealed class StoreView : IDisposable
 
     /// <summary>Checks the permissions of the command's caller.</summary>
     public StoreError? CheckAccess(Command command) =>
-        State.Auth.IsEnabled ? new RequestAccess(Auth, command.Identity, Reader).Check(command) : null;
+        ChecksAccess(command.Identity) ? new RequestAccess(Auth, command.Identity, Reader).Check(command) : null;
 
-    /// <summary>Rejects a write that exceeds the limits. Check permissions first, because the result reveals the size of a range.</summary>
-    public StoreError? CheckFootprint(Command command, WriteLimits limits) =>
-        WriteFootprint.Check(command, Reader, State, limits, IsConverting ? null : Summary);
+    /// <summary>Measures a write, until it exceeds a limit. Check permissions first, because the result reveals sizes.</summary>
+    public WriteCost Measure(Command command, WriteLimits limits) =>
+        WriteFootprint.Measure(command, Reader, State, limits, IsConverting ? null : Summary);
+
+    /// <summary>Returns the error for a write that exceeds the limits, or null.</summary>
+    public StoreError? CheckFootprint(Command command, WriteLimits limits) => Measure(command, limits).Check(limits);
 
     /// <inheritdoc cref="WriteFootprint.IsExpensive"/>
     public bool IsExpensive(Command command) => WriteFootprint.IsExpensive(command, Reader, State, WriteLimits.Cheap);
@@ -207,7 +212,9 @@ public sealed class StoreView : IDisposable
     /// <summary>Validates a range request and checks the caller's read permission.</summary>
     internal StoreError? Check(RangeRequest request, AuthIdentity? identity) =>
         RequestValidator.Validate(request)
-        ?? (State.Auth.IsEnabled ? Auth.CheckRead(identity, request.Key, request.RangeEnd) : null);
+        ?? (ChecksAccess(identity) ? Auth.CheckRead(identity, request.Key, request.RangeEnd) : null);
+
+    private bool ChecksAccess(AuthIdentity? identity) => State.Auth.IsEnabled || identity is not null;
 
     private RangeCounter? CreateCounter(MeteredReader reader) =>
         _committed is { Summary: { } summary, Counts: { } pages } ? new RangeCounter(reader, summary, pages) : null;

@@ -76,13 +76,14 @@ internal sealed class EventLoop
 
         _intake = new RequestIntake(options, Inbox, Membership);
         Transfers = new LeadershipTransfers(options, Consensus, _clock, Inbox, _intake);
+        Space = new SpaceGate(options, Consensus, Store);
         Proposals = new Proposals(
-            options, Consensus, ports.Forwarder, Inbox, _intake, Membership.Directory, _proposalQueue, Transfers.TransferBeforeRemoval,
+            options, Consensus, ports, Inbox, _intake, Membership.Directory, _proposalQueue, Space, Transfers.TransferBeforeRemoval,
             () => ClusterVersion);
         Reads = new ReadBarrier(options, Consensus, ports.Forwarder, Inbox, _intake);
         _leaderProbe = new LeaderProbe(options.Consensus, Consensus, ports.Forwarder);
         Versions = new VersionAgreement(options, ports.Forwarder, Membership, Reads, Proposals, () => ClusterVersion);
-        _leaseExpiry = new LeaseExpiry(options, Consensus, Store, _clock, ports, Inbox, _halt);
+        _leaseExpiry = new LeaseExpiry(options, Consensus, Store, _clock, ports, Inbox, _halt, Space);
         Leases = new LeaseRequests(options, ports.Forwarder, Inbox, Reads, _leaseExpiry, _halt);
         CommitBatching = new CommitBatching(Consensus, ports.Wake);
         HistoryCompaction = new HistoryCompaction(options, Store, Inbox, _applyQueue, _halt);
@@ -102,7 +103,7 @@ internal sealed class EventLoop
 
         Membership.HandleChange();
         ReportVersion();
-        Proposals.Space.Publish();
+        Space.Publish();
         _status = CreateStatus();
     }
 
@@ -116,6 +117,8 @@ internal sealed class EventLoop
     public WatchHub Watches { get; }
 
     public MembershipView Membership { get; }
+
+    public SpaceGate Space { get; }
 
     public Proposals Proposals { get; }
 
@@ -202,7 +205,6 @@ internal sealed class EventLoop
             SpareLog.HandleSnapshot(snapshot.Last.Index);
         }
 
-
         if (output.PersistSequence > 0)
         {
             CommitBatching.CountWrite();
@@ -233,7 +235,7 @@ internal sealed class EventLoop
         }
 
         ReportVersion();
-        Proposals.Space.Publish();
+        Space.Publish();
         Transfers.Advance();
         if (_drain is var (call, deadline) && (_intake.Limiter.PendingRequests == 0 || _clock.Now >= deadline))
         {
@@ -261,15 +263,15 @@ internal sealed class EventLoop
             Consensus.Receiving(new MemberId(sender));
         Consensus.IsStoreStuck = !Interlocked.Exchange(ref _hasStoreAdvanced, false) && _applyQueue.IsStalled;
         Consensus.Tick();
-        Proposals.Space.Tick();
+        Space.Tick();
         // Timeouts detect a lack of progress. A large write takes as long as its data requires, and others wait for it.
         if (!_applyQueue.HasExpensiveCommand && _intake.Tick(Consensus.Term))
             _proposalQueue.RemoveCompleted();
         Reads.Tick();
         Proposals.RetryHeld();
         _leaseExpiry.UpdateRole(_applier.Record.Last);
-        if (!_intake.IsClosed && !Proposals.Space.DelaysDeletes)
-            _leaseExpiry.Tick(_applier.Record.Last, Proposals.Space.DeletedBytesMax);
+        if (!_intake.IsClosed)
+            _leaseExpiry.Tick(_applier.Record.Last);
     }
 
     /// <inheritdoc cref="Node.Receiving"/>
@@ -280,7 +282,7 @@ internal sealed class EventLoop
 
     public void HandleSpace(SpaceReport space)
     {
-        Consensus.Room = space.RoomBytes;
+        Space.HandleReport(space);
         SpareLog.Trim(space);
     }
 
@@ -330,6 +332,7 @@ internal sealed class EventLoop
         if (batch.HasForwardedProposal)
             CommitBatching.SendNow();
         _leaseExpiry.Apply(batch.LeaseChanges);
+        Space.HandleApplied();
         Consensus.Applied(batch.Entries[^1].Id.Index);
         if (batch.MembersChanged)
         {

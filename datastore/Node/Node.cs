@@ -2,6 +2,7 @@
 
 using Raft.Consensus;
 using Raft.KeyValue;
+using Raft.KeyValue.Requests;
 using Raft.Node.Inputs;
 using Raft.Node.Leases;
 using Raft.Node.Ports;
@@ -68,10 +69,10 @@ public sealed class Node
     public uint ClusterVersion => _loop.ClusterVersion;
 
     /// <inheritdoc cref="SpaceGate.IsFull"/>
-    public bool AreVolumesFull => _loop.Proposals.Space.IsFull;
+    public bool AreVolumesFull => _loop.Space.IsFull;
 
-    /// <inheritdoc cref="SpaceGate.DeletedBytesMax"/>
-    public long DeletedBytesMax => _loop.Proposals.Space.DeletedBytesMax;
+    /// <inheritdoc cref="SpaceGate.StoredBytesMax"/>
+    public long StoredBytesMax => _loop.Space.StoredBytesMax;
 
     public bool IsRemoved(MemberId member) => _loop.Membership.IsRemoved(member);
 
@@ -147,8 +148,11 @@ public sealed class Node
     // ---- Client requests ----
 
     /// <summary>Replicates and applies a command. The result may be a state machine error.</summary>
+    /// <param name="cost">The measured cost. Without it, the leader counts an estimate for its own commands.</param>
+    /// <param name="caller">If it leaves before the command has left this member or entered the log, the command is dropped.</param>
     /// <exception cref="RequestRejectedException">The command was rejected or timed out.</exception>
-    public Task<CommandResult> ProposeAsync(Command command) => _loop.Proposals.ProposeAsync(command);
+    public Task<CommandResult> ProposeAsync(Command command, WriteCost? cost = null, ICaller? caller = null) =>
+        _loop.Proposals.ProposeAsync(command, cost, caller);
 
     /// <summary>
     /// Completes when this member has applied all writes that were acknowledged before the call. A subsequent read is linearizable.

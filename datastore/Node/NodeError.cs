@@ -42,6 +42,9 @@ public sealed record NodeError(NodeErrorKind Kind, string Message)
     /// <summary>The connection to the leader was lost. The request may have taken effect.</summary>
     public static readonly NodeError ConnectionLost = Unavailable("request timed out, possibly due to connection lost");
 
+    /// <summary>The request was dropped, because its caller had left.</summary>
+    public static readonly NodeError Abandoned = new(NodeErrorKind.Unavailable, "raftserver: the client has stopped waiting");
+
     /// <summary>The member is shutting down or has been removed.</summary>
     public static readonly NodeError Stopped = Unavailable("server stopped");
 

@@ -102,9 +102,6 @@ public sealed record NodeOptions
     /// <summary>How long the spare log keeps entries that no member is known to need, in milliseconds.</summary>
     public long LogRetentionMs { get; init; } = 3_600_000;
 
-    /// <summary>The size of the spare log that is kept even for a small store, in bytes. It covers a restart of the archiver.</summary>
-    public long SpareLogBytesMin { get; init; } = 256L * 1024 * 1024;
-
     // ---- Membership ----
 
     /// <summary>Maximum number of learners. The default matches etcd.</summary>

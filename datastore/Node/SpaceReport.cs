@@ -2,8 +2,9 @@
 
 namespace Raft.Node;
 
-/// <summary>A measurement of a member's volume, in bytes. The spare log counts as free, because it gives way to everything else.</summary>
-/// <param name="RoomBytes">What the member can still store, apart from the reserve.</param>
-/// <param name="StoreBytes">The size of the store, and thus of a snapshot.</param>
-/// <param name="SlackBytes">The free space beyond what the store needs for efficient merges.</param>
-public readonly record struct SpaceReport(long RoomBytes, long StoreBytes = 0, long SlackBytes = 0);
+/// <summary>The space on a volume, in bytes. The spare log counts as free, because it gives way to everything else.</summary>
+/// <param name="RoomBytes">The size that the member can still store, apart from the reserve.</param>
+/// <param name="WrittenBytes">The value of <see cref="Serving.ConcurrentStore.WrittenBytes"/> before the volume was measured.</param>
+/// <param name="SpareLogBytes">The size up to which the spare log is useful.</param>
+/// <param name="HeldLogBytes">The size up to which a member that is catching up may hold it.</param>
+public readonly record struct SpaceReport(long RoomBytes, long WrittenBytes = 0, long SpareLogBytes = 0, long HeldLogBytes = 0);

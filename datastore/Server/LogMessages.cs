@@ -55,6 +55,9 @@ internal static partial class LogMessages
         + "history, or enlarge the volume")]
     public static partial void VolumeFull(this ILogger logger, long reserve);
 
+    [LoggerMessage(108, LogLevel.Error, "The volume has no space left, so this member waits. Enlarge it, or free space on it. {Cause}")]
+    public static partial void WaitingForSpace(this ILogger logger, string cause);
+
     [LoggerMessage(
         85, LogLevel.Warning, "The defragmentation may not have reclaimed all space, because a backup or a long read was in progress")]
     public static partial void DefragmentationIncomplete(this ILogger logger);

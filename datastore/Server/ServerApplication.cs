@@ -90,9 +90,8 @@ internal static class ServerApplication
             return new ReadScheduler(
                 responses, TimeProvider.System, options.Memory.Scans, () => host.Running?.Node.Status.Consensus.Commit.Value ?? 0);
         });
-        services.AddSingleton<WriteAdmission>();
-        services.AddSingleton<WritePacer>();
-        services.AddSingleton<WriteWindow>();
+        services.AddSingleton<WriteMeter>();
+        services.AddSingleton<WriteGate>();
         services.AddSingleton<LoadTable>();
         services.AddSingleton<CallAccounting>();
         services.AddSingleton<WatchScheduler>();

@@ -29,6 +29,9 @@ public sealed class ConcurrentStore : IDisposable
     private volatile LiveSize _live;
     private AuthState _auth;
     private TaskCompletionSource _authChange = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private QuotaSet _quotas;
+    private TaskCompletionSource _quotaChange = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private long _writtenBytes;
 
     /// <summary>
     /// The commit count, used to detect stale views. A view opened before the last commit must not be shared with new readers.
@@ -49,7 +52,7 @@ public sealed class ConcurrentStore : IDisposable
         _ordered = ordered;
         _cache = new VersionCache(cacheBytes);
         _store = new KeyValueStore(ordered, SessionLimits.Default, _cache);
-        _auth = _store.Auth;
+        (_auth, _quotas) = (_store.Auth, _store.Quotas);
         _summaries = new KeySummaries(Revision, OpenView, RetireView);
         _live = new LiveSize(OpenView);
     }
@@ -70,7 +73,10 @@ public sealed class ConcurrentStore : IDisposable
     public AuthState Auth => Volatile.Read(ref _auth);
 
     /// <summary>The current limits of the quotas.</summary>
-    public QuotaSet Quotas => _store.Quotas;
+    public QuotaSet Quotas => Volatile.Read(ref _quotas);
+
+    /// <summary>Completes when <see cref="Quotas"/> changes next.</summary>
+    public Task NextQuotaChange => Volatile.Read(ref _quotaChange).Task;
 
     /// <summary>Completes when <see cref="Auth"/> changes next.</summary>
     public Task NextAuthChange => Volatile.Read(ref _authChange).Task;
@@ -87,8 +93,8 @@ public sealed class ConcurrentStore : IDisposable
     /// <summary>The size in use. <see cref="Reload"/> replaces the object.</summary>
     public LiveSize Live => _live;
 
-    /// <summary>The disk space that puts and deletes have used, for enforcing the quota.</summary>
-    public GrowthCounters Growth { get; } = new();
+    /// <summary>The disk space that commits have taken since startup, whether or not it has been reclaimed.</summary>
+    public long WrittenBytes => Volatile.Read(ref _writtenBytes);
 
     /// <inheritdoc cref="KeyValueStore.Begin"/>
     public StoreTransaction Begin() => _store.Begin();
@@ -96,7 +102,6 @@ public sealed class ConcurrentStore : IDisposable
     /// <summary>Writes all of the transaction's changes atomically. The changes are visible to all views opened afterwards.</summary>
     public void Commit(StoreTransaction transaction)
     {
-        Growth.Add(transaction);
         var (growth, obsoleteBytes) = (transaction.LiveGrowth, transaction.ObsoleteBytes);
         lock (_live.Gate)
         {
@@ -108,6 +113,7 @@ public sealed class ConcurrentStore : IDisposable
             }
 
             _live.Add(growth, obsoleteBytes);
+            Volatile.Write(ref _writtenBytes, _writtenBytes + Math.Max(0, growth + obsoleteBytes));
         }
 
         for (var i = 0; i < transaction.TokenChanges.Count; i++)
@@ -160,6 +166,8 @@ public sealed class ConcurrentStore : IDisposable
         if (Interlocked.Exchange(ref _auth, _store.Auth) != _store.Auth)
             Interlocked.Exchange(ref _authChange, new(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
         RetireView();
+        if (Interlocked.Exchange(ref _quotas, _store.Quotas) != _store.Quotas)
+            Interlocked.Exchange(ref _quotaChange, new(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
     }
 
     private void RetireView()

@@ -61,8 +61,8 @@ public class SimulationTests
     /// If you intentionally change the behaviour of the members or the simulator, update the hashes. A refactoring must not change them.
     /// </summary>
     [Theory]
-    [InlineData(1, 0x6ff7966a952b3a73UL)]
-    [InlineData(2, 0x7f9f859ceefd7d74UL)]
+    [InlineData(1, 0x868d30df77973829UL)]
+    [InlineData(2, 0xe9315cbbb74d7e72UL)]
     public void A_seed_gives_the_same_run_on_every_machine(ulong seed, ulong hash)
     {
         var simulator = new Simulator(seed);

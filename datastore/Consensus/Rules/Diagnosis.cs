@@ -131,16 +131,21 @@ internal static class Diagnosis
             raft.Health.CannotReplicateTicks = CannotReplicateTimeouts * raft.Options.ElectionTicks;
     }
 
+    public static void MeasureRoom(RaftState raft, LeaderState leader) => raft.Health.QuorumRoom = FindRoom(raft, leader, static _ => 0);
+
     /// <summary>
     /// Finds the room that a quorum of the active voters has. Until a member has reported, it is assumed to be like this one, unless it
     /// cannot report: a full leader must not stop members of an earlier version.
     /// </summary>
-    public static void MeasureRoom(RaftState raft, LeaderState leader)
+    /// <param name="getBytesAfter">Returns the space that the entries after an index will take.</param>
+    public static long FindRoom(RaftState raft, LeaderState leader, Func<LogIndex, long> getBytesAfter)
     {
-        var assumed = raft.ReportsHealth ? raft.Health.Room : long.MaxValue;
-        raft.Health.QuorumRoom = leader.Members
+        var own = raft.Health.Room - getBytesAfter(raft.LastApplied);
+        return leader.Members
             .Where(member => member.IsVoter && (member.Id == raft.Id || member.IsActive))
-            .Select(member => member.Id == raft.Id ? raft.Health.Room : member.Health?.Room ?? assumed)
+            .Select(member => member.Id == raft.Id ? own
+                : member.Health is { } report ? report.Room - getBytesAfter(report.Applied)
+                : raft.ReportsHealth ? own : long.MaxValue)
             .OrderDescending()
             .Take(raft.Rules.QuorumSize(raft.Configuration.Voters.Count))
             .LastOrDefault(long.MaxValue);

@@ -7,6 +7,10 @@ namespace Raft.KeyValue.Auth;
 /// </summary>
 public static class AuthError
 {
+    /// <summary>The code makes clients retry. After etcd's "authentication is not enabled", they would omit the login.</summary>
+    public static readonly StoreError Closed = new(
+        StoreErrorKind.Unavailable, "raftserver: until authentication is on, this member serves only clients with a certificate");
+
     public static readonly StoreError NotEnabled = Precondition("authentication is not enabled");
 
     /// <summary>The user name or the password is wrong.</summary>

@@ -63,7 +63,7 @@ public sealed class AuthState
     public StoreError? CheckRead(AuthIdentity? identity, ByteString key, ByteString rangeEnd)
     {
         if (!IsEnabled)
-            return null;
+            return CheckWhileOff(identity);
         var error = Authorize(identity, out var access);
         return error ?? (access!.IsRoot || access.Readable.Contains(key, rangeEnd) ? null : AuthError.PermissionDenied);
     }
@@ -75,7 +75,7 @@ public sealed class AuthState
     public StoreError? CheckWrite(AuthIdentity? identity, ByteString key, ByteString rangeEnd)
     {
         if (!IsEnabled)
-            return null;
+            return CheckWhileOff(identity);
         var error = Authorize(identity, out var access);
         return error ?? (access!.IsRoot || access.Writable.Contains(key, rangeEnd) ? null : AuthError.PermissionDenied);
     }
@@ -84,14 +84,14 @@ public sealed class AuthState
     /// Checks whether the caller has the root role. Returns the error, or null. As in etcd, the auth revision is not checked.
     /// </summary>
     public StoreError? CheckRoot(AuthIdentity? identity) =>
-        !IsEnabled ? null
+        !IsEnabled ? CheckWhileOff(identity)
         : identity is null || identity.User.Length == 0 ? AuthError.UserEmpty
         : FindAccess(identity.User) is { IsRoot: true } ? null
         : AuthError.PermissionDenied;
 
     /// <summary>Checks whether the caller is an existing user. Returns the error, or null.</summary>
     public StoreError? CheckUser(AuthIdentity? identity) =>
-        !IsEnabled ? null
+        !IsEnabled ? CheckWhileOff(identity)
         : identity is null || identity.User.Length == 0 ? AuthError.UserEmpty
         : UserRecords.ContainsKey(identity.User) ? null
         : AuthError.PermissionDenied;
@@ -116,6 +116,8 @@ public sealed class AuthState
 
         return new AuthState(version, users.ToImmutable(), roles.ToImmutable(), AuthSize.Of(users.Values, roles.Values));
     }
+
+    private static StoreError? CheckWhileOff(AuthIdentity? identity) => identity is { NeedsAuthentication: true } ? AuthError.Closed : null;
 
     private static ImmutableSortedDictionary<string, T>.Builder CreateBuilder<T>() =>
         ImmutableSortedDictionary.CreateBuilder<string, T>(StringComparer.Ordinal);

@@ -26,14 +26,39 @@ public static class RequestShape
     public static bool MayPut(TxnRequest request) =>
         !All(request, static op => op.RequestCase is not RequestOneofCase.RequestPut);
 
+    /// <summary>Whether the command is rejected when there is no space. Deletes are not, because they lead to free space.</summary>
+    public static bool AddsData(Command command) =>
+        command is { Put: not null } or { LeaseGrant: not null } || (command.Txn is { } txn && MayPut(txn));
+
+    /// <summary>Whether the command writes keys or leases. The other commands administer the cluster, and are small.</summary>
+    public static bool WritesData(Command command) => command.OperationCase is
+        Command.OperationOneofCase.Put or Command.OperationOneofCase.DeleteRange or Command.OperationOneofCase.Txn
+        or Command.OperationOneofCase.LeaseGrant or Command.OperationOneofCase.LeaseRevoke;
+
     /// <summary>Whether the command accesses at most a few single keys, as most commands do. It is then never measured.</summary>
     public static bool TouchesFewKeys(Command command) => command.Txn is { } txn
         ? TouchesAtMost(txn, FewKeys)
-        : command is { LeaseRevoke: null, DeleteRange: null or { RangeEnd.IsEmpty: true } };
+        : command is { LeaseRevoke: null, Put: not { IgnoreValue: true }, DeleteRange: null or { RangeEnd.IsEmpty: true } };
 
     /// <summary>Returns the puts, ranges and deletes of both branches at all nesting levels.</summary>
     public static IEnumerable<RequestOp> Operations(TxnRequest request) =>
         request.Success.Concat(request.Failure).SelectMany(static op => op.RequestTxn is { } nested ? Operations(nested) : [op]);
+
+    /// <summary>Counts the <see cref="Operations"/> without allocating.</summary>
+    internal static int CountOperations(TxnRequest request) => Count(request.Success) + Count(request.Failure);
+
+    /// <summary>Whether every operation satisfies the predicate, including the operations in nested transactions.</summary>
+    internal static bool All(TxnRequest request, Func<RequestOp, bool> property) =>
+        request.Success.Concat(request.Failure).All(op =>
+            op.RequestCase == RequestOneofCase.RequestTxn ? All(op.RequestTxn, property) : property(op));
+
+    private static int Count(RepeatedField<RequestOp> operations)
+    {
+        var count = 0;
+        for (var i = 0; i < operations.Count; i++)
+            count += operations[i].RequestTxn is { } nested ? CountOperations(nested) : 1;
+        return count;
+    }
 
     /// <summary>
     /// Whether the transaction accesses only this many single keys, and neither reads historical revisions nor copies values with
@@ -72,9 +97,4 @@ public static class RequestShape
 
         return true;
     }
-
-    /// <summary>Whether every operation satisfies the predicate, including the operations in nested transactions.</summary>
-    private static bool All(TxnRequest request, Func<RequestOp, bool> property) =>
-        request.Success.Concat(request.Failure).All(op =>
-            op.RequestCase == RequestOneofCase.RequestTxn ? All(op.RequestTxn, property) : property(op));
 }

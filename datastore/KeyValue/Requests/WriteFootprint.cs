@@ -28,15 +28,13 @@ public sealed class WriteFootprint
     /// <summary>The memory for the table entries and the event of one pair, in bytes.</summary>
     private const int OverheadBytes = 600;
 
-    /// <summary>The disk space for the metadata of a deleted pair's three records, in bytes.</summary>
-    private const int DiskOverheadBytes = 80;
-
     private readonly IStateReader _reader;
     private readonly StoreState _state;
     private readonly WriteLimits _limits;
     private readonly KeySummary? _summary;
     private (long Bytes, long Keys) _total;
     private long _diskBytes;
+    private Dictionary<ByteString, int>? _keptValues;
 
     private WriteFootprint(IStateReader reader, StoreState state, WriteLimits limits, KeySummary? summary) =>
         (_reader, _state, _limits, _summary) = (reader, state, limits, summary is { IsComplete: true } ? summary : null);
@@ -44,30 +42,29 @@ public sealed class WriteFootprint
     /// <summary>A compared value does not stay in memory, but loading it takes time, which <see cref="IsExpensive"/> has to see.</summary>
     private bool LoadsComparedValues { get; init; }
 
+    /// <summary>Whether only the disk space is of interest, for which the reads of a transaction do not matter.</summary>
+    private bool SkipsReads => _limits is { Bytes: long.MaxValue, Keys: null };
+
     private bool IsExceeded => _total.Bytes > _limits.Bytes || _total.Keys > _limits.Keys || _diskBytes > _limits.DiskBytes;
 
     /// <summary>Whether the write is within the limits even if all pairs that it can hold have the maximum size.</summary>
     public static bool AlwaysFits(Command command, WriteLimits limits, int pairBytesMax) =>
-        limits.Keys is null && command.Txn is { } txn && limits.Bytes / Copies / pairBytesMax >= RequestShape.Operations(txn).Sum(
-            operation => operation switch
+        command.Put is not null || (limits.Keys is null && command.Txn is { } txn
+            && limits.Bytes / Copies / pairBytesMax >= RequestShape.Operations(txn).Sum(operation => operation switch
             {
                 { RequestPut: { } put } => (put.IgnoreValue ? 2 : 1) + (put.PrevKv ? limits.ResponseFactor : 0),
                 { RequestDeleteRange: { RangeEnd.IsEmpty: true } delete } => 1 + (delete.PrevKv ? limits.ResponseFactor : 0),
                 { RequestRange: { } range } when range.RangeEnd.IsEmpty || RangeQuery.KeepsOnlyFirst(range) => limits.ResponseFactor,
                 { RequestRange: { } range } => (double)RangeQuery.GetPairsMax(range) * limits.ResponseFactor,
                 _ => double.PositiveInfinity,
-            });
+            }));
 
     /// <param name="summary">Must be null during a conversion, because it does not show which large values have been moved.</param>
-    internal static StoreError? Check(
-        Command command, IStateReader reader, StoreState state, WriteLimits limits, KeySummary? summary = null)
+    internal static WriteCost Measure(Command command, IStateReader reader, StoreState state, WriteLimits limits, KeySummary? summary)
     {
         var footprint = new WriteFootprint(reader, state, limits, summary);
         footprint.Add(command);
-        return footprint._total.Keys > limits.Keys ? StoreError.TooManyKeys(limits.Keys.Value)
-            : footprint._diskBytes > limits.DiskBytes ? StoreError.DeleteTooLarge(limits.DiskBytes)
-            : footprint.IsExceeded ? StoreError.WriteTooLarge(limits.Bytes)
-            : null;
+        return new(command.CalculateSize(), footprint._diskBytes, footprint._total.Bytes, footprint._total.Keys, footprint._keptValues);
     }
 
     /// <summary>
@@ -93,7 +90,11 @@ public sealed class WriteFootprint
 
     private void Add(Command command)
     {
-        if (command.DeleteRange is { } delete)
+        if (command.Put is { } put)
+        {
+            AddReplaced(put.Key, ByteString.Empty, put.PrevKv, isRewritten: put.IgnoreValue);
+        }
+        else if (command.DeleteRange is { } delete)
         {
             AddReplaced(delete.Key, delete.RangeEnd, delete.PrevKv);
         }
@@ -103,7 +104,7 @@ public sealed class WriteFootprint
             _total.Bytes = (long)Copies * _limits.ResponseFactor * txn.CalculateSize() * Math.Max(0, RangeOverlap.OfReads(txn) - 1);
             Add(txn);
         }
-        else if (command.LeaseRevoke is { } revoke && !FitsWithAnyValues(revoke.ID))
+        else if (command.LeaseRevoke is { } revoke && !TryAddWithAnyValues(revoke.ID))
         {
             foreach (var key in LeaseTable.Keys(_reader, revoke.ID).TakeWhile(_ => !IsExceeded))
                 AddReplaced(UnsafeByteOperations.UnsafeWrap(key), ByteString.Empty, isReturned: false);
@@ -111,7 +112,7 @@ public sealed class WriteFootprint
     }
 
     /// <summary>Saves a lookup for each key of a lease. In format 5, only small values count, so their maximum size is a bound.</summary>
-    private bool FitsWithAnyValues(long lease)
+    private bool TryAddWithAnyValues(long lease)
     {
         if (_summary is null || !_state.SeparatesValues)
             return false;
@@ -119,13 +120,15 @@ public sealed class WriteFootprint
         var bound = new WriteFootprint(_reader, _state, _limits, _summary);
         foreach (var key in LeaseTable.Keys(_reader, lease).TakeWhile(_ => !bound.IsExceeded))
             bound.AddReplaced(RangeTotals.Of(key.Length, StoredPair.InlineBytesMax), wholeCopies: 0);
+        if (!bound.IsExceeded)
+            (_total, _diskBytes) = (bound._total, bound._diskBytes);
         return !bound.IsExceeded;
     }
 
     /// <summary>Adds the larger branch, because pending writes can still change the result of the comparisons.</summary>
     private void Add(TxnRequest request)
     {
-        foreach (var compare in request.Compare)
+        foreach (var compare in request.Compare.Where(_ => !SkipsReads))
         {
             var isTimed = compare.Target == Compare.Types.CompareTarget.Value && LoadsComparedValues;
             AddPairs(compare.Key, compare.RangeEnd, _state.Revision, isTimed ? long.MaxValue : 0, pair =>
@@ -149,7 +152,7 @@ public sealed class WriteFootprint
                 AddReplaced(put.Key, ByteString.Empty, put.PrevKv, isRewritten: put.IgnoreValue);
             else if (operation.RequestDeleteRange is { } delete)
                 AddReplaced(delete.Key, delete.RangeEnd, delete.PrevKv);
-            else if (operation.RequestRange is { } range)
+            else if (operation.RequestRange is { } range && !SkipsReads)
                 AddReturned(range);
             else if (operation.RequestTxn is { } nested)
                 Add(nested);
@@ -162,7 +165,15 @@ public sealed class WriteFootprint
         if (_summary is null || end.IsEmpty)
         {
             AddPairs(key, end, _state.Revision, long.MaxValue, pair =>
-                CountReplaced(RangeTotals.Of(pair), pair.IsReference ? 0 : pair.ValueLength, wholeCopies));
+            {
+                if (isRewritten)
+                {
+                    (_keptValues ??= [])[key] = pair.ValueLength;
+                    _diskBytes += pair.ValueLength;
+                }
+
+                return CountReplaced(RangeTotals.Of(pair), pair.IsReference ? 0 : pair.ValueLength, wholeCopies);
+            });
         }
         else if (!IsExceeded)
         {
@@ -179,7 +190,7 @@ public sealed class WriteFootprint
     /// <summary>Adds the disk space, and returns the memory.</summary>
     private long CountReplaced(RangeTotals pairs, long inlineBytes, int wholeCopies)
     {
-        _diskBytes += (DiskOverheadBytes * pairs.Keys) + (KeyRepetitions * pairs.KeyBytes) + inlineBytes;
+        _diskBytes += (WriteCost.PairOverheadBytes * pairs.Keys) + (KeyRepetitions * pairs.KeyBytes) + inlineBytes;
         return SizeOf(pairs, inlineBytes) + (Copies * KeyRepetitions * pairs.KeyBytes) + (wholeCopies * SizeOf(pairs, pairs.ValueBytes));
     }
 

@@ -6,7 +6,7 @@ namespace Raft.KeyValue.Requests;
 /// <param name="Bytes">The memory that the write may use.</param>
 /// <param name="Keys">The number of live keys that the write may read, replace or delete, or null for any number.</param>
 /// <param name="ResponseFactor">The memory that the response needs, relative to a gRPC response.</param>
-/// <param name="DiskBytes">The disk space for the copies of replaced and deleted pairs in the history, and for tombstones.</param>
+/// <param name="DiskBytes">The limit for <see cref="WriteCost.StoredBytes"/>.</param>
 public readonly record struct WriteLimits(long Bytes, int? Keys = null, int ResponseFactor = 1, long DiskBytes = long.MaxValue)
 {
     /// <summary>A write within these limits takes a few milliseconds. Larger ones are expensive.</summary>

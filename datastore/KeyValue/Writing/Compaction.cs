@@ -19,27 +19,23 @@ internal static class Compaction
     /// <summary>A step ends once it has read this many bytes of changes. Other writes wait while a step reads the changes.</summary>
     private const int StepBytes = 4 * 1024 * 1024;
 
-    /// <summary>
-    /// Processes up to the given number of changes. Returns the position of the next unprocessed change and the size of the deleted
-    /// keys and large values.
-    /// </summary>
-    public static (ChangePosition Next, long KeyBytes, long ValueBytes) Step(
-        Overlay overlay, StoreState state, int maxChanges, Func<bool>? shouldStop)
+    /// <summary>Processes up to the given number of changes. Returns the position of the next unprocessed change.</summary>
+    public static ChangePosition Step(Overlay overlay, StoreState state, int maxChanges, Func<bool>? shouldStop)
     {
-        var obsolete = new List<(byte[] Key, long ValueBytes)>();
+        var obsolete = new List<byte[]>();
         var stripped = new List<(byte[] Key, byte[] Record)>();
         var before = overlay.LiveGrowth;
         var next = FindObsolete(overlay, state, maxChanges, shouldStop, obsolete, stripped);
         overlay.ObsoleteBytes += before - overlay.LiveGrowth;
         foreach (var (key, record) in stripped)
             overlay.Put(key, record);
-        foreach (var (key, _) in obsolete)
+        foreach (var key in obsolete)
             overlay.Delete(key);
-        return (next, obsolete.Sum(static one => (long)one.Key.Length), obsolete.Sum(static one => one.ValueBytes));
+        return next;
     }
 
     private static ChangePosition FindObsolete(
-        Overlay overlay, StoreState state, int maxChanges, Func<bool>? shouldStop, List<(byte[] Key, long ValueBytes)> obsolete,
+        Overlay overlay, StoreState state, int maxChanges, Func<bool>? shouldStop, List<byte[]> obsolete,
         List<(byte[] Key, byte[] Record)> stripped)
     {
         using var cursor = overlay.OpenCursor(KeyLayout.ChangeKey(state.CompactionEnd));
@@ -59,7 +55,7 @@ internal static class Compaction
             var change = new StoredChange(cursor.Value);
             var replaced = change.Replaced.IsEmpty ? default : new StoredPair(StoredVersion.PairOf(change.Replaced));
             if (replaced.IsReference && replaced.ModRevision < state.CompactedRevision)
-                obsolete.Add((KeyLayout.ValueKey(replaced.ValuePosition), replaced.ValueLength));
+                obsolete.Add(KeyLayout.ValueKey(replaced.ValuePosition));
             if (position.Main == state.CompactedRevision)
             {
                 if (!change.Replaced.IsEmpty && replaced.ModRevision < state.CompactedRevision)
@@ -74,13 +70,13 @@ internal static class Compaction
             overlay.LiveGrowth -= RecordSize.OfChange(change);
             if (change.IsDelete && FindTombstone(overlay, change.Key, position) is { } tombstone)
             {
-                obsolete.Add((tombstone.Key, 0));
+                obsolete.Add(tombstone.Key);
                 overlay.LiveGrowth -= tombstone.Bytes;
             }
 
             if (change.IsIndexed)
-                obsolete.Add((KeyLayout.IndexKey(change.Key, position), 0));
-            obsolete.Add((cursor.Key.ToArray(), 0));
+                obsolete.Add(KeyLayout.IndexKey(change.Key, position));
+            obsolete.Add(cursor.Key.ToArray());
         }
 
         return state.CompactionEnd;

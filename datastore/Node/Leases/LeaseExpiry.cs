@@ -5,8 +5,10 @@ using Raft.Consensus;
 using Raft.KeyValue;
 using Raft.KeyValue.Auth;
 using Raft.KeyValue.Leases;
+using Raft.KeyValue.Requests;
 using Raft.Node.Applying;
 using Raft.Node.Inputs;
+using Raft.Node.Requests;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
 using Raft.Serving;
@@ -32,6 +34,7 @@ internal sealed class LeaseExpiry
     private readonly NodePorts _ports;
     private readonly Inbox _inbox;
     private readonly StoreHalt _halt;
+    private readonly SpaceGate _space;
 
     /// <summary>The leases that are being revoked in batches, in round-robin order. A new leader continues their revocation.</summary>
     private readonly List<long> _revoking = [];
@@ -41,9 +44,10 @@ internal sealed class LeaseExpiry
 
     public LeaseExpiry(
         NodeOptions options, ConsensusModule consensus, ConcurrentStore store, TickClock clock, NodePorts ports, Inbox inbox,
-        StoreHalt halt)
+        StoreHalt halt, SpaceGate space)
     {
         (_options, _consensus, _store, _clock, _ports, _inbox, _halt) = (options, consensus, store, clock, ports, inbox, halt);
+        _space = space;
         _deadlines = new LeaseDeadlines(options.TickMs, options.LeaseRules);
         Load();
     }
@@ -86,16 +90,16 @@ internal sealed class LeaseExpiry
     }
 
     /// <summary>Proposes the revocations and the batch that are due, once the previous ones have been applied.</summary>
-    /// <param name="diskBytesMax">The disk space that the revocations may use.</param>
-    public void Tick(EntryId applied, long diskBytesMax)
+    public void Tick(EntryId applied)
     {
-        if (!_deadlines.IsRunning || _isMeasuring || applied.Index < _lastProposed.Index)
+        if (!_deadlines.IsRunning || _isMeasuring || applied.Index < _lastProposed.Index || _space.DelaysDeletes)
             return;
         if (_deadlines.TakeExpired(_clock.Now, _options.LeasesRevokedPerTick, RetryMs / _options.TickMs) is { Count: > 0 } expired)
         {
             // Reading the keys of a large lease in the event loop would delay heartbeats.
             _isMeasuring = true;
-            _ports.RunInBackground(() => Measure(expired, diskBytesMax / expired.Count));
+            var limits = new WriteLimits(_options.WriteBytesMax, DiskBytes: _space.StoredBytesLeft / expired.Count);
+            _ports.RunInBackground(() => Measure(expired, limits));
         }
         if (_revoking.Count > 0)
             _halt.TryRun(ContinueRevocation);
@@ -119,8 +123,9 @@ internal sealed class LeaseExpiry
     private void ContinueRevocation()
     {
         using var view = _store.OpenView();
+        var batch = LeaseRevocation.Continue(_revoking[0], Root);
         if (!view.IsCorrupt)
-            Propose(LeaseRevocation.Continue(_revoking[0], Root));
+            Propose(batch, WriteCost.Estimate(batch));
     }
 
     private void Apply(LeaseChange change)
@@ -132,12 +137,14 @@ internal sealed class LeaseExpiry
     }
 
     /// <summary>Creates the revocations on a background thread, and passes them or the failure to the event loop.</summary>
-    private void Measure(List<long> expired, long diskBytesMax)
+    private void Measure(List<long> expired, WriteLimits limits)
     {
         try
         {
             using var view = _store.OpenView();
-            var revocations = expired.ConvertAll(lease => LeaseRevocation.Start(view, lease, Root, _options.WriteBytesMax, diskBytesMax));
+            var revocations = expired
+                .ConvertAll(static lease => new Command { LeaseRevoke = new() { ID = lease }, Identity = Root })
+                .ConvertAll(command => (command, LeaseRevocation.Fit(view, command, limits)));
             _inbox.Post(() => ProposeMeasured(revocations));
         }
         catch (Exception error)
@@ -146,18 +153,20 @@ internal sealed class LeaseExpiry
         }
     }
 
-    private void ProposeMeasured(List<Command> revocations)
+    private void ProposeMeasured(List<(Command Command, WriteCost Cost)> revocations)
     {
         _isMeasuring = false;
         // In the meantime, an election may have renewed a lease, or a client may have reused its ID.
-        foreach (var revocation in revocations.Where(command => _deadlines.HasExpired(command.LeaseRevoke.ID)))
-            Propose(revocation);
+        foreach (var (command, cost) in revocations.Where(one => _deadlines.HasExpired(one.Command.LeaseRevoke.ID)))
+            Propose(command, cost);
     }
 
-    private void Propose(Command command)
+    private void Propose(Command command, WriteCost cost)
     {
         command.TimeUnixMs = _options.UnixTimeMs?.Invoke() ?? 0;
-        if (_consensus.Propose(command.ToByteArray()) is { Outcome: ProposalOutcome.Accepted } result)
-            _lastProposed = result.Entry;
+        if (_consensus.Propose(command.ToByteArray()) is not { Outcome: ProposalOutcome.Accepted } result)
+            return;
+        _lastProposed = result.Entry;
+        _space.Count(cost);
     }
 }

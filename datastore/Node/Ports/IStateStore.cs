@@ -20,6 +20,7 @@ public interface IStateStore : IOrderedStore
     /// Creates a consistent copy of the store. The copy consists of hard links, so it takes little time and space. Disposing the
     /// copy deletes it.
     /// </summary>
+    /// <exception cref="NoSpaceException">The volume is full.</exception>
     IStateSnapshot TakeSnapshot();
 
     /// <summary>
@@ -30,6 +31,9 @@ public interface IStateStore : IOrderedStore
     /// <summary>The size on disk and the size of the live data, in bytes (<c>dbSize</c> and <c>dbSizeInUse</c> in etcd).</summary>
     (long Total, long InUse) SizeBytes { get; }
 }
+
+/// <summary>Thrown when an operation has found no disk space, and can be repeated later.</summary>
+public sealed class NoSpaceException(string message, Exception cause) : IOException(message, cause);
 
 public interface IStateSnapshot : IDisposable
 {

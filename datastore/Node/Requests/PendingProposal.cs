@@ -3,6 +3,8 @@
 using Google.Protobuf;
 using Raft.Consensus;
 using Raft.KeyValue;
+using Raft.KeyValue.Requests;
+using Raft.Node.Ports;
 using Raft.Protocol.V1;
 
 namespace Raft.Node.Requests;
@@ -17,6 +19,11 @@ internal sealed class PendingProposal(
 
     /// <summary>The command, or null for a membership change. The leader applies this object instead of decoding the entry again.</summary>
     public Command? Command { get; init; }
+
+    /// <summary>The cost of the command, or null if the leader has yet to measure it.</summary>
+    public WriteCost? Cost { get; set; }
+
+    public ICaller? Caller { get; init; }
 
     /// <summary>The membership change, or null for a command.</summary>
     public ForwardRequest? MembershipRequest { get; init; }
@@ -47,6 +54,9 @@ internal sealed class PendingProposal(
 
     /// <summary>The error to report if the proposal expires before it has been appended or forwarded.</summary>
     public NodeError HoldReason { get; set; } = NodeError.NoLeader;
+
+    /// <summary>Whether the caller has left, and the proposal can still be dropped.</summary>
+    public bool IsAbandoned => !MayTakeEffect && Caller is { HasLeft: true };
 
     private bool MayTakeEffect => IsSentToLeader || Entry != EntryId.Zero;
 

@@ -3,6 +3,7 @@
 using Google.Protobuf;
 using Raft.Consensus;
 using Raft.KeyValue;
+using Raft.KeyValue.Requests;
 using Raft.Node.Inputs;
 using Raft.Node.Membership;
 using Raft.Node.Ports;
@@ -19,6 +20,8 @@ internal sealed class Proposals
 {
     private readonly NodeOptions _options;
     private readonly ConsensusModule _consensus;
+    private readonly NodePorts _ports;
+    private readonly SpaceGate _space;
     private readonly Inbox _inbox;
     private readonly RequestIntake _intake;
     private readonly MembershipRules _membershipRules;
@@ -29,20 +32,17 @@ internal sealed class Proposals
     private readonly Action<PendingProposal> _process;
 
     public Proposals(
-        NodeOptions options, ConsensusModule consensus, IForwarder forwarder, Inbox inbox, RequestIntake intake, MemberDirectory directory,
-        ProposalQueue queue, Action transferBeforeRemoval, Func<uint> getVersion)
+        NodeOptions options, ConsensusModule consensus, NodePorts ports, Inbox inbox, RequestIntake intake, MemberDirectory directory,
+        ProposalQueue queue, SpaceGate space, Action transferBeforeRemoval, Func<uint> getVersion)
     {
         (_options, _consensus, _inbox, _intake, _queue) = (options, consensus, inbox, intake, queue);
-        (_transferBeforeRemoval, _getVersion) = (transferBeforeRemoval, getVersion);
+        (_ports, _space, _transferBeforeRemoval, _getVersion) = (ports, space, transferBeforeRemoval, getVersion);
         _membershipRules = new MembershipRules(options, directory);
-        _forwarded = new ForwardedProposals(options.Consensus, forwarder, inbox, queue);
-        Space = new SpaceGate(options, consensus);
+        _forwarded = new ForwardedProposals(options.Consensus, ports.Forwarder, inbox, queue);
         _process = Process; // cached to avoid a delegate allocation per proposal
     }
 
-    public SpaceGate Space { get; }
-
-    public Task<CommandResult> ProposeAsync(Command command)
+    public Task<CommandResult> ProposeAsync(Command command, WriteCost? cost, ICaller? caller)
     {
         if (command.TimeUnixMs == 0 && _options.UnixTimeMs is { } time)
             command.TimeUnixMs = time();
@@ -50,6 +50,8 @@ internal sealed class Proposals
             _process, _options.CompletionOptions, _intake.Limiter, _intake.NextDeadline, command.CalculateSize())
         {
             Command = command,
+            Cost = cost ?? WriteCost.Estimate(command),
+            Caller = caller,
         };
         return _intake.Submit(proposal).Response;
     }
@@ -72,6 +74,7 @@ internal sealed class Proposals
             _process, _options.CompletionOptions, _intake.Limiter, _intake.NextDeadline, command.CalculateSize())
         {
             Command = command,
+            Cost = WriteCost.Estimate(command),
             AcceptedBy = acceptedBy,
         };
         return _intake.Submit(proposal).Response;
@@ -89,7 +92,6 @@ internal sealed class Proposals
             throw new RequestRejectedException(NodeError.UnknownRequest, isDefiniteError: true);
         }
 
-
         // Run the continuation inline in the event loop. It only passes the response to the transport, which is cheaper than waking another
         // thread.
         var proposal = new PendingProposal(
@@ -98,6 +100,7 @@ internal sealed class Proposals
             Data = isCommand ? request.Command.Memory : default,
             IsFromPeer = true,
             Command = command,
+            Cost = command is null || WriteCost.DependsOnStore(command) ? null : WriteCost.Estimate(command),
             MembershipRequest = isCommand ? null : request,
         };
         var result = await _intake.Submit(proposal).Response.ConfigureAwait(false);
@@ -133,9 +136,10 @@ internal sealed class Proposals
         if (!isRetry && !_intake.TryAccept(proposal, proposal.Command))
             return;
 
-        // The follower retries after NotLeader. It may be ahead of this member in applying the cluster version.
-        if (proposal.Command?.Origin is { } origin && (origin.Term != _consensus.Term.Value || !NamesOrigins))
-            proposal.Reject(NodeError.NotLeader, isDefiniteError: true);
+        if (proposal.IsAbandoned) // it could otherwise overwrite what the client has written since
+            proposal.Reject(NodeError.Abandoned, isDefiniteError: true);
+        else if (proposal.Command?.Origin is { } origin && (origin.Term != _consensus.Term.Value || !NamesOrigins))
+            proposal.Reject(NodeError.NotLeader, isDefiniteError: true); // the follower may be ahead in applying the version, and retries
         else if (!IsUnderstoodByAll(proposal)) // followers check too, because an older leader cannot recognize a new field
             proposal.Reject(NodeError.ClusterVersionTooLow, isDefiniteError: true);
         else if (_consensus.Role == Role.Leader)
@@ -158,12 +162,7 @@ internal sealed class Proposals
     {
         if (proposal.MembershipRequest is null)
         {
-            if (Space.Rejects(proposal.Command))
-                proposal.Reject(NodeError.VolumesFull, isDefiniteError: true);
-            else if (Space.Delays(proposal.Command, proposal.Data.Length))
-                _queue.Hold(proposal, NodeError.VolumesFull);
-            else
-                HandleResult(proposal, _consensus.Propose(proposal.Data));
+            Append(proposal, proposal.Command!);
             return;
         }
 
@@ -179,6 +178,41 @@ internal sealed class Proposals
             HandleResult(proposal, _consensus.ProposeChange(change));
         else
             HandleResult(proposal, _consensus.Propose(decision.Command!.ToByteArray()));
+    }
+
+    private void Append(PendingProposal proposal, Command command)
+    {
+        if (_space.Rejects(command))
+        {
+            proposal.Reject(NodeError.VolumesFull, isDefiniteError: true);
+        }
+        else if (proposal.Cost is not { } cost)
+        {
+            _ports.RunInBackground(() =>
+            {
+                var measured = _space.Measure(command);
+                _inbox.Post(() => HandleMeasured(proposal, measured));
+            });
+        }
+        else if (_space.Delays(command, cost))
+        {
+            _queue.Hold(proposal, NodeError.VolumesFull);
+        }
+        else
+        {
+            HandleResult(proposal, _consensus.Propose(proposal.Data));
+            if (proposal.Entry != EntryId.Zero)
+                _space.Count(cost);
+        }
+    }
+
+    private void HandleMeasured(PendingProposal proposal, WriteCost? cost)
+    {
+        proposal.Cost = cost;
+        if (cost is null)
+            proposal.Reject(NodeError.VolumesFull, isDefiniteError: true);
+        else
+            Process(proposal);
     }
 
     private void HandleResult(PendingProposal proposal, ProposalResult result)

@@ -5,7 +5,7 @@ using Raft.Node.Ports;
 
 namespace Raft.Node.Snapshots;
 
-/// <summary>Decides how much of the spare log a member keeps.</summary>
+/// <summary>Finds the part of the spare log that is within the sizes of a <see cref="SpaceReport"/>, and young enough.</summary>
 internal static class LogRetention
 {
     /// <summary>The longest time for which a member that is catching up holds entries, because they contain deleted values.</summary>
@@ -17,13 +17,8 @@ internal static class LogRetention
     public static LogIndex FindOldest(
         NodeOptions options, IReadOnlyList<SpareSegment> segments, SpaceReport space, LogIndex compacted, LogIndex? needed, long unixMs)
     {
-        // Beyond half of the store's size, a snapshot is faster than a replay.
-        var usefulBytes = Math.Min(Math.Max(options.SpareLogBytesMin, space.StoreBytes / 2), space.SlackBytes / 2);
-        var useful = options.LogRetentionMs == 0 ? compacted : FindOldest(segments, usefulBytes, options.LogRetentionMs, unixMs);
-
-        // A member that is faster than the writes receives the store before as much log has been written. The rest is a margin.
-        var heldBytes = Math.Min(options.SpareLogBytesMin + (2 * space.StoreBytes), space.SlackBytes);
-        var limit = FindOldest(segments, heldBytes, Math.Max(options.LogRetentionMs, HoldMsMax), unixMs);
+        var useful = options.LogRetentionMs == 0 ? compacted : FindOldest(segments, space.SpareLogBytes, options.LogRetentionMs, unixMs);
+        var limit = FindOldest(segments, space.HeldLogBytes, Math.Max(options.LogRetentionMs, HoldMsMax), unixMs);
         return needed is { } index && index >= limit ? LogIndex.Min(useful, index) : useful;
     }
 

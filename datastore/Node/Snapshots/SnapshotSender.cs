@@ -46,8 +46,17 @@ internal sealed class SnapshotSender(
             halt.Handle(new IOException("Failed to flush the store for a snapshot.", error));
         if (consensus.Role != Role.Leader || consensus.Term != message.Term)
             return;
-        if (IsDamaged || !halt.TryRun(() => Transfer(message)))
-            consensus.SnapshotSent(message.To, delivered: false);
+        try
+        {
+            if (!IsDamaged && halt.TryRun(() => Transfer(message)))
+                return;
+        }
+        catch (NoSpaceException)
+        {
+            // The consensus core asks again.
+        }
+
+        consensus.SnapshotSent(message.To, delivered: false);
     });
 
     /// <summary>Returns the last index of the latest snapshot that was sent to a member, or null if its transfer has failed.</summary>
@@ -58,12 +67,12 @@ internal sealed class SnapshotSender(
     private void Transfer(Message message)
     {
         // Take the metadata from the applied record, because the store may lag behind the entries that the consensus core has returned.
-        var record = applier.Record;
+        var (record, snapshot) = (applier.Record, ports.State.TakeSnapshot());
         _sentIndexes[message.To] = record.Last.Index;
         Sent++;
         ports.Peers.SendSnapshot(
             message with { Snapshot = new SnapshotMetadata(record.Last, record.Configuration) },
-            ports.State.TakeSnapshot(),
+            snapshot,
             isDelivered => inbox.Post(() =>
             {
                 if (!isDelivered && GetSentIndex(message.To) == record.Last.Index)

@@ -63,7 +63,7 @@ internal sealed class CallRecord
     }
 
     /// <summary>Returns the name under which a call takes turns with others: its user, or else its connection.</summary>
-    public static string TurnNameOf(HttpContext context) => context.Features.Get<CallRecord>()?.User ?? context.Connection.Id ?? "";
+    public static string CallerOf(HttpContext context) => context.Features.Get<CallRecord>()?.User ?? context.Connection.Id ?? "";
 
     /// <summary>Returns the name under which a call is reported: its user, or else its address.</summary>
     public static string ClientOf(HttpContext context, CallRecord? record) =>

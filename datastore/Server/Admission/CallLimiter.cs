@@ -7,11 +7,12 @@ using Raft.Server.Rpc;
 namespace Raft.Server.Admission;
 
 /// <summary>
-/// Limits the number of open client calls, because even an idle call uses memory. Also records the metrics for each call.
+/// Limits the number of open client calls, because even an idle call uses memory. Writes that wait have their own limit, so that
+/// they cannot keep other calls out. Also records the metrics for each call.
 /// </summary>
-internal sealed class CallLimiter(ServerOptions options)
+internal sealed class CallLimiter(ServerOptions options, WriteGate writes)
 {
-    private readonly int _max = options.MaxOpenCalls > 0 ? options.MaxOpenCalls : options.Memory.OpenCalls;
+    private readonly int _max = options.OpenCallsMax;
 
     private int _open;
 
@@ -19,13 +20,15 @@ internal sealed class CallLimiter(ServerOptions options)
     public Task AdmitAsync(HttpContext context, RequestDelegate next, MethodMetrics? metrics)
     {
         var call = CallMetrics.Start(metrics);
-        var hasExpired = GrpcTimeout.HasExpired(context.Request.Headers);
+
+        // A retry after a timeout can have a timeout of zero. gRPC for ASP.NET Core would run it without any deadline.
+        var hasExpired = context.Request.Headers.GrpcTimeout.Count > 0 && CallDeadline.Of(context).Timeout == TimeSpan.Zero;
         if (!hasExpired && TryStart())
         {
             return ServeAsync(context, next, call);
         }
 
-        EarlyRejection.Respond(context, hasExpired ? GrpcTimeout.Exceeded : AdmissionErrors.TooManyCalls);
+        EarlyRejection.Respond(context, hasExpired ? CallDeadline.Exceeded : AdmissionErrors.TooManyCalls);
         call.End(context);
         return Task.CompletedTask;
     }
@@ -35,7 +38,7 @@ internal sealed class CallLimiter(ServerOptions options)
     /// </summary>
     public bool TryStart()
     {
-        if (Interlocked.Increment(ref _open) <= _max)
+        if (Interlocked.Increment(ref _open) - writes.Waiting <= _max)
         {
             return true;
         }

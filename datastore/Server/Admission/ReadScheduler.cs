@@ -3,6 +3,7 @@
 using Grpc.Core;
 using Raft.KeyValue.Ports;
 using Raft.Server.Accounting;
+using Raft.Server.Rpc;
 
 namespace Raft.Server.Admission;
 
@@ -30,7 +31,8 @@ internal sealed class ReadScheduler(
             try
             {
                 var response = progress.IsExpensive
-                    ? await _expensive.RunAsync(CallRecord.TurnNameOf(context), () => read(argument, progress), context.RequestAborted)
+                    ? await CallDeadline.Of(context).WaitAsync<T>(
+                        ended => new(_expensive.RunAsync(CallRecord.CallerOf(context), () => read(argument, progress), ended)))
                     : read(argument, progress);
                 progress.Complete();
                 return response;

@@ -16,8 +16,13 @@ internal sealed class RequestBudget(ServerOptions options, TimeProvider time, IH
 {
     private readonly MemoryBudget _budget = new(options.Memory.RequestBytes);
 
-    /// <summary>Creates an empty reservation for a request.</summary>
-    public Reservation CreateReservation(HttpContext context) => _budget.CreateReservation(context.Connection.RemoteIpAddress);
+    /// <summary>Creates a request's reservation. The <see cref="WriteGate"/> takes it over if the request waits there.</summary>
+    public Reservation CreateReservation(HttpContext context)
+    {
+        var reservation = _budget.CreateReservation(context.Connection.RemoteIpAddress);
+        context.Features.Set(reservation);
+        return reservation;
+    }
 
     /// <summary>Creates a reader that reserves memory as the body arrives.</summary>
     public RequestBodyReader CreateBodyReader(HttpContext context, Reservation reservation, bool isStream) =>

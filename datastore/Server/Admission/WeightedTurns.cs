@@ -3,7 +3,7 @@
 namespace Raft.Server.Admission;
 
 /// <summary>
-/// Shares a capacity between users, so that a quiet user does not wait behind a busy user's queue. It rejects nothing. Thread-safe.
+/// Shares a capacity between users, so that a quiet user does not wait behind a busy user's queue. Thread-safe.
 /// </summary>
 /// <remarks>
 /// This is self-clocked fair queueing (Golestani, INFOCOM 1994). A waiting request gets a tag: its cost, plus the tag of its user's
@@ -39,6 +39,7 @@ internal sealed class WeightedTurns(long capacity)
     /// <exception cref="OperationCanceledException">The wait was canceled.</exception>
     public async ValueTask<Turn> TakeAsync(string user, long cost, CancellationToken cancellation)
     {
+        cancellation.ThrowIfCancellationRequested();
         var waiter = new Waiter(user, cost);
         lock (_lock)
         {
@@ -55,6 +56,20 @@ internal sealed class WeightedTurns(long capacity)
         });
         await waiter.Task;
         return new(this, cost);
+    }
+
+    /// <summary>Ends all waits with an error.</summary>
+    public void RejectWaiting(Func<Exception> createError)
+    {
+        lock (_lock)
+        {
+            while (_waiters.TryDequeue(out var waiter, out _))
+            {
+                waiter.TrySetException(createError());
+            }
+
+            _latest.Clear();
+        }
     }
 
     private void Release(long cost)

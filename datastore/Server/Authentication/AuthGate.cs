@@ -12,9 +12,7 @@ namespace Raft.Server.Authentication;
 /// </summary>
 internal sealed class AuthGate(ServerOptions options)
 {
-    /// <summary>The code makes clients retry. After etcd's "authentication is not enabled", they would omit the login.</summary>
-    public static readonly Status Closed = new(
-        StatusCode.Unavailable, "raftserver: until authentication is on, this member serves only clients with a certificate");
+    public static readonly Status Closed = new((StatusCode)AuthError.Closed.Kind, AuthError.Closed.Message);
 
     public bool IsUsed => options.RequiresAuth;
 

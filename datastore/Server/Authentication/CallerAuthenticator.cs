@@ -82,7 +82,15 @@ internal sealed class CallerAuthenticator(ServerOptions options, AuthGate gate, 
     {
         var identity = await IdentifyAsync(member, context);
         CallRecord.Of(context).User = identity?.User;
-        return identity;
+        if (gate.Admits(auth: null, context))
+        {
+            return identity;
+        }
+
+        // Permissions are checked later, when authentication may be off.
+        return identity is null
+            ? throw RpcErrors.Create(AuthError.UserEmpty)
+            : new() { User = identity.User, AuthRevision = identity.AuthRevision, NeedsAuthentication = true };
     }
 
     private async ValueTask<AuthIdentity?> IdentifyAsync(RunningMember member, HttpContext context)

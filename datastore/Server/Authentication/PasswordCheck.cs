@@ -4,7 +4,6 @@ using System.Net;
 using Raft.KeyValue;
 using Raft.KeyValue.Auth;
 using Raft.Protocol.Etcd;
-using Raft.Server.Admission;
 
 namespace Raft.Server.Authentication;
 
@@ -12,7 +11,7 @@ namespace Raft.Server.Authentication;
 internal static class PasswordCheck
 {
     /// <summary>Returns the reason for rejecting the login, or null if the password is correct.</summary>
-    /// <exception cref="QueueFullException">Too many logins are pending.</exception>
+    /// <exception cref="Grpc.Core.RpcException">Too many logins are pending.</exception>
     public static async Task<StoreError?> RunAsync(
         AuthState auth, PasswordHashing passwords, AuthenticateRequest request, IPAddress? client, CancellationToken cancellation)
     {

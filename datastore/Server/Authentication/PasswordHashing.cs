@@ -25,7 +25,8 @@ internal sealed class PasswordHashing(int bcryptCost, Func<string, string, bool>
 
     private const int Ipv6PrefixBytes = 8;
 
-    private readonly FairQueue _queue = new(Math.Max(1, Environment.ProcessorCount / 2), QueuedMax);
+    private readonly WeightedTurns _turns = new(Math.Max(1, Environment.ProcessorCount / 2));
+    private readonly Backlog _backlog = new(QueuedMax, AdmissionErrors.TooManyLogins);
 
     /// <summary>
     /// A well-formed dummy hash with the configured cost. Passwords for unknown users are checked against this hash, so that timing does
@@ -43,12 +44,12 @@ internal sealed class PasswordHashing(int bcryptCost, Func<string, string, bool>
     /// </summary>
     /// <param name="client">The client's address.</param>
     /// <param name="cancellation">Removes the operation from the queue.</param>
-    /// <exception cref="QueueFullException">Too many hashes are pending.</exception>
+    /// <exception cref="Grpc.Core.RpcException">Too many hashes are pending.</exception>
     public async Task<string?> HashAsync(string password, IPAddress? client, CancellationToken cancellation) =>
         Encoding.UTF8.GetByteCount(password) > PasswordBytesMax
             ? null
             : Convert.ToBase64String(Encoding.ASCII.GetBytes(
-                await _queue.RunAsync(GetClientKey(client), () => Bcrypt.HashPassword(password, bcryptCost), cancellation)));
+                await RunAsync(GetClientKey(client), () => Bcrypt.HashPassword(password, bcryptCost), cancellation)));
 
     /// <summary>Whether the password is correct.</summary>
     /// <param name="hash">
@@ -57,11 +58,18 @@ internal sealed class PasswordHashing(int bcryptCost, Func<string, string, bool>
     /// </param>
     /// <param name="client">The client's address.</param>
     /// <param name="cancellation">Removes the operation from the queue.</param>
-    /// <exception cref="QueueFullException">Too many hashes are pending.</exception>
+    /// <exception cref="Grpc.Core.RpcException">Too many hashes are pending.</exception>
     public async Task<bool> MatchesAsync(string password, ReadOnlyMemory<byte> hash, IPAddress? client, CancellationToken cancellation)
     {
         var text = hash.IsEmpty ? _unknownUsersHash : Encoding.ASCII.GetString(hash.Span);
-        return await _queue.RunAsync(GetClientKey(client), () => matches(password, text), cancellation) && !hash.IsEmpty;
+        return await RunAsync(GetClientKey(client), () => matches(password, text), cancellation) && !hash.IsEmpty;
+    }
+
+    /// <summary>Computes a hash on its own thread, so that it does not occupy the thread pool.</summary>
+    private async Task<T> RunAsync<T>(string client, Func<T> hash, CancellationToken cancellation)
+    {
+        using var turn = await _backlog.WaitAsync(client, bytes: 0, ended => _turns.TakeAsync(client, cost: 1, ended), cancellation);
+        return await Task.Factory.StartNew(hash, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
     }
 
     /// <summary>

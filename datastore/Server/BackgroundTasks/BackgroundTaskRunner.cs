@@ -41,8 +41,6 @@ internal sealed class BackgroundTaskRunner(TimeProvider time, ILogger logger) : 
         while (await timer.WaitForNextTickAsync(stop));
     });
 
-    public void StartPeriodic(string name, Func<Task> run) => StartPeriodic(name, _ => run());
-
     public void StartPeriodic(string name, Action run, TimeSpan? interval = null) => StartPeriodic(name, _ =>
     {
         run();

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using Raft.KeyValue.Writing;
+using Raft.Server.Space;
 using Raft.Serving;
 using Raft.Storage.Ordered;
 

@@ -39,7 +39,10 @@ internal sealed class CoordinationCall(
     /// <summary>
     /// Whether the client canceled the call. If the call was interrupted for any other reason, the client can resume it on another member.
     /// </summary>
-    public bool IsCanceled => context.CancellationToken.IsCancellationRequested;
+    public bool IsCanceled => context.CancellationToken.IsCancellationRequested || CallDeadline.Of(context.GetHttpContext()).HasLeft;
+
+    /// <summary>Lets the following writes take effect although the client has left.</summary>
+    public void BeginCleanup() => CallDeadline.Of(context.GetHttpContext()).IsCleaningUp = true;
 
     /// <summary>Creates an error with the UNKNOWN code, as in etcd.</summary>
     public static RpcException CreateRejection(string text) => new(new Status(StatusCode.Unknown, text));

@@ -100,6 +100,7 @@ internal sealed class WaiterQueue(CoordinationCall call, ByteString name)
         {
             // A canceled wait throws OperationCanceledException, but a canceled read throws RpcException. Do not delay this write: a retry
             // with the same lease reuses the key, and a late deletion would release its lock.
+            call.BeginCleanup();
             await LeaveAsync(position.Key, position.CreateRevision);
             throw;
         }

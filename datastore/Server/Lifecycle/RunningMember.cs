@@ -5,7 +5,9 @@ using Raft.Node;
 using Raft.Protocol.V1;
 using Raft.Server.BackgroundTasks;
 using Raft.Server.Options;
+using Raft.Server.Space;
 using Raft.Storage;
+using Raft.Storage.Disk;
 using Raft.Storage.Log;
 using Raft.Storage.Ordered;
 using Raft.Transport;
@@ -25,18 +27,20 @@ internal sealed class RunningMember : IAsyncDisposable
     private readonly WatchLoop _watchLoop;
     private readonly StateHashing _hashing;
     private readonly BackgroundTaskRunner _tasks;
+    private readonly SpaceKeeper _space;
+    private readonly SpaceWait _spaceWait;
 
     private RunningMember(
         MemberIdentity identity, WriteAheadLog log, RocksStore store, PeerTransport transport, NodeLoop loop, Node.Node node,
-        ServerOptions options, TimeProvider time, ILoggerFactory loggers)
+        SpaceWait spaceWait, ServerOptions options, TimeProvider time, ILoggerFactory loggers)
     {
         (Identity, _log, Store, _transport, _loop, Node) = (identity, log, store, transport, loop, node);
         _logger = loggers.CreateLogger<RunningMember>();
         _watchLoop = new WatchLoop(node.Watches);
         _hashing = new StateHashing(node, store.Damage);
         _tasks = new BackgroundTaskRunner(time, _logger);
-        Rewrites = new StoreRewrites(
-            store, node.Store, node.WaitForCompactionAsync, () => log.SpareBytes, options.QuotaBackendBytes, time, _logger);
+        _spaceWait = spaceWait;
+        _space = new SpaceKeeper(node, store, () => log.SpareBytes, options.QuotaBackendBytes, time, _logger);
         Attributes = new AttributePublisher(
             new MemberAttributes
             {
@@ -59,7 +63,10 @@ internal sealed class RunningMember : IAsyncDisposable
 
     public MemberHealth Health { get; }
 
-    public StoreRewrites Rewrites { get; }
+    public StoreRewrites Rewrites => _space.Rewrites;
+
+    /// <summary>Whether the log or the store has found the volume full.</summary>
+    public bool IsWaitingForSpace => _spaceWait.IsWaiting;
 
     public AttributePublisher Attributes { get; }
 
@@ -92,8 +99,9 @@ internal sealed class RunningMember : IAsyncDisposable
 
         // Open the log first, so that corruption is detected before any file is modified. Opening the store immediately starts its
         // recovery.
-        var (log, recovered) = directory.OpenLog(MemberConfiguration.CreateLogOptions(options));
-        var store = directory.OpenStore(MemberConfiguration.CreateStoreOptions(options) with { FitsVolume = true });
+        var spaceWait = new SpaceWait(loggers.CreateLogger<RunningMember>().WaitingForSpace);
+        var (log, recovered) = directory.OpenLog(MemberConfiguration.CreateLogOptions(options) with { SpaceWait = spaceWait });
+        var store = directory.OpenStore(MemberConfiguration.CreateStoreOptions(options) with { SpaceWait = spaceWait });
         if (identity.FormedCluster)
         {
             await InitialState.WriteAsync(store, InitialIdentity.GetMembers(identity));
@@ -109,7 +117,7 @@ internal sealed class RunningMember : IAsyncDisposable
         {
             SpareLog = log,
             SpareLogLost = error => loggers.CreateLogger<RunningMember>().SpareLogLost(error.Message),
-            IsDamage = DataDamage.IsReportedBy,
+            IsDamage = error => DataDamage.IsReportedBy(error) || (error is StoreException && store.Damage.IsFound),
             Removed = () => removed("local Raft log"),
             ClusterVersionApplied = version =>
             {
@@ -118,7 +126,7 @@ internal sealed class RunningMember : IAsyncDisposable
             },
         };
         var node = new Node.Node(MemberConfiguration.CreateNodeOptions(options, identity), ports, recovered);
-        var member = new RunningMember(identity, log, store, transport, loop, node, options, time, loggers);
+        var member = new RunningMember(identity, log, store, transport, loop, node, spaceWait, options, time, loggers);
         member._logger.IdentityKnown(identity.MemberId, identity.ClusterId);
         try
         {
@@ -145,9 +153,7 @@ internal sealed class RunningMember : IAsyncDisposable
             node.Campaign(); // a sole voter does not need to wait for the election timeout
         }
 
-        var volume = new VolumeMonitor(node, store, member.Rewrites, time, member._logger);
-        volume.Check();
-        member._tasks.StartPeriodic("Checking the volume", volume.Check, options.HeartbeatInterval);
+        member._space.Report();
         loop.Start(node);
         member.StartBackgroundTasks(options, time);
         var damage = new DamageResponse(node, store.Damage, transport, failed, time, member._logger);
@@ -186,6 +192,7 @@ internal sealed class RunningMember : IAsyncDisposable
     /// </summary>
     public async Task RetireAsync()
     {
+        _spaceWait.End();
         Node.Stop();
         await _tasks.StopAsync();
         await _transport.DisposeAsync();
@@ -193,6 +200,7 @@ internal sealed class RunningMember : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
+        _spaceWait.End();
         await _tasks.StopAsync();
         await _transport.DisposeAsync();
         _loop.Dispose();
@@ -208,10 +216,11 @@ internal sealed class RunningMember : IAsyncDisposable
     {
         var leadership = new LeadershipLog(_logger);
         var tokens = new TokenCleanup(Node.Store.Tokens, options.AuthTokenTtl, time);
-        var quota = new QuotaMonitor(
-            Identity.MemberId, options.QuotaBackendBytes, Node.Store, () => Store.SizeBytes.Total,
-            () => Rewrites.DefragmentAsync("it exceeds its quota", CancellationToken.None),
-            command => Node.ProposeAsync(command), time, _logger);
+        _tasks.StartPeriodic("Checking the space", stop =>
+        {
+            _space.Check(stop);
+            return Task.CompletedTask;
+        }, options.HeartbeatInterval);
         _tasks.StartPeriodic("Logging leader changes", () =>
         {
             var status = Node.Status.Consensus;
@@ -222,10 +231,8 @@ internal sealed class RunningMember : IAsyncDisposable
         _tasks.StartPeriodic(
             "Publishing the name and client URLs", _ => HasLeader ? Attributes.PublishAsync() : Task.CompletedTask,
             options.HeartbeatInterval);
-        _tasks.StartPeriodic("Checking the quota", () => HasLeader ? quota.CheckAsync() : Task.CompletedTask);
         var conversion = new StoreConversion(Node.Store, Store, Rewrites, Node.ConvertStoreAsync, options.QuotaBackendBytes, time, _logger);
         _tasks.StartPeriodic("Converting the store", stop => Store.Damage.IsFound ? Task.CompletedTask : conversion.RunAsync(stop));
-        _tasks.StartPeriodic("Reclaiming space", Rewrites.CheckAsync);
         var logEnd = Node.Status.Consensus.Last.Index;
         _tasks.Start(
             "Counting the keys", stop => KeyCounting.RunAsync(Node.Store, () => Node.Status.Consensus.Applied < logEnd, time, stop));

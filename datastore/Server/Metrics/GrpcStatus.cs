@@ -33,7 +33,7 @@ internal static class GrpcStatus
     /// duration distinguishes them. The duration can be slightly shorter than the timeout because of network latency.
     /// </summary>
     public static bool HasExpired(HttpContext context, TimeSpan duration) =>
-        GrpcTimeout.Parse(context.Request.Headers.GrpcTimeout.ToString()) is { } timeout && duration >= timeout * 0.9;
+        CallDeadline.Parse(context.Request.Headers.GrpcTimeout.ToString()) is { } timeout && duration >= timeout * 0.9;
 
     /// <summary>Returns the size of a unary response message, which gRPC leaves in the output buffer.</summary>
     public static long UnsentMessageBytes(HttpContext context) =>

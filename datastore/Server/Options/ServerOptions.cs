@@ -161,4 +161,7 @@ internal sealed record ServerOptions
     public int ElectionTicks => (int)(ElectionTimeout / HeartbeatInterval);
 
     public ServerOptions WithNotice(string notice) => this with { Notices = [.. Notices, notice] };
+
+    /// <summary><see cref="MaxOpenCalls"/>, or else what fits into memory.</summary>
+    public int OpenCallsMax => MaxOpenCalls > 0 ? MaxOpenCalls : Memory.OpenCalls;
 }

@@ -21,12 +21,6 @@ internal sealed class UnaryFastPath<TRequest, TResponse>(
     /// <summary>The HTTP/2 error code CANCEL (RFC 9113, section 7).</summary>
     private const int Cancel = 8;
 
-    /// <summary>
-    /// The client must notice its deadline first: etcd's Go client resends a write that gets DEADLINE_EXCEEDED any earlier. The margin
-    /// covers a client whose clock runs slower. gRPC for ASP.NET Core adds a similar one.
-    /// </summary>
-    private static readonly TimeSpan DeadlineMargin = TimeSpan.FromMilliseconds(10);
-
     /// <summary>A timer treats a shorter delay as no delay.</summary>
     private static readonly TimeSpan TimerResolution = TimeSpan.FromMilliseconds(1);
 
@@ -34,8 +28,9 @@ internal sealed class UnaryFastPath<TRequest, TResponse>(
     {
         var headers = context.Request.Headers;
         var body = context.Request.BodyReader;
+        var deadline = headers.GrpcTimeout.Count == 0 ? null : CallDeadline.Of(context);
         if (!HttpProtocol.IsHttp2(context.Request.Protocol) || headers.ContentType is not [EarlyRejection.ContentType]
-            || !TryGetTimeout(headers, out var timeout) || !body.TryRead(out var read))
+            || deadline is { Timeout: null } || !body.TryRead(out var read))
         {
             return next(context);
         }
@@ -48,15 +43,7 @@ internal sealed class UnaryFastPath<TRequest, TResponse>(
         }
 
         body.AdvanceTo(buffer.End);
-        return ServeAsync(context, request, timeout);
-    }
-
-    /// <summary>Returns false if the client sent a timeout that is invalid or too long for a timer.</summary>
-    private static bool TryGetTimeout(IHeaderDictionary headers, out TimeSpan? timeout)
-    {
-        var values = headers.GrpcTimeout;
-        timeout = values is [{ } text] ? GrpcTimeout.Parse(text) : null;
-        return values.Count == 0 || timeout is { TotalMilliseconds: > 0 and < int.MaxValue / 2 };
+        return ServeAsync(context, request, deadline);
     }
 
     private TRequest? Parse(in ReadOnlySequence<byte> frame)
@@ -71,11 +58,10 @@ internal sealed class UnaryFastPath<TRequest, TResponse>(
         }
     }
 
-    private async Task ServeAsync(HttpContext context, TRequest request, TimeSpan? timeout)
+    private async Task ServeAsync(HttpContext context, TRequest request, CallDeadline? deadline)
     {
-        var started = timeout is null ? 0 : time.GetTimestamp();
         var call = handler(request, context);
-        if (timeout is not null && !await CompletesWithinAsync(call, started, timeout.Value + DeadlineMargin))
+        if (deadline is not null && !await CompletesInTimeAsync(call, deadline))
         {
             await ExpireAsync(context, call);
             return;
@@ -96,10 +82,10 @@ internal sealed class UnaryFastPath<TRequest, TResponse>(
         }
     }
 
-    private async ValueTask<bool> CompletesWithinAsync(Task call, long started, TimeSpan timeout)
+    private async ValueTask<bool> CompletesInTimeAsync(Task call, CallDeadline deadline)
     {
         // Timers use a coarse clock, and can fire a few milliseconds early.
-        while (!call.IsCompleted && timeout - time.GetElapsedTime(started) is { Ticks: > 0 } remaining)
+        while (!call.IsCompleted && deadline.Remaining + CallDeadline.Margin is { Ticks: > 0 } remaining)
         {
             await call.WaitAsync(remaining + TimerResolution, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
@@ -111,7 +97,7 @@ internal sealed class UnaryFastPath<TRequest, TResponse>(
     {
         try
         {
-            EarlyRejection.Respond(context, GrpcTimeout.Exceeded);
+            EarlyRejection.Respond(context, CallDeadline.Exceeded);
             await context.Response.CompleteAsync();
             context.Features.GetRequiredFeature<IHttpResetFeature>().Reset(Cancel);
         }

@@ -23,7 +23,7 @@ namespace Raft.Server.Services;
 /// so they are never logged, stored or sent to another member.
 /// </summary>
 internal sealed class AuthService(
-    MemberHost host, ServerOptions options, CallerAuthenticator callers, PasswordHashing passwords, TokenSigning tokens, TimeProvider time,
+    MemberHost host, ServerOptions options, CallerAuthenticator callers, PasswordHashing passwords, TokenSigning tokens, WriteGate writes,
     ILogger<AuthService> logger)
     : Auth.AuthBase
 {
@@ -73,7 +73,7 @@ internal sealed class AuthService(
             var grant = new TokenGrant { User = request.Name, TokenHash = TokenTable.HashOf(token), AuthRevision = auth.Revision };
             try
             {
-                var response = await ProposeAsync<AuthenticateResponse>(member, new Command { GrantToken = grant });
+                var response = await ProposeAsync<AuthenticateResponse>(member, new Command { GrantToken = grant }, context);
                 response.Header = member.CompleteHeader(response.Header);
                 response.Token = token;
                 return response;
@@ -140,8 +140,7 @@ internal sealed class AuthService(
         var user = auth.FindUser(name) ?? throw RpcErrors.Create(AuthError.UserNotFound);
         var isCurrent = password.Length == 0 || user.PasswordHash.IsEmpty
             ? password.Length == 0 && user.PasswordHash.IsEmpty
-            : await WaitForHashAsync(
-                passwords.MatchesAsync(password, user.PasswordHash.Memory, GetClient(context), context.CancellationToken));
+            : await passwords.MatchesAsync(password, user.PasswordHash.Memory, GetClient(context), context.CancellationToken);
         if (isCurrent)
         {
             return false;
@@ -213,16 +212,15 @@ internal sealed class AuthService(
         RpcErrors.ThrowIfError(RequestValidator.ValidateSize(command, options.MaxRequestBytes));
         command.Session = SessionMetadata.Stamp(context.GetHttpContext());
         command.Identity = await callers.AuthenticateAsync(member, context);
-        var response = await ProposeAsync<TResponse>(member, command);
+        var response = await ProposeAsync<TResponse>(member, command, context);
         complete(response, member.CompleteHeader(null));
         return response;
     }
 
-    private async Task<TResponse> ProposeAsync<TResponse>(RunningMember member, Command command)
+    private async Task<TResponse> ProposeAsync<TResponse>(RunningMember member, Command command, ServerCallContext context)
         where TResponse : class, IMessage
     {
-        command.TimeUnixMs = time.GetUtcNow().ToUnixTimeMilliseconds();
-        var result = await member.Node.ProposeAsync(command);
+        var result = await writes.ProposeAsync(member.Node, command, context.GetHttpContext());
         return result.Error is { } error ? throw new CommandRejectedException(error) : (TResponse)result.Response!;
     }
 
@@ -252,26 +250,13 @@ internal sealed class AuthService(
     /// </summary>
     private async Task CheckPasswordAsync(AuthState auth, AuthenticateRequest request, ServerCallContext context)
     {
-        var rejection = await WaitForHashAsync(
-            PasswordCheck.RunAsync(auth, passwords, request, GetClient(context), context.CancellationToken));
+        var rejection = await PasswordCheck.RunAsync(auth, passwords, request, GetClient(context), context.CancellationToken);
         if (rejection == AuthError.Failed && auth.FindUser(request.Name) is not null)
         {
             logger.WrongPassword(request.Name);
         }
 
         RpcErrors.ThrowIfError(rejection);
-    }
-
-    private static async Task<T> WaitForHashAsync<T>(Task<T> hash)
-    {
-        try
-        {
-            return await hash;
-        }
-        catch (QueueFullException)
-        {
-            throw new RpcException(AdmissionErrors.TooManyLogins);
-        }
     }
 
     private static IPAddress? GetClient(ServerCallContext context) => context.GetHttpContext().Connection.RemoteIpAddress;
@@ -286,6 +271,5 @@ internal sealed class AuthService(
     }
 
     private async Task<string> HashAsync(string password, ServerCallContext context) =>
-        await WaitForHashAsync(passwords.HashAsync(password, GetClient(context), context.CancellationToken))
-            ?? throw new RpcException(PasswordTooLong);
+        await passwords.HashAsync(password, GetClient(context), context.CancellationToken) ?? throw new RpcException(PasswordTooLong);
 }

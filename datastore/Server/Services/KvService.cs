@@ -25,7 +25,7 @@ namespace Raft.Server.Services;
 /// <remarks>See <see cref="WriteAsync"/> for the write path and <see cref="RangeAsync"/> for the read path.</remarks>
 internal sealed class KvService(
     MemberHost host, ServerOptions options, CallerAuthenticator callers, ResponseBudget responses, ReadScheduler reads,
-    WriteAdmission writes, WritePacer pacer, WriteWindow window, ErrorConverter errors, TimeProvider time)
+    WriteGate writes, ErrorConverter errors, TimeProvider time)
     : KV.KVBase
 {
     /// <summary>The page size for RangeStream responses, in bytes. It equals the default maximum request size.</summary>
@@ -164,32 +164,21 @@ internal sealed class KvService(
 
     /// <summary>Proposes a write and returns its response.</summary>
     /// <remarks>
-    /// The whole path of a put, including error conversion, is in one method, because every additional async method would allocate on each
-    /// write. The checks run in the same order as in etcd, except that checks with superlinear cost run after authentication.
+    /// The checks run in the same order as in etcd, except that checks with superlinear cost run after authentication.
     /// </remarks>
     private async Task<TResponse> WriteAsync<TResponse>(HttpContext context, IMessage request, StoreError? invalid, Command command)
         where TResponse : class, IMessage
     {
         try
         {
-            var call = CallRecord.Begin(context, request, CallPhase.Queued);
+            CallRecord.Begin(context, request, CallPhase.Queued);
             command.Session = SessionMetadata.Stamp(context);
             var member = Open(context);
             RpcErrors.ThrowIfError(invalid);
             command.Identity = await callers.AuthenticateAsync(member, context);
             RpcErrors.ThrowIfError(RequestValidator.ValidateSize(request, options.MaxRequestBytes));
             RpcErrors.ThrowIfError(ValidateKeySize(request));
-            CommandResult result;
-            using (await pacer.WaitAsync(member.Node.Store, command, context))
-            using (await writes.AdmitAsync(member.Node, command, context))
-            using (await window.EnterAsync(context, request.CalculateSize()))
-            {
-                call.Enter(CallPhase.Consensus);
-                command.TimeUnixMs = time.GetUtcNow().ToUnixTimeMilliseconds();
-                result = await member.Node.ProposeAsync(command);
-                call.Enter(CallPhase.Other);
-            }
-
+            var result = await writes.ProposeAsync(member.Node, command, context);
             RpcErrors.ThrowIfError(result.Error);
             var response = (TResponse)result.Response!;
             await responses.ReserveAsync(context, ResponseSize.Of(response), isWrite: true);

@@ -19,7 +19,7 @@ namespace Raft.Server.Services;
 
 /// <summary>Implements etcdserverpb.Lease.</summary>
 internal sealed class LeaseService(
-    MemberHost host, ServerOptions options, CallerAuthenticator callers, ReadScheduler reads, WriteAdmission writes, TimeProvider time)
+    MemberHost host, ServerOptions options, CallerAuthenticator callers, ReadScheduler reads, WriteGate writes, TimeProvider time)
     : Lease.LeaseBase
 {
     /// <summary>The number of permission checks after which a read reports its progress (see <see cref="ReadScheduler"/>).</summary>
@@ -201,9 +201,7 @@ internal sealed class LeaseService(
         where TResponse : class, IMessage
     {
         command.Identity = await callers.AuthenticateAsync(member, context);
-        using var turn = await writes.AdmitAsync(member.Node, command, context.GetHttpContext());
-        command.TimeUnixMs = time.GetUtcNow().ToUnixTimeMilliseconds();
-        var result = await member.Node.ProposeAsync(command);
+        var result = await writes.ProposeAsync(member.Node, command, context.GetHttpContext());
         RpcErrors.ThrowIfError(result.Error);
         return (TResponse)result.Response!;
     }

@@ -21,7 +21,7 @@ namespace Raft.Server.Services;
 /// <summary>Implements etcdserverpb.Maintenance. Everything except the status and the list of alarms requires the root role.</summary>
 internal sealed class MaintenanceService(
     MemberHost host, ServerOptions options, CallerAuthenticator callers, ReadScheduler reads, SnapshotExports exports,
-    ILogger<MaintenanceService> logger)
+    WriteGate writes, ILogger<MaintenanceService> logger)
     : Maintenance.MaintenanceBase
 {
     /// <summary>How long <see cref="Defragment"/> waits for a leader to be elected. By default, etcdctl waits 5 s in total.</summary>
@@ -62,6 +62,11 @@ internal sealed class MaintenanceService(
         else if (member.Health.Ailment is var ailment && ailment.PreventsServing())
         {
             response.Errors.Add(MemberHealth.Describe(ailment));
+        }
+
+        if (member.IsWaitingForSpace)
+        {
+            response.Errors.Add("raftserver: this member is waiting for free space on its volume");
         }
 
         if (member.Node.AreVolumesFull)
@@ -193,7 +198,7 @@ internal sealed class MaintenanceService(
     {
         command.Session = SessionMetadata.Stamp(context.GetHttpContext());
         command.Identity = await callers.AuthenticateAsync(member, context);
-        var result = await member.Node.ProposeAsync(command);
+        var result = await writes.ProposeAsync(member.Node, command, context.GetHttpContext());
         RpcErrors.ThrowIfError(result.Error);
         return (TResponse)result.Response!;
     }

@@ -3,6 +3,7 @@
 using Google.Protobuf;
 using Grpc.Core;
 using Raft.Protocol.V1;
+using Raft.Server.Admission;
 using Raft.Server.Authentication;
 using Raft.Server.Lifecycle;
 using Raft.Server.Rpc;
@@ -13,7 +14,7 @@ namespace Raft.Server.Services;
 /// Implements raft.v1.Sessions, which manages client sessions. Within a session, a retried request takes effect only once (see
 /// <c>docs/reference/client-sessions.md</c>).
 /// </summary>
-internal sealed class SessionsService(MemberHost host, CallerAuthenticator callers, TimeProvider time) : Sessions.SessionsBase
+internal sealed class SessionsService(MemberHost host, CallerAuthenticator callers, WriteGate writes) : Sessions.SessionsBase
 {
     public override async Task<OpenSessionResponse> Open(OpenSessionRequest request, ServerCallContext context)
     {
@@ -41,8 +42,7 @@ internal sealed class SessionsService(MemberHost host, CallerAuthenticator calle
     {
         var member = host.Require();
         command.Identity = await callers.AuthenticateAsync(member, context);
-        command.TimeUnixMs = time.GetUtcNow().ToUnixTimeMilliseconds();
-        var result = await member.Node.ProposeAsync(command);
+        var result = await writes.ProposeAsync(member.Node, command, context.GetHttpContext());
         RpcErrors.ThrowIfError(result.Error);
         return (member, (TResponse)result.Response!);
     }

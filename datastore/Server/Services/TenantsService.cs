@@ -12,7 +12,8 @@ namespace Raft.Server.Services;
 
 /// <summary>Implements raft.v1.Tenants.</summary>
 internal sealed class TenantsService(
-    MemberHost host, CallerAuthenticator callers, ReadScheduler reads, ResponseBudget responses, LoadTable load) : Tenants.TenantsBase
+    MemberHost host, CallerAuthenticator callers, ReadScheduler reads, ResponseBudget responses, LoadTable load, WriteGate writes)
+    : Tenants.TenantsBase
 {
     public override async Task<UsageResponse> Usage(UsageRequest request, ServerCallContext context)
     {
@@ -43,7 +44,7 @@ internal sealed class TenantsService(
         await callers.RequireRootAsync(member, context);
         var quota = request.Quota ?? throw new RpcException(new(StatusCode.InvalidArgument, "raftserver: the request has no quota"));
         var command = new Command { SetQuota = quota, Identity = await callers.AuthenticateAsync(member, context) };
-        RpcErrors.ThrowIfError((await member.Node.ProposeAsync(command)).Error);
+        RpcErrors.ThrowIfError((await writes.ProposeAsync(member.Node, command, context.GetHttpContext())).Error);
         return new() { Header = member.CompleteHeader(null) };
     }
 

@@ -34,6 +34,37 @@ internal static partial class NativeFile
             _ = UMask(GroupAndOthers);
     }
 
+    /// <summary>Returns the size and the available space of a file system, in bytes.</summary>
+    /// <remarks>On Linux, <see cref="DriveInfo"/> multiplies by f_bsize, which is 256 blocks on virtiofs.</remarks>
+    public static (UInt128 Total, UInt128 Free) MeasureFileSystem(string path)
+    {
+        if (!OperatingSystem.IsLinux() || !Environment.Is64BitProcess)
+        {
+            var drive = new DriveInfo(path);
+            return ((ulong)drive.TotalSize, (ulong)drive.AvailableFreeSpace);
+        }
+
+        // The fields start with f_bsize, f_frsize, f_blocks, f_bfree and f_bavail.
+        Span<ulong> fields = stackalloc ulong[32];
+        return StatVfs(path, fields) == 0
+            ? ((UInt128)fields[1] * fields[2], (UInt128)fields[1] * fields[4])
+            : throw new IOException($"statvfs of '{path}' failed: {Marshal.GetLastPInvokeErrorMessage()}.");
+    }
+
+    /// <summary>Makes the next reads of a file reach the device, as far as the system allows.</summary>
+    public static void DropCache(SafeFileHandle file)
+    {
+        const int DontNeed = 4;
+        if (OperatingSystem.IsLinux())
+            _ = Advise(file, 0, 0, DontNeed);
+    }
+
+    [LibraryImport("libc", EntryPoint = "statvfs", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
+    private static partial int StatVfs(string path, Span<ulong> fields);
+
+    [LibraryImport("libc", EntryPoint = "posix_fadvise")]
+    private static partial int Advise(SafeFileHandle file, long offset, long length, int advice);
+
     [LibraryImport("libc", EntryPoint = "umask")]
     private static partial uint UMask(uint mask);
 }

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using Raft.Storage.Disk;
+
 namespace Raft.Storage.Log;
 
 /// <summary>Write-ahead log settings. They can be changed between restarts.</summary>
@@ -26,6 +28,9 @@ public sealed record LogOptions
 
     /// <summary>Whether compacted segments become the <see cref="SpareLog"/>, which the owner must trim, or are deleted.</summary>
     public bool KeepsSpare { get; init; }
+
+    /// <summary>If set, a write waits while the volume is full, instead of failing.</summary>
+    public SpaceWait? SpaceWait { get; init; }
 
     /// <summary>Returns the wall-clock time in Unix milliseconds, which dates the spare segments.</summary>
     public Func<long> UnixTimeMs { get; init; } = static () => DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();

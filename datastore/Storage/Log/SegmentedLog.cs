@@ -221,7 +221,19 @@ public sealed class SegmentedLog : IDisposable
     private void Write(FrameWriter frame)
     {
         var bytes = frame.Complete(_chain.Number + 1, _chain.Checksum, _salt, out var checksum);
-        _file!.File.Write(_position, bytes);
+        while (true)
+        {
+            try
+            {
+                _file!.File.Write(_position, bytes);
+                break;
+            }
+            catch (IOException error) when (_options.SpaceWait?.Covers(error) == true)
+            {
+                _options.SpaceWait.Pause(error); // a large frame can exceed the space that its segment has reserved
+            }
+        }
+
         _position += bytes.Length;
         _writtenToSegment = (_writtenToSegment.Frames + 1, _writtenToSegment.Bytes + bytes.Length);
         _chain = new(_chain.Number + 1, checksum);
@@ -234,8 +246,8 @@ public sealed class SegmentedLog : IDisposable
     private void BeginSegment()
     {
         _file?.File.Dispose();
-        _file = Interlocked.Exchange(ref _prepared, null)
-            ?? new(_disk.Create(LogFormat.UnpreparedName, _options.SegmentBytes), LogFormat.UnpreparedName);
+        _options.SpaceWait.Run(this, static log => log._file = Interlocked.Exchange(ref log._prepared, null)
+            ?? new(log._disk.Create(LogFormat.UnpreparedName, log._options.SegmentBytes), LogFormat.UnpreparedName));
         var number = (_segments.Current?.Number ?? 0) + 1;
         var salt = CreateSalt(number);
         (_position, _salt, _writtenToSegment) = (0, 0, default);
@@ -246,7 +258,7 @@ public sealed class SegmentedLog : IDisposable
         header.Add(_tail.HardState);
         header.AddCompaction(_tail.Base);
         Write(header);
-        _file.File.Sync();
+        _file!.File.Sync();
         _disk.Rename(_file.Name, LogFormat.SegmentName(number));
         _disk.SyncDirectory();
         _segments.Add(new(number));

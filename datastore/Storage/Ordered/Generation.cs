@@ -29,8 +29,8 @@ internal sealed class Generation
 
     public DeletionPurge Purge { get; }
 
-    /// <summary>The file size of the latest <see cref="RocksSettings.Shape"/> or 0, and the value family that it covered.</summary>
-    public (long FileBytes, nint? ValueFamily) Shape { get; set; }
+    /// <summary>The file size of the latest <see cref="RocksSettings.Shape"/>, and the value family that it covered.</summary>
+    public (long? FileBytes, nint? ValueFamily)? Shape { get; set; }
 
     /// <exception cref="StoreException">RocksDB cannot open the files.</exception>
     public static Generation Open(string path, RocksSettings settings, StoreDamage damage, bool create)

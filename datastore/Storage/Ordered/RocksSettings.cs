@@ -49,6 +49,12 @@ internal sealed class RocksSettings : IDisposable
     /// <summary>RocksDB throttles and stops writes at these numbers of unmerged files.</summary>
     private const string Stalls = "level0_slowdown_writes_trigger=40;level0_stop_writes_trigger=60";
 
+    /// <summary>
+    /// After a flush has found no space, RocksDB continues once the free space exceeds the write buffer with which it was opened. That is
+    /// therefore small, until <see cref="Shape"/> sets the real size.
+    /// </summary>
+    private const string InitialBuffers = "write_buffer_size=2M;arena_block_size=1M";
+
     private readonly (string Keys, string Values) _shapes;
 
     public RocksSettings(StoreOptions options)
@@ -74,6 +80,11 @@ internal sealed class RocksSettings : IDisposable
             _shapes.Values,
             // RocksDB rewrites each file of the last level once. Most values have been replaced and compacted by this time.
             "bottommost_file_compaction_delay=900");
+        if (options.SpaceWait is not null)
+        {
+            Parse(Keys, InitialBuffers);
+            Parse(Values, InitialBuffers);
+        }
     }
 
     /// <summary>The options of the database and of its default column family.</summary>

@@ -2,7 +2,6 @@
 
 using System.Diagnostics;
 using Raft.KeyValue.Ports;
-using Raft.Node;
 using Raft.Node.Ports;
 using Raft.Storage.Disk;
 using Raft.Storage.Rocks;
@@ -28,9 +27,6 @@ public sealed class RocksStore : IStateStore, ISnapshotReceiver
     private const int FewFiles = 256;
     private const int SmallFileBytes = 2 << 20;
 
-    /// <summary>The disk space that one merge can need, however large the store is.</summary>
-    private const long MergeBytesMax = 2L << 30;
-
     /// <summary>Asking RocksDB for its state takes its mutex. This much data cannot fill more than one write buffer.</summary>
     private const long StallCheckBytes = 64 << 10;
 
@@ -46,6 +42,7 @@ public sealed class RocksStore : IStateStore, ISnapshotReceiver
     private bool _disposed;
     private long _uncheckedBytes;
     private volatile bool _mayStall;
+    private volatile bool _mayRunOut;
 
     private RocksStore(
         string path, string staging, StoreOptions options, RocksSettings settings, Generation current, ulong number, StoreDamage damage)
@@ -81,14 +78,32 @@ public sealed class RocksStore : IStateStore, ISnapshotReceiver
                 (_mayStall, _uncheckedBytes) = (_current.Database.MayStall, 0);
             }
 
-            return _mayStall;
+            return _mayStall || _mayRunOut;
         }
     }
 
     /// <summary>While writes may stall, the size of all files, including those that are being written. Otherwise, null.</summary>
-    public long? StalledFileBytes => _mayStall ? TableFiles.Sum(static file => file.Length) : null;
+    public long? StalledFileBytes => _mayStall || _mayRunOut ? TableFiles.Sum(static file => file.Length) : null;
 
     public Volume Volume => Volume.Of(_path);
+
+    /// <summary>The size of the writes that have not been flushed, and the size of the files that wait for a merge.</summary>
+    public (long Unflushed, long Unmerged) PendingBytes
+    {
+        get
+        {
+            var generation = Acquire();
+            try
+            {
+                var database = generation.Database;
+                return (database.Sum("rocksdb.cur-size-all-mem-tables"), database.Sum("rocksdb.estimate-pending-compaction-bytes"));
+            }
+            finally
+            {
+                generation.Release();
+            }
+        }
+    }
 
     /// <summary>
     /// Whether the files of large values are many and small. Each flush adds one, and as they do not overlap, RocksDB merges them only
@@ -98,7 +113,7 @@ public sealed class RocksStore : IStateStore, ISnapshotReceiver
 
     /// <summary>Whether space is getting short, and some files are too large to be merged within the reserve.</summary>
     public bool HasOversizedFiles =>
-        Volatile.Read(ref _current).Shape.FileBytes is > 0 and var bytes && TableFiles.Any(file => file.Length > 4 * bytes);
+        Volatile.Read(ref _current).Shape?.FileBytes is { } bytes && TableFiles.Any(file => file.Length > 4 * bytes);
 
     private IEnumerable<FileInfo> TableFiles =>
         new DirectoryInfo(Volatile.Read(ref _current).Path).EnumerateFiles("*.sst").Where(static file => file.Exists);
@@ -137,7 +152,7 @@ public sealed class RocksStore : IStateStore, ISnapshotReceiver
         }
 
         var settings = new RocksSettings(options);
-        settings.Budget.Set(options.FitsVolume ? 0 : long.MaxValue);
+        settings.Budget.Set(options.SpaceWait is null ? long.MaxValue : 0);
         var damage = new StoreDamage(path);
         var current = Generation.Open(Path.Combine(path, name), settings, damage, create: isNew);
         damage.Recheck(current.Database);
@@ -146,13 +161,7 @@ public sealed class RocksStore : IStateStore, ISnapshotReceiver
             SetCurrent(disk, name);
         }
 
-        var store = new RocksStore(path, staging, options, settings, current, number, damage);
-        if (options.FitsVolume)
-        {
-            store.Fit();
-        }
-
-        return store;
+        return new RocksStore(path, staging, options, settings, current, number, damage);
     }
 
     public byte[]? Get(ReadOnlySpan<byte> key)
@@ -199,15 +208,16 @@ public sealed class RocksStore : IStateStore, ISnapshotReceiver
             var isOversized = bytes > _options.WriteBufferBytes;
             if (isOversized)
             {
-                _current.Database.Flush();
+                _options.SpaceWait.Run(_current.Database, static database => database.Flush());
             }
 
-            _current.Database.Write(_batch);
+            // RocksDB rejects writes, without applying them, from the failure of a flush until it has repeated that flush by itself.
+            _options.SpaceWait.Run(this, static store => store._current.Database.Write(store._batch));
             if (isOversized)
             {
                 _batch.Dispose(); // Clear would keep the memory
                 _batch = new();
-                _current.Database.StartFlush();
+                _options.SpaceWait.Run(_current.Database, static database => database.StartFlush());
             }
         }
         catch (RocksException error)
@@ -216,13 +226,13 @@ public sealed class RocksStore : IStateStore, ISnapshotReceiver
         }
     }
 
-    public Task FlushAsync() => RunInBackground(Flush);
+    public Task FlushAsync() => RunInBackground(generation => _options.SpaceWait.Run(generation, Flush));
 
     /// <summary>Rewrites the store to reclaim the disk space of deleted data. Reads and writes continue in the meantime.</summary>
     /// <returns>False if a view outlasted <see cref="StoreOptions.OldViewTimeout"/> and may have retained deleted data.</returns>
     /// <exception cref="StoreException">The disk is full or has failed.</exception>
     public Task<bool> DefragmentAsync() =>
-        RewriteAsync(static database => database.TryCompact(database.DefaultFamily) && TryCompactValues(database));
+        RewriteAsync(static database => database.TryCompact(database.DefaultFamily) & TryCompactValues(database)); // either can free space
 
     /// <summary>Like <see cref="DefragmentAsync()"/>, but only for a range of keys other than those of large values.</summary>
     public Task<bool> DefragmentAsync(ReadOnlyMemory<byte> first, ReadOnlyMemory<byte> last) =>
@@ -231,24 +241,15 @@ public sealed class RocksStore : IStateStore, ISnapshotReceiver
     /// <summary>Like <see cref="DefragmentAsync()"/>, but only for large values.</summary>
     public Task<bool> DefragmentValuesAsync() => RewriteAsync(TryCompactValues);
 
-    /// <summary>Adapts the merges to the free space. Call this several times a second, from one thread at a time.</summary>
-    /// <param name="limitsMerges">False if the output of all merges is known to fit, however large their input is.</param>
-    /// <param name="spareBytes">The size of the spare log.</param>
-    public SpaceReport Fit(bool limitsMerges = true, long spareBytes = 0)
+    /// <summary>Adapts the store to the free space. Call this several times a second, from one thread at a time.</summary>
+    public void Fit(StoreFit fit)
     {
-        var (generation, volume) = (Acquire(), Volume);
+        var generation = Acquire();
         try
         {
-            var unflushed = generation.Database.Sum("rocksdb.cur-size-all-mem-tables");
-            var (size, free) = (SizeBytes.Total, volume.FreeBytes + spareBytes);
-            var needed = Math.Min(size, MergeBytesMax) + (4 * volume.ReserveBytes);
-            var isTight = free < (generation.Shape.FileBytes > 0 ? 2 * needed : needed);
-            Reshape(generation, isTight ? Math.Max(256 << 10, volume.ReserveBytes / 16) : 0);
-            _settings.Budget.Set(limitsMerges ? volume.MergeBytes : long.MaxValue);
-
-            // Merges that fall behind grow, so writes must slow down while they still fit.
-            var backlog = isTight ? generation.Database.Sum("rocksdb.estimate-pending-compaction-bytes") : 0;
-            return new(free - volume.ReserveBytes - unflushed - Math.Min(backlog, volume.ReserveBytes / 2), size, free - needed);
+            _mayRunOut = fit.MayRunOut;
+            Reshape(generation, fit.FileBytes);
+            _settings.Budget.Set(fit.MergeBytes);
         }
         finally
         {
@@ -256,9 +257,9 @@ public sealed class RocksStore : IStateStore, ISnapshotReceiver
         }
     }
 
-    private void Reshape(Generation generation, long fileBytes)
+    private void Reshape(Generation generation, long? fileBytes)
     {
-        var shape = (fileBytes, fileBytes > 0 ? generation.Database.ValueFamily : null);
+        var shape = (fileBytes, generation.Database.ValueFamily);
         if (shape == generation.Shape)
         {
             return;
@@ -267,7 +268,7 @@ public sealed class RocksStore : IStateStore, ISnapshotReceiver
         generation.Shape = shape;
         try
         {
-            _settings.Shape(generation.Database, fileBytes > 0 ? fileBytes : null);
+            _settings.Shape(generation.Database, fileBytes);
         }
         catch (RocksException error) when (error.Message.Contains("persist", StringComparison.Ordinal))
         {
@@ -385,7 +386,7 @@ public sealed class RocksStore : IStateStore, ISnapshotReceiver
 
     private void Add(OrderedWriteKind kind, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
     {
-        var family = _current.FindFamily(key) ?? _current.Database.CreateValueFamily(_settings.Values);
+        var family = _current.FindFamily(key) ?? CreateValueFamily();
         if (kind == OrderedWriteKind.Put)
         {
             _batch.Put(family, key, value);
@@ -396,12 +397,29 @@ public sealed class RocksStore : IStateStore, ISnapshotReceiver
         }
     }
 
+    /// <summary>Waits for space beforehand, because the creation cannot be repeated after it has failed halfway.</summary>
+    private nint CreateValueFamily()
+    {
+        const long MetadataBytes = 256 << 10;
+        var failure = new IOException($"Cannot extend the store in '{_path}': No space left on device");
+        while (_options.SpaceWait is { } wait && wait.Covers(failure) && Volume.FreeBytes < MetadataBytes)
+        {
+            wait.Pause(failure);
+        }
+
+        return _current.Database.CreateValueFamily(_settings.Values);
+    }
+
     private void SaveCheckpoint(string path)
     {
         var generation = Acquire();
         try
         {
             generation.Database.SaveCheckpoint(path);
+        }
+        catch (RocksException error) when (_options.SpaceWait?.Covers(error) == true)
+        {
+            throw new NoSpaceException($"Cannot create a snapshot of the store in '{_path}': {error.Message}", error);
         }
         catch (RocksException error)
         {

@@ -5,8 +5,8 @@ using Raft.Storage.Rocks;
 namespace Raft.Storage.Ordered;
 
 /// <summary>
-/// Records the first checksum error of a store, whichever operation meets it. A marker file carries the suspicion across a restart,
-/// because opening a store reads little of it. Thread-safe.
+/// Records the first checksum error or lasting read error of a store, whichever operation meets it. A marker file carries the suspicion
+/// across a restart, because opening a store reads little of it. Thread-safe.
 /// </summary>
 public sealed class StoreDamage
 {
@@ -14,6 +14,7 @@ public sealed class StoreDamage
 
     private readonly TaskCompletionSource<string> _found = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly string _marker;
+    private bool _isExamining;
 
     internal StoreDamage(string storePath) => _marker = Path.Combine(storePath, MarkerName);
 
@@ -25,9 +26,13 @@ public sealed class StoreDamage
     /// <summary>Creates the exception for a failed operation on the store's own files, and records the damage that it reveals.</summary>
     internal StoreException Report(string failure, RocksException error)
     {
-        if (error.IsCorruption && _found.TrySetResult(error.Message))
+        if (error.IsCorruption)
         {
-            TryUpdateMarker(() => File.WriteAllText(_marker, error.Message));
+            Record(error.Message);
+        }
+        else if (FailedRead.Parse(error.Message) is { } read && !Interlocked.Exchange(ref _isExamining, true))
+        {
+            _ = ExamineAsync(read, error.Message);
         }
 
         return new($"{failure}: {error.Message}", error);
@@ -50,6 +55,24 @@ public sealed class StoreDamage
         {
             _found.TrySetResult(error.Message);
         }
+    }
+
+    private void Record(string cause)
+    {
+        if (_found.TrySetResult(cause))
+        {
+            TryUpdateMarker(() => File.WriteAllText(_marker, cause));
+        }
+    }
+
+    private async Task ExamineAsync(FailedRead read, string cause)
+    {
+        if (await read.ShowsDamageAsync(TimeProvider.System).ConfigureAwait(false))
+        {
+            Record(cause);
+        }
+
+        Volatile.Write(ref _isExamining, false);
     }
 
     private static void TryUpdateMarker(Action update)

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using Raft.Storage.Disk;
+
 namespace Raft.Storage.Ordered;
 
 /// <summary>Store settings. They can be changed between restarts.</summary>
@@ -23,8 +25,11 @@ public sealed record StoreOptions
     /// <summary>Number of files that the store keeps open, or null to keep all of them open.</summary>
     public int? OpenFilesMax { get; init; }
 
-    /// <summary>Whether the owner keeps calling <see cref="RocksStore.Fit"/>. If so, merges are limited from the start.</summary>
-    public bool FitsVolume { get; init; }
+    /// <summary>
+    /// If set, writes and flushes wait while the volume is full, instead of failing. The owner must then keep calling
+    /// <see cref="RocksStore.Fit"/>, and no merge starts before the first call.
+    /// </summary>
+    public SpaceWait? SpaceWait { get; init; }
 
     /// <summary>Number of threads for flushes and compactions.</summary>
     public int BackgroundThreads { get; init; } = 2;

@@ -240,4 +240,26 @@ internal static unsafe partial class NativeRocks
 
     [LibraryImport(Library, EntryPoint = "rocksdb_iter_get_error")]
     internal static partial void GetError(nint iterator, ref nint error);
+
+    // Files
+    [LibraryImport(Library, EntryPoint = "rocksdb_livefiles")]
+    internal static partial nint ListFiles(nint database);
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_livefiles_count")]
+    internal static partial int CountFiles(nint files);
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_livefiles_name")]
+    internal static partial nint GetFileName(nint files, int index);
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_livefiles_column_family_name")]
+    internal static partial nint GetFileFamily(nint files, int index);
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_livefiles_smallestkey")]
+    internal static partial byte* GetSmallestKey(nint files, int index, out nuint bytes);
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_livefiles_largestkey")]
+    internal static partial byte* GetLargestKey(nint files, int index, out nuint bytes);
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_livefiles_destroy")]
+    internal static partial void DestroyFileList(nint files);
 }

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using System.Runtime.InteropServices;
+
 namespace Raft.Storage.Rocks;
 
 /// <summary>An open RocksDB database. The owner must dispose all snapshots and iterators before disposing the database.</summary>
@@ -95,9 +97,9 @@ internal sealed unsafe class RocksDatabase : IDisposable
     /// <returns>False if a file could not be read or written.</returns>
     public bool TryCompact(nint family, ReadOnlySpan<byte> first = default, ReadOnlySpan<byte> last = default)
     {
-        // The C API discards the status of a compaction, so only this counter reveals a failure.
+        // The C API discards the status of a compaction. This counter reveals a failure, but also counts other merges that were postponed.
         const string Errors = "rocksdb.background-errors";
-        var before = GetProperty(Errors);
+        var (errors, files) = (GetProperty(Errors), ListFiles(family, first, last));
         fixed (byte* from = first, until = last)
         {
             // A compaction starts with a flush, so it needs the lock too. It runs again if the creation of the family interrupts it.
@@ -110,7 +112,7 @@ internal sealed unsafe class RocksDatabase : IDisposable
             }
         }
 
-        return GetProperty(Errors) == before;
+        return GetProperty(Errors) == errors || !ListFiles(family, first, last).Overlaps(files);
     }
 
     /// <summary>Changes options of a family.</summary>
@@ -203,6 +205,25 @@ internal sealed unsafe class RocksDatabase : IDisposable
         Array.ForEach(_families, NativeRocks.DestroyFamily);
         NativeRocks.Close(_handle);
         _familyLock.Dispose();
+    }
+
+    /// <summary>Returns the names of a family's current files that overlap a range. Empty keys select all files.</summary>
+    private HashSet<string> ListFiles(nint family, ReadOnlySpan<byte> first, ReadOnlySpan<byte> last)
+    {
+        var (files, names) = (NativeRocks.ListFiles(_handle), new HashSet<string>());
+        for (var i = 0; i < NativeRocks.CountFiles(files); i++)
+        {
+            var smallest = new ReadOnlySpan<byte>(NativeRocks.GetSmallestKey(files, i, out var bytes), (int)bytes);
+            var largest = new ReadOnlySpan<byte>(NativeRocks.GetLargestKey(files, i, out bytes), (int)bytes);
+            if (Marshal.PtrToStringUTF8(NativeRocks.GetFileFamily(files, i)) == FamilyNames[family == DefaultFamily ? 0 : 1]
+                && largest.SequenceCompareTo(first) >= 0 && (last.IsEmpty || smallest.SequenceCompareTo(last) <= 0))
+            {
+                names.Add(Marshal.PtrToStringUTF8(NativeRocks.GetFileName(files, i))!);
+            }
+        }
+
+        NativeRocks.DestroyFileList(files);
+        return names;
     }
 
     private static int CountFamilies(string path, nint options)

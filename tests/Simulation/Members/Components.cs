@@ -32,5 +32,7 @@ internal class Components
 
     public virtual NodeOptions Options(NodeOptions options) => options;
 
+    public virtual SpaceReport Space(SpaceReport report) => report;
+
     public virtual IForwarder Forwarder(SimulatedMember member) => member.Ports;
 }

@@ -244,7 +244,7 @@ internal sealed class SimulatedMember : INetworkHost
     {
         Node!.Tick();
         if (_cluster.Settings.SlackBytes is { } slack)
-            Node.ReportSpace(new SpaceReport(RoomBytes: long.MaxValue, SlackBytes: slack));
+            Node.ReportSpace(_cluster.Components.Space(new(RoomBytes: long.MaxValue, SpareLogBytes: slack / 2, HeldLogBytes: slack)));
         Monitor.OnTick();
         PublishName();
         After(TickMilliseconds, Tick);

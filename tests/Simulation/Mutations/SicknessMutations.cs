@@ -40,8 +40,7 @@ internal static class SicknessMutations
 
     private sealed class HoldsNoEntries : Components
     {
-        public override NodeOptions Options(NodeOptions options) =>
-            options.LogRetentionMs == 0 ? options with { SpareLogBytesMin = 0 } : options;
+        public override SpaceReport Space(SpaceReport report) => report with { HeldLogBytes = 0 };
     }
 
     private sealed class NeverSlow : ConsensusRules

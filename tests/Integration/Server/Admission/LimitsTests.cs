@@ -164,7 +164,7 @@ public sealed class LimitsTests
             await kv.TxnAsync(new() { Success = { puts } }, cancellationToken: Stop);
         }
 
-        var previous = await server.Application.Services.GetRequiredService<WriteAdmission>().WaitForTurnAsync("other", Stop);
+        var previous = await server.Application.Services.GetRequiredService<WriteMeter>().WaitForTurnAsync("other", Stop);
 
         var expensive = kv.DeleteRangeAsync(new() { Key = Bytes("a"), RangeEnd = Bytes("b") }, cancellationToken: Stop).ResponseAsync;
         await kv.DeleteRangeAsync(new() { Key = Bytes("b"), RangeEnd = Bytes("c") }, cancellationToken: Stop);

@@ -101,6 +101,46 @@ public sealed partial class FreeSpaceGuideTests
         }
     }
 
+    /// <summary>With little space left, the log finds none. With some more, a flush is the first to fail.</summary>
+    [Theory]
+    [InlineData(0)]
+    [InlineData(9)]
+    public async Task A_member_whose_volume_another_program_fills_waits_and_then_continues(int mebibytesLeft)
+    {
+        Assert.SkipUnless(OperatingSystem.IsLinux() && Environment.IsPrivilegedProcess, "mounting a file system needs root");
+        await using var cluster = new LocalCluster(ServerProgram.Raft, 3);
+        var member = cluster.Members[2];
+        await ShellAsync($"mkdir -p '{member.DataDirectory}'; mount -t tmpfs -o size=128m,mode=700 tmpfs '{member.DataDirectory}'");
+        try
+        {
+            cluster.StartAll();
+            await cluster.WaitForLatestVersionAsync();
+            var filler = Path.Combine(member.DataDirectory, "filler");
+            await ShellAsync($"cat /dev/zero > '{filler}' || truncate --size=-{mebibytesLeft}M '{filler}'");
+            var (others, own) = (new KV.KVClient(cluster.GetChannel(cluster.Members[0])), new KV.KVClient(cluster.GetChannel(member)));
+            var maintenance = new Maintenance.MaintenanceClient(cluster.GetChannel(member));
+
+            var stored = 0;
+            await LocalCluster.WaitUntilAsync("the member says that it waits", member, async () =>
+            {
+                var put = new PutRequest { Key = ByteString.CopyFromUtf8($"k{stored}"), Value = ByteString.CopyFrom(new byte[300_000]) };
+                if (stored < 100 && await others.PutAsync(put) is not null)
+                    stored++;
+                return (await maintenance.StatusAsync(new())).Errors.Any(error => error.Contains("waiting for free space"));
+            });
+            File.Delete(filler);
+
+            var all = new RangeRequest { Key = ByteString.CopyFromUtf8("k"), RangeEnd = ByteString.CopyFromUtf8("l"), CountOnly = true };
+            await LocalCluster.WaitUntilAsync("the member has all keys", member, async () => (await own.RangeAsync(all)).Count >= stored);
+            await cluster.WaitUntilReadyAsync(member);
+            Assert.Contains("The volume has no space left", member.Process!.Output, StringComparison.Ordinal);
+        }
+        finally
+        {
+            await ShellAsync($"umount --lazy '{member.DataDirectory}'");
+        }
+    }
+
     /// <summary>Returns the size of the values that were stored before a put was rejected, or the maximum was reached.</summary>
     private static async Task<long> FillAsync(LocalCluster cluster, string prefix, int valueBytes, long bytesMax, long lease = 0)
     {
@@ -129,7 +169,7 @@ public sealed partial class FreeSpaceGuideTests
         ByteString NewKey() => ByteString.CopyFromUtf8($"{prefix}{Random.Shared.NextInt64():x}");
     }
 
-    private static async Task FollowGuideAsync(LocalCluster cluster)
+    internal static async Task FollowGuideAsync(LocalCluster cluster)
     {
         var guide = await File.ReadAllTextAsync(Path.Combine(AppContext.BaseDirectory, "free-space.md"));
         await ShellAsync($"""
@@ -138,7 +178,7 @@ public sealed partial class FreeSpaceGuideTests
             """);
     }
 
-    private static async Task ShellAsync(string commands)
+    internal static async Task ShellAsync(string commands)
     {
         await using var shell = ChildProcess.Start("bash", ["-ec", commands]);
         await Until.TrueAsync("the commands end", TimeSpan.FromMinutes(5), () => Task.FromResult(shell.HasExited));

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using System.Collections.Concurrent;
 using System.Net;
 using System.Security.Cryptography.X509Certificates;
 using Google.Protobuf;
@@ -91,6 +92,57 @@ public sealed class ClientModeTests : IAsyncLifetime
         await admin.AuthDisableAsync(new());
         Assert.Equal(StatusCode.Unavailable, await CodeOfAsync(keys.PutAsync(new() { Key = Key }, login).ResponseAsync));
         Assert.Contains("until authentication is on", await WatchAsync(), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task No_request_gains_access_at_the_moment_when_authentication_goes_off(bool isLoggedIn)
+    {
+        var admin = await EnableAuthenticationAsync();
+        await admin.UserAddAsync(new() { Name = "guest", Password = "guest" });
+        var (login, succeeded, attempts) = (new Metadata(), new ConcurrentBag<string>(), 0);
+        using var done = new CancellationTokenSource();
+        var clients = Enumerable.Range(0, 8).Select(_ => Connect("http")).ToList().Select(channel => Task.Run(async () =>
+        {
+            var keys = new KV.KVClient(channel);
+            while (!done.IsCancellationRequested)
+            {
+                await TryAsync("put", keys.PutAsync(new() { Key = Key }, login).ResponseAsync);
+                await TryAsync("read", keys.RangeAsync(new() { Key = Key, RangeEnd = ByteString.CopyFromUtf8("z") }, login).ResponseAsync);
+                await TryAsync("new role", new Auth.AuthClient(channel).RoleAddAsync(new() { Name = "own" }, login).ResponseAsync);
+                await TryAsync("watch", WatchAsync(channel));
+                Interlocked.Increment(ref attempts);
+            }
+        })).ToList();
+
+        for (var round = 0; round < 20; round++)
+        {
+            if (isLoggedIn)
+                login = [new("token", (await admin.AuthenticateAsync(new() { Name = "guest", Password = "guest" })).Token)];
+            var before = attempts;
+            await Until.TrueAsync("the clients keep trying", () => attempts > before + 16);
+            await admin.AuthDisableAsync(new());
+            await admin.AuthEnableAsync(new());
+        }
+
+        await done.CancelAsync();
+        await Task.WhenAll(clients);
+        Assert.Empty(succeeded);
+        Assert.Equal(0, (await new KV.KVClient(Connect("https", "root")).RangeAsync(new() { Key = Key })).Count);
+
+        async Task TryAsync(string name, Task request)
+        {
+            if (await Record.ExceptionAsync(() => request) is null)
+                succeeded.Add(name);
+        }
+
+        async Task WatchAsync(GrpcChannel channel)
+        {
+            using var watch = new Watch.WatchClient(channel).Watch(login, cancellationToken: Stop);
+            await watch.RequestStream.WriteAsync(new() { CreateRequest = new() { Key = Key } }, Stop);
+            Assert.True(await watch.ResponseStream.MoveNext(Stop) && !watch.ResponseStream.Current.Canceled);
+        }
     }
 
     [Fact]

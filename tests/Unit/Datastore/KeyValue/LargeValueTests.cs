@@ -119,21 +119,6 @@ public sealed class LargeValueTests
         Assert.All([after, before], view => Assert.Equal(1_000, view.Range(new() { Key = Bytes("a") }).Response!.Kvs[0].Value.Length));
     }
 
-    [Fact]
-    public void Compacted_values_do_not_count_as_growth_that_exhausts_the_quota()
-    {
-        using var store = new ConcurrentStore(new InMemoryOrderedStore());
-        var transaction = store.Begin();
-        transaction.UpgradeFormat(ClusterVersion.Latest);
-        for (var put = 0; put < 10; put++)
-            transaction.Apply(Command(new PutRequest { Key = Bytes("a"), Value = Bytes(Large) }));
-        transaction.Apply(Command(new CompactionRequest { Revision = transaction.Revision }));
-        transaction.CompactStep(100);
-        store.Commit(transaction);
-
-        Assert.InRange(store.Growth.PutBytes, Large.Length, 2 * Large.Length);
-    }
-
     /// <summary>An error in one kind of commit would accumulate for as long as the member runs.</summary>
     [Fact]
     public void The_size_in_use_that_commits_maintain_equals_that_of_a_new_scan()

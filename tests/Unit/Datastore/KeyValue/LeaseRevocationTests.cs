@@ -131,8 +131,8 @@ public sealed class LeaseRevocationTests
     private Command NextCommand()
     {
         using var view = _store.Store.OpenView();
-        return view.FindLease(Lease) is { IsRevoking: true }
-            ? LeaseRevocation.Continue(Lease, identity: null)
-            : LeaseRevocation.Start(view, Lease, identity: null, bytesMax: 1 << 20);
+        var first = new Command { LeaseRevoke = new() { ID = Lease } };
+        LeaseRevocation.Fit(view, first, new(Bytes: 1 << 20));
+        return view.FindLease(Lease) is { IsRevoking: true } ? LeaseRevocation.Continue(Lease, identity: null) : first;
     }
 }

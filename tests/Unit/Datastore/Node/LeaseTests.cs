@@ -279,7 +279,8 @@ public sealed class LeaseTests
     private static void RevokeFirstBatch(TestCluster cluster, long lease)
     {
         using var view = cluster.Leader.Node.Store.OpenView();
-        cluster.Complete(cluster.Leader.Node.ProposeAsync(LeaseRevocation.Start(view, lease, identity: null, bytesMax: 0)));
+        var revocation = new Command { LeaseRevoke = new() { ID = lease } };
+        cluster.Complete(cluster.Leader.Node.ProposeAsync(revocation, LeaseRevocation.Fit(view, revocation, new(Bytes: 0))));
     }
 
     private static long CountKeys(TestMember member)

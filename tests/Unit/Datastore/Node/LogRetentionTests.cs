@@ -12,19 +12,16 @@ public sealed class LogRetentionTests
     private const long SegmentBytes = 16 << 20;
 
     [Theory]
-    [InlineData("a small store keeps the minimum", 1, 10_000, 0, 60, null, 16)]
-    [InlineData("a large store keeps half of its size", 200, 10_000, 0, 60, null, 100)]
-    [InlineData("half of the slack stays free", 200, 50, 0, 60, null, 25)]
-    [InlineData("a tight volume keeps nothing", 200, -1, 0, 60, 10, 0)]
-    [InlineData("old segments go", 200, 10_000, 2, 60, null, 31)]
-    [InlineData("so do segments from the future", 200, 10_000, -2, 60, null, 31)]
-    [InlineData("a member holds what it needs", 200, 10_000, 0, 60, 400, 400)]
-    [InlineData("also beyond the age", 200, 10_000, 2, 60, 150, 150)]
-    [InlineData("and without a retention", 200, 10_000, 0, 0, 150, 150)]
-    [InlineData("but not for more than six hours", 200, 10_000, 2, 60, 200, 31)]
-    [InlineData("nor beyond the slack", 200, 300, 0, 60, 400, 100)]
-    [InlineData("nor if it is slower than the writes", 200, 10_000, 0, 60, 500, 100)]
-    public void Keeps_what_is_useful(string rule, int store, int slack, int minutesEach, int retentionMinutes, int? behind, int kept)
+    [InlineData("the useful size stays", 100, 400, 0, 60, null, 100)]
+    [InlineData("a tight volume keeps nothing", -1, -1, 0, 60, 10, 0)]
+    [InlineData("old segments go", 100, 400, 2, 60, null, 31)]
+    [InlineData("so do segments from the future", 100, 400, -2, 60, null, 31)]
+    [InlineData("a member holds its entries", 100, 400, 0, 60, 400, 400)]
+    [InlineData("also beyond the age", 100, 400, 2, 60, 150, 150)]
+    [InlineData("and without a retention", 100, 400, 0, 0, 150, 150)]
+    [InlineData("but not for more than six hours", 100, 400, 2, 60, 200, 31)]
+    [InlineData("nor beyond the size that it may hold", 100, 400, 0, 60, 401, 100)]
+    public void Keeps_what_is_useful(string rule, int useful, int held, int minutesEach, int retentionMinutes, int? behind, int kept)
     {
         var options = new NodeOptions
         {
@@ -37,7 +34,7 @@ public sealed class LogRetentionTests
                 .Select(last => new SpareSegment(new((ulong)last), SegmentBytes, (last - 1_000L) * minutesEach * 60_000))];
 
         var oldest = LogRetention.FindOldest(
-            options, segments, new(0, store * SegmentBytes, slack * SegmentBytes), compacted: new(1_001),
+            options, segments, new(0, 0, useful * SegmentBytes, held * SegmentBytes), compacted: new(1_001),
             behind is { } count ? new LogIndex((ulong)(1_001 - count)) : null, unixMs: 0);
 
         Assert.Equal((rule, kept), (rule, 1_001 - (int)oldest.Value));

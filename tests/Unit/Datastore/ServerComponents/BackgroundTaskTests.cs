@@ -89,7 +89,7 @@ public sealed class BackgroundTaskTests : IDisposable
         var runs = 0;
         runner.StartPeriodic(
             "A task",
-            () => ++runs == 1 ? throw new InvalidOperationException("the first run fails") : Task.FromResult(second.TrySetResult()));
+            _ => ++runs == 1 ? throw new InvalidOperationException("the first run fails") : Task.FromResult(second.TrySetResult()));
 
         await second.Task.WaitAsync(TimeSpan.FromSeconds(30), TestContext.Current.CancellationToken);
         await runner.StopAsync();

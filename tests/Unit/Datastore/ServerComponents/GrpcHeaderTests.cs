@@ -20,7 +20,7 @@ public sealed class GrpcHeaderTests
     }
 
     [Fact]
-    public void A_timeout_that_overflows_is_ignored() => Assert.Null(GrpcTimeout.Parse("2000000000H"));
+    public void A_timeout_that_overflows_is_ignored() => Assert.Null(CallDeadline.Parse("2000000000H"));
 
     [Fact]
     public async Task A_wait_ends_at_the_deadline_even_if_the_call_is_not_aborted()
@@ -29,12 +29,23 @@ public sealed class GrpcHeaderTests
         var turns = new WeightedTurns(capacity: 1);
         var previous = turns.TryTake(cost: 1)!.Value;
 
-        var waiting = GrpcTimeout.WaitAsync(context, ended => turns.TakeAsync("late", cost: 1, ended)).AsTask();
+        var waiting = CallDeadline.Of(context).WaitAsync(ended => turns.TakeAsync("late", cost: 1, ended)).AsTask();
 
         var error = await Assert.ThrowsAsync<RpcException>(
             () => waiting.WaitAsync(TimeSpan.FromMinutes(1), TestContext.Current.CancellationToken));
         Assert.Equal(StatusCode.DeadlineExceeded, error.StatusCode);
         previous.Dispose();
         Assert.NotNull(turns.TryTake(cost: 1));
+    }
+
+    [Fact]
+    public async Task A_later_wait_does_not_get_the_timeout_again()
+    {
+        var context = new DefaultHttpContext { Request = { Headers = { GrpcTimeout = "20m" } } };
+        Assert.NotNull(CallDeadline.Of(context).Timeout);
+
+        await Until.TrueAsync("the deadline passes", () => CallDeadline.Of(context).HasLeft);
+
+        Assert.InRange(CallDeadline.Of(context).Remaining!.Value, TimeSpan.MinValue, TimeSpan.Zero);
     }
 }

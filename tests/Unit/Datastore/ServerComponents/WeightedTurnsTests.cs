@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Time.Testing;
 using Raft.Server.Admission;
 
@@ -46,19 +45,17 @@ public sealed class WeightedTurnsTests
     }
 
     [Fact]
-    public async Task A_write_that_waits_too_long_proceeds_and_leaves_no_trace()
+    public async Task Rejected_waits_leave_no_trace()
     {
-        var time = new FakeTimeProvider();
-        var (window, context) = (new WriteWindow(time), new DefaultHttpContext());
-        var stuck = await window.EnterAsync(context, 4 << 20);
-        var waiting = window.EnterAsync(context, 1).AsTask();
-        Assert.False(waiting.IsCompleted);
+        var turns = new WeightedTurns(capacity: 1);
+        var stuck = turns.TryTake(cost: 1)!.Value;
+        var waiting = turns.TakeAsync("a", cost: 1, TestContext.Current.CancellationToken).AsTask();
 
-        time.Advance(TimeSpan.FromSeconds(3));
+        turns.RejectWaiting(static () => new TimeoutException());
 
-        await waiting;
+        await Assert.ThrowsAsync<TimeoutException>(() => waiting);
         stuck.Dispose();
-        Assert.True(window.EnterAsync(context, 4 << 20).AsTask().IsCompleted);
+        Assert.NotNull(turns.TryTake(cost: 1));
     }
 
     [Fact]
