@@ -97,7 +97,7 @@ internal sealed class StoreRewrites(
         }
     }
 
-    /// <param name="Reclaimed">The garbage that the last complete rewrite has removed. Before the first one, anything may be garbage.</param>
+    /// <param name="Reclaimed">The garbage that the last complete rewrite has removed. Until then, anything may be garbage.</param>
     private sealed record History(
         (LiveSize? Size, long ObsoleteBytes) Reclaimed = default, long CompactedRevision = 0, PastRewrite Last = default,
         long? EndedAt = null);
