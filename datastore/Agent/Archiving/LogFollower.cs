@@ -68,15 +68,20 @@ internal sealed class LogFollower(
         }
     }
 
+    /// <summary>
+    /// A new chain starts early, so that it also covers recent and running backups. It leaves out the spare log, whose oldest entries a
+    /// busy member would drop before they are read.
+    /// </summary>
+    private static ulong FindStart(PositionResponse position) => Math.Max(position.FirstIndex, position.FirstIndexInMemory);
+
     private async Task FollowAsync(int attempt, CancellationToken cancellationToken)
     {
         using var channel = _members.Connect(attempt);
         using var silence = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         silence.CancelAfter(SilenceTimeout);
 
-        // Start a new chain at the oldest available entry, so that the chain also covers recent and running backups.
         var member = new Archive.ArchiveClient(channel);
-        var start = _position?.Index + 1 ?? (await member.PositionAsync(new(), cancellationToken: silence.Token)).FirstIndex;
+        var start = _position?.Index + 1 ?? FindStart(await member.PositionAsync(new(), cancellationToken: silence.Token));
         using var call = member.Follow(new FollowRequest { StartIndex = start }, cancellationToken: silence.Token);
         while (await call.ResponseStream.MoveNext(CancellationToken.None))
         {

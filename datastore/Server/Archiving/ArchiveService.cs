@@ -56,6 +56,7 @@ internal sealed class ArchiveService(MemberHost host, ServerOptions options, Cal
             response.MemberId = call.Member.Identity.MemberId;
             response.Applied = view.GetPosition();
             response.FirstIndex = status.LastDiscarded.Next.Value;
+            response.FirstIndexInMemory = status.Base.Index.Next.Value;
             response.CommitIndex = Math.Max(status.Commit.Value, response.Applied.LogIndex); // the status can be older than the view
             response.Hashes = request.Hash ? await HashAsync(call, view, request.Revision) : null;
         });

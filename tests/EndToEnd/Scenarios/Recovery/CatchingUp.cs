@@ -15,7 +15,7 @@ public sealed class CatchingUp(SampleCluster shared) : RecoveryScenario(shared)
 
     [Fact]
     [Trait("Duration", "long")]
-    public async Task Only_a_lost_volume_needs_a_snapshot_and_a_restart_of_the_archiver_leaves_no_gap()
+    public async Task Only_a_lost_volume_needs_a_snapshot()
     {
         await Sample.PatchAsync("""
             {"storage": {"size": "20Gi"}, "serverOptions": {"quotaBackendBytes": 8589934592}, "resources": {"limits": {"memory": "1Gi"}}}
@@ -26,9 +26,7 @@ public sealed class CatchingUp(SampleCluster shared) : RecoveryScenario(shared)
             await leader.KeyValue.TxnAsync(
                 new() { Success = { numbers.Select(number => new RequestOp { RequestPut = CreatePut(number) }) } });
 
-        using var stop = new CancellationTokenSource();
-        var writing = WriteAsync(stop.Token);
-        try
+        await WhileWritingAsync(async () =>
         {
             await UnderLoadAsync("update 2 GB under load", _ => Sample.PatchAsync("""{"serverOptions": {"snapshotCount": 99999}}"""));
             Assert.Equal("0 0 0", await CountSnapshotsAsync());
@@ -41,8 +39,27 @@ public sealed class CatchingUp(SampleCluster shared) : RecoveryScenario(shared)
                     status["members"]!.AsArray().Any(member => (long?)member!["catchUp"]?["remainingBytes"] > 0));
             });
             Assert.Equal("0 1 0", await CountSnapshotsAsync());
+        });
+    }
 
-            await RestartArchiverAsync();
+    /// <summary>The store is small, so that it has the shortest spare log.</summary>
+    [Fact]
+    [Trait("Duration", "long")]
+    public async Task A_restart_of_the_archiver_leaves_no_gap()
+    {
+        await CreateSwiftStoreAsync();
+        await Schedule.ApplyAsync($"{References}, schedule: '@yearly', verification: {{enabled: false}}, archiving: {{enabled: true}}");
+        await Schedule.WaitForConditionAsync("Archiving");
+        await WhileWritingAsync(RestartArchiverAsync);
+    }
+
+    private async Task WhileWritingAsync(Func<Task> scenario)
+    {
+        using var stop = new CancellationTokenSource();
+        var writing = WriteAsync(stop.Token);
+        try
+        {
+            await scenario();
         }
         finally
         {
@@ -57,9 +74,6 @@ public sealed class CatchingUp(SampleCluster shared) : RecoveryScenario(shared)
 
     private async Task RestartArchiverAsync()
     {
-        await CreateSwiftStoreAsync();
-        await Schedule.ApplyAsync($"{References}, schedule: '@yearly', verification: {{enabled: false}}, archiving: {{enabled: true}}");
-        await Schedule.WaitForConditionAsync("Archiving");
         await WaitUntilArchivedAsync();
         var from = await GetRecoverableFromAsync();
 

@@ -54,6 +54,8 @@ public sealed class LogArchiverTests
         }
 
         await scenario.FillAsync(mebibytes: 40);
+        var position = await scenario.GetPositionAsync();
+        Assert.InRange(position.FirstIndexInMemory, position.FirstIndex + 1, position.CommitIndex + 1);
         await using var archiver = scenario.StartArchiver();
         await scenario.Writers.StopAsync();
         var last = await scenario.WaitUntilArchivedAsync(archiver);
