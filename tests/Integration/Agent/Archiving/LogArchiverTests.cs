@@ -49,6 +49,7 @@ public sealed class LogArchiverTests
         await using var scenario = await BackupScenario.StartAsync(options: ["--snapshot-count=20", "--memory-limit=256Mi"]);
         await using (var first = scenario.StartArchiver())
         {
+            await first.WaitForStateAsync(ArchiverState.AwaitingBackup);
             await scenario.BackUpAsync("before");
             await first.WaitForStateAsync(ArchiverState.Archiving);
         }
