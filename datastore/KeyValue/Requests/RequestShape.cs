@@ -26,7 +26,7 @@ public static class RequestShape
     public static bool MayPut(TxnRequest request) =>
         !All(request, static op => op.RequestCase is not RequestOneofCase.RequestPut);
 
-    /// <summary>Whether the command is rejected when there is no space. Deletes are not, because they lead to free space.</summary>
+    /// <summary>Whether a full store or volume rejects the command. Deletes pass, because they lead to free space.</summary>
     public static bool AddsData(Command command) =>
         command is { Put: not null } or { LeaseGrant: not null } || (command.Txn is { } txn && MayPut(txn));
 

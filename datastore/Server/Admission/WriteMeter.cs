@@ -10,7 +10,7 @@ using Raft.Server.Rpc;
 namespace Raft.Server.Admission;
 
 /// <summary>
-/// Measures writes for the <see cref="WriteGate"/>, and rejects those that exceed a limit. There is no later check: all members apply every
+/// Measures writes for the <see cref="WriteGate"/>, and rejects those that exceed a limit. This check is final: all members apply every
 /// committed write. Expensive writes take turns, so that a cheap write waits for at most one of them from each member.
 /// </summary>
 internal sealed class WriteMeter(ServerOptions options, TimeProvider time)
