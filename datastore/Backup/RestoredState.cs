@@ -19,8 +19,8 @@ public sealed class RestoredState : IDisposable
     /// <summary>Maximum revision bump. The limit prevents later revisions from overflowing.</summary>
     public const long RevisionBumpMax = 1L << 60;
 
-    /// <summary>Limits RocksDB to about 40 MiB, so that a restore fits into a small pod.</summary>
-    private static readonly StoreOptions Options = new() { BlockCacheBytes = 16 << 20, WriteBufferBytes = 8 << 20 };
+    /// <summary>Limits RocksDB to about 60 MiB, so that a restore fits into a small pod. Each open file holds its dictionary.</summary>
+    private static readonly StoreOptions Options = new() { BlockCacheBytes = 16 << 20, WriteBufferBytes = 8 << 20, OpenFilesMax = 100 };
 
     private readonly RocksStore _store;
     private readonly OfflineStateMachine _machine;

@@ -174,8 +174,9 @@ public sealed class StoreView : IDisposable
     /// </summary>
     /// <param name="bytesMax">The approximate memory budget (see <see cref="VersionExport"/>).</param>
     /// <param name="onRead">Called for each scanned record. It can throw to cancel the enumeration.</param>
-    public IEnumerable<KeyVersion> Versions(long bytesMax, Action onRead) =>
-        new VersionExport(new CommittedReader(_committed.Ordered, cache: null, Revision), CompactedRevision, bytesMax, onRead).Read();
+    /// <param name="isOutline">Whether only the lengths of the pairs are needed, which is faster.</param>
+    public IEnumerable<KeyVersion> Versions(long bytesMax, Action onRead, bool isOutline = false) => new VersionExport(
+        new CommittedReader(_committed.Ordered, cache: null, Revision), CompactedRevision, bytesMax, onRead, isOutline).Read();
 
     /// <summary>Enumerates the current keys of a range, without checking permissions. The view must stay open in the meantime.</summary>
     public IEnumerable<Protocol.Etcd.KeyValue> Pairs(ByteString first, ByteString end)

@@ -6,6 +6,7 @@ using Raft.KeyValue.Ports;
 using Raft.Node.Applying;
 using Raft.Node.Membership;
 using Raft.Node.Ports;
+using Raft.Protocol;
 using Raft.Protocol.Etcd;
 using Raft.Serving;
 
@@ -68,7 +69,8 @@ public static class InitialState
         directory.Set(members);
         directory.Write(transaction);
         var configuration = new Configuration([.. members.Select(member => new MemberId(member.ID))], []);
-        new AppliedRecord(Origin, configuration) { ClusterVersion = transaction.ClusterVersionMin }.Write(transaction);
+        var version = state.Compresses ? ClusterVersion.Compression : transaction.ClusterVersionMin;
+        new AppliedRecord(Origin, configuration) { ClusterVersion = version }.Write(transaction);
         store.Commit(transaction);
         await state.FlushAsync().ConfigureAwait(false);
     }

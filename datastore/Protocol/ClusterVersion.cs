@@ -29,8 +29,11 @@ public static class ClusterVersion
     /// <summary>The first version with quotas for prefixes.</summary>
     public const uint Quotas = 5;
 
+    /// <summary>The first version in which large values are compressed.</summary>
+    public const uint Compression = 6;
+
     /// <summary>The highest version that this software supports.</summary>
-    public const uint Latest = 5;
+    public const uint Latest = 6;
 
     /// <summary>Returns the lowest version whose members understand the operation and all fields of a command.</summary>
     public static uint RequiredBy(Command command) => command.OperationCase switch

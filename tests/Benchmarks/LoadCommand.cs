@@ -26,6 +26,9 @@ internal sealed class LoadCommand
     private readonly Option<string> _etcd = new("--etcd") { Description = "Path of etcd 3.5." };
     private readonly Option<string> _newerEtcd = new("--newer-etcd") { Description = "Path of etcd 3.6 or later." };
     private readonly Option<string> _tool = new("--tool") { Description = "Path of etcd's benchmark tool." };
+    private readonly Option<string> _etcdctl = new("--etcdctl") { Description = "Path of etcdctl." };
+    private readonly Option<string> _apiServer = new("--api-server") { Description = "Path of kube-apiserver." };
+    private readonly Option<string> _agent = new("--agent") { Description = "Path of the agent." };
     private readonly Option<string> _commit = new("--commit") { Description = "Commit of the server, for the report." };
     private readonly Option<FileInfo> _report = new("--report") { Description = "The report in which to replace the results of the part." };
 
@@ -34,7 +37,7 @@ internal sealed class LoadCommand
         var root = new RootCommand("Compares the performance of this server, etcd, and a server that responds without doing anything.")
         {
             _part, _quick, _rounds, _seconds, _only, _servers, _keys, _target, _noFaults,
-            _data, _raft, _baseline, _etcd, _newerEtcd, _tool, _commit, _report,
+            _data, _raft, _baseline, _etcd, _newerEtcd, _tool, _etcdctl, _apiServer, _agent, _commit, _report,
         };
         root.SetAction(MeasureAsync);
         return root.Parse(args).InvokeAsync();
@@ -45,7 +48,7 @@ internal sealed class LoadCommand
         var part = options.GetValue(_part) ?? Part.Workloads;
         var (plan, commit) = (CreatePlan(options), options.GetValue(_commit) ?? "unknown");
         plan.Data.Create();
-        var hasOwnLoad = part is Part.Store or Part.Growth or Part.Tenants or Part.ControlPlane or Part.Disk;
+        var hasOwnLoad = part is Part.Store or Part.Growth or Part.Tenants or Part.ControlPlane or Part.Endurance or Part.Disk;
         var setup = await MachineDescription.DescribeAsync(plan, commit, hasOwnLoad);
         var report = await (part switch
         {
@@ -54,7 +57,9 @@ internal sealed class LoadCommand
             Part.Store => new StorePart(plan, GetPath(options, _tool), options.GetValue(_only)?.Split(','), stop).RunAsync(),
             Part.Growth => new GrowthPart(plan, options.GetValue(_only)?.Split(','), stop).RunAsync(),
             Part.Tenants => new TenantsPart(plan, options.GetValue(_only)?.Split(','), stop).RunAsync(),
-            Part.ControlPlane => new ControlPlanePart(plan, options.GetValue(_only)?.Split(','), stop).RunAsync(),
+            Part.ControlPlane => new ControlPlanePart(
+                plan, GetPath(options, _apiServer), GetPath(options, _etcdctl), options.GetValue(_only)?.Split(','), stop).RunAsync(),
+            Part.Endurance => new EndurancePart(plan, GetPath(options, _apiServer), GetPath(options, _agent), stop).RunAsync(),
             Part.Disk => new DiskPart(plan, stop).RunAsync(),
             _ => new WorkloadsPart(plan, stop).RunAsync(),
         });
@@ -95,6 +100,7 @@ internal sealed class LoadCommand
                 Part.Store => StorePart.DefaultKeys,
                 Part.Growth or Part.Tenants when !isQuick => GrowthPart.DefaultKeys,
                 Part.ControlPlane => ControlPlanePart.DefaultKeys / (isQuick ? 10 : 1),
+                Part.Endurance => EndurancePart.DefaultKeys / (isQuick ? 100 : 1),
                 Part.Disk => DiskPart.DefaultKeys,
                 _ => KeySpace.DefaultKeys,
             },

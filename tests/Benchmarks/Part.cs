@@ -9,6 +9,7 @@ internal enum Part
     Growth,
     Tenants,
     ControlPlane,
+    Endurance,
     Workloads,
     Disk,
     Large,

@@ -9,7 +9,8 @@
 #   run.sh --part store        compares this server and etcd with large values, in about 8 minutes; another name is tool
 #   run.sh --part growth       compares operations on 100,000 and 1,000,000 keys; this takes about 25 minutes
 #   run.sh --part tenants      measures how a busy user delays a quiet one, in about 6 minutes
-#   run.sh --part control-plane  compares a store of 3 GB under 250 puts of 10 KB per second; this takes about an hour
+#   run.sh --part control-plane  compares stores of 3 and 10 GB under 250 puts of 11 KB per second; this takes about an hour
+#   run.sh --part endurance    restarts, replaces, backs up and restores a store of 30 GB; this takes about an hour, and 55 GB
 #   run.sh --part disk         measures the disk usage during 30 minutes of a workload shaped like Kubernetes
 #   run.sh --quick             runs one short round, which takes about three minutes
 #   run.sh --baseline PATH     also runs another build of this server
@@ -40,6 +41,20 @@ publish_server() {
   dotnet publish "$repository/datastore/Server/Raft.Server.csproj" -c Release -p:ForImage=true -o "$published" --nologo -v quiet >&2
 }
 
+publish_agent() {
+  local folder=$repository/artifacts/publish/raft-agent
+  dotnet publish "$repository/datastore/Agent" -c Release -p:ForImage=true -o "$folder" --nologo -v quiet >&2
+  agent=$folder/Raft.Agent
+}
+
+find_api_server() {
+  local plain=$repository/operator/deploy/cluster/plain
+  "$plain/install-kubernetes.sh" --binaries >&2
+  # shellcheck source=operator/deploy/cluster/plain/settings.sh
+  source "$plain/settings.sh"
+  echo "$binaries/kube-apiserver"
+}
+
 commit() {
   git -C "$repository" rev-parse --short HEAD 2> /dev/null || { echo unknown; return; }
   git -C "$repository" diff --quiet HEAD -- datastore 2> /dev/null || echo "with changes"
@@ -59,16 +74,21 @@ server=${RAFT_SERVER:-$published/Raft.Server}
 [ -n "${RAFT_SERVER:-}" ] || publish_server
 mkdir -p "$data"
 if [ "${1:-}" = backup ]; then
-  agent=$repository/artifacts/publish/raft-agent
-  dotnet publish "$repository/datastore/Agent" -c Release -p:ForImage=true -o "$agent" --nologo -v quiet >&2
-  exec "$program" "$@" --data "$data" --raft "$server" --agent "$agent/Raft.Agent"
+  publish_agent
+  exec "$program" "$@" --data "$data" --raft "$server" --agent "$agent"
 fi
 
 options=()
 if [[ $* =~ --part[\ =]tool ]]; then set -- "${@/%tool/store}"; fi
 if [[ $* =~ ^(--part[\ =][a-z-]+)?$ ]]; then options+=(--report "$repository/docs/benchmarks.md"); fi
 if [[ $* =~ --part[\ =]store ]]; then options+=(--tool "$("$project/etcd-benchmark.sh")"); fi
+if [[ $* =~ --part[\ =](control-plane|endurance) ]]; then options+=(--api-server "$(find_api_server)"); fi
+if [[ $* =~ --part[\ =]endurance ]]; then
+  publish_agent
+  options+=(--agent "$agent")
+fi
 set -- "${@/%control-plane/ControlPlane}"
 if [ -n "${NEWER_ETCD:-}" ]; then options+=(--newer-etcd "$NEWER_ETCD"); fi
 etcd=$("$repository/operator/deploy/etcd.sh")
-exec "$program" --data "$data" --raft "$server" --etcd "$etcd" --commit "$(commit | paste -sd ' ')" "${options[@]}" "$@"
+exec "$program" --data "$data" --raft "$server" --etcd "$etcd" --etcdctl "${etcd}ctl" \
+  --commit "$(commit | paste -sd ' ')" "${options[@]}" "$@"

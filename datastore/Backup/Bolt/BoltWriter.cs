@@ -5,8 +5,9 @@ using System.Text;
 
 namespace Raft.Backup.Bolt;
 
-/// <param name="Entries">The entries, sorted by key. They are enumerated twice and must be the same both times.</param>
-internal sealed record BoltBucket(string Name, IEnumerable<BoltElement> Entries);
+/// <param name="Entries">The entries, sorted by key. Without an outline, they are enumerated twice and must be the same both times.</param>
+/// <param name="Outline">Entries with the same keys and lengths.</param>
+internal sealed record BoltBucket(string Name, IEnumerable<BoltElement> Entries, IEnumerable<BoltElement>? Outline = null);
 
 /// <summary>
 /// Writes a bbolt file sequentially. The first pages refer to the root, which is the last page, so the constructor lays out the
@@ -22,7 +23,7 @@ internal sealed class BoltWriter
     public BoltWriter(IEnumerable<BoltBucket> buckets)
     {
         _buckets = [.. buckets.OrderBy(static bucket => bucket.Name, StringComparer.Ordinal)];
-        var root = LayOut().Last();
+        var root = LayOut(isOutline: true).Last();
         _meta = new(BoltPage.Bytes, root.Id, FreelistId, root.Id + root.PageCount, Transaction: 0);
     }
 
@@ -33,18 +34,18 @@ internal sealed class BoltWriter
         yield return _meta.Encode();
         yield return (_meta with { Transaction = 1 }).Encode();
         yield return BoltPage.Create(FreelistId, BoltPageKind.Freelist);
-        foreach (var page in LayOut())
+        foreach (var page in LayOut(isOutline: false))
             yield return page.Encode();
     }
 
-    private IEnumerable<BoltPage> LayOut()
+    private IEnumerable<BoltPage> LayOut(bool isOutline)
     {
         var nextId = FreelistId + 1;
         var headers = new List<BoltElement>();
-        foreach (var (name, entries) in _buckets)
+        foreach (var (name, entries, outline) in _buckets)
         {
             var root = 0L;
-            foreach (var page in BoltTreeBuilder.Build(entries, nextId))
+            foreach (var page in BoltTreeBuilder.Build(isOutline ? outline ?? entries : entries, nextId))
             {
                 (root, nextId) = (page.Id, page.Id + page.PageCount);
                 yield return page;

@@ -24,8 +24,8 @@ public static class EtcdSnapshotExport
         Comparer<BoltElement>.Create(static (left, right) => left.Key.Span.SequenceCompareTo(right.Key.Span));
 
     /// <summary>
-    /// Returns the snapshot in chunks. The enumeration blocks on the disk, and reads all data once before it returns the first chunk. As in
-    /// etcd, the checksum is a separate chunk that <c>remaining_bytes</c> does not count.
+    /// Returns the snapshot in chunks. The enumeration blocks on the disk, and reads all keys and the history before the first chunk. As
+    /// in etcd, the checksum is a separate chunk that <c>remaining_bytes</c> does not count.
     /// </summary>
     public static IEnumerable<SnapshotResponse> ReadChunks(StoreView view, CancellationToken cancellationToken)
     {
@@ -55,8 +55,7 @@ public static class EtcdSnapshotExport
 
     private static BoltBucket[] GetBuckets(StoreView view, CancellationToken cancellationToken) =>
     [
-        new(KeyBucket, view.Versions(SortBytesMax, cancellationToken.ThrowIfCancellationRequested).Select(static version =>
-            new BoltElement(EncodeRevision(version.Revision, version.Sub, version.IsTombstone), version.Pair))),
+        new(KeyBucket, GetVersions(view, isOutline: false, cancellationToken), GetVersions(view, isOutline: true, cancellationToken)),
         new(MetaBucket, GetCompaction(view.CompactedRevision)),
 
         // etcd's format cannot record a revocation in progress. Such a lease gets the shortest TTL, so that it expires after the restore.
@@ -69,6 +68,10 @@ public static class EtcdSnapshotExport
         .. ClusterBuckets.Select(static name => new BoltBucket(name, [])),
         .. GetQuotas([.. view.Quotas()]),
     ];
+
+    private static IEnumerable<BoltElement> GetVersions(StoreView view, bool isOutline, CancellationToken cancellationToken) =>
+        view.Versions(SortBytesMax, cancellationToken.ThrowIfCancellationRequested, isOutline).Select(static version =>
+            new BoltElement(EncodeRevision(version.Revision, version.Sub, version.IsTombstone), version.Pair));
 
     /// <summary>The quotas are numbered, because a key cannot be empty, whereas a prefix can.</summary>
     private static BoltBucket[] GetQuotas(QuotaStatus[] quotas) => quotas is []

@@ -13,16 +13,19 @@ namespace Raft.KeyValue.History;
 /// </remarks>
 /// <param name="bytesMax">The approximate memory budget.</param>
 /// <param name="onRead">Called for each scanned record. It can throw to cancel the export.</param>
-internal sealed class VersionExport(CommittedReader reader, long compacted, long bytesMax, Action onRead)
+/// <param name="isOutline">Whether only the lengths of the pairs matter. Zeros then stand in for most large values.</param>
+internal sealed class VersionExport(CommittedReader reader, long compacted, long bytesMax, Action onRead, bool isOutline)
 {
     /// <summary>The approximate memory overhead of a buffered key or change, in bytes.</summary>
     private const int EntryBytes = 64;
 
     /// <summary>The memory for a version with a large value. Its position is enough to find it.</summary>
-    private const int PositionBytes = 24;
+    private const int PositionBytes = 32;
 
     private static readonly Comparer<ChangePosition> NewestFirst =
         Comparer<ChangePosition>.Create(static (left, right) => (right.Main, right.Sub).CompareTo((left.Main, left.Sub)));
+
+    private byte[] _zeros = [];
 
     public IEnumerable<KeyVersion> Read() => compacted > 0 ? ReadCompacted().Concat(ReadHistory()) : ReadHistory();
 
@@ -33,12 +36,20 @@ internal sealed class VersionExport(CommittedReader reader, long compacted, long
         for (ChangePosition start = default; start != end;)
         {
             (var selected, start) = SelectOldest(start, end);
-            foreach (var (storeKey, position) in selected)
+            foreach (var ((storeKey, length), position) in selected)
             {
                 onRead();
-                yield return storeKey is null ? ToPut(position, values.Load(position)) : LookUp(storeKey);
+                yield return storeKey is not null ? LookUp(storeKey)
+                    : isOutline ? Outline(position, length)
+                    : ToPut(position, values.Load(position));
             }
         }
+    }
+
+    private KeyVersion Outline(ChangePosition position, int length)
+    {
+        _zeros = _zeros.Length < length ? new byte[length] : _zeros;
+        return new(position.Main, position.Sub, IsTombstone: false, _zeros.AsMemory(0, length));
     }
 
     private KeyVersion LookUp(byte[] storeKey)
@@ -48,14 +59,11 @@ internal sealed class VersionExport(CommittedReader reader, long compacted, long
     }
 
     /// <summary>Finds the readable versions in a range of positions, and shortens the range until their keys fit into memory.</summary>
-    /// <returns>
-    /// The versions, oldest first, and the exclusive end of the shortened range. Each version without a large value comes with the key of
-    /// the record that contains it.
-    /// </returns>
-    private ((byte[]? StoreKey, ChangePosition Position)[] Versions, ChangePosition End) SelectOldest(
+    /// <returns>The versions, oldest first, and the exclusive end of the shortened range.</returns>
+    private ((Selected Version, ChangePosition Position)[] Versions, ChangePosition End) SelectOldest(
         ChangePosition start, ChangePosition end)
     {
-        var selected = new PriorityQueue<byte[]?, ChangePosition>(NewestFirst);
+        var selected = new PriorityQueue<Selected, ChangePosition>(NewestFirst);
         var bytes = 0L;
         Scan([KeyLayout.Current]);
         Scan(KeyLayout.ChangeKey(new(compacted + 1, 0)));
@@ -81,11 +89,12 @@ internal sealed class VersionExport(CommittedReader reader, long compacted, long
             if (start.IsAfter(position) || !end.IsAfter(position))
                 return;
 
-            var storeKey = new StoredPair(StoredVersion.PairOf(version)).IsReference ? null : recordKey.ToArray();
-            selected.Enqueue(storeKey, position);
+            var pair = new StoredPair(StoredVersion.PairOf(version));
+            var storeKey = pair.IsReference ? null : recordKey.ToArray();
+            selected.Enqueue(new(storeKey, pair.CompleteLength), position);
             bytes += SizeOf(storeKey);
             while (bytes > bytesMax && selected.Count > 1 && selected.TryDequeue(out var newest, out end))
-                bytes -= SizeOf(newest);
+                bytes -= SizeOf(newest.StoreKey);
         }
 
         static int SizeOf(byte[]? storeKey) => storeKey is null ? PositionBytes : storeKey.Length + EntryBytes;
@@ -139,4 +148,8 @@ internal sealed class VersionExport(CommittedReader reader, long compacted, long
         StoredPair.Encode(pair, change.Key, 0, 0, 0, default, 0);
         return new(change.Position.Main, change.Position.Sub, IsTombstone: true, pair);
     }
+
+    /// <param name="StoreKey">The key of the record that contains the version, or null if it has a large value.</param>
+    /// <param name="Length">The length of the pair with its value.</param>
+    private readonly record struct Selected(byte[]? StoreKey, int Length);
 }

@@ -76,14 +76,14 @@ internal sealed class Overlay : IStateReader
     public void Begin(CommittedReader committed)
     {
         (LiveGrowth, ObsoleteBytes) = (0, 0);
-        if (_writes.Count > KeptWritesMax || _indices.Capacity > 2 * KeptWritesMax)
-        {
-            // Release the memory left over from an unusually large transaction.
-            (_writes, _indices) = (new(), new(BytesComparer.Instance));
-        }
+        var wasLarge = _writes.Count > KeptWritesMax || _indices.Capacity > 2 * KeptWritesMax;
 
+        // Clear large arrays too. Until a full collection, each small one would follow their references, and copy the garbage.
         _writes.Clear();
         _indices.Clear();
+        if (wasLarge)
+            (_writes, _indices) = (new(), new(BytesComparer.Instance));
+
         _runs.Clear();
         (_committed, _sorted, LoadedValueBytes, _isDeferring, _deferred) = (committed, 0, 0, false, default);
     }

@@ -28,7 +28,10 @@ public interface IStateStore : IOrderedStore
     /// </summary>
     void Install(IReceivedSnapshot snapshot);
 
-    /// <summary>The size on disk and the size of the live data, in bytes (<c>dbSize</c> and <c>dbSizeInUse</c> in etcd).</summary>
+    /// <summary>Whether the store compresses large values. Once it contains compressed ones, it does so for good.</summary>
+    bool Compresses => false;
+
+    /// <summary>The size of the store and of its live data, in uncompressed bytes (<c>dbSize</c> and <c>dbSizeInUse</c> in etcd).</summary>
     (long Total, long InUse) SizeBytes { get; }
 }
 

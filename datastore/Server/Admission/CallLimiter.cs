@@ -93,7 +93,11 @@ internal sealed class CallLimiter(ServerOptions options, WriteGate writes)
 
             // gRPC buffers the response without flushing it. Flush here, so that the call counts towards the limit and keeps its memory
             // reservation until the response has been sent.
-            if (ResponseBudget.HasLargeUnsentResponse(context))
+            if (context.Features.Get<UnsentRange>() is { } range)
+            {
+                await range.SendAsync(context.Response.BodyWriter);
+            }
+            else if (ResponseBudget.HasLargeUnsentResponse(context))
             {
                 await context.Response.BodyWriter.FlushAsync();
             }

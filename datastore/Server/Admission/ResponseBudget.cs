@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using Grpc.Core;
+using Raft.Server.Rpc;
 
 namespace Raft.Server.Admission;
 
@@ -48,7 +49,9 @@ internal sealed class ResponseBudget(TimeProvider time, long bytesMax, long sing
 
     /// <summary>Whether a large response has been written but not sent yet.</summary>
     public static bool HasLargeUnsentResponse(HttpContext context) =>
-        context.Response.BodyWriter is { CanGetUnflushedBytes: true, UnflushedBytes: >= LargeBytes };
+        context.Response.BodyWriter is { CanGetUnflushedBytes: true, UnflushedBytes: > 0 and var bytes }
+            ? bytes >= LargeBytes
+            : context.Features.Get<UnsentRange>() is not null;
 
     /// <summary>Returns the memory that this call's response needs, as a multiple of the response size.</summary>
     public static int GetCopies(HttpContext context) => context.Features.Get<ResponseReservation>()?.Copies ?? 1;

@@ -75,6 +75,7 @@ internal sealed class WakeUpQueue(Action<Action> queueWork)
         /// <exception cref="OperationCanceledException">The call was canceled.</exception>
         public ValueTask<bool> WaitAsync(CancellationToken cancellation) => _channel.Reader.ReadAsync(cancellation);
 
+        /// <summary>Wakes the stream without waiting for a group.</summary>
         internal void Release() => _channel.Writer.TryWrite(true);
     }
 }

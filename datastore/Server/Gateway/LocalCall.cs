@@ -77,7 +77,7 @@ internal sealed class LocalCall : IHttpResponseTrailersFeature, IHttpRequestLife
             _ = _running.Value;
         }
 
-        MessageFrame.Write(_request.Writer, message);
+        MessageFrame.Write(_request.Writer, message, message.CalculateSize());
         await _request.Writer.FlushAsync(RequestAborted);
     }
 

@@ -122,6 +122,11 @@ internal sealed class RunningMember : IAsyncDisposable
             ClusterVersionApplied = version =>
             {
                 directory.RaiseClusterVersion(version);
+                if (version >= Protocol.ClusterVersion.Compression)
+                {
+                    store.StartCompressing();
+                }
+
                 loggers.CreateLogger<RunningMember>().ClusterVersionApplied(directory.ClusterVersion, Protocol.ClusterVersion.Latest);
             },
         };

@@ -39,5 +39,5 @@ internal static class GrpcStatus
     public static long UnsentMessageBytes(HttpContext context) =>
         context.Response.BodyWriter is { CanGetUnflushedBytes: true, UnflushedBytes: > MessageFrame.PrefixBytes and var bytes }
             ? bytes - MessageFrame.PrefixBytes
-            : 0;
+            : context.Features.Get<UnsentRange>()?.Bytes ?? 0;
 }

@@ -53,7 +53,10 @@ internal sealed class ServerMetrics
 
     private void AddStore()
     {
-        Gauge("etcd_mvcc_db_total_size_in_bytes", "Size of the store on disk.", static member => member.Store.SizeBytes.Total);
+        Gauge(
+            "etcd_mvcc_db_total_size_in_bytes", "Size of the store before compression. The quota limits it.",
+            static member => member.Store.SizeBytes.Total);
+        Gauge("raft_server_store_disk_bytes", "Size of the store on disk, after compression.", static member => member.Store.DiskBytes);
         Gauge(
             "etcd_mvcc_db_total_size_in_use_in_bytes", "Size of the live data in the store.",
             static member => member.Rewrites.SizeBytes.InUse);

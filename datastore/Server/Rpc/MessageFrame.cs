@@ -36,9 +36,9 @@ internal static class MessageFrame
     }
 
     /// <summary>Writes an uncompressed message without flushing it.</summary>
-    public static void Write(PipeWriter writer, IMessage message)
+    /// <param name="bytes">The size of the encoded message.</param>
+    public static void Write(PipeWriter writer, IMessage message, int bytes)
     {
-        var bytes = message.CalculateSize();
         if (bytes > BufferBytes - PrefixBytes)
         {
             WritePrefix(writer, bytes);
@@ -53,7 +53,7 @@ internal static class MessageFrame
         writer.Advance(PrefixBytes + bytes);
     }
 
-    private static void FormatPrefix(Span<byte> prefix, int bytes)
+    public static void FormatPrefix(Span<byte> prefix, int bytes)
     {
         prefix[0] = 0;
         BinaryPrimitives.WriteInt32BigEndian(prefix[1..], bytes);

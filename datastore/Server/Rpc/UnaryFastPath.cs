@@ -4,6 +4,7 @@ using System.Buffers;
 using Google.Protobuf;
 using Grpc.Core;
 using Microsoft.AspNetCore.Http.Features;
+using Raft.Protocol.Etcd;
 
 namespace Raft.Server.Rpc;
 
@@ -73,7 +74,16 @@ internal sealed class UnaryFastPath<TRequest, TResponse>(
             var response = context.Response;
             response.Headers.ContentType = EarlyRejection.ContentType;
             await response.StartAsync();
-            MessageFrame.Write(response.BodyWriter, message);
+            var bytes = message.CalculateSize();
+            if (bytes > 4 * UnsentRange.PartBytes && message is RangeResponse range)
+            {
+                context.Features.Set(new UnsentRange(range, bytes));
+            }
+            else
+            {
+                MessageFrame.Write(response.BodyWriter, message, bytes);
+            }
+
             context.Features.GetRequiredFeature<IHttpResponseTrailersFeature>().Trailers.GrpcStatus = "0";
         }
         catch (RpcException error)

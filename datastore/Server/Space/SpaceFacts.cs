@@ -5,9 +5,14 @@ using Raft.Storage;
 namespace Raft.Server.Space;
 
 /// <summary>Everything that the <see cref="SpacePolicy"/> decides from. Sizes are in bytes.</summary>
-/// <param name="StoreBytes">The size of the store, including its garbage.</param>
+/// <param name="StoreBytes">The size of the store, including its garbage. Like the sizes of its parts, it is uncompressed.</param>
 internal sealed record SpaceFacts(Volume Volume, long QuotaBytes, long StoreBytes)
 {
+    /// <summary>The disk space that compression saves.</summary>
+    public long SavedBytes { get; init; }
+
+    public long DiskBytes => StoreBytes - SavedBytes;
+
     /// <summary>An estimate of the store's size without garbage. Null until the store has been scanned after a start.</summary>
     public long? InUseBytes { get; init; }
 

@@ -43,17 +43,17 @@ internal static class SpacePolicy
         var (reserve, free) = (volume.ReserveBytes, volume.FreeBytes + facts.SpareLogBytes);
 
         // A volume is tight once the usual merges may not fit. It stays so until it has twice that, to avoid changing back and forth.
-        var needed = Math.Min(store, MergeBytesMax) + (4 * reserve);
+        var needed = Math.Min(facts.DiskBytes, MergeBytesMax) + (4 * reserve);
         var isTight = free < (facts.UsesSmallFiles ? 2 * needed : needed);
 
         // Merges that fall behind grow, so writes must slow down while they still fit.
         var room = free - reserve - facts.UnflushedBytes - (isTight ? Math.Min(facts.UnmergedBytes, reserve / 2) : 0);
 
-        // Beyond half of the store's size, a snapshot is faster than a replay. A member that is faster than the writes receives the store
-        // before as much log has been written.
+        // Beyond half of the store's size, a snapshot is faster than a replay. The spare log is not compressed, and must not outgrow a
+        // store that is. A member that is faster than the writes receives the store before as much log has been written.
         var report = new SpaceReport(
             room,
-            SpareLogBytes: Math.Min(Math.Max(SpareLogBytesMin, store / 2), (free - needed) / 2),
+            SpareLogBytes: Math.Min(Math.Max(SpareLogBytesMin, Math.Min(store / 2, facts.DiskBytes)), (free - needed) / 2),
             HeldLogBytes: Math.Min(SpareLogBytesMin + (2 * store), free - needed));
 
         // RocksDB judges a merge by its input. If that is mostly garbage, the output can fit all the same.
@@ -110,7 +110,7 @@ internal static class SpacePolicy
         var (store, reserve) = (facts.StoreBytes, facts.Volume.ReserveBytes);
         var (garbage, capacity) = (Math.Min(facts.ObsoleteBytes, store - inUse), Math.Min(facts.QuotaBytes, store + Math.Max(0, room)));
         return (garbage >= Math.Max(1 << 20, capacity / 8) && (garbage >= inUse || store >= capacity * 0.6))
-            || Math.Min(facts.ObsoleteBytes, store) >= Math.Max(room < -reserve / 4 ? 1 : reserve / 8, 2 * room);
+            || Math.Min(facts.ObsoleteBytes, facts.DiskBytes) >= Math.Max(room < -reserve / 4 ? 1 : reserve / 8, 2 * room);
     }
 
     private static TimeSpan Min(TimeSpan left, TimeSpan right) => left < right ? left : right;

@@ -32,9 +32,11 @@ internal sealed class StoreRewrites(
     {
         // Measure last. A size from before a rewrite would seem to have no garbage.
         var (isRunning, history, live) = (_isRunning, _history, store.Live);
+        var total = files.SizeBytes.Total;
         return facts with
         {
-            StoreBytes = files.SizeBytes.Total,
+            StoreBytes = total,
+            SavedBytes = total - files.DiskBytes,
             InUseBytes = live.Bytes,
             ObsoleteBytes = live == history.Reclaimed.Size ? live.ObsoleteBytes - history.Reclaimed.ObsoleteBytes : long.MaxValue,
             HasNewCompaction = compactedRevision > history.CompactedRevision,

@@ -29,23 +29,25 @@ internal sealed record WatchFrame(WatchResponse Head, IReadOnlyList<ReadOnlyMemo
         return bytes;
     }
 
+    /// <param name="target">Has the length that <see cref="CalculateSize"/> returns.</param>
+    public void Encode(Span<byte> target)
+    {
+        for (var i = Events.Count - 1; i >= 0; i--)
+        {
+            Events[i].Span.CopyTo(target[^Events[i].Length..]);
+            target = target[..^Events[i].Length];
+        }
+
+        Head.WriteTo(target);
+    }
+
     private void Write(SerializationContext context)
     {
         var bytes = CalculateSize();
         context.SetPayloadLength(bytes);
-
-        // Ask for the memory once, because each request takes a lock of the HTTP/2 stream.
         var writer = context.GetBufferWriter();
-        var rest = writer.GetSpan(bytes)[..bytes];
-        for (var i = Events.Count - 1; i >= 0; i--)
-        {
-            Events[i].Span.CopyTo(rest[^Events[i].Length..]);
-            rest = rest[..^Events[i].Length];
-        }
-
-        Head.WriteTo(rest);
+        Encode(writer.GetSpan(bytes)[..bytes]);
         writer.Advance(bytes);
-
         context.Complete();
     }
 }

@@ -120,9 +120,12 @@ internal sealed class WatchSession : IAsyncDisposable
 
     private async Task WriteAsync(CancellationToken cancellation)
     {
+        // One registration for the whole stream. One for each wait would cost as much as encoding an event.
+        await using var waking = cancellation.Register(_work.Release);
         while (true)
         {
-            await _work.WaitAsync(cancellation);
+            await _work.WaitAsync(CancellationToken.None);
+            cancellation.ThrowIfCancellationRequested();
             await _access.EndRevokedAsync(_stream);
             while (_stream.TryTake(out var message))
             {

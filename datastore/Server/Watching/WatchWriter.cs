@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using System.Buffers;
+using System.IO.Pipelines;
 using Google.Protobuf;
 using Grpc.Core;
 using Raft.Server.Admission;
@@ -24,6 +25,10 @@ internal sealed class WatchWriter(IServerStreamWriter<WatchFrame> responses, Ser
     private static readonly WriteOptions Buffered = new(WriteFlags.BufferHint);
     private static readonly WriteOptions Flushed = new();
 
+    private readonly PipeWriter _body = context.GetHttpContext().Response.BodyWriter;
+    private readonly MethodMetrics? _metrics =
+        context.GetHttpContext().RequestServices.GetRequiredService<GrpcMetrics>().Find(context.GetHttpContext());
+
     private long _unflushedBytes;
     private long _bytesSinceYield;
 
@@ -38,6 +43,16 @@ internal sealed class WatchWriter(IServerStreamWriter<WatchFrame> responses, Ser
             await scheduler.YieldAsync(cancellation);
         }
 
+        cancellation.ThrowIfCancellationRequested();
+        if (frame.Events.Count == 0)
+        {
+            // The first response has no events, so gRPC sends the headers. Its writer costs too much for the others.
+            responses.WriteOptions = CountAsBuffered(bytes, moreFollows) ? Buffered : Flushed;
+            await responses.WriteAsync(frame, cancellation);
+            return;
+        }
+
+        _metrics?.Sent(bytes);
         if (bytes > UnflushedBytesMax)
         {
             await WriteInChunksAsync(frame, bytes, cancellation);
@@ -45,44 +60,52 @@ internal sealed class WatchWriter(IServerStreamWriter<WatchFrame> responses, Ser
             return;
         }
 
-        _unflushedBytes += bytes;
-        var isFlushed = !moreFollows || _unflushedBytes > UnflushedBytesMax;
-        responses.WriteOptions = isFlushed ? Flushed : Buffered;
-        _unflushedBytes = isFlushed ? 0 : _unflushedBytes;
-        await responses.WriteAsync(frame, cancellation);
+        // Ask for the memory once, because each request takes a lock of the HTTP/2 stream.
+        var target = _body.GetSpan(MessageFrame.PrefixBytes + bytes);
+        MessageFrame.FormatPrefix(target, bytes);
+        frame.Encode(target.Slice(MessageFrame.PrefixBytes, bytes));
+        _body.Advance(MessageFrame.PrefixBytes + bytes);
+        if (!CountAsBuffered(bytes, moreFollows))
+        {
+            await _body.FlushAsync(cancellation);
+        }
+    }
+
+    /// <summary>Returns whether a response may stay in the buffer.</summary>
+    private bool CountAsBuffered(int bytes, bool moreFollows)
+    {
+        var isBuffered = moreFollows && _unflushedBytes + bytes <= UnflushedBytesMax;
+        _unflushedBytes = isBuffered ? _unflushedBytes + bytes : 0;
+        return isBuffered;
     }
 
     /// <summary>
-    /// Writes a response directly to the HTTP body. gRPC would copy the whole response before it applies backpressure, so sending a 1.5 MiB
-    /// event to 10,000 streams would need 15 GiB.
+    /// Applies backpressure within a response. With a whole copy for each stream, sending a 1.5 MiB event to 10,000 streams would need
+    /// 15 GiB.
     /// </summary>
     private async Task WriteInChunksAsync(WatchFrame frame, int bytes, CancellationToken cancellation)
     {
-        var http = context.GetHttpContext();
-
         // A client cannot read a status after a partial message, so an interrupted write resets the stream.
-        await using var reset = cancellation.Register(http.Abort);
-        var body = http.Response.BodyWriter;
-        http.RequestServices.GetRequiredService<GrpcMetrics>().Find(http)?.Sent(bytes);
-        MessageFrame.WritePrefix(body, bytes);
-        frame.Head.WriteTo(body);
+        await using var reset = cancellation.Register(context.GetHttpContext().Abort);
+        MessageFrame.WritePrefix(_body, bytes);
+        frame.Head.WriteTo(_body);
         var free = UnflushedBytesMax;
         foreach (var field in frame.Events)
         {
             var rest = field;
             while (rest.Length > free)
             {
-                body.Write(rest.Span[..free]);
+                _body.Write(rest.Span[..free]);
                 rest = rest[free..];
                 free = UnflushedBytesMax;
-                await body.FlushAsync(cancellation);
+                await _body.FlushAsync(cancellation);
                 await scheduler.YieldAsync(cancellation);
             }
 
-            body.Write(rest.Span);
+            _body.Write(rest.Span);
             free -= rest.Length;
         }
 
-        await body.FlushAsync(cancellation);
+        await _body.FlushAsync(cancellation);
     }
 }

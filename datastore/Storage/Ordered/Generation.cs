@@ -13,7 +13,10 @@ internal sealed class Generation
 {
     private readonly StoreDamage _damage;
     private int _references = 1;
+    private readonly Lock _shaping = new();
     private bool _isObsolete;
+    private (long? FileBytes, nint? ValueFamily, bool Compresses)? _shape;
+    private volatile MeasuredValues? _values;
 
     private Generation(RocksDatabase database, string path, StoreDamage damage)
     {
@@ -21,6 +24,7 @@ internal sealed class Generation
         Database = database;
         Path = path;
         Purge = new(database);
+        WasCompressed = MeasureValues().IsCompressed;
     }
 
     public RocksDatabase Database { get; }
@@ -29,8 +33,11 @@ internal sealed class Generation
 
     public DeletionPurge Purge { get; }
 
-    /// <summary>The file size of the latest <see cref="RocksSettings.Shape"/>, and the value family that it covered.</summary>
-    public (long? FileBytes, nint? ValueFamily)? Shape { get; set; }
+    /// <summary>Whether the database had compressed values when it was opened.</summary>
+    public bool WasCompressed { get; }
+
+    /// <summary>The file size of the latest <see cref="Shape"/>.</summary>
+    public long? FileBytes { get; private set; }
 
     /// <exception cref="StoreException">RocksDB cannot open the files.</exception>
     public static Generation Open(string path, RocksSettings settings, StoreDamage damage, bool create)
@@ -91,6 +98,20 @@ internal sealed class Generation
         }
     }
 
+    /// <inheritdoc cref="RocksSettings.Shape"/>
+    public void Shape(RocksSettings settings, long? fileBytes, bool compresses)
+    {
+        lock (_shaping)
+        {
+            var shape = (fileBytes, Database.ValueFamily, compresses);
+            if (shape != _shape)
+            {
+                settings.Shape(Database, fileBytes, compresses);
+                (_shape, FileBytes) = (shape, fileBytes);
+            }
+        }
+    }
+
     /// <summary>Marks the files for deletion when the database is closed. Call this before the store releases its own reference.</summary>
     public void MarkObsolete() => _isObsolete = true;
 
@@ -100,10 +121,14 @@ internal sealed class Generation
     /// </summary>
     public StoreBytes Measure()
     {
+        const string Live = "rocksdb.estimate-live-data-size";
         var buffers = Database.Sum("rocksdb.cur-size-all-mem-tables");
-        var files = Database.Sum("rocksdb.live-sst-files-size");
-        var live = Database.Sum("rocksdb.estimate-live-data-size");
-        return new(files + buffers, Math.Min(files, live) + buffers);
+        var (keys, values) = (Database.GetProperty("rocksdb.live-sst-files-size"), MeasureValues());
+        var liveShare = Math.Min(1, Database.GetProperty(Live, Database.ValueFamily) / Math.Max(1.0, values.DiskBytes));
+        return new(
+            Total: keys + values.UncompressedBytes + buffers,
+            InUse: Math.Min(keys, Database.GetProperty(Live)) + (long)(liveShare * values.UncompressedBytes) + buffers,
+            Disk: keys + values.DiskBytes + buffers);
     }
 
     /// <summary>Reads a key from a snapshot or from the latest state. Returns null if the key does not exist.</summary>
@@ -126,4 +151,20 @@ internal sealed class Generation
 
     /// <summary>Creates the exception for a failed read.</summary>
     public StoreException ReadError(RocksException error) => _damage.Report($"Cannot read the store in '{Path}'", error);
+
+    /// <summary>Measures again only after the set of files has changed.</summary>
+    private ValueFiles MeasureValues()
+    {
+        if (Database.ValueFamily is not { } family)
+        {
+            return default;
+        }
+
+        var version = Database.GetProperty("rocksdb.current-super-version-number", family);
+        return (_values is { } known && known.Version == version
+            ? known
+            : _values = new(version, ValueFiles.Measure(Database, family))).Files;
+    }
+
+    private sealed record MeasuredValues(long Version, ValueFiles Files);
 }

@@ -26,7 +26,6 @@ internal sealed class RocksSettings : IDisposable
         "avoid_unnecessary_blocking_io=true",
         "max_write_buffer_number=3",
         "level_compaction_dynamic_level_bytes=true",
-        // The quota has to count the bytes that the member processes. A compressed value can be 250 times larger in memory.
         "compression=kNoCompression",
         // Without this filter, each lookup of an absent key would search the write buffer.
         "memtable_prefix_bloom_size_ratio=0.01;memtable_whole_key_filtering=true",
@@ -45,6 +44,12 @@ internal sealed class RocksSettings : IDisposable
     /// their size.
     /// </summary>
     private static readonly string[] ValueTables = ["block_size=4K", "no_block_cache=true", "index_block_restart_interval=8"];
+
+    /// <summary>
+    /// Each large value is compressed by itself, so a lookup decompresses no other. The text that values share comes from a dictionary,
+    /// which each file samples from its first MiB. RocksDB stops trying while values do not shrink. <see cref="Shape"/> turns it on.
+    /// </summary>
+    private const string ValueCompression = "compression_opts={level=1;max_dict_bytes=32768;max_dict_buffer_bytes=1048576;auto_skip=true}";
 
     /// <summary>RocksDB throttles and stops writes at these numbers of unmerged files.</summary>
     private const string Stalls = "level0_slowdown_writes_trigger=40;level0_stop_writes_trigger=60";
@@ -78,6 +83,9 @@ internal sealed class RocksSettings : IDisposable
             Values,
             ValueTables,
             _shapes.Values,
+            ValueCompression,
+            // Until the first Shape. A merge without compression would expand compressed files.
+            "disable_auto_compactions=true",
             // RocksDB rewrites each file of the last level once. Most values have been replaced and compacted by this time.
             "bottommost_file_compaction_delay=900");
         if (options.SpaceWait is not null)
@@ -97,17 +105,31 @@ internal sealed class RocksSettings : IDisposable
 
     /// <summary>Sets the sizes of files, levels and merges. Small ones need little free space, but write more in total.</summary>
     /// <param name="fileBytes">The size of small files, or null for the usual sizes.</param>
+    /// <param name="compresses">Whether new files of large values are compressed.</param>
     /// <exception cref="RocksException">The disk is full or has failed.</exception>
-    public void Shape(RocksDatabase database, long? fileBytes)
+    public void Shape(RocksDatabase database, long? fileBytes, bool compresses)
     {
         // Writes must not wait for a merge that lacks space, because only deletes can free it.
         var tight = "level0_slowdown_writes_trigger=10000;level0_stop_writes_trigger=10000;level0_file_num_compaction_trigger=2;"
             + $"write_buffer_size={fileBytes};max_bytes_for_level_base={2 * fileBytes};"
             + $"target_file_size_base={fileBytes};max_compaction_bytes={4 * fileBytes}";
-        database.SetOptions(database.DefaultFamily, fileBytes is null ? _shapes.Keys : tight);
+        Set(database.DefaultFamily, fileBytes is null ? _shapes.Keys : tight);
         if (database.ValueFamily is { } values)
         {
-            database.SetOptions(values, fileBytes is null ? _shapes.Values : tight);
+            var compression = $"compression={(compresses ? "kZSTD" : "kNoCompression")};disable_auto_compactions=false";
+            Set(values, $"{(fileBytes is null ? _shapes.Values : tight)};{compression}");
+        }
+
+        void Set(nint family, string settings)
+        {
+            try
+            {
+                database.SetOptions(family, settings);
+            }
+            catch (RocksException error) when (error.Message.Contains("persist", StringComparison.Ordinal))
+            {
+                // The options are in effect. Only RocksDB's record of them is missing, which nothing reads.
+            }
         }
     }
 

@@ -43,6 +43,7 @@ public sealed class RocksStore : IStateStore, ISnapshotReceiver
     private long _uncheckedBytes;
     private volatile bool _mayStall;
     private volatile bool _mayRunOut;
+    private volatile bool _compresses;
 
     private RocksStore(
         string path, string staging, StoreOptions options, RocksSettings settings, Generation current, ulong number, StoreDamage damage)
@@ -52,22 +53,12 @@ public sealed class RocksStore : IStateStore, ISnapshotReceiver
 
     public StoreDamage Damage { get; }
 
-    public (long Total, long InUse) SizeBytes
-    {
-        get
-        {
-            var generation = Acquire();
-            try
-            {
-                var size = _size.Get(generation.Measure);
-                return (size.Total, size.InUse);
-            }
-            finally
-            {
-                generation.Release();
-            }
-        }
-    }
+    public (long Total, long InUse) SizeBytes => Size switch { var size => (size.Total, size.InUse) };
+
+    /// <summary>The size of the store after compression. Writes that have not been flushed count in full.</summary>
+    public long DiskBytes => Size.Disk;
+
+    public bool Compresses => _compresses || Volatile.Read(ref _current).WasCompressed;
 
     public bool MayStall
     {
@@ -113,7 +104,23 @@ public sealed class RocksStore : IStateStore, ISnapshotReceiver
 
     /// <summary>Whether space is getting short, and some files are too large to be merged within the reserve.</summary>
     public bool HasOversizedFiles =>
-        Volatile.Read(ref _current).Shape?.FileBytes is { } bytes && TableFiles.Any(file => file.Length > 4 * bytes);
+        Volatile.Read(ref _current).FileBytes is { } bytes && TableFiles.Any(file => file.Length > 4 * bytes);
+
+    private StoreBytes Size
+    {
+        get
+        {
+            var generation = Acquire();
+            try
+            {
+                return _size.Get(generation.Measure);
+            }
+            finally
+            {
+                generation.Release();
+            }
+        }
+    }
 
     private IEnumerable<FileInfo> TableFiles =>
         new DirectoryInfo(Volatile.Read(ref _current).Path).EnumerateFiles("*.sst").Where(static file => file.Exists);
@@ -161,7 +168,9 @@ public sealed class RocksStore : IStateStore, ISnapshotReceiver
             SetCurrent(disk, name);
         }
 
-        return new RocksStore(path, staging, options, settings, current, number, damage);
+        var store = new RocksStore(path, staging, options, settings, current, number, damage);
+        store.ShapeUnlessFitted();
+        return store;
     }
 
     public byte[]? Get(ReadOnlySpan<byte> key)
@@ -248,7 +257,7 @@ public sealed class RocksStore : IStateStore, ISnapshotReceiver
         try
         {
             _mayRunOut = fit.MayRunOut;
-            Reshape(generation, fit.FileBytes);
+            generation.Shape(_settings, fit.FileBytes, _compresses || generation.WasCompressed);
             _settings.Budget.Set(fit.MergeBytes);
         }
         finally
@@ -257,22 +266,19 @@ public sealed class RocksStore : IStateStore, ISnapshotReceiver
         }
     }
 
-    private void Reshape(Generation generation, long? fileBytes)
+    /// <summary>Compresses large values from now on. Existing files are compressed when they are merged.</summary>
+    public void StartCompressing()
     {
-        var shape = (fileBytes, generation.Database.ValueFamily);
-        if (shape == generation.Shape)
-        {
-            return;
-        }
+        _compresses = true;
+        ShapeUnlessFitted();
+    }
 
-        generation.Shape = shape;
-        try
+    /// <summary>Applies the current options to a store whose owner does not call <see cref="Fit"/>.</summary>
+    private void ShapeUnlessFitted()
+    {
+        if (_options.SpaceWait is null && _current.Database.ValueFamily is not null)
         {
-            _settings.Shape(generation.Database, fileBytes);
-        }
-        catch (RocksException error) when (error.Message.Contains("persist", StringComparison.Ordinal))
-        {
-            // The options are in effect. Only RocksDB's record of them is missing, which nothing reads.
+            _current.Shape(_settings, _current.FileBytes, Compresses);
         }
     }
 
@@ -370,6 +376,7 @@ public sealed class RocksStore : IStateStore, ISnapshotReceiver
         _size.Invalidate();
         old.MarkObsolete();
         old.Release();
+        ShapeUnlessFitted();
     }
 
     /// <summary>Closes the store. The database remains open until its last view and cursor are disposed.</summary>
@@ -407,7 +414,9 @@ public sealed class RocksStore : IStateStore, ISnapshotReceiver
             wait.Pause(failure);
         }
 
-        return _current.Database.CreateValueFamily(_settings.Values);
+        var family = _current.Database.CreateValueFamily(_settings.Values);
+        ShapeUnlessFitted();
+        return family;
     }
 
     private void SaveCheckpoint(string path)

@@ -2,8 +2,11 @@
 
 namespace Raft.Storage.Ordered;
 
-/// <summary>The total size of a store's files and buffers, and the size of its live data, in bytes.</summary>
-internal readonly record struct StoreBytes(long Total, long InUse);
+/// <summary>The sizes of a store, in bytes.</summary>
+/// <param name="Total">Its files and buffers, without compression.</param>
+/// <param name="InUse">The live part of them.</param>
+/// <param name="Disk">Its files as they are stored, and its buffers.</param>
+internal readonly record struct StoreBytes(long Total, long InUse, long Disk);
 
 /// <summary>
 /// Caches the store size for half a second, because measuring it makes RocksDB take its mutex and iterate over all files.

@@ -106,6 +106,9 @@ internal static unsafe partial class NativeRocks
     [LibraryImport(Library, EntryPoint = "rocksdb_property_int_cf", StringMarshalling = StringMarshalling.Utf8)]
     internal static partial int GetProperty(nint database, nint family, string name, out ulong value);
 
+    [LibraryImport(Library, EntryPoint = "rocksdb_property_value_cf", StringMarshalling = StringMarshalling.Utf8)]
+    internal static partial nint GetTextProperty(nint database, nint family, string name);
+
     [LibraryImport(Library, EntryPoint = "rocksdb_flush_cfs")]
     internal static partial void Flush(nint database, nint options, nint* families, int count, ref nint error);
 

@@ -162,6 +162,15 @@ internal sealed unsafe class RocksDatabase : IDisposable
     public long GetProperty(string name, nint? family = null) =>
         NativeRocks.GetProperty(_handle, family ?? DefaultFamily, name, out var value) == 0 ? (long)value : 0;
 
+    /// <summary>Returns a text property of a family, or null if RocksDB cannot determine it.</summary>
+    public string? GetText(string name, nint family)
+    {
+        var pointer = NativeRocks.GetTextProperty(_handle, family, name);
+        var text = Marshal.PtrToStringUTF8(pointer);
+        NativeRocks.Free(pointer);
+        return text;
+    }
+
     /// <summary>Returns the sum of a numeric property over all families.</summary>
     public long Sum(string property) => _families.Sum(family => GetProperty(property, family));
 

@@ -27,7 +27,7 @@ internal sealed class BackupBenchmark(ServerKind server, MeasuredAgent agent, Di
         await using var target = new MeasuredCluster(server, data, size: 1);
         target.StartUninitialized(target.Members[0]);
         var started = Stopwatch.GetTimestamp();
-        await agent.RestoreAsync(backup, target.Members[0], cancellationToken);
+        await agent.RestoreAsync(backup, target.Members[0], revisionBump: 1_000_000_000, cancellationToken);
         await MeasuredCluster.WaitUntilWritableAsync(target.Members[0]);
         Console.WriteLine($"Restore, until the first acknowledged write: {Stopwatch.GetElapsedTime(started).TotalSeconds:0.0} s");
     }

@@ -34,11 +34,11 @@ internal sealed class MeasuredAgent : IDisposable
         return (await RunAsync(new BackupTask(_store, location, members), cancellationToken)).Backup!;
     }
 
-    public Task RestoreAsync(BackupResult backup, LocalMember member, CancellationToken cancellationToken)
+    public Task RestoreAsync(BackupResult backup, LocalMember member, long revisionBump, CancellationToken cancellationToken)
     {
         var origin = new RestoreOrigin.NamedBackup(BackupLocation.TryParse(backup.Uri)!);
         var target = new MemberAccess([new(member.Name, member.PeerUrl)]);
-        return RunAsync(new RestoreTask(_store, origin, target, ClusterId: 1, MemberId: 1, BumpRevision: 1_000_000_000), cancellationToken);
+        return RunAsync(new RestoreTask(_store, origin, target, ClusterId: 1, MemberId: 1, revisionBump), cancellationToken);
     }
 
     public void Dispose() => _folder.Delete(recursive: true);

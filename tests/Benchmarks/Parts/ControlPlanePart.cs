@@ -1,83 +1,151 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using System.Globalization;
+using Raft.Benchmarks.ControlPlane;
 using Raft.Benchmarks.Reports;
 using Raft.Benchmarks.Servers;
 using Raft.Benchmarks.Store;
-using static Raft.Benchmarks.Store.ControlPlaneRound;
+using static Raft.Benchmarks.ControlPlane.ControlPlaneRound;
 
 namespace Raft.Benchmarks.Parts;
 
 /// <summary>Compares the servers as the store of a large Kubernetes cluster.</summary>
-/// <param name="only">The groups to run (steady, return, absence, new), or null for all.</param>
-internal sealed class ControlPlanePart(BenchmarkPlan plan, string[]? only, CancellationToken stop)
+/// <param name="only">
+/// The rows (steady, compaction, list, snapshot, return, absence, new) and the runs (rounds, large, api), or null for all.
+/// </param>
+internal sealed class ControlPlanePart(BenchmarkPlan plan, string apiServer, string etcdctl, string[]? only, CancellationToken stop)
 {
-    public const int DefaultKeys = 300_000;
+    public const int DefaultKeys = 270_000;
 
+    private const string Large = "raft, larger";
+    private const double LargeFactor = 10.0 / 3;
+    private const string Steady = "steady state";
+    private const string Compaction = "compaction";
+    private const string List = "list of all pods";
+    private const string Snapshot = "`etcdctl snapshot save`";
     private const string ShortAbsence = "a follower returns after 15 s";
     private const string LongAbsence = "a follower returns after 2 min";
     private const string NewMember = "a new member";
 
     private readonly List<(string Server, string Title, double Value)> _results = [];
+    private readonly List<(string Server, string Title, double Value)> _apiResults = [];
+
+    private TimeSpan SteadyTime => TimeSpan.FromSeconds(plan.Seconds ?? 30);
 
     public async Task<PartReport> RunAsync()
     {
-        foreach (var kind in plan.Alternate(defaultRounds: 3))
-            await RunRoundAsync(kind);
+        var samples = await PodSamples.LoadAsync(apiServer, plan.Servers[0], plan.Data, stop);
+        var largePods = (int)(plan.Keys * LargeFactor);
+        foreach (var kind in plan.Alternate(defaultRounds: 3).Where(_ => IsSelected("rounds")))
+            await RunRoundAsync(kind, kind.Name, samples, plan.Keys);
+        foreach (var kind in plan.Servers.Where(kind => kind.Name == ServerKind.Raft && IsSelected("large")))
+            await RunRoundAsync(kind, Large, samples, largePods);
+        foreach (var kind in plan.Servers.Where(kind => kind.Name != ServerKind.Baseline && IsSelected("api")))
+        {
+            await using var cluster = new MeasuredCluster(kind.ForLargeStore(), plan.Data);
+            await cluster.StartAsync();
+            await ApiServerRound.RunAsync(cluster, samples, apiServer, SteadyTime, Recorder(_apiResults, kind.Name), stop);
+        }
 
-        var rows =
-            from title in _results.Select(static result => result.Title).Distinct()
-            select (string[])
-                [title, .. plan.Servers.Select(kind => Of(kind.Name, title).FormatSpread("#,0.##").Replace("Infinity", "∞"))];
         var text = string.Create(CultureInfo.InvariantCulture, $"""
-            {Markdown.Table(["measurement", .. plan.Servers.Select(static kind => kind.Name)], rows)}
+            {Format(_results)}
 
-            The store has {plan.Keys:N0} pods of {PodLoad.PodBytes / 1000} KB in {PodLoad.Namespaces:N0} namespaces. One client replaces
-            {PodLoad.PutsPerSecond} random pods per second through the leader, and one watch receives the previous values. A member's time
-            runs from its start until it serves a linearizable read. ∞ means that an operation failed, or did not finish within
-            {Limit.TotalMinutes} minutes.
+            The store has {plan.Keys:N0} pods ({plan.Keys * samples.AverageBytes / 1e9:0.#} GB). The larger one has {largePods:N0} ({largePods * samples.AverageBytes / 1e9:0.#} GB), and runs once.
+            They are copies of {PodSamples.Count:N0} generated pods of {PodManifest.Applications} applications, as kube-apiserver has stored them: {samples.AverageBytes / 1000:0.#} KB on average.
+            One client replaces {PodLoad.PutsPerSecond} random pods per second through the leader, and one watch receives the previous values.
+            This server has a memory limit of 1 GiB. The list has pages of {PageKeys:N0} keys. A member's time runs from its start until it
+            serves a linearizable read. ∞ means that an operation failed, or did not finish within {Limit.TotalMinutes} minutes. A baseline runs only
+            in the steady state.
+
+            Through a real kube-apiserver, with {ApiServerRound.Pods:N0} pods and {ApiServerRound.UpdatesPerSecond} updates per second, in one run:
+
+            {Format(_apiResults)}
             """);
-        return new(
-            [
-                AtMost(15, $"{ShortAbsence}: {Duration}"), AtMost(0, $"{ShortAbsence}: {Snapshots}"),
-                AtMost(0, $"{LongAbsence}: {Snapshots}"), AtMost(1, $"{NewMember}: {Snapshots}"),
-                .. new[] { ShortAbsence, LongAbsence, NewMember }.Select(row => AtMost(0, $"{row}: {FailedPuts}")),
-            ],
-            text, HasFailures: false);
+        return new([.. GetTargets()], text, HasFailures: false);
     }
 
-    private async Task RunRoundAsync(ServerKind kind)
+    private static string Format(List<(string Server, string Title, double Value)> results)
     {
-        await using var cluster = new MeasuredCluster(kind, plan.Data);
+        var servers = results.Select(static result => result.Server).Distinct().ToList();
+        var rows =
+            from title in results.Select(static result => result.Title).Distinct()
+            select (string[])[title, .. servers.Select(server => Of(results, server, title).FormatSpread("#,0.##").Replace("Infinity", "∞"))];
+        return Markdown.Table(["measurement", .. servers], rows);
+    }
+
+    private static Series Of(List<(string Server, string Title, double Value)> results, string server, string title) =>
+        new(results.Where(result => (result.Server, result.Title) == (server, title)).Select(static result => result.Value));
+
+    private static Action<string, double> Recorder(List<(string, string, double)> results, string server) => (title, value) =>
+    {
+        results.Add((server, title, value));
+        Console.Error.WriteLine($"{server,-12} {value,10:N2}  {title}");
+    };
+
+    private async Task RunRoundAsync(ServerKind kind, string column, PodSamples samples, int pods)
+    {
+        await using var cluster = new MeasuredCluster(kind.ForLargeStore(), plan.Data);
         await cluster.StartAsync();
         var leader = await cluster.GetLeaderAsync();
         using var client = new StoreClient(leader, stop);
-        await using var load = new PodLoad(client, plan.Keys, stop);
-        await load.FillAsync();
-        await Task.WhenAll(cluster.Members.Select(cluster.WaitUntilCaughtUpAsync));
+        await using var load = new PodLoad(client, samples, pods, stop);
+        var record = Recorder(_results, column);
+        record($"writing all pods: {Duration}", await cluster.MeasureAsync(1, async _ =>
+        {
+            await load.FillAsync();
+            await Task.WhenAll(cluster.Members.Select(cluster.WaitUntilCaughtUpAsync));
+        }) / 1000);
         load.Start();
 
-        var round = new ControlPlaneRound(cluster, leader, client, load, Record, stop);
-        if (IsSelected("steady"))
-            await round.HoldSteadyAsync("steady state", TimeSpan.FromSeconds(plan.Seconds ?? 30));
-        if (IsSelected("return"))
-            await round.ReturnAsync(ShortAbsence, TimeSpan.FromSeconds(15));
-        if (IsSelected("absence"))
-            await round.ReturnAsync(LongAbsence, TimeSpan.FromMinutes(2));
-        if (IsSelected("new"))
-            await round.ReplaceAsync(NewMember);
-
-        void Record(string title, double value)
-        {
-            _results.Add((kind.Name, title, value));
-            Console.Error.WriteLine($"{kind.Name,-10} {value,10:N1}  {title}");
-        }
+        var round = new ControlPlaneRound(cluster, leader, client, load, record, stop);
+        (string Name, Func<Task> Run)[] rows =
+        [
+            ("steady", () => round.HoldSteadyAsync(Steady, SteadyTime)),
+            ("compaction", () => round.CompactAsync(Compaction)),
+            ("list", () => round.ListAsync(List)),
+            ("snapshot", () => round.SaveSnapshotAsync(Snapshot, etcdctl)),
+            ("return", () => round.ReturnAsync(ShortAbsence, TimeSpan.FromSeconds(15))),
+            ("absence", () => column == Large ? round.ReturnAsync(LongAbsence, TimeSpan.FromMinutes(2)) : Task.CompletedTask),
+            ("new", () => round.ReplaceAsync(NewMember, pods * samples.AverageBytes)),
+        ];
+        foreach (var (_, run) in rows.Take(kind.Name == ServerKind.Baseline ? 1 : rows.Length).Where(row => IsSelected(row.Name)))
+            await run();
+        round.RecordMemory();
     }
 
-    private bool IsSelected(string group) => only?.Contains(group) ?? true;
+    private IEnumerable<TargetRow> GetTargets()
+    {
+        yield return AtMost(0.25, StoreSize);
+        yield return AtMost(0.25, $"{NewMember}: {ReceivedSize}");
+        yield return AtMost(1024, Memory);
+        yield return Compare(1, $"{Steady}: {Latency}", Large, ServerKind.Baseline);
+        foreach (var row in new[] { Compaction, List, Snapshot })
+        {
+            yield return TargetRow.AtMost(
+                3, $"{row}: {Latency} / steady", Of(Large, $"{row}: {Latency}").RelativeTo(Of(Large, $"{Steady}: {Latency}")));
+        }
 
-    private TargetRow AtMost(double limit, string title) => TargetRow.AtMost(limit, title, Of(ServerKind.Raft, title).Highest, "0.#");
+        foreach (var (row, limit) in new[] { (List, 1), (Snapshot, 2) })
+        {
+            yield return Compare(limit, $"{row}: {Duration}", ServerKind.Raft, ServerKind.Etcd);
+            yield return Compare(LargeFactor, $"{row}: {Duration}", Large, ServerKind.Raft);
+        }
 
-    private Series Of(string server, string title) =>
-        new(_results.Where(result => (result.Server, result.Title) == (server, title)).Select(static result => result.Value));
+        yield return AtMost(15, $"{ShortAbsence}: {Duration}");
+        yield return AtMost(0, $"{ShortAbsence}: {Snapshots}");
+        yield return AtMost(0, $"{LongAbsence}: {Snapshots}");
+        yield return AtMost(1, $"{NewMember}: {Snapshots}");
+        foreach (var row in new[] { ShortAbsence, LongAbsence, NewMember })
+            yield return AtMost(0, $"{row}: {FailedPuts}");
+    }
+
+    private bool IsSelected(string name) => only?.Contains(name) ?? true;
+
+    private TargetRow AtMost(double limit, string title) => TargetRow.AtMost(limit, title, Of(Large, title), "0.##");
+
+    private TargetRow Compare(double limit, string title, string server, string other) => TargetRow.AtMost(
+        limit, $"{title}, {server} / {other}",
+        new(Of(server, title).Median / Of(other, title).Median is { } ratio ? [ratio] : []));
+
+    private Series Of(string server, string title) => Of(_results, server, title);
 }

@@ -15,6 +15,7 @@ internal static class ReportPage
         (Part.Growth, "Ten times the data"),
         (Part.Tenants, "A busy and a quiet user"),
         (Part.ControlPlane, "A large control plane"),
+        (Part.Endurance, "The life of a very large store"),
         (Part.Workloads, "Workloads"),
         (Part.Disk, "Disk usage"),
         (Part.Large, "Large data set"),
@@ -50,8 +51,8 @@ internal static class ReportPage
             are medians across rounds, with the minimum and maximum in parentheses. Server CPU is the CPU time per request, summed over all
             members.
 
-            `make bench PART=NAME` measures one part of this page: `store`, `growth`, `tenants`, `control-plane`, `workloads`, `disk`,
-            `large` or `pause`.
+            `make bench PART=NAME` measures one part of this page: `store`, `growth`, `tenants`, `control-plane`, `endurance`,
+            `workloads`, `disk`, `large` or `pause`.
 
             {UpdateSetup(FindSection(page, MethodTitle), JsonNamingPolicy.KebabCaseLower.ConvertName(part.ToString()), setup)}
 

@@ -25,10 +25,14 @@ internal sealed class MeasuredCluster(ServerKind kind, DirectoryInfo data, int s
     /// <summary>The highest anonymous memory of any member.</summary>
     public long AnonymousBytes => Members.Max(static member => Usage.Of(member.Process!).AnonymousBytes);
 
-    /// <summary>The size of the largest data directory. Files can disappear during the measurement.</summary>
-    public long DirectoryBytes => Members.Max(static member =>
-        Directory.EnumerateFiles(member.DataDirectory, "*", SearchOption.AllDirectories)
-            .Sum(static path => new FileInfo(path) is { Exists: true } file ? file.Length : 0));
+    public TimeSpan CpuTime => TimeSpan.FromTicks(Members.Sum(static member => Usage.Of(member.Process!).Cpu.Ticks));
+
+    /// <summary>The size of the largest data directory.</summary>
+    public long DirectoryBytes => Members.Max(static member => GetSize(member.DataDirectory));
+
+    /// <summary>The size of the largest store, without its log.</summary>
+    public long StoreFileBytes =>
+        Members.Max(member => GetSize(Path.Combine(member.DataDirectory, kind.IsEtcd ? "member/snap" : "store")));
 
     /// <summary>The number of bytes that a member has written to its disk, on average.</summary>
     public double WrittenBytes => Members.Average(static member => long.Parse(
@@ -50,13 +54,19 @@ internal sealed class MeasuredCluster(ServerKind kind, DirectoryInfo data, int s
         Directory.Delete(member.DataDirectory, recursive: true);
 
         // etcd accepts a change only after it has been connected to the other members for some seconds.
-        var successor = _cluster.AddMember($"{member.Name}2");
         await LocalCluster.WaitUntilAsync(
             "the member is removed", leader, async () => await members.MemberRemoveAsync(new() { ID = id }) is { });
+        return await AddLearnerAsync($"{member.Name}2", leader);
+    }
+
+    /// <summary>Returns a new learner, which is starting.</summary>
+    public async Task<(LocalMember Member, ulong Id)> AddLearnerAsync(string name, LocalMember leader)
+    {
+        var (members, learner, id) = (new Cluster.ClusterClient(_cluster.GetChannel(leader)), _cluster.AddMember(name), 0UL);
         await LocalCluster.WaitUntilAsync("a learner is added", leader, async () =>
-            (id = (await members.MemberAddAsync(new() { PeerURLs = { successor.PeerUrl }, IsLearner = true })).Member.ID) != 0);
-        _cluster.Start(successor, "existing");
-        return (successor, id);
+            (id = (await members.MemberAddAsync(new() { PeerURLs = { learner.PeerUrl }, IsLearner = true })).Member.ID) != 0);
+        _cluster.Start(learner, "existing");
+        return (learner, id);
     }
 
     /// <summary>Returns the sum of all series of a metric.</summary>
@@ -131,6 +141,10 @@ internal sealed class MeasuredCluster(ServerKind kind, DirectoryInfo data, int s
     }
 
     public ValueTask DisposeAsync() => _cluster.DisposeAsync();
+
+    /// <summary>Files can disappear during the measurement.</summary>
+    private static long GetSize(string folder) => Directory.EnumerateFiles(folder, "*", SearchOption.AllDirectories)
+        .Sum(static path => new FileInfo(path) is { Exists: true } file ? file.Length : 0);
 
     private async Task<ResponseHeader> ReadAsync(LocalMember member) =>
         (await new KV.KVClient(_cluster.GetChannel(member)).RangeAsync(new() { Key = ByteString.CopyFromUtf8("probe") })).Header;

@@ -39,6 +39,12 @@ internal sealed record ServerKind(ServerProgram Program, bool IsDurable)
 
     public string Name => Program.Name;
 
+    public bool IsEtcd => Name is Etcd or NewerEtcd;
+
+    /// <summary>Sets the memory limit of this server, and a quota that holds tens of GB. etcd has no such limit.</summary>
+    public ServerKind ForLargeStore() =>
+        IsEtcd ? this : this with { Program = Program.With("--memory-limit=1GiB", $"--quota-backend-bytes={64L << 30}") };
+
     public static ServerKind OfRaft(string name, string path) =>
         new(new ServerProgram(name, path, "/readyz") { Options = [Quota, "--log-level=warn"], Variables = Image }, IsDurable: true);
 

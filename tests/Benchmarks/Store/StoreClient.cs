@@ -56,9 +56,9 @@ internal sealed class StoreClient(LocalMember member, CancellationToken stop) : 
         (await Kv.DeleteRangeAsync(new() { Key = All(prefix).Key, RangeEnd = All(prefix).RangeEnd }, cancellationToken: stop)).Deleted;
 
     /// <summary>Reads all pages at one revision, as Kubernetes does. Returns the mod revisions.</summary>
-    public async Task<List<long>> ListAsync(string prefix, long revision = 0)
+    public async Task<List<long>> ListAsync(string prefix, long revision = 0, int pageKeys = PageKeys)
     {
-        var (request, revisions) = (new RangeRequest(All(prefix)) { Limit = PageKeys, Revision = revision }, new List<long>());
+        var (request, revisions) = (new RangeRequest(All(prefix)) { Limit = pageKeys, Revision = revision }, new List<long>());
         while (true)
         {
             var page = await Kv.RangeAsync(request, cancellationToken: stop);

@@ -90,7 +90,10 @@ public sealed class SharedControlPlaneTests : IAsyncLifetime
         await TransferLeadershipAsync();
         await AwaitQuietWritesAsync();
         Assert.StartsWith("/busy/ ", (await RunAsync("usage")).Split('\n')[1], StringComparison.Ordinal);
-        Assert.StartsWith("busy ", (await RunAsync("top", "--by", "client")).Split('\n')[1], StringComparison.Ordinal);
+
+        // The ranking goes by the time of requests, which includes the quiet tenant's waits for the CPU and for the new leader.
+        await Until.TrueAsync("the busy tenant leads the ranking", async () =>
+            (await RunAsync("top", "--by", "client")).Split('\n')[1].StartsWith("busy ", StringComparison.Ordinal));
 
         // The finalizer makes each deletion two updates.
         foreach (var name in created)

@@ -64,10 +64,13 @@ public sealed class MixedVersionTests
     [Theory]
     [InlineData(Release.Second, 65)]
     [InlineData(Release.Third, 76)]
+    [InlineData(Release.Fourth, 76)]
     public async Task Upgrades_and_rolls_back_until_the_version_rises(string release, int exitCode)
     {
         var old = new Release(release).Server;
         await using var cluster = await LocalCluster.StartAsync(old.With(FrequentSnapshots), size: 3);
+        if (release == Release.Fourth)
+            await cluster.WaitForLatestVersionAsync();
         await RollAsync(cluster, WithoutSpareLog.With("--hold-cluster-version"), old, WithoutSpareLog);
 
         var last = cluster.Members[2];
@@ -76,16 +79,6 @@ public sealed class MixedVersionTests
         await ReplaceAsync(cluster, last, old);
         Assert.Equal(exitCode, await last.Process.WaitForExitAsync());
         Assert.Matches("Start the version that wrote|A newer version of this software wrote", last.Process.Output);
-    }
-
-    [Fact]
-    public async Task Upgrades_the_fourth_release_and_returns_to_it_with_snapshots()
-    {
-        var old = new Release(Release.Fourth).Server;
-        await using var cluster = await LocalCluster.StartAsync(old.With(FrequentSnapshots), size: 3);
-        await cluster.WaitForLatestVersionAsync();
-
-        await RollAsync(cluster, WithoutSpareLog.With("--hold-cluster-version"), old, WithoutSpareLog);
     }
 
     [Fact]

@@ -83,7 +83,7 @@ public sealed class CombinedSafeguardsTests : IAsyncDisposable
     private static CallOptions Within(double seconds) => new(deadline: DateTime.UtcNow.AddSeconds(seconds));
 
     private static RequestOp Put(string key, int bytes, long lease = 0) =>
-        new() { RequestPut = new() { Key = Bytes(key), Value = ByteString.CopyFrom(new byte[bytes]), Lease = lease } };
+        new() { RequestPut = new() { Key = Bytes(key), Value = FreeSpaceGuideTests.Incompressible(bytes), Lease = lease } };
 
     private static TxnRequest Move(string prefix, int keys, long lease) => new()
     {

@@ -12,7 +12,10 @@ public sealed class DamageTests : IAsyncDisposable
 {
     private static readonly ByteString Key = ByteString.CopyFromUtf8("damaged");
     private static readonly ByteString Other = ByteString.CopyFromUtf8("intact");
-    private static readonly ByteString Value = ByteString.CopyFromUtf8("<marked>".PadRight(8000));
+
+    /// <summary>Too large for a file's dictionary, and incompressible, so its end appears once in the file.</summary>
+    private static readonly ByteString Value = ByteString.CopyFrom([.. FreeSpaceGuideTests.Incompressible(80_000), .. "<marked>"u8]);
+
 
     private LocalCluster _cluster = null!;
 

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using System.Security.Cryptography;
 using System.Text.RegularExpressions;
 using Google.Protobuf;
 using Grpc.Core;
@@ -123,7 +124,7 @@ public sealed partial class FreeSpaceGuideTests
             var stored = 0;
             await LocalCluster.WaitUntilAsync("the member says that it waits", member, async () =>
             {
-                var put = new PutRequest { Key = ByteString.CopyFromUtf8($"k{stored}"), Value = ByteString.CopyFrom(new byte[300_000]) };
+                var put = new PutRequest { Key = ByteString.CopyFromUtf8($"k{stored}"), Value = Incompressible(300_000) };
                 if (stored < 100 && await others.PutAsync(put) is not null)
                     stored++;
                 return (await maintenance.StatusAsync(new())).Errors.Any(error => error.Contains("waiting for free space"));
@@ -141,10 +142,47 @@ public sealed partial class FreeSpaceGuideTests
         }
     }
 
-    /// <summary>Returns the size of the values that were stored before a put was rejected, or the maximum was reached.</summary>
-    private static async Task<long> FillAsync(LocalCluster cluster, string prefix, int valueBytes, long bytesMax, long lease = 0)
+    /// <summary>Each file's dictionary covers its own values. A merged file has only one dictionary, so it is much larger.</summary>
+    [Fact]
+    public async Task Compressed_data_may_exceed_the_volume_and_a_merge_that_expands_it_loses_nothing()
     {
-        var (bytes, value) = (0L, ByteString.CopyFrom(new byte[valueBytes]));
+        const int ValueBytes = 20_000, Parts = 8, PartBytes = 20 << 20;
+        Assert.SkipUnless(OperatingSystem.IsLinux() && Environment.IsPrivilegedProcess, "mounting a file system needs root");
+        await using var cluster = new LocalCluster(ServerProgram.Raft, 1);
+        var member = cluster.Members[0];
+        await ShellAsync($"mkdir -p '{member.DataDirectory}'; mount -t tmpfs -o size=128m,mode=700 tmpfs '{member.DataDirectory}'");
+        try
+        {
+            cluster.StartAll();
+            await cluster.WaitForLatestVersionAsync();
+            var (kv, stored) = (new KV.KVClient(cluster.GetChannel(member)), 0L);
+            for (var part = 1; part <= Parts; part++)
+            {
+                var value = Incompressible(ValueBytes);
+                await Until.TrueAsync("the part is stored", async () =>
+                    (stored += await FillAsync(cluster, "/old/", ValueBytes, (part * PartBytes) - stored, value: value)) >= part * PartBytes);
+            }
+
+            await Record.ExceptionAsync(async () => await new Maintenance.MaintenanceClient(cluster.GetChannel(member)).DefragmentAsync(new()));
+
+            var all = new RangeRequest { Key = ByteString.CopyFromUtf8("/old/"), RangeEnd = ByteString.CopyFromUtf8("/old0"), CountOnly = true };
+            Assert.Equal(stored / ValueBytes, (await kv.RangeAsync(all)).Count);
+            await FollowGuideAsync(cluster);
+            await Until.TrueAsync("puts resume", async () => await FillAsync(cluster, "/new/", ValueBytes, 20 << 20) >= 20 << 20);
+        }
+        finally
+        {
+            await ShellAsync($"umount --lazy '{member.DataDirectory}'");
+        }
+    }
+
+    internal static ByteString Incompressible(int bytes) => UnsafeByteOperations.UnsafeWrap(RandomNumberGenerator.GetBytes(bytes));
+
+    /// <summary>Returns the size of the values that were stored before a put was rejected, or the maximum was reached.</summary>
+    private static async Task<long> FillAsync(
+        LocalCluster cluster, string prefix, int valueBytes, long bytesMax, long lease = 0, ByteString? value = null)
+    {
+        var bytes = 0L;
         await Task.WhenAll(cluster.Members.Concat(cluster.Members).Select(async member =>
         {
             var kv = new KV.KVClient(cluster.GetChannel(member));
@@ -154,7 +192,7 @@ public sealed partial class FreeSpaceGuideTests
                 {
                     var puts = Enumerable.Range(0, Math.Clamp(100_000 / valueBytes, 1, 100)).Select(_ => new RequestOp
                     {
-                        RequestPut = new() { Key = NewKey(), Value = value, Lease = lease },
+                        RequestPut = new() { Key = NewKey(), Value = value ?? Incompressible(valueBytes), Lease = lease },
                     });
                     Interlocked.Add(ref bytes, (await kv.TxnAsync(new() { Success = { puts } })).Responses.Count * valueBytes);
                 }

@@ -53,6 +53,18 @@ public sealed class UnaryFastPathTests : IDisposable
             await kv.PutAsync(new() { Key = Key, Value = ByteString.CopyFrom(new byte[valueBytes]) }, cancellationToken: Stop);
             await AssertSameAsync(member, 0, "Range", range);
         }
+
+        // The fast path encodes a large response in parts.
+        for (var number = 0; number < 30; number++)
+        {
+            await kv.PutAsync(
+                new() { Key = ByteString.CopyFromUtf8($"key{number}"), Value = ByteString.CopyFrom(new byte[100_000]) }, cancellationToken: Stop);
+        }
+
+        foreach (var limit in new[] { 0, 18, 19 })
+        {
+            await AssertSameAsync(member, 0, "Range", Frame(new RangeRequest { Key = Key, RangeEnd = ByteString.CopyFromUtf8("l"), Limit = limit }));
+        }
     }
 
     [Fact]

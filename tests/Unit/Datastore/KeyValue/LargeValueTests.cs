@@ -161,6 +161,10 @@ public sealed class LargeValueTests
     {
         using var view = store.Store.OpenView();
         var versions = view.Versions(1 << 20, () => { }).Select(one => (one.Revision, one.Sub, Crc32C.Compute(one.Pair.Span)));
+        Assert.Equal(Lengths(isOutline: false), Lengths(isOutline: true));
         return $"{view.HashState(_ => { })} {string.Join(' ', versions)}";
+
+        List<(long, int, int)> Lengths(bool isOutline) =>
+            [.. view.Versions(1 << 10, () => { }, isOutline).Select(one => (one.Revision, one.Sub, one.Pair.Length))];
     }
 }

@@ -47,6 +47,9 @@ public sealed class SpacePolicyTests
         ["the same, while deletes wait"] = (Store(500, 499, free: 40), RewriteReason.Garbage, false),
         ["the same, on an unlimited volume"] = (
             Store(500, 490) with { Volume = Volume.From(long.MaxValue, long.MaxValue) }, RewriteReason.None, false),
+        ["zeros beyond the quota"] = (Store(1_001, 1_001) with { SavedBytes = 1_000 * MiB }, RewriteReason.None, true),
+        ["garbage that takes little of a small volume"] = (
+            Store(500, 450, obsolete: 400, free: 264) with { SavedBytes = 400 * MiB }, RewriteReason.None, false),
         ["oversized files"] = (Store(500, 500) with { HasOversizedFiles = true }, RewriteReason.OversizedFiles, false),
         ["small files"] = (Store(500, 500) with { HasManySmallFiles = true }, RewriteReason.SmallFiles, false),
     };
@@ -86,6 +89,15 @@ public sealed class SpacePolicyTests
         Assert.Equal(
             (rule, room, isTight, useful, held),
             (rule, report.RoomBytes / MiB, fit.FileBytes is not null, report.SpareLogBytes / MiB, report.HeldLogBytes / MiB));
+    }
+
+    [Fact]
+    public void Compression_adds_no_room_and_keeps_the_spare_log_within_the_size_of_the_files()
+    {
+        var (report, fit, _, _) = SpacePolicy.Decide(
+            Store(3_000, 3_000, free: 2_100) with { SavedBytes = 2_400 * MiB, UnflushedBytes = 10 * MiB });
+
+        Assert.Equal((2_026, 600, null), (report.RoomBytes / MiB, report.SpareLogBytes / MiB, fit.FileBytes));
     }
 
     [Theory]

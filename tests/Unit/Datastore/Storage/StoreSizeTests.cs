@@ -10,8 +10,8 @@ public class StoreSizeTests
     public void Reads_in_quick_succession_share_one_measurement()
     {
         var size = new StoreSize();
-        Assert.Equal(1, size.Get(() => new(1, 1)).Total);
-        Assert.Equal(1, size.Get(() => new(2, 2)).Total);
+        Assert.Equal(1, size.Get(() => new(1, 1, 1)).Total);
+        Assert.Equal(1, size.Get(() => new(2, 2, 2)).Total);
     }
 
     [Fact]
@@ -21,8 +21,8 @@ public class StoreSizeTests
         size.Get(() =>
         {
             size.Invalidate();
-            return new(1000, 1000);
+            return new(1000, 1000, 1000);
         });
-        Assert.Equal(1, size.Get(() => new(1, 1)).Total);
+        Assert.Equal(1, size.Get(() => new(1, 1, 1)).Total);
     }
 }

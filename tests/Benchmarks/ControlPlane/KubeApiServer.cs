@@ -1,0 +1,89 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using System.Security.Cryptography;
+using System.Text;
+using Raft.Benchmarks.Servers;
+using Raft.Processes;
+
+namespace Raft.Benchmarks.ControlPlane;
+
+/// <summary>A real kube-apiserver on a cluster under test, without controllers and nodes.</summary>
+internal sealed class KubeApiServer : IAsyncDisposable
+{
+    private readonly string _program;
+    private readonly string[] _arguments;
+    private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("raft-apiserver-");
+    private readonly HttpClient _http;
+    private readonly CancellationToken _stop;
+    private ChildProcess? _process;
+
+    public KubeApiServer(string program, MeasuredCluster store, CancellationToken stop)
+    {
+        var (port, token, folder) = (FreePort.Take(), RandomNumberGenerator.GetHexString(32), _folder.FullName);
+        using (var key = RSA.Create(2048))
+            File.WriteAllText($"{folder}/accounts.key", key.ExportRSAPrivateKeyPem());
+        File.WriteAllText($"{folder}/tokens.csv", $"{token},admin,1,system:masters\n");
+        (_program, _stop) = (program, stop);
+        _arguments =
+        [
+            $"--etcd-servers={string.Join(',', store.Members.Select(static member => member.ClientUrl))}", $"--secure-port={port}",
+            "--bind-address=127.0.0.1", $"--cert-dir={folder}", "--service-cluster-ip-range=10.0.0.0/16",
+            $"--token-auth-file={folder}/tokens.csv", "--service-account-issuer=https://kubernetes.default.svc",
+            $"--service-account-key-file={folder}/accounts.key", $"--service-account-signing-key-file={folder}/accounts.key",
+            "--disable-admission-plugins=ServiceAccount,NamespaceLifecycle,PodSecurity",
+        ];
+
+        // The server creates its certificate when it starts.
+        var handler = new SocketsHttpHandler { UseProxy = false };
+        handler.SslOptions.RemoteCertificateValidationCallback = (_, certificate, _, _) =>
+            File.ReadAllText($"{folder}/apiserver.crt").ReplaceLineEndings("")
+                .Contains(Convert.ToBase64String(certificate!.GetRawCertData()), StringComparison.Ordinal);
+        _http = new(handler) { BaseAddress = new($"https://127.0.0.1:{port}") };
+        _http.DefaultRequestHeaders.Authorization = new("Bearer", token);
+    }
+
+    /// <summary>Starts or restarts the server, and waits until it is ready and has cached all pods.</summary>
+    public async Task StartAsync()
+    {
+        if (_process is not null)
+            await _process.DisposeAsync();
+        _process = ChildProcess.Start(_program, _arguments);
+        while (!await RespondsAsync("/readyz") || !await RespondsAsync("/api/v1/namespaces/default/pods?resourceVersion=0"))
+        {
+            if (_process.HasExited)
+                throw new InvalidOperationException($"kube-apiserver has exited:\n{_process.RecentOutput}");
+            await Task.Delay(TimeSpan.FromMilliseconds(200), _stop);
+        }
+    }
+
+    /// <exception cref="HttpRequestException">The request has failed.</exception>
+    public async Task SendAsync(HttpMethod method, string path, string json)
+    {
+        var type = method == HttpMethod.Patch ? "application/merge-patch+json" : "application/json";
+        using var request = new HttpRequestMessage(method, path) { Content = new StringContent(json, Encoding.UTF8, type) };
+        using var response = await _http.SendAsync(request, _stop);
+        if (!response.IsSuccessStatusCode)
+            throw new HttpRequestException($"{method} {path}: {await response.Content.ReadAsStringAsync(_stop)}");
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        _http.Dispose();
+        if (_process is not null)
+            await _process.DisposeAsync();
+        _folder.Delete(recursive: true);
+    }
+
+    private async Task<bool> RespondsAsync(string path)
+    {
+        try
+        {
+            using var response = await _http.GetAsync(new Uri(path, UriKind.Relative), _stop);
+            return response.IsSuccessStatusCode;
+        }
+        catch (HttpRequestException)
+        {
+            return false;
+        }
+    }
+}
