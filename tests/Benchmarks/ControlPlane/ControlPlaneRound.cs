@@ -25,11 +25,15 @@ internal sealed class ControlPlaneRound(
 
     private const string SnapshotMetric = "etcd_network_snapshot_receive_success";
 
-    public static readonly TimeSpan Limit = TimeSpan.FromMinutes(5);
+    public static readonly TimeSpan Limit = TimeSpan.FromMinutes(10);
 
     private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(100);
 
+    private long _compactedBytes;
     private long _highestBytes;
+
+    /// <summary>The size of the values in the store, including its history.</summary>
+    private double DataBytes => load.WrittenBytes - _compactedBytes;
 
     private LocalMember Follower => cluster.Members.First(member => member != leader);
 
@@ -40,12 +44,16 @@ internal sealed class ControlPlaneRound(
         await WatchMemoryAsync(Task.Delay(duration, stop));
         RecordPuts(title);
         record($"{title}: cores of all members", (cluster.CpuTime - before) / duration);
-        record(StoreSize, cluster.StoreFileBytes / (double)load.WrittenBytes);
-        record("data directory with the log / data", cluster.DirectoryBytes / (double)load.WrittenBytes);
+        record(StoreSize, cluster.StoreFileBytes / DataBytes);
+        record("data directory with the log / data", cluster.DirectoryBytes / DataBytes);
     }
 
-    public Task CompactAsync(string title) => MeasureAsync(title, async limit => await client.Kv.CompactAsync(
-        new() { Revision = (await cluster.GetHeaderAsync()).Revision, Physical = true }, cancellationToken: limit));
+    public Task CompactAsync(string title) => MeasureAsync(title, async limit =>
+    {
+        _compactedBytes = load.WrittenBytes - load.LiveBytes;
+        var revision = (await cluster.GetHeaderAsync()).Revision;
+        await client.Kv.CompactAsync(new() { Revision = revision, Physical = true }, cancellationToken: limit);
+    });
 
     public Task ListAsync(string title) => MeasureAsync(title, async limit =>
     {
@@ -79,8 +87,7 @@ internal sealed class ControlPlaneRound(
         record($"{title}: {Snapshots}", await ReadMetricAsync(member, SnapshotMetric));
     }
 
-    /// <param name="liveBytes">The size of the current values.</param>
-    public async Task ReplaceAsync(string title, double liveBytes)
+    public async Task ReplaceAsync(string title)
     {
         var (member, id) = await cluster.ReplaceAsync(Follower, leader);
         await MeasureAsync(title, async limit =>
@@ -89,7 +96,7 @@ internal sealed class ControlPlaneRound(
             await ServeAsync(member, limit);
         });
         record($"{title}: {Snapshots}", await ReadMetricAsync(member, SnapshotMetric));
-        record($"{title}: {ReceivedSize}", await ReadMetricAsync(member, "etcd_network_peer_received_bytes_total") / liveBytes);
+        record($"{title}: {ReceivedSize}", await ReadMetricAsync(member, "etcd_network_peer_received_bytes_total") / DataBytes);
     }
 
     /// <summary>Promotes a learner once it has caught up. Both servers would accept 90% of the log, which can be minutes behind.</summary>

@@ -31,6 +31,8 @@ internal sealed class PodLoad : IAsyncDisposable
 
     public int Pods { get; }
 
+    public long LiveBytes => (long)(Pods * _samples.AverageBytes);
+
     public FixedRate Puts { get; }
 
     /// <summary>The size of all values that have been sent.</summary>

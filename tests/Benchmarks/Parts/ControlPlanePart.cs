@@ -30,7 +30,7 @@ internal sealed class ControlPlanePart(BenchmarkPlan plan, string apiServer, str
     private readonly List<(string Server, string Title, double Value)> _results = [];
     private readonly List<(string Server, string Title, double Value)> _apiResults = [];
 
-    private TimeSpan SteadyTime => TimeSpan.FromSeconds(plan.Seconds ?? 30);
+    private TimeSpan SteadyTime => TimeSpan.FromSeconds(plan.Seconds ?? 20);
 
     public async Task<PartReport> RunAsync()
     {
@@ -55,7 +55,7 @@ internal sealed class ControlPlanePart(BenchmarkPlan plan, string apiServer, str
             One client replaces {PodLoad.PutsPerSecond} random pods per second through the leader, and one watch receives the previous values.
             This server has a memory limit of 1 GiB. The list has pages of {PageKeys:N0} keys. A member's time runs from its start until it
             serves a linearizable read. ∞ means that an operation failed, or did not finish within {Limit.TotalMinutes} minutes. A baseline runs only
-            in the steady state.
+            in the steady state. The data includes the history. etcdctl syncs its file to the members' disk.
 
             Through a real kube-apiserver, with {ApiServerRound.Pods:N0} pods and {ApiServerRound.UpdatesPerSecond} updates per second, in one run:
 
@@ -106,7 +106,7 @@ internal sealed class ControlPlanePart(BenchmarkPlan plan, string apiServer, str
             ("snapshot", () => round.SaveSnapshotAsync(Snapshot, etcdctl)),
             ("return", () => round.ReturnAsync(ShortAbsence, TimeSpan.FromSeconds(15))),
             ("absence", () => column == Large ? round.ReturnAsync(LongAbsence, TimeSpan.FromMinutes(2)) : Task.CompletedTask),
-            ("new", () => round.ReplaceAsync(NewMember, pods * samples.AverageBytes)),
+            ("new", () => round.ReplaceAsync(NewMember)),
         ];
         foreach (var (_, run) in rows.Take(kind.Name == ServerKind.Baseline ? 1 : rows.Length).Where(row => IsSelected(row.Name)))
             await run();

@@ -40,7 +40,7 @@ public sealed partial class FreeSpaceGuideTests
             await cluster.WaitUntilReadyAsync();
             await cluster.WaitForLatestVersionAsync();
 
-            // The manual asks for a volume of three times the quota. How much more fits depends on the timing of flushes and merges.
+            // Even a tiny volume holds a third of its size. How much more fits depends on the timing of flushes and merges.
             var stored = await FillAsync(cluster, "/old/", valueBytes, bytesMax: 256 << 20);
             TestContext.Current.TestOutputHelper!.WriteLine($"stored {stored >> 20} MiB");
             Assert.InRange(stored, (256 << 20) / 3, 200 << 20);

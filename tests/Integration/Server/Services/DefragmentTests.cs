@@ -3,6 +3,7 @@
 using Google.Protobuf;
 using Grpc.Core;
 using Raft.Protocol.Etcd;
+using Raft.Server.Tests.BackgroundTasks;
 
 namespace Raft.Server.Tests.Services;
 
@@ -16,7 +17,7 @@ public sealed class DefragmentTests
         var (kv, maintenance) = (new KV.KVClient(channel), new Maintenance.MaintenanceClient(channel));
         for (var i = 0; i < 9; i++)
         {
-            await kv.PutAsync(new() { Key = ByteString.CopyFromUtf8($"{i}"), Value = ByteString.CopyFrom(new byte[100_000]) });
+            await kv.PutAsync(new() { Key = ByteString.CopyFromUtf8($"{i}"), Value = FreeSpaceGuideTests.Incompressible(100_000) });
         }
 
         await maintenance.DefragmentAsync(new());
