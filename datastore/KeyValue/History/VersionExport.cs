@@ -13,7 +13,7 @@ namespace Raft.KeyValue.History;
 /// </remarks>
 /// <param name="bytesMax">The approximate memory budget.</param>
 /// <param name="onRead">Called for each scanned record. It can throw to cancel the export.</param>
-/// <param name="isOutline">Whether only the lengths of the pairs matter. Zeros then stand in for most large values.</param>
+/// <param name="isOutline">Whether only the lengths of the pairs matter. Most large values are then zeros.</param>
 internal sealed class VersionExport(CommittedReader reader, long compacted, long bytesMax, Action onRead, bool isOutline)
 {
     /// <summary>The approximate memory overhead of a buffered key or change, in bytes.</summary>

@@ -104,9 +104,8 @@ internal sealed class ControlPlaneRound(
     {
         using var direct = new StoreClient(learner, limit);
         await RetryAsync(async () => await GetAppliedAsync(leader, limit) <= await GetAppliedAsync(direct, limit) + 1_000, limit);
-        await RetryAsync(
-            async () => await new Cluster.ClusterClient(leader.Channel).MemberPromoteAsync(new() { ID = id }, cancellationToken: limit) is { },
-            limit);
+        var members = new Cluster.ClusterClient(leader.Channel);
+        await RetryAsync(async () => await members.MemberPromoteAsync(new() { ID = id }, cancellationToken: limit) is { }, limit);
     }
 
     private static async Task<ulong> GetAppliedAsync(StoreClient member, CancellationToken limit) =>

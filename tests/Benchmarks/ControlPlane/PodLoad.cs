@@ -25,8 +25,8 @@ internal sealed class PodLoad : IAsyncDisposable
     public PodLoad(StoreClient client, PodSamples samples, int pods, CancellationToken stop)
     {
         (_client, _samples, Pods, _end) = (client, samples, pods, CancellationTokenSource.CreateLinkedTokenSource(stop));
-        Puts = new(PutsPerSecond, () => client.Kv.PutAsync(
-            CreatePut(RandomNumberGenerator.GetInt32(pods)), deadline: DateTime.UtcNow + PutTimeout, cancellationToken: stop).ResponseAsync);
+        Puts = new(PutsPerSecond, async () => await client.Kv.PutAsync(
+            CreatePut(RandomNumberGenerator.GetInt32(pods)), deadline: DateTime.UtcNow + PutTimeout, cancellationToken: stop));
     }
 
     public int Pods { get; }

@@ -49,12 +49,14 @@ internal sealed class PodManifest(int number)
                "securityContext": {"runAsUser": {{{_application.Next(1000, 65000)}}}, "runAsNonRoot": true},
                "containers": [{{{string.Join(',', containers)}}}],
                "volumes": [
-                 {{{string.Concat(volumes.Select(volume => $$$"""{"name": "{{{volume}}}", "configMap": {"name": "{{{Phrase('-', 3)}}}"}},"""))}}}
+                 {{{string.Concat(volumes.Select(Volume))}}}
                  {"name": "{{{tokenVolume}}}", "projected": {"sources": [
                    {"serviceAccountToken": {"expirationSeconds": 3607, "path": "token"}},
                    {"configMap": {"name": "kube-root-ca.crt", "items": [{"key": "ca.crt", "path": "ca.crt"}]}}]}}]}}
             """)!.AsObject();
         return (pod, CreateStatus(containers));
+
+        string Volume(string volume) => $$$"""{"name": "{{{volume}}}", "configMap": {"name": "{{{Phrase('-', 3)}}}"}},""";
     }
 
     private static JsonObject Map(IEnumerable<(string Key, string Value)> pairs) =>

@@ -47,17 +47,21 @@ internal sealed class ControlPlanePart(BenchmarkPlan plan, string apiServer, str
             await ApiServerRound.RunAsync(cluster, samples, apiServer, SteadyTime, Recorder(_apiResults, kind.Name), stop);
         }
 
+        var (small, large) = (plan.Keys * samples.AverageBytes / 1e9, largePods * samples.AverageBytes / 1e9);
         var text = string.Create(CultureInfo.InvariantCulture, $"""
             {Format(_results)}
 
-            The store has {plan.Keys:N0} pods ({plan.Keys * samples.AverageBytes / 1e9:0.#} GB). The larger one has {largePods:N0} ({largePods * samples.AverageBytes / 1e9:0.#} GB), and runs once.
-            They are copies of {PodSamples.Count:N0} generated pods of {PodManifest.Applications} applications, as kube-apiserver has stored them: {samples.AverageBytes / 1000:0.#} KB on average.
-            One client replaces {PodLoad.PutsPerSecond} random pods per second through the leader, and one watch receives the previous values.
-            This server has a memory limit of 1 GiB. The list has pages of {PageKeys:N0} keys. A member's time runs from its start until it
-            serves a linearizable read. ∞ means that an operation failed, or did not finish within {Limit.TotalMinutes} minutes. A baseline runs only
-            in the steady state. The data includes the history. etcdctl syncs its file to the members' disk.
+            The store has {plan.Keys:N0} pods ({small:0.#} GB). The larger one has {largePods:N0} ({large:0.#} GB), and runs once.
+            They are copies of {PodSamples.Count:N0} generated pods of {PodManifest.Applications} applications, as kube-apiserver has stored
+            them: {samples.AverageBytes / 1000:0.#} KB on average. One client replaces {PodLoad.PutsPerSecond} random pods per second
+            through the leader, and one watch receives the previous values. This server has a memory limit of 1 GiB.
 
-            Through a real kube-apiserver, with {ApiServerRound.Pods:N0} pods and {ApiServerRound.UpdatesPerSecond} updates per second, in one run:
+            The data includes the history. The list has pages of {PageKeys:N0} keys. etcdctl syncs its file to the members' disk. A member's
+            time runs from its start until it serves a linearizable read. ∞ means that an operation failed, or did not finish within
+            {Limit.TotalMinutes} minutes. A baseline runs only in the steady state.
+
+            One run through a real kube-apiserver, with {ApiServerRound.Pods:N0} pods and {ApiServerRound.UpdatesPerSecond} updates
+            per second:
 
             {Format(_apiResults)}
             """);
@@ -69,7 +73,8 @@ internal sealed class ControlPlanePart(BenchmarkPlan plan, string apiServer, str
         var servers = results.Select(static result => result.Server).Distinct().ToList();
         var rows =
             from title in results.Select(static result => result.Title).Distinct()
-            select (string[])[title, .. servers.Select(server => Of(results, server, title).FormatSpread("#,0.##").Replace("Infinity", "∞"))];
+            let cells = servers.Select(server => Of(results, server, title).FormatSpread("#,0.##").Replace("Infinity", "∞"))
+            select (string[])[title, .. cells];
         return Markdown.Table(["measurement", .. servers], rows);
     }
 

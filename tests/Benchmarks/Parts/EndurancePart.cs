@@ -51,9 +51,9 @@ internal sealed class EndurancePart(BenchmarkPlan plan, string apiServer, string
         var text = string.Create(CultureInfo.InvariantCulture, $"""
             {Markdown.Table(["step", "result"], _rows)}
 
-            One run with {plan.Keys:N0} pods of the large control plane ({live / 1e9:0.#} GB), each written twice without a compaction. Members have a
-            memory limit of 1 GiB. From the rolling restart to the backup, a client creates {AcknowledgedWrites.PerSecond} pods per second through all
-            members in turn. The source is deleted before the restore.
+            One run with {plan.Keys:N0} pods of the large control plane ({live / 1e9:0.#} GB), each written twice without a compaction.
+            Members have a memory limit of 1 GiB. From the rolling restart to the backup, a client creates {AcknowledgedWrites.PerSecond}
+            pods per second through all members in turn. The source is deleted before the restore.
             """);
         return new([], text, _hasFailures);
     }

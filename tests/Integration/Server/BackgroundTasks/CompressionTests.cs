@@ -67,6 +67,9 @@ public sealed class CompressionTests
     private static long GetFileBytes(LocalMember member) =>
         StoreFiles.List(member.DataDirectory).Sum(static path => new FileInfo(path) is { Exists: true } file ? file.Length : 0);
 
-    private static async Task PutZerosAsync(LocalCluster cluster, int number) => await new KV.KVClient(cluster.GetChannel(cluster.Members[0]))
-        .PutAsync(new() { Key = ByteString.CopyFromUtf8($"{number}"), Value = ByteString.CopyFrom(new byte[ValueBytes]) }, cancellationToken: Stop);
+    private static async Task PutZerosAsync(LocalCluster cluster, int number)
+    {
+        var put = new PutRequest { Key = ByteString.CopyFromUtf8($"{number}"), Value = ByteString.CopyFrom(new byte[ValueBytes]) };
+        await new KV.KVClient(cluster.GetChannel(cluster.Members[0])).PutAsync(put, cancellationToken: Stop);
+    }
 }

@@ -158,14 +158,16 @@ public sealed partial class FreeSpaceGuideTests
             var (kv, stored) = (new KV.KVClient(cluster.GetChannel(member)), 0L);
             for (var part = 1; part <= Parts; part++)
             {
-                var value = Incompressible(ValueBytes);
+                var (value, end) = (Incompressible(ValueBytes), part * PartBytes);
                 await Until.TrueAsync("the part is stored", async () =>
-                    (stored += await FillAsync(cluster, "/old/", ValueBytes, (part * PartBytes) - stored, value: value)) >= part * PartBytes);
+                    (stored += await FillAsync(cluster, "/old/", ValueBytes, end - stored, value: value)) >= end);
             }
 
-            await Record.ExceptionAsync(async () => await new Maintenance.MaintenanceClient(cluster.GetChannel(member)).DefragmentAsync(new()));
+            // Whether the rewrite fits depends on how the flushes have divided the parts.
+            var maintenance = new Maintenance.MaintenanceClient(cluster.GetChannel(member));
+            await Record.ExceptionAsync(async () => await maintenance.DefragmentAsync(new()));
 
-            var all = new RangeRequest { Key = ByteString.CopyFromUtf8("/old/"), RangeEnd = ByteString.CopyFromUtf8("/old0"), CountOnly = true };
+            var all = new RangeRequest { Key = ByteString.CopyFromUtf8("/"), RangeEnd = ByteString.CopyFromUtf8("0"), CountOnly = true };
             Assert.Equal(stored / ValueBytes, (await kv.RangeAsync(all)).Count);
             await FollowGuideAsync(cluster);
             await Until.TrueAsync("puts resume", async () => await FillAsync(cluster, "/new/", ValueBytes, 20 << 20) >= 20 << 20);

@@ -57,13 +57,14 @@ public sealed class UnaryFastPathTests : IDisposable
         // The fast path encodes a large response in parts.
         for (var number = 0; number < 30; number++)
         {
-            await kv.PutAsync(
-                new() { Key = ByteString.CopyFromUtf8($"key{number}"), Value = ByteString.CopyFrom(new byte[100_000]) }, cancellationToken: Stop);
+            var put = new PutRequest { Key = ByteString.CopyFromUtf8($"key{number}"), Value = ByteString.CopyFrom(new byte[100_000]) };
+            await kv.PutAsync(put, cancellationToken: Stop);
         }
 
         foreach (var limit in new[] { 0, 18, 19 })
         {
-            await AssertSameAsync(member, 0, "Range", Frame(new RangeRequest { Key = Key, RangeEnd = ByteString.CopyFromUtf8("l"), Limit = limit }));
+            var request = new RangeRequest { Key = Key, RangeEnd = ByteString.CopyFromUtf8("l"), Limit = limit };
+            await AssertSameAsync(member, 0, "Range", Frame(request));
         }
     }
 
