@@ -7,8 +7,8 @@ namespace Raft.KeyValue.Reading;
 /// <summary>Reads many large values in the order in which they are stored, which is several times faster than looking them up.</summary>
 internal sealed class ValueScan(CommittedReader reader) : IDisposable
 {
-    /// <summary>The number of values that can be skipped in the time of one seek.</summary>
-    private const int StepsPerSeek = 4;
+    /// <summary>The bytes of values that can be skipped in the time of one seek. Further ones would have to be decompressed.</summary>
+    private const int SkippedBytesMax = 4096;
 
     private static readonly ChangePosition End = ChangePosition.EndOf(long.MaxValue);
 
@@ -19,11 +19,10 @@ internal sealed class ValueScan(CommittedReader reader) : IDisposable
     /// <param name="position">Must not precede the position of an earlier call, which also ends the life of its result.</param>
     public ReadOnlySpan<byte> Find(ChangePosition position)
     {
-        for (var steps = 0; _current is not { } current || position.IsAfter(current); steps++)
+        for (var skipped = 0; _current is not { } current || position.IsAfter(current);)
         {
-            var hasCurrent = _current is not null && steps < StepsPerSeek
-                ? _cursor.MoveNext()
-                : _cursor.SeekAtOrAfter(KeyLayout.ValueKey(position));
+            var isNear = _current is { } last && ((skipped += _cursor.Value.Length) <= SkippedBytesMax || Follows(position, last));
+            var hasCurrent = isNear ? _cursor.MoveNext() : _cursor.SeekAtOrAfter(KeyLayout.ValueKey(position));
             _current = hasCurrent && _cursor.Key[0] == KeyLayout.Values ? KeyLayout.PositionOf(_cursor.Key) : End;
         }
 
@@ -36,4 +35,7 @@ internal sealed class ValueScan(CommittedReader reader) : IDisposable
         Find(position) is { IsEmpty: false } pair ? pair : throw LargeValues.Missing(position);
 
     public void Dispose() => _cursor.Dispose();
+
+    private static bool Follows(ChangePosition position, ChangePosition last) =>
+        position == last with { Sub = last.Sub + 1 } || position == new ChangePosition(last.Main + 1, 0);
 }

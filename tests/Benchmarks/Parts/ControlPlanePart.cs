@@ -48,10 +48,11 @@ internal sealed class ControlPlanePart(BenchmarkPlan plan, string apiServer, str
         }
 
         var (small, large) = (plan.Keys * samples.AverageBytes / 1e9, largePods * samples.AverageBytes / 1e9);
+        var larger = IsSelected("large") ? FormattableString.Invariant($" The larger one has {largePods:N0} ({large:0.#} GB).") : "";
         var text = string.Create(CultureInfo.InvariantCulture, $"""
             {Format(_results)}
 
-            The store has {plan.Keys:N0} pods ({small:0.#} GB). The larger one has {largePods:N0} ({large:0.#} GB), and runs once.
+            The store has {plan.Keys:N0} pods ({small:0.#} GB).{larger} A figure without a range is from one round.
             They are copies of {PodSamples.Count:N0} generated pods of {PodManifest.Applications} applications, as kube-apiserver has stored
             them: {samples.AverageBytes / 1000:0.#} KB on average. One client replaces {PodLoad.PutsPerSecond} random pods per second
             through the leader, and one watch receives the previous values. This server has a memory limit of 1 GiB.
