@@ -86,8 +86,9 @@ internal sealed class RocksSettings : IDisposable
             ValueCompression,
             // Until the first Shape. A merge without compression would expand compressed files.
             "disable_auto_compactions=true",
-            // RocksDB rewrites each file of the last level once. Most values have been replaced and compacted by this time.
-            "bottommost_file_compaction_delay=900");
+            // Otherwise, RocksDB compresses each file of the last level once more, in case an open view has kept deleted values in it.
+            // Such garbage is rare, and the space policy removes it if it adds up. The delay is ten years.
+            "bottommost_file_compaction_delay=315360000");
         if (options.SpaceWait is not null)
         {
             Parse(Keys, InitialBuffers);
