@@ -12,15 +12,14 @@ namespace Raft.Node.Applying;
 internal sealed class HistoryCompaction(NodeOptions options, ConcurrentStore store, Inbox inbox, ApplyQueue queue, StoreHalt halt)
 {
     /// <summary>
-    /// The range of times after which a step ends, in milliseconds. Limits on its size do not bound its duration, because old revisions are
-    /// rarely cached. A write is delayed by one step in every iteration that is needed to replicate and apply it.
+    /// The time after which a step ends, in milliseconds. Limits on its size do not bound its duration, because old revisions are rarely
+    /// cached. A write is delayed by one step in every iteration that is needed to replicate and apply it.
     /// </summary>
-    private const int StepMsMin = 2, StepMsMax = 10;
+    private const int StepMs = 10;
 
     private readonly List<(long Revision, PendingCall<bool> Call)> _waiters = [];
     private volatile bool _isRunning;
     private bool _isStepPending;
-    private long _stepEndedAt;
 
     /// <summary>Whether compacted revisions remain to be removed. Safe to read from any thread.</summary>
     public bool IsRunning => _isRunning;
@@ -81,15 +80,11 @@ internal sealed class HistoryCompaction(NodeOptions options, ConcurrentStore sto
 
     private void RemoveBatch()
     {
-        // A step lasts as long as the other work since the previous one. Few writes then wait little, and many cannot outrun it.
-        var stepMs = Math.Clamp(Now - _stepEndedAt, StepMsMin, StepMsMax);
-
         // Start the timer after the first change, so that a slow seek does not reduce every step to one change.
         long? deadline = null;
         var transaction = store.Begin();
-        transaction.CompactStep(options.CompactionBatchSize, () => Now >= (deadline ??= Now + stepMs));
+        transaction.CompactStep(options.CompactionBatchSize, () => Now >= (deadline ??= Now + StepMs));
         store.Commit(transaction);
-        _stepEndedAt = Now;
     }
 
     private long Now => options.UnixTimeMs?.Invoke() ?? 0;

@@ -44,22 +44,6 @@ public sealed class HistoryCompactionTests
     }
 
     [Fact]
-    public void Compaction_steps_are_short_unless_other_work_takes_long()
-    {
-        Assert.True(CountSteps(otherWorkMs: 0) >= 2 * CountSteps(otherWorkMs: 50));
-
-        static int CountSteps(int otherWorkMs)
-        {
-            // Two readings of the clock take 1 ms.
-            var (readings, steps) = (0L, 0);
-            var member = StartCompaction(options => options with { UnixTimeMs = () => readings++ / 2 });
-            for (; member.Node.Store.HasCompactionWork; steps++, readings += 2 * otherWorkMs)
-                Assert.True(member.Node.RunIteration());
-            return steps;
-        }
-    }
-
-    [Fact]
     public void Waiting_for_a_compaction_does_not_include_later_compactions()
     {
         var member = StartCompaction(static options => options with { CompactionBatchSize = 1 });
