@@ -87,7 +87,7 @@ internal sealed class RocksSettings : IDisposable
             // Until the first Shape. A merge without compression would expand compressed files.
             "disable_auto_compactions=true",
             // Otherwise, RocksDB compresses each file of the last level once more, in case an open view has kept deleted values in it.
-            // Such garbage is rare, and the space policy removes it if it adds up. The delay is ten years.
+            // A later merge removes them, or the space policy if they add up. The delay is ten years.
             "bottommost_file_compaction_delay=315360000");
         if (options.SpaceWait is not null)
         {
