@@ -17,6 +17,8 @@ internal static class AgentFailures
         AgentException agent => new(agent.Reason, error.Message) { ReachableIndex = (long?)agent.ReachableIndex },
         ObjectStoreException store => new(GetReason(store.Reason), error.Message),
         SnapshotException snapshot => new(GetReason(snapshot.Problem), error.Message),
+        RpcException { Status.Detail: "" } rpc =>
+            new(GetReason(rpc.StatusCode), $"A request to a member failed with {rpc.StatusCode}; the member may have stopped."),
         RpcException rpc => new(GetReason(rpc.StatusCode), $"A request to a member failed with {rpc.StatusCode}: {rpc.Status.Detail}"),
         _ => new(AgentFailureReason.InternalError, $"{error.GetType().Name}: {error.Message}"),
     };
