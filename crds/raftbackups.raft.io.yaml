@@ -86,8 +86,9 @@ spec:
                 deadlineSeconds:
                   type: integer
                   format: int32
-                  description: Time limit for each attempt to take, verify or copy the backup.
                   minimum: 1
+                  maximum: 2147483647
+                  description: Time limit for each attempt to take, verify or copy the backup.
                   default: 3600
                 verify:
                   type: boolean
@@ -125,8 +126,9 @@ spec:
                 ttlSecondsAfterFinished:
                   type: integer
                   format: int32
-                  description: Seconds to wait after completion or failure before the operator deletes this resource, subject to deletionPolicy.
                   minimum: 0
+                  maximum: 2147483647
+                  description: Seconds to wait after completion or failure before the operator deletes this resource, subject to deletionPolicy.
               required:
                 - clusterRef
                 - storeRef
@@ -220,6 +222,8 @@ spec:
                           count:
                             type: integer
                             format: int32
+                            minimum: -2147483648
+                            maximum: 2147483647
                             description: Number of consecutive failures.
                           at:
                             type: string
@@ -239,6 +243,8 @@ spec:
                 attempts:
                   type: integer
                   format: int32
+                  minimum: -2147483648
+                  maximum: 2147483647
                   description: Number of attempts started so far, at most 3.
                 store:
                   type: string

@@ -369,6 +369,8 @@ spec:
                           count:
                             type: integer
                             format: int32
+                            minimum: -2147483648
+                            maximum: 2147483647
                             description: Number of consecutive failures.
                           at:
                             type: string
@@ -406,6 +408,8 @@ spec:
                       backups:
                         type: integer
                         format: int32
+                        minimum: -2147483648
+                        maximum: 2147483647
                         description: Number of backups.
                       firstBackupAt:
                         type: string
@@ -438,6 +442,8 @@ spec:
                 omittedClusters:
                   type: integer
                   format: int32
+                  minimum: -2147483648
+                  maximum: 2147483647
                   description: Number of further clusters that do not fit into the list.
               description: Observed state of the store, with the condition Reachable. The operator writes it.
               default:

@@ -1,5 +1,5 @@
-# All values except nameOverride, backups and monitoring are fields of the RaftCluster spec; see `kubectl explain raftcluster.spec`.
-# Unset fields use the operator's defaults.
+# All values except nameOverride, certManager, backups and monitoring are fields of the RaftCluster spec; see
+# `kubectl explain raftcluster.spec`. Unset fields use the operator's defaults.
 
 # Name of the RaftCluster (at most 40 characters). Default: the release name.
 nameOverride: ""
@@ -19,9 +19,9 @@ imagePullPolicy: IfNotPresent
 imagePullSecrets: []
 
 storage:
-  # Size of each volume. It can grow, but not shrink.
+  # Size of each volume. Raising it expands the volumes. Lowering it moves the members to new ones.
   size: 8Gi
-  # Storage class. If unset, the default StorageClass is used. It cannot be changed later.
+  # Storage class. If unset, the default StorageClass is used. Changing it moves the members to new volumes.
   # storageClassName: fast
   retention:
     # Whether to Delete or Retain the volumes of members that are removed by scaling in.
@@ -57,6 +57,17 @@ tls:
   # Additional DNS names and IP addresses for the server certificate.
   extraSubjectNames: []
 
+# Certificates from cert-manager instead of the operator. Both issuers must write ca.crt, as CA and Vault issuers do.
+certManager:
+  # Whether to create Certificates for the three Secrets of tls.
+  enabled: false
+  # Issuer of the server's and the operator's certificates, for example {name: clients, kind: ClusterIssuer}. Members trust its clients.
+  issuerRef: {}
+  # Issuer of the peer certificate. It must have a CA that signs nothing else.
+  peerIssuerRef: {}
+  # Lifetime of the certificates, for example 2160h. Default: that of cert-manager.
+  duration: ""
+
 disruptionBudget:
   # Whether a PodDisruptionBudget keeps drains from evicting a majority.
   enabled: true
@@ -83,7 +94,7 @@ recovery:
 #   etcdSnapshot: {storeRef: {name: offsite}, key: etcd/snapshot.db}
 bootstrap: {}
 
-# Client Service settings: type (ClusterIP, NodePort or LoadBalancer), annotations and externalNames.
+# Client Service settings: type (ClusterIP, NodePort or LoadBalancer), nodePort, annotations and externalNames.
 clientService: {}
 
 # User and group IDs for the pods. OpenShift assigns its own; set all three fields to null there.
@@ -109,6 +120,9 @@ podAnnotations: {}
 podSpec: {}
 # PriorityClass of the pods.
 priorityClassName: ""
+
+# Whether to stop all pods, and keep the volumes.
+hibernated: false
 
 # Whether to pause the operator for this cluster.
 paused: false

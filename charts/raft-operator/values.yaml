@@ -35,6 +35,10 @@ crds:
   # unchanged. Uninstalling the release does not delete the definitions, because this would delete all RaftClusters.
   install: true
 
+rbac:
+  # Whether the built-in roles view, edit and admin include this operator's resources. Only admin can write users, roles and rollbacks.
+  aggregate: false
+
 # Whether the replicas elect a leader. Disable this only with a single replica and for debugging.
 leaderElection: true
 

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using System.Text.Json.Serialization;
 using KubeOps.Abstractions.Entities.Attributes;
 
 namespace Raft.Operator.Api;
@@ -84,6 +85,8 @@ public sealed class RestoreTargetSpec
     public bool Latest { get; set; }
 
     [Description("Restores the state at this time, according to the clocks of the members.")]
+    [Pattern(TimeConverter.Pattern)]
+    [JsonConverter(typeof(TimeConverter))]
     public DateTime? Time { get; set; }
 
     [Description("Restores the state after the entry that created this revision.")]

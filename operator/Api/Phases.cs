@@ -20,6 +20,12 @@ public static class Phases
     /// <summary>The operator is replacing a member.</summary>
     public const string Healing = "Healing";
 
+    /// <summary>The operator is moving the members to other volumes.</summary>
+    public const string Moving = "Moving";
+
+    /// <summary>The pods are stopped because <c>spec.hibernated</c> is true.</summary>
+    public const string Hibernated = "Hibernated";
+
     /// <summary>The cluster accepts requests, but fewer members are healthy than desired.</summary>
     public const string Degraded = "Degraded";
 

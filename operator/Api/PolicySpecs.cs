@@ -64,12 +64,20 @@ public sealed class RecoverySpec
 }
 
 /// <summary>Settings for the client Service.</summary>
+[ValidationRule("!has(self.nodePort) || self.type != 'ClusterIP'", message: NodePortNeedsType)]
 public sealed class ClientServiceSpec
 {
+    public const string NodePortNeedsType = "spec.clientService.nodePort requires the type NodePort or LoadBalancer";
+
     [Description("Type of the Service: ClusterIP, NodePort or LoadBalancer.")]
     [EnumValues("ClusterIP", "NodePort", "LoadBalancer")]
     [DefaultValue("ClusterIP")]
     public string Type { get; set; } = "ClusterIP";
+
+    [Description("Fixed port on the nodes, usually from 30000 to 32767. If unset, Kubernetes chooses one, or keeps the current one.")]
+    [RangeMinimum(1)]
+    [RangeMaximum(65535)]
+    public int? NodePort { get; set; }
 
     [Description("IP families of the Service: SingleStack, PreferDualStack or RequireDualStack. If unset, Kubernetes selects one family.")]
     [EnumValues("SingleStack", "PreferDualStack", "RequireDualStack")]

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using System.Text.Json.Serialization;
 using k8s.Models;
 using KubeOps.Abstractions.Entities;
 using KubeOps.Abstractions.Entities.Attributes;
@@ -18,7 +19,8 @@ namespace Raft.Operator.Api;
 [GenericAdditionalPrinterColumn(".metadata.creationTimestamp", "Age", "date")]
 [GenericAdditionalPrinterColumn(
     ".status.conditions[?(@.type==\"Completed\")].message", "Message", "string", Priority = PrinterColumnPriority.WideView)]
-public sealed class RaftBackup : CustomKubernetesEntity<RaftBackupSpec, RaftBackupStatus>
+[JsonConverter(typeof(ResourceConverter<RaftBackup, RaftBackupSpec, RaftBackupStatus>))]
+public sealed class RaftBackup : RaftResource<RaftBackupSpec, RaftBackupStatus>
 {
     public const string KindName = "RaftBackup";
     public const string Plural = "raftbackups";

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using System.Text.Json.Serialization;
 using k8s.Models;
 using KubeOps.Abstractions.Entities;
 using KubeOps.Abstractions.Entities.Attributes;
@@ -19,7 +20,8 @@ namespace Raft.Operator.Api;
 [GenericAdditionalPrinterColumn(".status.nextAt", "Next", "string", Priority = PrinterColumnPriority.WideView)]
 [GenericAdditionalPrinterColumn(".status.recoverable.from", "Recoverable From", "string", Priority = PrinterColumnPriority.WideView)]
 [GenericAdditionalPrinterColumn(".status.recoverable.to", "Recoverable To", "string", Priority = PrinterColumnPriority.WideView)]
-public sealed class RaftBackupSchedule : CustomKubernetesEntity<RaftBackupScheduleSpec, RaftBackupScheduleStatus>
+[JsonConverter(typeof(ResourceConverter<RaftBackupSchedule, RaftBackupScheduleSpec, RaftBackupScheduleStatus>))]
+public sealed class RaftBackupSchedule : RaftResource<RaftBackupScheduleSpec, RaftBackupScheduleStatus>
 {
     public const string KindName = "RaftBackupSchedule";
     public const string Plural = "raftbackupschedules";

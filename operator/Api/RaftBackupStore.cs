@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using System.Text.Json.Serialization;
 using k8s.Models;
 using KubeOps.Abstractions.Entities;
 using KubeOps.Abstractions.Entities.Attributes;
@@ -15,7 +16,8 @@ namespace Raft.Operator.Api;
 [GenericAdditionalPrinterColumn(".metadata.creationTimestamp", "Age", "date")]
 [GenericAdditionalPrinterColumn(
     ".status.conditions[?(@.type==\"Reachable\")].message", "Message", "string", Priority = PrinterColumnPriority.WideView)]
-public sealed class RaftBackupStore : CustomKubernetesEntity<RaftBackupStoreSpec, RaftBackupStoreStatus>
+[JsonConverter(typeof(ResourceConverter<RaftBackupStore, RaftBackupStoreSpec, RaftBackupStoreStatus>))]
+public sealed class RaftBackupStore : RaftResource<RaftBackupStoreSpec, RaftBackupStoreStatus>
 {
     public const string KindName = "RaftBackupStore";
     public const string Plural = "raftbackupstores";

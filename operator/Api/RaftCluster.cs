@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using System.Text.Json.Serialization;
 using k8s.Models;
 using KubeOps.Abstractions.Entities;
 using KubeOps.Abstractions.Entities.Attributes;
@@ -28,7 +29,8 @@ namespace Raft.Operator.Api;
 [ValidationRule(
     "size(self.metadata.name) <= 40",
     message: "metadata.name must have at most 40 characters, because the names of pods and labels contain it")]
-public sealed class RaftCluster : CustomKubernetesEntity<RaftClusterSpec, RaftClusterStatus>
+[JsonConverter(typeof(ResourceConverter<RaftCluster, RaftClusterSpec, RaftClusterStatus>))]
+public sealed class RaftCluster : RaftResource<RaftClusterSpec, RaftClusterStatus>
 {
     public const string Group = "raft.io";
     public const string Version = "v1alpha1";

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using k8s.Models;
 using KubeOps.Abstractions.Entities.Attributes;
 
@@ -73,6 +74,8 @@ public sealed class RaftClusterSpec
     [Description(
         "Time at which to perform a rolling restart. If the time has already passed, the restart begins immediately. `kubectl raft "
         + "restart` sets this field.")]
+    [Pattern(TimeConverter.Pattern)]
+    [JsonConverter(typeof(TimeConverter))]
     public DateTime? RestartAt { get; set; }
 
     [Description("Data from which a new cluster starts. If unset, it starts empty. The field is ignored once the data has been loaded.")]
@@ -103,6 +106,9 @@ public sealed class RaftClusterSpec
 
     [Description("Name of the PriorityClass for the member pods.")]
     public string? PriorityClassName { get; set; }
+
+    [Description("Stops all pods, and keeps the volumes, the identity and the Secrets. Backups and alerts rest until it is false again.")]
+    public bool? Hibernated { get; set; }
 
     [Description("Pauses the operator for this cluster. It still updates the status.")]
     [DefaultValue(false)]

@@ -12,7 +12,9 @@ namespace Raft.Operator.Api;
 [Description("Observed state of the cluster. The operator writes it.")]
 public sealed class RaftClusterStatus
 {
-    [Description("Current activity: Creating, Running, Scaling, Updating, Healing, Degraded, QuorumLost, Paused, Invalid or Deleting.")]
+    [Description(
+        "Current activity: Creating, Running, Scaling, Updating, Moving, Healing, Degraded, QuorumLost, Hibernated, Paused, Invalid or "
+        + "Deleting.")]
     public string? Phase { get; set; }
 
     [Description("Generation of the resource that this status describes.")]
@@ -252,6 +254,15 @@ public static class ConditionTypes
 
     /// <summary>Every volume has the desired size.</summary>
     public const string StorageResized = "StorageResized";
+
+    /// <summary>The members are moving to other volumes. Absent until this first happens.</summary>
+    public const string MovingVolumes = "MovingVolumes";
+
+    /// <summary>A member's PVC is marked for deletion, and only its pod still holds it. Absent until this first happens.</summary>
+    public const string VolumeDeleting = "VolumeDeleting";
+
+    /// <summary>The pods are stopped on request. Absent until this is first requested.</summary>
+    public const string Hibernated = "Hibernated";
 
     /// <summary>Every pod was created from the current pod template.</summary>
     public const string UpToDate = "UpToDate";

@@ -2,7 +2,6 @@
 
 using System.Text.Json.Serialization;
 using k8s.Models;
-using KubeOps.Abstractions.Entities;
 using KubeOps.Abstractions.Entities.Attributes;
 
 namespace Raft.Operator.Api;
@@ -14,7 +13,8 @@ namespace Raft.Operator.Api;
 [GenericAdditionalPrinterColumn(".status.summary", "Used", "string")]
 [GenericAdditionalPrinterColumn(".status.conditions[?(@.type==\"Ready\")].status", "Ready", "string")]
 [GenericAdditionalPrinterColumn(".status.conditions[?(@.type==\"Ready\")].message", "Message", "string")]
-public sealed class RaftQuota : CustomKubernetesEntity<RaftQuotaSpec, RaftQuotaStatus>
+[JsonConverter(typeof(ResourceConverter<RaftQuota, RaftQuotaSpec, RaftQuotaStatus>))]
+public sealed class RaftQuota : RaftResource<RaftQuotaSpec, RaftQuotaStatus>
 {
     public const string KindName = "RaftQuota";
     public const string Plural = "raftquotas";

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using System.Text.Json.Serialization;
 using k8s.Models;
-using KubeOps.Abstractions.Entities;
 using KubeOps.Abstractions.Entities.Attributes;
 
 namespace Raft.Operator.Api;
@@ -11,7 +11,8 @@ namespace Raft.Operator.Api;
 [GenericAdditionalPrinterColumn(".spec.clusterRef.name", "Cluster", "string")]
 [GenericAdditionalPrinterColumn(".status.conditions[?(@.type==\"Ready\")].status", "Ready", "string")]
 [GenericAdditionalPrinterColumn(".status.conditions[?(@.type==\"Ready\")].message", "Message", "string")]
-public sealed class RaftRole : CustomKubernetesEntity<RaftRoleSpec, RaftRoleStatus>
+[JsonConverter(typeof(ResourceConverter<RaftRole, RaftRoleSpec, RaftRoleStatus>))]
+public sealed class RaftRole : RaftResource<RaftRoleSpec, RaftRoleStatus>
 {
     public const string KindName = "RaftRole";
     public const string Plural = "raftroles";

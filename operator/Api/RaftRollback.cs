@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using System.Text.Json.Serialization;
 using k8s.Models;
-using KubeOps.Abstractions.Entities;
 using KubeOps.Abstractions.Entities.Attributes;
 
 namespace Raft.Operator.Api;
@@ -13,7 +13,8 @@ namespace Raft.Operator.Api;
 [GenericAdditionalPrinterColumn(".status.phase", "Phase", "string")]
 [GenericAdditionalPrinterColumn(".metadata.creationTimestamp", "Age", "date")]
 [GenericAdditionalPrinterColumn(".status.conditions[?(@.type==\"Ready\")].message", "Message", "string")]
-public sealed class RaftRollback : CustomKubernetesEntity<RaftRollbackSpec, RaftRollbackStatus>
+[JsonConverter(typeof(ResourceConverter<RaftRollback, RaftRollbackSpec, RaftRollbackStatus>))]
+public sealed class RaftRollback : RaftResource<RaftRollbackSpec, RaftRollbackStatus>
 {
     public const string KindName = "RaftRollback";
     public const string Plural = "raftrollbacks";
@@ -75,6 +76,8 @@ public sealed class RaftRollbackSpec
 public sealed class RollbackTargetSpec
 {
     [Description("The state at this time, according to the clocks of the members. It needs a log archive.")]
+    [Pattern(TimeConverter.Pattern)]
+    [JsonConverter(typeof(TimeConverter))]
     public DateTime? Time { get; set; }
 
     [Description("The state at this revision.")]

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using System.Text.Json.Serialization;
 using k8s.Models;
-using KubeOps.Abstractions.Entities;
 using KubeOps.Abstractions.Entities.Attributes;
 
 namespace Raft.Operator.Api;
@@ -12,7 +12,8 @@ namespace Raft.Operator.Api;
 [GenericAdditionalPrinterColumn(".status.binding.name", "Secret", "string")]
 [GenericAdditionalPrinterColumn(".status.conditions[?(@.type==\"Ready\")].status", "Ready", "string")]
 [GenericAdditionalPrinterColumn(".status.conditions[?(@.type==\"Ready\")].message", "Message", "string")]
-public sealed class RaftUser : CustomKubernetesEntity<RaftUserSpec, RaftUserStatus>
+[JsonConverter(typeof(ResourceConverter<RaftUser, RaftUserSpec, RaftUserStatus>))]
+public sealed class RaftUser : RaftResource<RaftUserSpec, RaftUserStatus>
 {
     public const string KindName = "RaftUser";
     public const string Plural = "raftusers";

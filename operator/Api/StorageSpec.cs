@@ -5,24 +5,19 @@ using KubeOps.Abstractions.Entities.Attributes;
 namespace Raft.Operator.Api;
 
 /// <summary>Settings for the members' persistent volumes.</summary>
-[ValidationRule(
-    "has(self.storageClassName) == has(oldSelf.storageClassName) && (!has(self.storageClassName) || self.storageClassName == "
-    + "oldSelf.storageClassName)",
-    message: "storageClassName cannot be changed")]
 public sealed class StorageSpec
 {
-    [Description("Size of each volume, in M, G, T, Mi, Gi or Ti, for example 1.5Gi. It can grow, but not shrink.")]
+    [Description(
+        "Size of each volume, in M, G, T, Mi, Gi or Ti, for example 1.5Gi. Raising it expands the volumes. Lowering it moves the members "
+        + "to new volumes, one at a time.")]
     [Pattern(Quantities.StoragePattern)]
     [Length(maxLength: 12)]
     [DefaultValue("8Gi")]
-    [ValidationRule(
-        "double(self.find('^[0-9.]+')) * " + Quantities.Units + "[self.find('[MGT]i?$')]"
-        + " >= double(oldSelf.find('^[0-9.]+')) * " + Quantities.Units + "[oldSelf.find('[MGT]i?$')]",
-        message: "a volume can grow, but not shrink")]
     public string Size { get; set; } = "8Gi";
 
     [Description(
-        "Storage class of the volumes. If unset, the default class of the Kubernetes cluster applies. It cannot be changed later.")]
+        "Storage class of the volumes. If unset, the default class of the Kubernetes cluster applies. Changing it moves the members to "
+        + "new volumes, one at a time.")]
     [Length(maxLength: 253)]
     public string? StorageClassName { get; set; }
 
@@ -58,12 +53,6 @@ public sealed class VolumeRetentionSpec
 /// <summary>The format of storage sizes.</summary>
 public static class Quantities
 {
-    /// <summary>
-    /// Matches a number with a unit suffix. Before Kubernetes 1.29, validation rules cannot compare arbitrary quantities.
-    /// </summary>
+    /// <summary>Matches a number with a unit suffix.</summary>
     public const string StoragePattern = "^([1-9][0-9]{0,5}([.][0-9]{1,3})?|0[.][1-9][0-9]{0,2})[MGT]i?$";
-
-    /// <summary>Bytes per unit, as a CEL map. CEL has no <c>quantity()</c> before Kubernetes 1.29.</summary>
-    public const string Units =
-        "{'M': 1e6, 'Mi': 1048576.0, 'G': 1e9, 'Gi': 1073741824.0, 'T': 1e12, 'Ti': 1099511627776.0}";
 }

@@ -29,6 +29,7 @@ internal static class EffectsRegistration
         .AddSingleton<AgentWriter>()
         .AddSingleton<NodeReader>()
         .AddSingleton<WarningReader>()
+        .AddSingleton<PodTrial>()
         .AddSingleton<OutageReader>()
         .AddSingleton<CacheAudit>()
         .AddSingleton<MemberObserver>()

@@ -23,6 +23,7 @@ internal static class ServiceRegistration
             return services
                 .AddSingleton(identity)
                 .AddSingleton<Leadership>()
+                .AddSingleton<InstallationLock>()
                 .AddSingleton<ILeaderElectorFactory, LeaseElectorFactory>()
                 .AddHostedService<LeaseRelease>();
         }

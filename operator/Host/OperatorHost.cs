@@ -81,7 +81,8 @@ internal static class OperatorHost
 
     private static void AddOperator(IServiceCollection services, OperatorOptions options)
     {
-        services.AddLeadership(options.LeaderElection ? new LeaseIdentity(options.LeaseNamespace, Name, options.Identity) : null);
+        var lease = new LeaseIdentity(options.LeaseNamespace, Name, options.Identity, CoversAllNamespaces: options.Namespace is null);
+        services.AddLeadership(options.LeaderElection ? lease : null);
         services.AddClusterEffects();
         services.AddSingleton<EventThrottle>();
         services.AddSingleton<ClusterEvents>();
@@ -89,7 +90,8 @@ internal static class OperatorHost
         services.AddSingleton<StepHistories>();
         services.AddSingleton<RetryBackoff>();
         services.AddSingleton(provider => new ClusterMetrics(
-            provider.GetRequiredService<MetricSet>(), () => provider.GetRequiredService<Leadership>().IsHeld));
+            provider.GetRequiredService<MetricSet>(), () => provider.GetRequiredService<Leadership>().IsHeld,
+            () => provider.GetService<InstallationLock>()?.Rival is not null));
         services.AddSingleton(options);
         services.AddSingleton<RolloutLimiter>();
         services.AddSingleton(new AgentSettings(options.AgentImage));

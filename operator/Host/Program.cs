@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using Raft.Operator.Api;
 using Raft.Operator.Host;
 using Raft.Operator.Host.Generation;
 using Raft.Operator.Host.Options;
 
+ResourceJson.AllowDeepNesting();
 return await CommandLine.RunAsync(
     args,
     async (options, cancellationToken) =>

@@ -11,6 +11,9 @@ namespace Raft.Operator.Planning;
 /// <summary>Combines the desired state with the observation. This view is the input to all rules and to the status computation.</summary>
 internal sealed class ClusterView
 {
+    /// <summary>The reason of the conditions while <see cref="IsWaking"/> holds.</summary>
+    public const string Waking = "Waking";
+
     private readonly string? _restartRequest;
 
     public ClusterView(DesiredState desired, ClusterObservation observation, DateTimeOffset now, StepHistory? history = null)
@@ -27,6 +30,7 @@ internal sealed class ClusterView
         Deferred = new DeferredSteps(history ?? StepHistory.Empty, now);
         Upgrade = new UpgradeView(desired.Cluster, observation, Slots);
         _restartRequest = RestartRequest.FindLatest(desired.Cluster, observation, now);
+        Move = new VolumeMove(this);
     }
 
     public DesiredState Desired { get; }
@@ -74,6 +78,29 @@ internal sealed class ClusterView
 
     public UpgradeView Upgrade { get; }
 
+    public VolumeMove Move { get; }
+
+    /// <summary>The number of members that the cluster should have now, including the temporary member of a move.</summary>
+    public int Size => Desired.Replicas + (Move.HasTemporaryMember ? 1 : 0);
+
+    /// <summary>Whether the pods have been stopped because of <c>spec.hibernated</c>.</summary>
+    public bool IsParked => Desired.Cluster.Spec.Hibernated == true
+        && (Observation.StatefulSet is null ? Observation.Pods.IsEmpty : StatefulSetReplicas == 0);
+
+    /// <summary>Whether the cluster has been parked, and has not had a quorum since.</summary>
+    public bool IsWaking => !IsParked && Bootstrapped && !HasQuorum && Status.Conditions?.Any(
+        one => one.Type == ConditionTypes.Hibernated && (one.Status == "True" || one.Reason == Waking)) == true;
+
+    /// <summary>Whether a waking cluster still lacks pods. They get their former template, so no upgrade skips its canary.</summary>
+    public bool IsStartingPods => IsWaking && Observation.Warnings.IsEmpty && Observation.Pods.Length < Math.Max(1, StatefulSetReplicas);
+
+    /// <summary>Why Kubernetes would reject a pod with the current template, or null.</summary>
+    public string? PodRejection => Observation.PodRejection is { } cause && HasCurrentTemplate ? cause : null;
+
+    /// <summary>Whether new pods get the current template.</summary>
+    public bool HasCurrentTemplate =>
+        Desired.Problems.Count == 0 && TemplateHash.Of(Observation.StatefulSet?.Spec?.Template) == CurrentHash;
+
     /// <summary>Whether the cluster rejects writes that add data.</summary>
     public bool HasNoSpaceAlarm => Leader?.Identity?.Status?.HasNoSpaceAlarm == true;
 
@@ -101,7 +128,7 @@ internal sealed class ClusterView
     public string? DesiredHash => TemplateHash.Of(Template);
 
     /// <summary>Whether the StatefulSet keeps its template. Other changes wait with an upgrade, as they may need its image.</summary>
-    public bool HoldsTemplate => Desired.Cluster.Spec.Updates.Hold || Upgrade.HoldsTemplate;
+    public bool HoldsTemplate => Desired.Cluster.Spec.Updates.Hold || Upgrade.HoldsTemplate || IsStartingPods;
 
     /// <summary>Whether all members are healthy with the desired template.</summary>
     public bool IsRolledOut =>

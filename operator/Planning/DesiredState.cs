@@ -15,6 +15,7 @@ internal sealed class DesiredState(RaftCluster cluster)
     private readonly Lazy<V1Service> _peers = new(() => ObjectBuilder.PeerService(cluster));
     private readonly Lazy<V1Service> _client = new(() => ObjectBuilder.ClientService(cluster));
     private readonly Lazy<ResourceQuantity> _storageSize = new(() => new(cluster.Spec.Storage.Size));
+    private readonly Lazy<ClaimSettings> _claims = new(() => ClaimSettings.Of(cluster));
     private readonly Lazy<IReadOnlyList<string>> _problems = new(() => SpecValidator.Validate(cluster));
 
     public RaftCluster Cluster => cluster;
@@ -26,6 +27,8 @@ internal sealed class DesiredState(RaftCluster cluster)
     public string Uid => cluster.Metadata.Uid;
 
     public ResourceQuantity StorageSize => _storageSize.Value;
+
+    public ClaimSettings Claims => _claims.Value;
 
     /// <inheritdoc cref="SpecValidator.Validate"/>
     public IReadOnlyList<string> Problems => _problems.Value;

@@ -58,6 +58,12 @@ internal static class Labels
     /// <summary>PVC annotation: hexadecimal ID of the Raft cluster whose data the volume contains.</summary>
     public const string ClusterId = "raft.io/cluster-id";
 
+    /// <summary>PVC annotation: the storage class in the spec when the PVC was created; see <c>ClaimSettings</c>.</summary>
+    public const string StorageClass = "raft.io/storage-class";
+
+    /// <summary>PVC annotation: the size that the operator has last requested; see <c>ClaimSettings</c>.</summary>
+    public const string StorageBytes = "raft.io/storage-bytes";
+
     /// <summary>PVC annotation: indicates that the persistent volume will be retained when the PVC is deleted.</summary>
     public const string Retained = "raft.io/retained";
 

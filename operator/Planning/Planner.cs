@@ -42,11 +42,14 @@ internal static class Planner
             new("invalid spec", PreconditionRule.InvalidSpec, Phases.Invalid),
             new("upgrade approval", FullRestartRule.AwaitApproval),
             new("ownership", OwnershipRule.Decide),
+            new("hibernation", HibernationRule.Park),
         ]),
         new("objects", Barrier: Dependencies.LacksStatefulSet,
         [
             new("certificates", CertificateRule.Decide) { ReadsSecrets = true },
             new("objects", ObjectRule.Decide),
+            new("certificates", AuthorityRetentionRule.Decide, Needs: static view => view.IsParked) { ReadsSecrets = true },
+            new("hibernation", HibernationRule.Rest),
             new("existing data", BootstrapCheckRule.ExistingData),
             new("volume expansion", VolumeExpansionRule.ExpandClaim),
             new("claim template", ClaimRule.ReplaceTemplate, Needs: Dependencies.CanReplacePods),
@@ -59,6 +62,7 @@ internal static class Planner
         new("pods", Barrier: static view => view.Upgrade.NeedsFullRestart,
         [
             new("pod without PVC", StuckPodRule.DeletePodWithoutClaim),
+            new("volume move", VolumeMoveRule.DiscardEmptyVolume),
             new("leftover pod", StuckPodRule.DeletePodOfEarlierCluster),
             new("quorum recovery", QuorumRecoveryRule.Advance, Phases.Healing),
             new("full restart", FullRestartRule.Decide, Phases.Updating, Dependencies.CanReplacePods),
@@ -92,6 +96,7 @@ internal static class Planner
             new("scale in", ScaleInRule.Decide, Phases.Scaling, Dependencies.HasNoLearner),
             new("scale out", ScaleOutRule.Decide, Phases.Scaling, Dependencies.CanAddMembers),
             new("upgrade", UpgradeRule.Decide, Phases.Updating, Dependencies.CanRestartMembers),
+            new("volume move", VolumeMoveRule.Decide, Phases.Moving, Dependencies.CanRestartMembers),
         ]),
         new("upkeep", Barrier: Dependencies.HasUnfinishedSteps,
         [
@@ -122,7 +127,7 @@ internal static class Planner
         var view = new ClusterView(desired, observation, now, history);
         foreach (var rule in rules)
         {
-            if (rule.Needs?.Invoke(view) != false && view.Deferred.FirstDue(rule.Decide(view)) is { } step)
+            if (rule.Needs?.Invoke(view) != false && view.Deferred.FirstDue(RestartGuard.Check(view, rule.Decide(view))) is { } step)
             {
                 return new Plan(rule.Name, step, StatusReport.Create(view, rule, step))
                 {

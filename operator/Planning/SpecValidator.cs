@@ -20,6 +20,8 @@ internal static partial class SpecValidator
     /// <summary>Returns the validation errors that do not depend on existing objects.</summary>
     public static IReadOnlyList<string> Validate(RaftCluster cluster)
     {
+        if (cluster.Unreadable is { } unreadable)
+            return [unreadable];
         var spec = cluster.Spec;
         List<string> problems = [];
         if (cluster.Metadata.Name.Length > NameLengthMax)
@@ -38,6 +40,8 @@ internal static partial class SpecValidator
             problems.Add($"spec.storage.size is invalid: expected a size such as 8Gi, got '{spec.Storage.Size}'");
         problems.AddRange(ResourceValidator.Validate("spec.resources", spec.Resources));
 
+        if (spec.ClientService is { NodePort: not null, Type: "ClusterIP" })
+            problems.Add(ClientServiceSpec.NodePortNeedsType);
         foreach (var name in spec.ClientService?.ExternalNames ?? [])
         {
             if (Uri.CheckHostName(name) == UriHostNameType.Unknown)
@@ -69,7 +73,7 @@ internal static partial class SpecValidator
             .Concat((spec.Storage.Annotations?.Keys ?? []).Select(name => (name, MetadataSyntax.CheckAnnotation(name))));
         foreach (var (name, mistake) in metadata)
         {
-            if ((Labels.All(cluster).ContainsKey(name) ? "is reserved for the operator" : mistake) is { } problem)
+            if ((IsReserved(name) ? "is reserved for the operator" : mistake) is { } problem)
                 problems.Add($"'{name}' in spec.storage {problem}");
         }
 
@@ -77,6 +81,8 @@ internal static partial class SpecValidator
         if (problems.Count == 0 && spec.PodSpec is { Count: > 0 })
             problems.AddRange(PodAdditions.Validate(PodTemplateBuilder.PodSpec(cluster, ImageName.Of(spec)), spec));
         return problems;
+
+        bool IsReserved(string name) => Labels.All(cluster).ContainsKey(name) || name is Labels.StorageClass or Labels.StorageBytes;
     }
 
     /// <summary>Returns an error for each spec change that cannot be applied to an existing cluster.</summary>
@@ -85,17 +91,6 @@ internal static partial class SpecValidator
         if (observation.StatefulSet is not { } statefulSet || !Ownership.Of(statefulSet).IsOwnedBy(desired.Cluster))
             yield break;
         var spec = desired.Cluster.Spec;
-        if (StatefulSetBuilder.ClaimSize(statefulSet) is { } size && size.ToDecimal() > desired.StorageSize.ToDecimal())
-            yield return $"spec.storage.size cannot shrink from {size} to {spec.Storage.Size}";
-
-        // Compare with the claim template, because Kubernetes fills in the default storage class on the PVCs themselves.
-        var storageClass = StatefulSetBuilder.StorageClass(statefulSet);
-        if (storageClass != spec.Storage.StorageClassName)
-        {
-            yield return "spec.storage.storageClassName cannot change from "
-                + $"{storageClass ?? "the default"} to {spec.Storage.StorageClassName ?? "the default"}";
-        }
-
         var container = statefulSet.Spec.Template?.Spec?.Containers?.FirstOrDefault(container => container.Name == ClusterNames.Container);
         var usesTls = container?.Args?.Any(flag => flag.StartsWith("--listen-peer-urls=https", StringComparison.Ordinal));
         if (usesTls is { } enabled && enabled != spec.Tls.Enabled)

@@ -69,6 +69,13 @@ internal abstract record Step(string Reason)
         public override bool IsDestructive => true;
     }
 
+    /// <summary>Stops all pods by scaling the StatefulSet to zero. The members and their volumes remain.</summary>
+    public sealed record Hibernate(string Reason, string Name, string Uid) : Step(Reason)
+    {
+        /// <inheritdoc/>
+        public override bool IsDestructive => true;
+    }
+
     /// <summary>Records the new cluster ID and first member ID in the status, unless they are already set.</summary>
     public sealed record RecordClusterIdentity(string Reason, ClusterId ClusterId, MemberId FirstMemberId) : Step(Reason);
 

@@ -2,6 +2,7 @@
 
 using System.CommandLine;
 using System.CommandLine.Help;
+using Raft.Operator.Api;
 using Raft.Operator.Plugin.Commands;
 using Raft.Operator.Plugin.Runtime;
 
@@ -11,6 +12,7 @@ internal static class PluginProgram
 {
     public static async Task<int> Main(string[] arguments)
     {
+        ResourceJson.AllowDeepNesting();
         arguments = [.. arguments.Select(argument => argument is "--dry-run=client" or "--dry-run=server" ? "--dry-run" : argument)];
 
         // The arguments after -- belong to etcdctl.

@@ -24,3 +24,15 @@ helm.sh/chart: {{ .Chart.Name }}-{{ .Chart.Version }}
 {{- if .Chart.Home }}{{ $folder = printf "%s/blob/v%s/%s" .Chart.Home .Chart.Version $folder }}{{ end }}
 {{- .Values.monitoring.runbookUrl | default $folder | trimSuffix "/" }}
 {{- end }}
+
+{{- /* The value of spec.tls. With cert-manager, the Secrets have default names, which differ from those that the operator issues. */}}
+{{- define "raft-cluster.tls" -}}
+{{- $tls := deepCopy .Values.tls }}
+{{- if (.Values.certManager | default dict).enabled }}
+{{- range $use := list "server" "peer" "operator" }}
+{{- $field := printf "%sSecretName" $use }}
+{{- $_ := set $tls $field (get $tls $field | default (printf "%s-%s-cert" (include "raft-cluster.name" $) $use)) }}
+{{- end }}
+{{- end }}
+{{- toYaml $tls }}
+{{- end }}

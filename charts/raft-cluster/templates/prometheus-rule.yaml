@@ -105,6 +105,13 @@ spec:
         summary: The volume of {{ `{{ $labels.pod }}` }} in cluster {{ $cluster }} is nearly full.
         description: Only {{ `{{ $value | humanizePercentage }}` }} of the volume is free. Puts fail once the volumes of a majority are full.
         runbook_url: {{ $runbooks }}/RaftVolumeNearlyFull.md
+    - alert: RaftVolumeDeleting
+      expr: max by (namespace, cluster) (raft_cluster_condition{ {{- $of }}, type="VolumeDeleting", status="True"}) == 1
+      labels: {severity: critical}
+      annotations:
+        summary: A volume of cluster {{ $cluster }} is marked for deletion.
+        description: The member's data is deleted as soon as its pod ends. Do not delete or evict the pod until the operator has moved the member.
+        runbook_url: {{ $runbooks }}/RaftVolumeDeleting.md
     - alert: RaftSlowFsync
       expr: histogram_quantile(0.99, sum by (namespace, cluster, pod, le) (rate(etcd_disk_wal_fsync_duration_seconds_bucket{ {{- $of -}} }[5m]))) > 0.5
       for: 10m

@@ -11,8 +11,11 @@ spec:
   version: {{ .Values.version | default .Chart.AppVersion | quote }}
   imagePullPolicy: {{ .Values.imagePullPolicy }}
   paused: {{ .Values.paused }}
+  {{- if .Values.hibernated }}
+  hibernated: true
+  {{- end }}
   storage: {{- toYaml .Values.storage | nindent 4 }}
-  tls: {{- toYaml .Values.tls | nindent 4 }}
+  tls: {{- include "raft-cluster.tls" . | nindent 4 }}
   disruptionBudget: {{- toYaml .Values.disruptionBudget | nindent 4 }}
   updates: {{- toYaml .Values.updates | nindent 4 }}
   recovery: {{- toYaml .Values.recovery | nindent 4 }}

@@ -37,9 +37,9 @@ spec:
                 replicas:
                   type: integer
                   format: int32
-                  description: 'Number of voting members. Prefer odd numbers: 4 members tolerate no more failures than 3.'
                   minimum: 1
                   maximum: 9
+                  description: 'Number of voting members. Prefer odd numbers: 4 members tolerate no more failures than 3.'
                   default: 3
                 image:
                   type: string
@@ -71,16 +71,13 @@ spec:
                   properties:
                     size:
                       type: string
-                      description: Size of each volume, in M, G, T, Mi, Gi or Ti, for example 1.5Gi. It can grow, but not shrink.
+                      description: Size of each volume, in M, G, T, Mi, Gi or Ti, for example 1.5Gi. Raising it expands the volumes. Lowering it moves the members to new volumes, one at a time.
                       pattern: ^([1-9][0-9]{0,5}([.][0-9]{1,3})?|0[.][1-9][0-9]{0,2})[MGT]i?$
                       maxLength: 12
                       default: 8Gi
-                      x-kubernetes-validations:
-                        - rule: "double(self.find('^[0-9.]+')) * {'M': 1e6, 'Mi': 1048576.0, 'G': 1e9, 'Gi': 1073741824.0, 'T': 1e12, 'Ti': 1099511627776.0}[self.find('[MGT]i?$')] >= double(oldSelf.find('^[0-9.]+')) * {'M': 1e6, 'Mi': 1048576.0, 'G': 1e9, 'Gi': 1073741824.0, 'T': 1e12, 'Ti': 1099511627776.0}[oldSelf.find('[MGT]i?$')]"
-                          message: a volume can grow, but not shrink
                     storageClassName:
                       type: string
-                      description: Storage class of the volumes. If unset, the default class of the Kubernetes cluster applies. It cannot be changed later.
+                      description: Storage class of the volumes. If unset, the default class of the Kubernetes cluster applies. Changing it moves the members to new volumes, one at a time.
                       maxLength: 253
                     labels:
                       type: object
@@ -113,9 +110,6 @@ spec:
                         whenScaled: Delete
                         whenDeleted: Retain
                       description: Retention of volumes that are no longer used.
-                  x-kubernetes-validations:
-                    - rule: has(self.storageClassName) == has(oldSelf.storageClassName) && (!has(self.storageClassName) || self.storageClassName == oldSelf.storageClassName)
-                      message: storageClassName cannot be changed
                   default:
                     size: 8Gi
                     retention:
@@ -191,6 +185,8 @@ spec:
                                   weight:
                                     type: integer
                                     format: int32
+                                    minimum: -2147483648
+                                    maximum: 2147483647
                             requiredDuringSchedulingIgnoredDuringExecution:
                               type: object
                               properties:
@@ -293,6 +289,8 @@ spec:
                                   weight:
                                     type: integer
                                     format: int32
+                                    minimum: -2147483648
+                                    maximum: 2147483647
                             requiredDuringSchedulingIgnoredDuringExecution:
                               type: array
                               items:
@@ -420,6 +418,8 @@ spec:
                                   weight:
                                     type: integer
                                     format: int32
+                                    minimum: -2147483648
+                                    maximum: 2147483647
                             requiredDuringSchedulingIgnoredDuringExecution:
                               type: array
                               items:
@@ -534,9 +534,13 @@ spec:
                           maxSkew:
                             type: integer
                             format: int32
+                            minimum: -2147483648
+                            maximum: 2147483647
                           minDomains:
                             type: integer
                             format: int32
+                            minimum: -2147483648
+                            maximum: 2147483647
                           nodeAffinityPolicy:
                             type: string
                           nodeTaintsPolicy:
@@ -569,15 +573,15 @@ spec:
                     heartbeatIntervalMilliseconds:
                       type: integer
                       format: int32
-                      description: Interval between leader heartbeats, in milliseconds.
                       minimum: 10
                       maximum: 10000
+                      description: Interval between leader heartbeats, in milliseconds.
                     electionTimeoutMilliseconds:
                       type: integer
                       format: int32
-                      description: Time without a heartbeat after which a member starts an election, in milliseconds. It must be at least five heartbeat intervals.
                       minimum: 50
                       maximum: 50000
+                      description: Time without a heartbeat after which a member starts an election, in milliseconds. It must be at least five heartbeat intervals.
                     snapshotCount:
                       type: integer
                       format: int64
@@ -634,16 +638,16 @@ spec:
                     certificateDays:
                       type: integer
                       format: int32
-                      description: Lifetime of certificates, in days. The operator renews them after two thirds of their lifetime.
                       minimum: 1
                       maximum: 3650
+                      description: Lifetime of certificates, in days. The operator renews them after two thirds of their lifetime.
                       default: 90
                     authorityDays:
                       type: integer
                       format: int32
-                      description: Lifetime of certificate authorities, in days. The operator replaces them after two thirds of their lifetime.
                       minimum: 3
                       maximum: 36500
+                      description: Lifetime of certificate authorities, in days. The operator replaces them after two thirds of their lifetime.
                       default: 3650
                     extraSubjectNames:
                       type: array
@@ -816,8 +820,9 @@ spec:
                     maxUnavailable:
                       type: integer
                       format: int32
-                      description: Number of members that can be evicted at the same time. If unset, it is derived from the quorum size.
                       minimum: 0
+                      maximum: 2147483647
+                      description: Number of members that can be evicted at the same time. If unset, it is derived from the quorum size.
                   default:
                     enabled: true
                   description: Limit on voluntary evictions, for example during node drains.
@@ -845,8 +850,9 @@ spec:
                     canaryTimeoutSeconds:
                       type: integer
                       format: int32
-                      description: Seconds that the first upgraded member has to start and catch up. If unset, 600.
                       minimum: 10
+                      maximum: 2147483647
+                      description: Seconds that the first upgraded member has to start and catch up. If unset, 600.
                     holdClusterVersion:
                       type: boolean
                       description: Whether to keep the cluster version after an upgrade, so that a rollback stays possible. A change restarts no pod.
@@ -857,6 +863,7 @@ spec:
                   type: string
                   format: date-time
                   description: Time at which to perform a rolling restart. If the time has already passed, the restart begins immediately. `kubectl raft restart` sets this field.
+                  pattern: ^([0-9]{4})-([0-9]{2}-[0-9]{2})[Tt]([0-9]{2}:[0-9]{2}:[0-9]{2})([.,][0-9]+)?([Zz]|[+-][0-9]{2}:[0-9]{2})$
                 bootstrap:
                   type: object
                   properties:
@@ -905,6 +912,7 @@ spec:
                               type: string
                               format: date-time
                               description: Restores the state at this time, according to the clocks of the members.
+                              pattern: ^([0-9]{4})-([0-9]{2}-[0-9]{2})[Tt]([0-9]{2}:[0-9]{2}:[0-9]{2})([.,][0-9]+)?([Zz]|[+-][0-9]{2}:[0-9]{2})$
                             revision:
                               type: integer
                               format: int64
@@ -1021,8 +1029,9 @@ spec:
                     lostPodSeconds:
                       type: integer
                       format: int32
-                      description: Seconds to wait, beyond the termination grace period, before replacing the member and volume of a pod on a lost node. The operator does not replace a member if the cluster could lose quorum, or if its volume is local and no other is available.
                       minimum: 10
+                      maximum: 2147483647
+                      description: Seconds to wait, beyond the termination grace period, before replacing the member and volume of a pod on a lost node. The operator does not replace a member if the cluster could lose quorum, or if its volume is local and no other is available.
                       default: 300
                     keepLostVolumes:
                       type: boolean
@@ -1031,8 +1040,9 @@ spec:
                     proposeAfterSeconds:
                       type: integer
                       format: int32
-                      description: Seconds without a quorum after which the operator proposes a recovery, if too many voters are permanently lost. The recovery starts only after a user has approved it.
                       minimum: 10
+                      maximum: 2147483647
+                      description: Seconds without a quorum after which the operator proposes a recovery, if too many voters are permanently lost. The recovery starts only after a user has approved it.
                       default: 300
                   default:
                     lostPodSeconds: 300
@@ -1050,6 +1060,12 @@ spec:
                         - NodePort
                         - LoadBalancer
                       default: ClusterIP
+                    nodePort:
+                      type: integer
+                      format: int32
+                      minimum: 1
+                      maximum: 65535
+                      description: Fixed port on the nodes, usually from 30000 to 32767. If unset, Kubernetes chooses one, or keeps the current one.
                     ipFamilyPolicy:
                       type: string
                       description: 'IP families of the Service: SingleStack, PreferDualStack or RequireDualStack. If unset, Kubernetes selects one family.'
@@ -1067,6 +1083,9 @@ spec:
                       items:
                         type: string
                       description: DNS names or IP addresses of the Service outside the Kubernetes cluster. Clients that synchronize their endpoints receive them instead of the internal names of the members. They are added to the server certificate. A change restarts the members one by one.
+                  x-kubernetes-validations:
+                    - rule: "!has(self.nodePort) || self.type != 'ClusterIP'"
+                      message: spec.clientService.nodePort requires the type NodePort or LoadBalancer
                   description: Settings for the client Service.
                 podLabels:
                   type: object
@@ -1104,6 +1123,9 @@ spec:
                 priorityClassName:
                   type: string
                   description: Name of the PriorityClass for the member pods.
+                hibernated:
+                  type: boolean
+                  description: Stops all pods, and keeps the volumes, the identity and the Secrets. Backups and alerts rest until it is false again.
                 paused:
                   type: boolean
                   description: Pauses the operator for this cluster. It still updates the status.
@@ -1119,7 +1141,7 @@ spec:
               properties:
                 phase:
                   type: string
-                  description: 'Current activity: Creating, Running, Scaling, Updating, Healing, Degraded, QuorumLost, Paused, Invalid or Deleting.'
+                  description: 'Current activity: Creating, Running, Scaling, Updating, Moving, Healing, Degraded, QuorumLost, Hibernated, Paused, Invalid or Deleting.'
                 observedGeneration:
                   type: integer
                   format: int64
@@ -1280,6 +1302,8 @@ spec:
                       ordinal:
                         type: integer
                         format: int32
+                        minimum: -2147483648
+                        maximum: 2147483647
                         description: Ordinal of the pod.
                       id:
                         type: string
@@ -1350,10 +1374,14 @@ spec:
                           exitCode:
                             type: integer
                             format: int32
+                            minimum: -2147483648
+                            maximum: 2147483647
                             description: Exit code of the server.
                           sinceRestart:
                             type: integer
                             format: int32
+                            minimum: -2147483648
+                            maximum: 2147483647
                             description: Restart count of the container when the operator first observed this exit code.
                         description: Recent exits of the server that may indicate damaged data.
                         x-kubernetes-map-type: atomic
@@ -1366,14 +1394,20 @@ spec:
                 replicas:
                   type: integer
                   format: int32
+                  minimum: -2147483648
+                  maximum: 2147483647
                   description: Number of pods.
                 readyReplicas:
                   type: integer
                   format: int32
+                  minimum: -2147483648
+                  maximum: 2147483647
                   description: Number of healthy voting members.
                 updatedReplicas:
                   type: integer
                   format: int32
+                  minimum: -2147483648
+                  maximum: 2147483647
                   description: Number of pods with the current template.
                 selector:
                   type: string
@@ -1387,6 +1421,8 @@ spec:
                 clusterVersion:
                   type: integer
                   format: int32
+                  minimum: -2147483648
+                  maximum: 2147483647
                   description: Cluster version, which determines the features in use and the oldest software that can run.
                 upgrade:
                   type: object
@@ -1409,6 +1445,8 @@ spec:
                     fromMaxClusterVersion:
                       type: integer
                       format: int32
+                      minimum: -2147483648
+                      maximum: 2147483647
                       description: Highest cluster version that the previous image supports.
                     rollbackPossible:
                       type: boolean

@@ -16,7 +16,7 @@ spec:
   - name: {{ .Release.Namespace }}/{{ include "raft-operator.name" . }}
     rules:
     - alert: RaftOperatorDown
-      expr: (sum(raft_operator_leading{ {{- $of -}} }) or vector(0)) < {{ len ((include "raft-operator.namespaces" . | fromJsonArray) | default (list "")) }}
+      expr: (sum(raft_operator_leading{ {{- $of -}} }) or vector(0)) + (sum(raft_operator_standing_by{ {{- $of -}} }) or vector(0)) < {{ len ((include "raft-operator.namespaces" . | fromJsonArray) | default (list "")) }}
       for: 10m
       labels: {severity: critical, namespace: {{ .Release.Namespace }}}
       annotations:

@@ -45,7 +45,8 @@ If watchNamespaces is set, they are limited to those namespaces.
   verbs: [get, list, watch, create, update, patch, delete]
 - apiGroups: [""]
   resources: [pods]
-  verbs: [get, list, watch, delete]
+  # The operator creates pods only as a dry run, before it restarts a member.
+  verbs: [get, list, watch, create, delete]
 - apiGroups: [""]
   resources: [persistentvolumeclaims]
   verbs: [get, list, watch, patch, delete]
@@ -83,6 +84,11 @@ If watchNamespaces is set, they are limited to those namespaces.
 - apiGroups: [""]
   resources: [persistentvolumes]
   verbs: [get, list, patch]
+# The lease by which installations find each other.
+- apiGroups: [coordination.k8s.io]
+  resources: [leases]
+  resourceNames: [raft-operator-all-namespaces]
+  verbs: [get{{ if not (include "raft-operator.namespaces" . | fromJsonArray) }}, create, update{{ end }}]
 {{- end }}
 {{- $name := printf "%s-%s" .Release.Namespace (include "raft-operator.name" .) }}
 {{- $subjects := list (dict "kind" "ServiceAccount" "name" (include "raft-operator.account" .) "namespace" .Release.Namespace) }}

@@ -70,6 +70,7 @@ internal sealed class StepExecutor(
             Step.DeleteDisruptionBudget budget => deleter.DeleteBudgetAsync(cluster, budget, cancellationToken),
             Step.RecreateStatefulSet recreate => deleter.OrphanStatefulSetAsync(cluster, recreate.Name, recreate.Uid, cancellationToken),
             Step.ScaleStatefulSet scale => ScaleAsync(cluster, scale, cancellationToken),
+            Step.Hibernate park => writer.MergeAsync<V1StatefulSet>(park.Name, @namespace, park.Uid, Replicas(0), cancellationToken),
             Step.RecordClusterIdentity identity => recorder.RecordIdentityAsync(cluster, identity, cancellationToken),
             Step.RecordBootstrapped bootstrapped => recorder.RecordBootstrappedAsync(cluster, bootstrapped, cancellationToken),
             Step.InitializeMember initialize => InitializeAsync(cluster, initialize, cancellationToken),
@@ -115,9 +116,8 @@ internal sealed class StepExecutor(
             }
         }
 
-        await writer.MergeAsync<V1StatefulSet>(
-            scale.Name, names.Namespace, scale.Uid, new JsonObject { ["spec"] = new JsonObject { ["replicas"] = scale.Replicas } },
-            cancellationToken).ConfigureAwait(false);
+        await writer.MergeAsync<V1StatefulSet>(scale.Name, names.Namespace, scale.Uid, Replicas(scale.Replicas), cancellationToken)
+            .ConfigureAwait(false);
     }
 
     private async Task AddLearnerAsync(RaftCluster cluster, Step.AddLearner step, CancellationToken cancellationToken)
@@ -166,8 +166,11 @@ internal sealed class StepExecutor(
         await deleter.DeleteClaimAsync(cluster, step.Name, step.Uid, cancellationToken).ConfigureAwait(false);
     }
 
+    private static JsonObject Replicas(int count) => new() { ["spec"] = new JsonObject { ["replicas"] = count } };
+
     private static JsonObject StorageRequest(ResourceQuantity size) => new()
     {
+        ["metadata"] = new JsonObject { ["annotations"] = new JsonObject { [Labels.StorageBytes] = $"{ClaimSettings.BytesOf(size)}" } },
         ["spec"] = new JsonObject
         {
             ["resources"] = new JsonObject { ["requests"] = new JsonObject { ["storage"] = size.ToString() } },

@@ -33,6 +33,7 @@ internal sealed class ClusterObserver(
     CacheAudit audit,
     NodeReader nodes,
     WarningReader warnings,
+    PodTrial trial,
     MemberObserver memberObserver,
     RecoveryObserver recoveryObserver,
     MemberClients clients,
@@ -71,6 +72,7 @@ internal sealed class ClusterObserver(
         expectations.Forget(ObjectKey.Of(cluster));
         secrets.Forget(cluster);
         warnings.Forget(cluster);
+        trial.Forget(cluster);
         audit.Forget(cluster);
     }
 
@@ -109,6 +111,7 @@ internal sealed class ClusterObserver(
         {
             Nodes = await nodes.ReadAsync(cluster, pods, cancellationToken).ConfigureAwait(false),
             Warnings = await warnings.ReadAsync(cluster, observation, cancellationToken).ConfigureAwait(false),
+            PodRejection = await trial.FindRejectionAsync(cluster, observation, cancellationToken).ConfigureAwait(false),
             ForeignClaims = await ForeignClaimReader.ReadAsync(cluster, observation, objects, cancellationToken).ConfigureAwait(false),
         };
     }

@@ -7,6 +7,7 @@ using k8s;
 using k8s.Autorest;
 using k8s.Models;
 using Raft.Operator.Api;
+using Raft.Operator.Planning.Objects;
 using Raft.Operator.Planning.Observation;
 
 namespace Raft.Operator.Effects.Observation;
@@ -49,7 +50,8 @@ internal sealed class WarningReader(IKubernetes kubernetes, TimeProvider time)
         (observation.Pods.FirstOrDefault(pod => pod.Ordinal == ordinal),
             observation.Volumes.FirstOrDefault(pvc => pvc.Ordinal == ordinal)) switch
         {
-            (null, _) => new(observation.StatefulSet!.Uid(), "check the quotas and admission policies, and spec.priorityClassName"),
+            (null, _) => new(
+                observation.StatefulSet!.Uid(), PodTrouble.RejectionRemedy, TemplateHash.Of(observation.StatefulSet!.Spec.Template)),
             ({ Node: null }, { Capacity: null } volume) =>
                 new(volume.Uid, $"check the storage class of PVC {volume.Name} and its provisioner"),
             ({ Node: not null, Ip: null, Problem: null, Terminating: false } pod, _) => new(pod.Uid, "check its volumes and its node"),
@@ -74,7 +76,8 @@ internal sealed class WarningReader(IKubernetes kubernetes, TimeProvider time)
     }
 
     /// <summary>The object whose events may explain why a pod does not run.</summary>
-    private sealed record Suspect(string Uid, string Remedy);
+    /// <param name="Template">A warning about an earlier template must not stall its correction.</param>
+    private sealed record Suspect(string Uid, string Remedy, string? Template = null);
 
     private sealed record Reading(Suspect Suspect, DateTimeOffset At, string? Warning);
 }

@@ -13,6 +13,9 @@ internal interface IInformer
 {
     Type ObjectType { get; }
 
+    /// <inheritdoc cref="ObjectCache{T}.Owners"/>
+    IEnumerable<ObjectKey> Owners { get; }
+
     /// <summary>Completes when the cache contains all existing objects.</summary>
     Task Synchronized { get; }
 
@@ -75,6 +78,8 @@ internal sealed class Informer<T>(
     public ObjectCache<T> Cache { get; } = new(getOwner, time);
 
     public Type ObjectType => typeof(T);
+
+    public IEnumerable<ObjectKey> Owners => Cache.Owners;
 
     public Task Synchronized => _synchronized.Task;
 

@@ -41,6 +41,9 @@ internal sealed class ObjectCache<T>(Func<T, string?> getOwner, TimeProvider tim
     /// <summary>Raised with each new version of an object. Like <see cref="Removed"/>, it blocks the watch.</summary>
     public event Action<T>? Stored;
 
+    /// <summary>The owners that have objects.</summary>
+    public IEnumerable<ObjectKey> Owners => _owners.Keys;
+
     /// <summary>Returns the owner's object with the given name, or null if it is not cached.</summary>
     public T? Get(ObjectKey owner, string name) => OfOwner(owner).TryGetValue(name, out var entry) ? entry.Read() : default;
 

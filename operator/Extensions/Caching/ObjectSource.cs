@@ -77,9 +77,9 @@ internal sealed class ObjectSource<T>
         {
             if (line.Length == 0)
                 continue;
-            using var document = JsonDocument.Parse(line);
-            var type = document.RootElement.GetProperty("type").GetString();
-            var body = document.RootElement.GetProperty("object");
+            var change = KubernetesJson.Deserialize<JsonElement>(line);
+            var type = change.GetProperty("type").GetString();
+            var body = change.GetProperty("object");
             if (type == "ERROR")
             {
                 var status = KubernetesJson.Deserialize<V1Status>(body);

@@ -68,6 +68,10 @@ internal static class StructuralSchema
             var schema = new JsonObject { ["type"] = scalar.Type };
             if (scalar.Format is { } format)
                 schema["format"] = format;
+
+            // The API server does not enforce the format int32.
+            if (type == typeof(int))
+                (schema["minimum"], schema["maximum"]) = (int.MinValue, int.MaxValue);
             return schema;
         }
 

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-using k8s;
 using k8s.LeaderElection;
-using k8s.LeaderElection.ResourceLock;
 using KubeOps.Abstractions.Builder;
 using KubeOps.Operator.LeaderElection;
 using Microsoft.Extensions.Logging;
@@ -11,17 +9,17 @@ namespace Raft.Operator.Extensions.LeaderElection;
 
 /// <summary>Identifies the leader election lease and the replica that competes for it.</summary>
 /// <param name="Holder">Unique name of this replica. By default, KubeOps would use the machine name.</param>
-internal sealed record LeaseIdentity(string Namespace, string Name, string Holder);
+internal sealed record LeaseIdentity(string Namespace, string Name, string Holder, bool CoversAllNamespaces = false);
 
 /// <summary>Creates the elector that KubeOps runs, and connects it to <see cref="Leadership"/>.</summary>
 internal sealed class LeaseElectorFactory(
-    IKubernetes kubernetes, OperatorSettings settings, LeaseIdentity identity, Leadership leadership, ILogger<LeaseElectorFactory> logger)
+    InstallationLock lease, OperatorSettings settings, Leadership leadership, ILogger<LeaseElectorFactory> logger)
     : ILeaderElectorFactory
 {
     public LeaderElector CreateElector()
     {
         var elector = new LeaderElector(
-            new LeaderElectionConfig(new LeaseLock(kubernetes, identity.Namespace, identity.Name, identity.Holder))
+            new LeaderElectionConfig(lease)
             {
                 LeaseDuration = settings.LeaderElectionLeaseDuration,
                 RenewDeadline = settings.LeaderElectionRenewDeadline,
@@ -29,7 +27,7 @@ internal sealed class LeaseElectorFactory(
             });
         elector.OnStartedLeading += () =>
         {
-            logger.LogInformation("Acquired the lease as {Identity}", identity.Holder);
+            logger.LogInformation("Acquired the lease as {Identity}", lease.Identity);
             leadership.Acquire();
         };
         elector.OnStoppedLeading += () =>

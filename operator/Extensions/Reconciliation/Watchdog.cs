@@ -23,7 +23,9 @@ internal sealed class Watchdog(Leadership leadership, OperatorSettings settings,
     private readonly Lock _lock = new();
     private readonly Dictionary<(Type Type, ObjectKey Key), Entry> _entries = [];
 
-    /// <summary>When the queue of each type last had a reason to wait: all workers were busy, or another replica held the lease.</summary>
+    /// <summary>
+    /// When the queue of each type last had a reason to wait: all workers were busy, it was behind, or another replica held the lease.
+    /// </summary>
     private readonly Dictionary<Type, DateTimeOffset> _blockedAt = [];
 
     /// <summary>Names a reconciliation that ignores its cancellation. Only a restart can end it.</summary>
@@ -48,7 +50,10 @@ internal sealed class Watchdog(Leadership leadership, OperatorSettings settings,
         using var combined = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
         var running = Update(entity, entry =>
         {
-            (entry.DueAt, entry.ChangedAt, entry.Version) = (null, null, entity.ResourceVersion());
+            // Workers are also busy outside a controller, for example while KubeOps reads the entity. Only a late start shows that.
+            if (time.GetUtcNow() - Earlier(entry.DueAt, entry.ChangedAt) > DelayMax / 3)
+                _blockedAt[typeof(T)] = time.GetUtcNow();
+            (entry.DueAt, entry.ChangedAt, entry.Version, entry.Recoveries) = (null, null, entity.ResourceVersion(), 0);
             (entry.Running, entry.Deadline) = (deadline, time.GetUtcNow() + DurationMax);
         });
         ReconciliationResult<T> result;
@@ -96,7 +101,7 @@ internal sealed class Watchdog(Leadership leadership, OperatorSettings settings,
         Update(entity, entry => entry.ChangedAt = entry.Version == entity.ResourceVersion() ? null : entry.ChangedAt ?? time.GetUtcNow());
 
     /// <summary>
-    /// Returns the entities whose reconciliations should have started, and forgets them and the deleted ones. Call this every few seconds.
+    /// Returns the entities whose reconciliations should have started, and forgets the deleted ones. Call this every few seconds.
     /// </summary>
     /// <param name="isReconciled">Whether an entity exists, and is not being deleted.</param>
     public List<ObjectKey> TakeOverdue<T>(Func<ObjectKey, bool> isReconciled)
@@ -114,12 +119,21 @@ internal sealed class Watchdog(Leadership leadership, OperatorSettings settings,
 
             foreach (var (id, entry) in entries.Where(one => one.Value.Running is null))
             {
-                if (now >= Earlier(entry.DueAt, entry.ChangedAt) + DelayMax && _entries.Remove(id))
-                    overdue.Add(id.Key);
+                // KubeOps does not merge duplicates, so each further recovery of the same entry waits twice as long.
+                if (!(now >= Earlier(entry.DueAt, entry.ChangedAt) + (DelayMax * (1 << Math.Min(entry.Recoveries, 5)))))
+                    continue;
+                (entry.DueAt, entry.ChangedAt, entry.Recoveries) = (null, null, entry.Recoveries + 1);
+                overdue.Add(id.Key);
             }
         }
 
-        overdue = overdue.FindAll(key => isReconciled(key));
+        foreach (var deleted in overdue.FindAll(key => !isReconciled(key)))
+        {
+            overdue.Remove(deleted);
+            lock (_lock)
+                _entries.Remove((typeof(T), deleted));
+        }
+
         overdue.ForEach(key => recoveries.LostEntry(typeof(T), key));
         return overdue;
     }
@@ -147,6 +161,9 @@ internal sealed class Watchdog(Leadership leadership, OperatorSettings settings,
 
         /// <summary>The resource version with which the last reconciliation started.</summary>
         public string? Version { get; set; }
+
+        /// <summary>How often the entity has been found overdue since its last reconciliation started.</summary>
+        public int Recoveries { get; set; }
 
         public CancellationTokenSource? Running { get; set; }
 

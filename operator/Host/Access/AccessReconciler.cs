@@ -13,6 +13,7 @@ using Raft.Operator.Extensions.Events;
 using Raft.Operator.Host.Metrics;
 using Raft.Operator.Host.Options;
 using Raft.Operator.Planning.Access;
+using Raft.Operator.Planning.Reporting;
 
 namespace Raft.Operator.Host.Access;
 
@@ -36,10 +37,13 @@ internal sealed class AccessReconciler(
             var previous = scope.Users.ConvertAll(user => KubernetesJson.Serialize(user.Status));
             AccessReport report;
             (report, failure) = scope.Suspension is { } cause ? (AccessReport.Of(cause), null) : await ApplyAsync(scope, confirmed, stop);
-            foreach (var role in scope.Roles)
+            foreach (var role in scope.Roles.Where(role => !HibernationReport.KeepsStatus(scope.Cluster, role, role.Status)))
                 await ReportAsync(role, role.Status, KubernetesJson.Serialize(role.Status), report, stop);
             foreach (var (user, before) in scope.Users.Zip(previous))
-                await ReportAsync(user, user.Status, before, report, stop);
+            {
+                if (!HibernationReport.KeepsStatus(scope.Cluster, user, user.Status))
+                    await ReportAsync(user, user.Status, before, report, stop);
+            }
         }, stop);
 
         failure ??= statusFailure;
@@ -100,7 +104,7 @@ internal sealed class AccessReconciler(
     }
 
     private async Task ReportAsync<T>(T resource, RaftRoleStatus status, string previous, AccessReport report, CancellationToken stop)
-        where T : IKubernetesObject<V1ObjectMeta>
+        where T : IRaftResource
     {
         var problem = report.Update(resource, status, time.GetUtcNow().UtcDateTime);
         await _writer.WriteStatusAsync(resource, "/status", previous, status, stop);

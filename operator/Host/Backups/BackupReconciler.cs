@@ -41,7 +41,7 @@ internal sealed class BackupReconciler(
 
     public Task<ReconciliationResult<T>> RunAsync<T, TStatus>(
         T resource, Func<CancellationToken, Task<BackupPlan<TStatus>>> plan, CancellationToken cancellationToken)
-        where T : IKubernetesObject<V1ObjectMeta>, IStatus<TStatus>
+        where T : IRaftResource, IStatus<TStatus>
         where TStatus : JobOwnerStatus =>
         watchdog.RunAsync(resource, (_, leading) => RunAsLeaderAsync(resource, plan, leading), cancellationToken);
 
@@ -54,12 +54,13 @@ internal sealed class BackupReconciler(
 
     private async Task<ReconciliationResult<T>> RunAsLeaderAsync<T, TStatus>(
         T resource, Func<CancellationToken, Task<BackupPlan<TStatus>>> createPlan, CancellationToken cancellationToken)
-        where T : IKubernetesObject<V1ObjectMeta>, IStatus<TStatus>
+        where T : IRaftResource, IStatus<TStatus>
         where TStatus : JobOwnerStatus
     {
         try
         {
-            var plan = await createPlan(cancellationToken);
+            var plan = UnreadablePlanner.Plan(resource, resource.Status, time.GetUtcNow().UtcDateTime)
+                ?? await createPlan(cancellationToken);
             var updated = await executor.WriteStatusAsync(resource, plan.Status, cancellationToken);
             foreach (var (isWarning, reason, message) in plan.Events)
                 await PublishAsync(resource, isWarning, reason, message, cancellationToken);

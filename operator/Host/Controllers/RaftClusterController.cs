@@ -37,7 +37,7 @@ namespace Raft.Operator.Host.Controllers;
 [EntityRbac(
     typeof(V1Secret),
     Verbs = RbacVerb.Get | RbacVerb.List | RbacVerb.Watch | RbacVerb.Create | RbacVerb.Update | RbacVerb.Patch | RbacVerb.Delete)]
-[EntityRbac(typeof(V1Pod), Verbs = RbacVerb.Get | RbacVerb.List | RbacVerb.Watch | RbacVerb.Delete)]
+[EntityRbac(typeof(V1Pod), Verbs = RbacVerb.Get | RbacVerb.List | RbacVerb.Watch | RbacVerb.Create | RbacVerb.Delete)]
 [EntityRbac(typeof(V1PersistentVolumeClaim), Verbs = RbacVerb.Get | RbacVerb.List | RbacVerb.Watch | RbacVerb.Patch | RbacVerb.Delete)]
 [EntityRbac(typeof(V1Node), Verbs = RbacVerb.Get | RbacVerb.List)]
 [EntityRbac(typeof(V1StorageClass), Verbs = RbacVerb.Get)]
@@ -232,7 +232,7 @@ internal sealed class RaftClusterController(
     {
         if (plan.Step is not Step.Nothing)
             return plan.RequeueAfter;
-        return observer.IsWatched(cluster) || cluster.Metadata.DeletionTimestamp is not null
+        return observer.IsWatched(cluster) || cluster.Metadata.DeletionTimestamp is not null || plan.Status.Phase == Phases.Hibernated
             ? plan.RequeueAfter * (1 - Random.Shared.NextDouble() / 3)
             : PollInterval;
     }

@@ -38,6 +38,27 @@ internal static class ChartValuesSchema
         }
         """;
 
+    private const string Issuer =
+        """
+        {
+          "type": "object",
+          "properties": { "name": { "type": "string" }, "kind": { "type": "string" }, "group": { "type": "string" } }
+        }
+        """;
+
+    private const string CertManager =
+        $$"""
+        {
+          "type": "object",
+          "properties": {
+            "enabled": { "type": "boolean" },
+            "issuerRef": {{Issuer}},
+            "peerIssuerRef": {{Issuer}},
+            "duration": { "type": "string", "pattern": "^([0-9]+[hms])*$" }
+          }
+        }
+        """;
+
     public static string Create()
     {
         var schema = SpecOf(typeof(RaftCluster));
@@ -48,8 +69,10 @@ internal static class ChartValuesSchema
         schema["properties"]!["backups"] = backups;
         schema["properties"]!["nameOverride"] = new JsonObject { ["type"] = "string", ["maxLength"] = 40 };
         schema["properties"]!["monitoring"] = JsonNode.Parse(Monitoring);
+        schema["properties"]!["certManager"] = Close(JsonNode.Parse(CertManager)!);
         schema["properties"]!["global"] = new JsonObject { ["type"] = "object" };
         schema["properties"]!["version"]!.AsObject().Remove("pattern");
+        schema["properties"]!["restartAt"]!.AsObject().Remove("pattern");
         schema["$schema"] = "http://json-schema.org/draft-07/schema#";
         return schema.ToJsonString(Indented) + "\n";
     }

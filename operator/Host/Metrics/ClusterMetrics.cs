@@ -20,11 +20,14 @@ internal sealed class ClusterMetrics
 
     /// <param name="metrics">The set to which the metrics are added.</param>
     /// <param name="isLeader">Whether this replica holds the lease. Standby replicas do not report per-cluster metrics.</param>
-    public ClusterMetrics(MetricSet metrics, Func<bool> isLeader)
+    /// <param name="isStandingBy">Whether another installation manages the clusters.</param>
+    public ClusterMetrics(MetricSet metrics, Func<bool> isLeader, Func<bool>? isStandingBy = null)
     {
         _isLeader = isLeader;
         _reconciliations = metrics.Counters("raft_operator_reconciliations_total", "Completed reconciliations.", "result");
         metrics.ObserveGauge("raft_operator_leading", "Whether this replica holds the lease.", () => isLeader() ? 1 : 0);
+        metrics.ObserveGauge(
+            "raft_operator_standing_by", "Whether another installation is active.", () => isStandingBy?.Invoke() == true ? 1 : 0);
         Observe(
             "raft_cluster_condition", "1 for the current status of each RaftCluster condition.", ["type", "status"],
             report => report.Conditions.Select(condition => (new[] { condition.Type, condition.Status }, 1.0)));
@@ -79,10 +82,10 @@ internal sealed class ClusterMetrics
             status.Phase,
             [
                 .. from secret in secrets
-                where secret.Certificate is not null
+                where secret.Certificate is not null && status.Phase != Phases.Hibernated
                 select (secret.Name, (double)secret.Certificate!.NotAfter.ToUnixTimeSeconds()),
             ],
-            BackupSummary.Create(backups, status.ClusterId));
+            status.Phase == Phases.Hibernated ? null : BackupSummary.Create(backups, status.ClusterId));
 
     /// <param name="quotas">The names of the RaftQuotas, each with its quota if the cluster has it.</param>
     public void UpdateQuotas(ObjectKey cluster, IEnumerable<(string Name, ObservedQuota? Quota)> quotas)

@@ -13,6 +13,7 @@ using Raft.Operator.Extensions.Caching;
 using Raft.Operator.Host.Metrics;
 using Raft.Operator.Planning;
 using Raft.Operator.Planning.Quotas;
+using Raft.Operator.Planning.Reporting;
 
 namespace Raft.Operator.Host.Quotas;
 
@@ -34,7 +35,7 @@ internal sealed class QuotaReconciler(
         if (failure is null)
             metrics.UpdateQuotas(key, quotas.Select(quota => (quota.Name(), plan.Find(quota, observed))));
 
-        foreach (var quota in quotas)
+        foreach (var quota in quotas.Where(quota => !HibernationReport.KeepsStatus(cluster, quota, quota.Status)))
         {
             var previous = KubernetesJson.Serialize(quota.Status);
             plan.Report(quota, plan.Find(quota, observed), obstacle, time.GetUtcNow().UtcDateTime);

@@ -25,9 +25,9 @@ internal static class WatchStream
         {
             if (line.Length == 0)
                 continue;
-            using var document = JsonDocument.Parse(line);
-            var type = document.RootElement.GetProperty("type").GetString();
-            var body = document.RootElement.GetProperty("object");
+            var change = KubernetesJson.Deserialize<JsonElement>(line);
+            var type = change.GetProperty("type").GetString();
+            var body = change.GetProperty("object");
             if (type == "ERROR")
                 throw ErrorOf(KubernetesJson.Deserialize<V1Status>(body));
             yield return (Enum.Parse<WatchEventType>(type!, ignoreCase: true), KubernetesJson.Deserialize<TEntity>(body));

@@ -33,10 +33,11 @@ internal static class AccessPlanner
     /// <param name="unconfirmed">The users whose declared passwords may differ from those in the cluster.</param>
     public static List<AccessStep> Plan(AccessState desired, AccessState actual, string self, IEnumerable<string> unconfirmed)
     {
-        var obsoleteRoles = actual.Users.GetValueOrDefault(RoleMarker, []).Except(desired.Roles.Keys).Except([Root]).ToList();
+        var obsoleteRoles = actual.Users.GetValueOrDefault(RoleMarker, []).Except(desired.Roles.Keys).Except([Root])
+            .Where(_ => !desired.IsIncomplete).ToList();
         var roles = actual.Roles.Keys.Except(obsoleteRoles).Union(desired.Roles.Keys).Union([Root, CertificateMarker, PasswordMarker]);
         var obsoleteUsers = actual.Users.Where(user => user.Value.Any(role => role is CertificateMarker or PasswordMarker))
-            .Select(user => user.Key).Except(desired.Users.Keys).Except([self, Root]);
+            .Select(user => user.Key).Except(desired.Users.Keys).Except([self, Root]).Where(_ => !desired.IsIncomplete);
         var keys = desired.Roles.SelectMany(role => ChangeRole(role.Key, role.Value, actual.Roles.GetValueOrDefault(role.Key, [])))
             .ToLookup(step => step is RevokeKeys);
         var rootRoles = actual.Users.GetValueOrDefault(Root) ?? (self == Root ? [] : null);

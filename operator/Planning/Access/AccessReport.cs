@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-using k8s;
 using k8s.Models;
 using Raft.Operator.Api;
 using Raft.Operator.Planning.Reporting;
@@ -20,13 +19,13 @@ internal sealed record AccessReport(Finding Common, IReadOnlyDictionary<string, 
         new(new(true, "Applied", isAuthEnabled ? "permissions apply" : "authentication is off; access is unlimited"), problems);
 
     /// <summary>Updates a status, and returns the resource's own problem if it is new.</summary>
-    public Finding? Update(IKubernetesObject<V1ObjectMeta> resource, RaftRoleStatus status, DateTime now)
+    public Finding? Update(IRaftResource resource, RaftRoleStatus status, DateTime now)
     {
-        var problem = Problems.GetValueOrDefault(resource.Uid());
+        var problem = resource.Unreadable is { } cause ? Finding.Unreadable(cause) : Problems.GetValueOrDefault(resource.Uid());
         var (ready, previous) = (problem ?? Common, Finding.Read(status.Conditions, ConditionTypes.Ready));
 
         // The other problems end by themselves when another object arrives.
-        var isStalled = ready.Reason is "InvalidName" or "InvalidPermission" or "InvalidSecret" or "Conflict";
+        var isStalled = ready.Reason is "InvalidName" or "InvalidPermission" or "InvalidSecret" or "Conflict" or Finding.UnreadableReason;
         status.Conditions = [.. ReadyState.Of(ready, isStalled).ToConditions(status.Conditions, resource.Generation(), now)];
         status.ObservedGeneration = resource.Generation();
         if (resource is RaftUser user && ready.Status == true)

@@ -7,7 +7,11 @@ namespace Raft.Operator.Planning.Access;
 
 /// <summary>The users of a cluster with their roles, and its roles with their permissions.</summary>
 internal sealed record AccessState(
-    bool? IsEnabled, Dictionary<string, IReadOnlyList<string>> Users, Dictionary<string, IReadOnlyList<KeyGrant>> Roles);
+    bool? IsEnabled, Dictionary<string, IReadOnlyList<string>> Users, Dictionary<string, IReadOnlyList<KeyGrant>> Roles)
+{
+    /// <summary>Whether a declaration is unreadable. It could be that of any missing user or role, so none may be deleted.</summary>
+    public bool IsIncomplete { get; set; }
+}
 
 /// <summary>A permission. The keys are hexadecimal, because the end of a prefix need not be valid text.</summary>
 internal sealed record KeyGrant(string Key, string End, string Access)

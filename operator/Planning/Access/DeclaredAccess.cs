@@ -76,13 +76,16 @@ internal sealed class DeclaredAccess
     }
 
     private IEnumerable<(string Name, T Resource)> Accept<T>(IEnumerable<T> resources, Func<T, RaftRoleSpec> getSpec, string reserved)
-        where T : IKubernetesObject<V1ObjectMeta>
+        where T : IRaftResource
     {
         var owners = new Dictionary<string, string>();
         foreach (var resource in resources.OrderBy(one => one.CreationTimestamp()).ThenBy(one => one.Name(), StringComparer.Ordinal))
         {
             var name = getSpec(resource).Name ?? resource.Name();
-            if (name == AccessPlanner.Root && resource is RaftUser)
+            State.IsIncomplete |= resource.Unreadable is not null;
+            if (resource.Unreadable is { } unreadable)
+                Problems[resource.Uid()] = Finding.Unreadable(unreadable);
+            else if (name == AccessPlanner.Root && resource is RaftUser)
                 Problems[resource.Uid()] = new(false, "InvalidName", "to give root a password, set spec.auth.rootPasswordSecretRef");
             else if (name == reserved || name.Length > NameLengthMax)
                 Problems[resource.Uid()] = new(false, "InvalidName", $"'{name}' is reserved or too long; set spec.name to another name");

@@ -16,9 +16,9 @@ internal static class StoreValidator
     {
         if (store?.Spec is not { } spec)
             return new AgentProblem(NotFound, $"RaftBackupStore {name} does not exist");
-        var problem = new object?[] { spec.S3, spec.Gcs, spec.Azure, spec.Volume }.Count(kind => kind is not null) == 1
+        var problem = store.Unreadable ?? (new object?[] { spec.S3, spec.Gcs, spec.Azure, spec.Volume }.Count(kind => kind is not null) == 1
             ? ResourceValidator.Validate("spec.pod.resources", spec.Pod?.Resources).FirstOrDefault()
-            : "set exactly one of s3, gcs, azure and volume";
+            : "set exactly one of s3, gcs, azure and volume");
         return problem is null ? null : new AgentProblem(Invalid, $"RaftBackupStore {name} is invalid: {problem}");
     }
 }

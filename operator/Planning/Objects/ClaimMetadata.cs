@@ -24,7 +24,8 @@ internal static class ClaimMetadata
         {
             Name = ClusterNames.ClaimTemplate,
             Labels = Labels.All(cluster).Concat(cluster.Spec.Storage.Labels?.AsEnumerable() ?? []).ToDictionary(),
-            Annotations = Of(cluster).Annotations.Where(one => one.Value is not null).ToDictionary(),
+            Annotations = Of(cluster).Annotations.Concat(ClaimSettings.Of(cluster).ToAnnotations())
+                .Where(one => one.Value is not null).ToDictionary(),
         };
     }
 

@@ -75,7 +75,7 @@ internal static class ObjectBuilder
                 Type = cluster.Spec.ClientService?.Type ?? "ClusterIP",
                 IpFamilyPolicy = cluster.Spec.ClientService?.IpFamilyPolicy,
                 Selector = Labels.Selector(names),
-                Ports = [Port("client", ClusterNames.ClientPort)],
+                Ports = [Port("client", ClusterNames.ClientPort) with { NodePort = cluster.Spec.ClientService?.NodePort }],
             },
         };
     }

@@ -51,6 +51,9 @@ internal sealed record ClusterObservation
     /// <summary>The warning events that explain why a pod is missing or does not start, by ordinal.</summary>
     public ImmutableDictionary<int, string> Warnings { get; init; } = ImmutableDictionary<int, string>.Empty;
 
+    /// <summary>Why the API server has rejected a dry run of a pod with the StatefulSet's template, or null.</summary>
+    public string? PodRejection { get; init; }
+
     /// <summary>The lost nodes, by the ordinals of their members.</summary>
     public ImmutableDictionary<int, OutageView> Outages { get; init; } = ImmutableDictionary<int, OutageView>.Empty;
 

@@ -7,6 +7,8 @@ namespace Raft.Operator.Planning.Observation;
 /// <summary>Turns the status of a pod that does not run into a cause and a remedy.</summary>
 internal static class PodTrouble
 {
+    public const string RejectionRemedy = "check spec.podSpec, spec.resources and spec.priorityClassName against the namespace's policies";
+
     public const string OutOfMemory = "OOMKilled";
 
     public const string FullVolume = "the volume is full; increase spec.storage.size";

@@ -9,6 +9,12 @@ namespace Raft.Operator.Planning.Observation;
 /// <summary>The PVC properties that the planner uses.</summary>
 internal sealed record VolumeView
 {
+    /// <summary>The space on a volume for the log and the reserve.</summary>
+    public const long OverheadBytes = 128L << 20;
+
+    /// <summary>A volume counts as nearly full beyond this share.</summary>
+    public const int FullPercent = 80;
+
     public required int Ordinal { get; init; }
 
     public required string Name { get; init; }
@@ -43,6 +49,12 @@ internal sealed record VolumeView
 
     public string? StorageClass { get; init; }
 
+    /// <inheritdoc cref="Labels.StorageClass"/>
+    public string? GivenClass { get; init; }
+
+    /// <inheritdoc cref="Labels.StorageBytes"/>
+    public long? GivenBytes { get; init; }
+
     /// <summary>Name of the persistent volume, or null if the PVC has never been bound.</summary>
     public string? PersistentVolume { get; init; }
 
@@ -62,6 +74,9 @@ internal sealed record VolumeView
     /// <summary>UID of the RaftCluster that owns the PVC. Kubernetes deletes the PVC together with its owner.</summary>
     public string? OwnerUid { get; init; }
 
+    /// <summary>Returns the smallest volume that a store would not nearly fill, even if it does not compress.</summary>
+    public static long BytesFor(long storeBytes) => (storeBytes / FullPercent * 100) + OverheadBytes;
+
     /// <summary>Creates the view of a PVC. Returns null if the PVC does not belong to this cluster.</summary>
     public static VolumeView? From(V1PersistentVolumeClaim claim, ClusterNames names) =>
         names.ClaimOrdinal(claim.Metadata.Name) is not { } ordinal ? null : new VolumeView
@@ -78,6 +93,8 @@ internal sealed record VolumeView
             Requested = claim.Spec?.Resources?.Requests?.TryGetValue("storage", out var requested) == true ? requested : null,
             Capacity = claim.Status?.Capacity?.TryGetValue("storage", out var capacity) == true ? capacity : null,
             StorageClass = claim.Spec?.StorageClassName,
+            GivenClass = claim.GetAnnotation(Labels.StorageClass),
+            GivenBytes = long.TryParse(claim.GetAnnotation(Labels.StorageBytes), out var bytes) ? bytes : null,
             PersistentVolume = claim.Status?.Phase is "Bound" or "Lost" ? claim.Spec?.VolumeName : null,
             Metadata = GivenMetadata.Of(claim.Metadata),
             Terminating = claim.Metadata.DeletionTimestamp is not null,

@@ -4,6 +4,7 @@ using System.Collections.Immutable;
 using k8s;
 using Raft.Operator.Api;
 using Raft.Operator.Planning.Observation;
+using Raft.Operator.Planning.Reporting;
 
 namespace Raft.Operator.Planning.Preview;
 
@@ -25,9 +26,10 @@ internal sealed record PlanPreview(IReadOnlyList<PreviewedStep> Steps, int Lowes
 
     /// <param name="cluster">The resource with its new spec and its current status. The status is overwritten.</param>
     /// <param name="objects">The Kubernetes objects. The members are taken from the status.</param>
-    public static PlanPreview Create(RaftCluster cluster, ClusterObservation objects, DateTimeOffset now)
+    /// <param name="storeBytes">The size of the store, which decides whether smaller volumes suffice.</param>
+    public static PlanPreview Create(RaftCluster cluster, ClusterObservation objects, DateTimeOffset now, long storeBytes = 0)
     {
-        var (desired, predicted) = (new DesiredState(cluster), new PredictedCluster(cluster, objects, now));
+        var (desired, predicted) = (new DesiredState(cluster), new PredictedCluster(cluster, objects, now, storeBytes));
         var (steps, lowest) = (new List<PreviewedStep>(), predicted.GetTolerance());
         for (var round = 0; round < StepsMax; round++)
         {
@@ -36,8 +38,10 @@ internal sealed record PlanPreview(IReadOnlyList<PreviewedStep> Steps, int Lowes
             cluster.Status = plan.Status;
             if (!plan.Step.Changes && isStatusNew)
                 continue;
+            if (plan.Status.Conditions!.FirstOrDefault(one => one.Reason == VolumeReport.TooSmall) is { } refusal && !plan.Step.Changes)
+                return new(steps, lowest, refusal.Message);
             if (!plan.Step.Changes)
-                return new(steps, lowest, plan.Step is Step.Nothing && plan.Rule == KnownRules[^1].Name ? null : plan.Step.Reason);
+                return new(steps, lowest, plan.Step is Step.Nothing && plan.Status.Phase != Phases.Deleting ? null : plan.Step.Reason);
 
             var isPredictable = predicted.TryApply(plan.Step);
             steps.Add(new(plan.Step.EventReason, plan.Step.Reason, predicted.GetTolerance()));

@@ -1,15 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using System.Collections.Immutable;
+using System.Globalization;
 using k8s;
 using k8s.Models;
 using Raft.Operator.Api;
+using Raft.Operator.Planning.Objects;
 using Raft.Operator.Planning.Observation;
 
 namespace Raft.Operator.Planning.Preview;
 
 /// <summary>Predicts the effects of steps. New pods start and catch up at once, and unhealthy ones stay unhealthy.</summary>
-internal sealed class PredictedCluster(RaftCluster cluster, ClusterObservation objects, DateTimeOffset now)
+internal sealed class PredictedCluster(RaftCluster cluster, ClusterObservation objects, DateTimeOffset now, long storeBytes)
 {
     private readonly ClusterNames _names = ClusterNames.Of(cluster);
     private readonly Dictionary<string, PodView> _pods = objects.Pods.ToDictionary(pod => pod.Name);
@@ -54,13 +56,16 @@ internal sealed class PredictedCluster(RaftCluster cluster, ClusterObservation o
             case Step.UpdateObject update: Store(update.Target); break;
             case Step.RecreateStatefulSet: _objects = _objects with { StatefulSet = null }; break;
             case Step.ScaleStatefulSet scale: _objects.StatefulSet!.Spec.Replicas = scale.Replicas; break;
+            case Step.Hibernate: (_objects.StatefulSet!.Spec.Replicas, _leader) = (0, null); break;
             case Step.PromoteLearner promote: _members[promote.Name] = (promote.MemberId, false); break;
             case Step.RemoveMember remove: _members.Remove(remove.Name); break;
             case Step.MoveLeader move: _leader = move.ToName; break;
             case Step.DeletePod pod: _pods.Remove(pod.Name); break;
             case Step.DeleteVolumeClaim claim: Change(claim.Name, volume => volume with { Terminating = true }); break;
             case Step.RetainVolume retain: Change(retain.Claim, volume => volume with { Retained = true }); break;
-            case Step.ResizeVolume resize: Change(resize.Name, volume => volume with { Requested = resize.Size }); break;
+            case Step.ResizeVolume resize:
+                Change(resize.Name, volume => volume with { Requested = resize.Size, GivenBytes = ClaimSettings.BytesOf(resize.Size) });
+                break;
             case Step.DeleteDisruptionBudget:
                 _objects = _objects with { Objects = _objects.Objects.RemoveAll(one => one is V1PodDisruptionBudget) };
                 break;
@@ -74,6 +79,10 @@ internal sealed class PredictedCluster(RaftCluster cluster, ClusterObservation o
                 break;
             case Step.AdoptVolumeClaim adopt:
                 Change(adopt.Name, volume => volume with { ClusterUid = cluster.Uid(), OwnerUid = adopt.Owned ? cluster.Uid() : null });
+                break;
+            case Step.UpdateClaimMetadata update when update.Change.Annotations.TryGetValue(Labels.StorageBytes, out var bytes):
+                var (name, size) = (update.Change.Annotations[Labels.StorageClass], long.Parse(bytes!, CultureInfo.InvariantCulture));
+                Change(update.Name, volume => volume with { GivenClass = name, GivenBytes = size });
                 break;
             case Step.UpdateClaimMetadata update: Change(update.Name, volume => volume with { Metadata = null }); break;
             case Step.RecordHistory history: cluster.SetAnnotation(Labels.History, history.Value); break;
@@ -125,7 +134,7 @@ internal sealed class PredictedCluster(RaftCluster cluster, ClusterObservation o
             return new MemberProbe.Unreachable("the pod is not ready");
 
         var version = cluster.Status.ClusterVersion ?? MemberReport.InitialVersion;
-        var report = new MemberReport(_members[_leader].Id, Term: 1, CommitIndex: 1, AppliedIndex: 1);
+        var report = new MemberReport(_members[_leader].Id, Term: 1, CommitIndex: 1, AppliedIndex: 1, StoreBytes: storeBytes);
         return new MemberProbe.Initialized(clusterId, id, Status: report with { ClusterVersion = version, MaxClusterVersion = version });
     }
 }

@@ -18,6 +18,8 @@ internal sealed class QuotaPlan
         {
             if (!_owners.TryAdd(quota.Spec.Prefix, quota))
                 _problems[quota] = new(false, "Conflict", $"the older RaftQuota {_owners[quota.Spec.Prefix].Name()} has the same prefix");
+            else if (quota.Unreadable is { } unreadable)
+                _problems[quota] = Finding.Unreadable(unreadable);
             else if (QuotaLimits.FindMistake(quota.Spec) is { } mistake)
                 _problems[quota] = new(false, "InvalidLimit", mistake);
         }
@@ -29,6 +31,7 @@ internal sealed class QuotaPlan
         null => new(false, "ClusterNotFound", "the RaftCluster in spec.clusterRef does not exist"),
         { Spec.Paused: true } or { Metadata.DeletionTimestamp: not null } =>
             new(null, "Paused", "the RaftCluster is paused or being deleted"),
+        _ when HibernationReport.IsReported(cluster) => HibernationReport.Suspension,
         { Status.Mirroring: true } => NotApplied("quotas are applied after the cutover from etcd"),
         { Status: { Bootstrapped: true, Leader: not null } } => null,
         _ => NotApplied($"quotas are applied once RaftCluster {cluster.Name()} has a leader"),

@@ -20,9 +20,6 @@ internal static class ConditionReport
     /// <summary>The <see cref="ConditionTypes.Degraded"/> reason when a member is missing, unhealthy or still a learner.</summary>
     public const string MemberUnhealthy = "MemberUnhealthy";
 
-    /// <summary>The <see cref="ConditionTypes.StorageResized"/> reason while volumes are being expanded.</summary>
-    public const string Resizing = "Resizing";
-
     /// <summary>
     /// How long a cluster must be without a quorum before quorum loss is reported. The grace period allows for a restart followed by an
     /// election.
@@ -37,27 +34,30 @@ internal static class ConditionReport
     {
         var specProblems = PreconditionRule.FindProblems(view);
         var quorumProblem = FindQuorumProblem(view);
-        var quorumLost = QuorumLost(view, quorumProblem);
+        var rest = HibernationReport.ExplainOutage(view);
+        var quorumLost = rest ?? QuorumLost(view, quorumProblem);
         return
         [
-            Condition(view, ConditionTypes.Available, Available(view, quorumProblem, quorumLost.Status == true)),
+            Condition(view, ConditionTypes.Available, rest ?? Available(view, quorumProblem, quorumLost.Status == true)),
             Condition(view, ConditionTypes.Progressing, Progressing(rule, step)),
-            Condition(view, ConditionTypes.Degraded, Degraded(view, quorumProblem, quorumLost.Status == true)),
+            Condition(view, ConditionTypes.Degraded, rest ?? Degraded(view, quorumProblem, quorumLost.Status == true)),
             Condition(view, ConditionTypes.QuorumLost, quorumLost),
-            .. RecoveryReport.Create(view, quorumLost.Status == true) is { } proposal
-                ? new[] { Condition(view, ConditionTypes.RecoveryProposed, proposal) }
-                : [],
+            .. Optional(ConditionTypes.RecoveryProposed, RecoveryReport.Create(view, quorumLost.Status == true)),
             .. BootstrapReport.CreateConditions(view, specProblems.Count == 0).Select(each => Condition(view, each.Type, each.Finding)),
             Condition(view, ConditionTypes.NoSpace, NoSpace(view)),
             Condition(view, ConditionTypes.SpecValid, specProblems.Count == 0
                 ? new Finding(true, "Valid", "the spec is valid")
                 : new Finding(false, "Invalid", string.Join("; ", specProblems))),
             Condition(view, ConditionTypes.ObjectsOwned, ObjectsOwned(view)),
-            Condition(view, ConditionTypes.StorageResized, StorageResized(view)),
+            Condition(view, ConditionTypes.StorageResized, VolumeReport.Resized(view)),
+            .. Optional(ConditionTypes.MovingVolumes, VolumeReport.Moving(view)),
+            .. Optional(ConditionTypes.Hibernated, HibernationReport.Create(view)),
             Condition(view, ConditionTypes.UpToDate, RolloutReport.Create(view, rule, step)),
-            .. UpgradeReport.Create(view) is { } upgrade ? new[] { Condition(view, ConditionTypes.UpgradeBlocked, upgrade) } : [],
+            .. Optional(ConditionTypes.UpgradeBlocked, UpgradeReport.Create(view)),
             .. RiskReport.Create(view, step).Select(each => Condition(view, each.Type, each.Finding)),
         ];
+
+        ClusterCondition[] Optional(string type, Finding? finding) => finding is null ? [] : [Condition(view, type, finding)];
     }
 
     /// <summary>Returns the time at which the cluster lost quorum, or null if it has a quorum or has not been bootstrapped.</summary>
@@ -73,7 +73,7 @@ internal static class ConditionReport
     /// quorum loss, because the operator can observe the alarm only while there is a leader and a quorum.
     /// </summary>
     private static string? FindQuorumProblem(ClusterView view) =>
-        view.Bootstrapped && !view.CorruptMembers.Any() && !view.Observation.Bootstrap.IsAccessDenied
+        view is { Bootstrapped: true, IsParked: false } && !view.CorruptMembers.Any() && !view.Observation.Bootstrap.IsAccessDenied
             ? QuorumRule.FindProblem(view)
             : null;
 
@@ -106,7 +106,9 @@ internal static class ConditionReport
 
     private static Finding Degraded(ClusterView view, string? quorumProblem, bool quorumLost)
     {
-        var incomplete = view.Slots.Where(slot => slot.Ordinal < view.Desired.Replicas
+        // During a move, the temporary member makes up for the one that is moving.
+        var isCovered = view.Move.IsActive && view.HealthyVoters >= view.Desired.Replicas;
+        var incomplete = view.Slots.Where(slot => slot.Ordinal < view.Desired.Replicas && (slot.IsVoter || !isCovered)
             && slot is not { IsVoter: true, Healthy: true, CaughtUp: true }).ToList();
         var stuck = incomplete.FirstOrDefault(slot => HasPersistentProblem(view, slot));
         var creatingSince = Previous(view, ConditionTypes.Degraded)?.LastTransitionTime is { } time ? Utc(time) : view.Now;
@@ -146,7 +148,8 @@ internal static class ConditionReport
         slot.Trouble is not null
         && (slot.Pod is not { } pod || pod.IsOutOfMemory || (!pod.Terminating && view.Now - pod.CreatedAt >= StuckPodRule.StartTimeout));
 
-    private static bool IsCreating(ClusterView view, string type) => Previous(view, type) is null or { Reason: Creating };
+    private static bool IsCreating(ClusterView view, string type) =>
+        Previous(view, type) is null or { Reason: Creating } || (!view.Bootstrapped && Previous(view, type)?.Reason == Phases.Hibernated);
 
     /// <summary>
     /// Computes the QuorumLost condition. It becomes true only after a grace period, because a restart can briefly interrupt quorum without
@@ -205,27 +208,11 @@ internal static class ConditionReport
         return list.Length == 0 ? "no member is responding" : $"most advanced first: {list}";
     }
 
-    private static Finding StorageResized(ClusterView view)
+    private static string CountHealthy(ClusterView view)
     {
-        if (view.Desired.Problems.Count > 0)
-            return new Finding(null, "Invalid", "the spec is invalid");
-        var size = view.Desired.StorageSize;
-        var small = VolumeExpansionRule.FindSmallClaims(view).ToList();
-        if (small.FirstOrDefault(volume => volume.Expandable == false) is { } fixedSize)
-            return new Finding(false, "ClassCannotExpand", $"{fixedSize.Name} cannot grow: it has no storage class that allows it");
-        if (view.Deferred.History.Attempts.Find(tried => tried is { IsStuck: true, Step: Step.ResizeVolume })
-            is { Error: { } error } rejected && small.Count > 0)
-            return new Finding(false, "ExpansionRejected", $"{rejected.Step.Reason}: {PodTrouble.Shorten(error)}");
-        if (small.Count > 0)
-            return new Finding(false, Resizing, $"{small[0].Name} will grow to {size}");
-        return view.Observation.Volumes.FirstOrDefault(
-            volume => volume.Capacity is { } capacity && capacity.ToDecimal() < size.ToDecimal()) is { } growing
-            ? new Finding(false, Resizing, $"{growing.Name} is growing from {growing.Capacity} to {size}")
-            : new Finding(true, "Resized", $"every volume has a size of {size}");
+        var members = Math.Max(view.Desired.Replicas, view.Move.IsActive ? view.VoterCount : 0);
+        return string.Create(CultureInfo.InvariantCulture, $"{view.HealthyVoters} of {members} members are healthy");
     }
-
-    private static string CountHealthy(ClusterView view) =>
-        string.Create(CultureInfo.InvariantCulture, $"{view.HealthyVoters} of {view.Desired.Replicas} members are healthy");
 
     private static ClusterCondition Condition(ClusterView view, string type, Finding finding) =>
         finding.ToCondition(type, view.Status.Conditions, view.Desired.Cluster.Metadata.Generation, view.Now.UtcDateTime);

@@ -21,14 +21,14 @@ internal static class EventReport
     [
         ConditionTypes.Degraded, ConditionTypes.BootstrapFailed, ConditionTypes.QuorumLost, ConditionTypes.NoSpace,
         ConditionTypes.UpgradeBlocked, ConditionTypes.QuorumAtRisk, ConditionTypes.StepFailing, ConditionTypes.NearQuota,
-        ConditionTypes.EarlierBackups, ConditionTypes.VolumeAtRisk, ConditionTypes.OpenAccess,
+        ConditionTypes.EarlierBackups, ConditionTypes.VolumeAtRisk, ConditionTypes.OpenAccess, ConditionTypes.VolumeDeleting,
     ];
 
     // The events of steps and of other conditions already cover these conditions.
     private static readonly HashSet<string> Redundant =
     [
         ConditionTypes.Progressing, ConditionTypes.Restoring, ConditionTypes.RecoveryProposed, ConditionTypes.UpToDate,
-        ConditionTypes.Ready, ConditionTypes.Reconciling, ConditionTypes.Stalled,
+        ConditionTypes.Ready, ConditionTypes.Reconciling, ConditionTypes.Stalled, ConditionTypes.MovingVolumes, ConditionTypes.Hibernated,
     ];
 
     /// <summary>Returns the events for the condition changes between two successive statuses.</summary>
@@ -47,7 +47,7 @@ internal static class EventReport
             // Do not report recovery from a problem that was never reported.
             if (IsDesired(condition) && IsExpected(previous, before?.Phase))
                 continue;
-            var isWarning = !IsDesired(condition) && condition.Reason != ConditionReport.Resizing;
+            var isWarning = !IsDesired(condition) && condition.Reason != VolumeReport.Resizing;
             var reason = isWarning && condition.Type == ConditionTypes.QuorumLost ? condition.Type : condition.Reason ?? condition.Type;
             yield return new ClusterEvent(isWarning, reason, $"{condition.Type} is {condition.Status}: {condition.Message}");
         }
@@ -58,7 +58,7 @@ internal static class EventReport
         // Backups and schedules publish their own events.
         if (condition.Type is BackupConditionTypes.BackedUp or BackupConditionTypes.Archiving)
             return false;
-        if (condition.Status == "Unknown" || condition.Reason == ConditionReport.Creating)
+        if (condition.Status == "Unknown" || condition.Reason is ConditionReport.Creating or Phases.Hibernated or ClusterView.Waking)
             return false;
         return IsDesired(condition)
             ? previous is { Status: not "Unknown" } && (!IsDesired(previous) || previous.Reason == ConditionReport.Creating)

@@ -10,6 +10,11 @@ namespace Raft.Operator.Planning.Reporting;
 /// <param name="Message">A human-readable explanation.</param>
 internal sealed record Finding(bool? Status, string Reason, string Message)
 {
+    public const string UnreadableReason = "Unreadable";
+
+    /// <param name="problem">The value of <see cref="IRaftResource.Unreadable"/>.</param>
+    public static Finding Unreadable(string problem) => new(false, UnreadableReason, problem);
+
     /// <summary>Returns null if there is no condition of this type.</summary>
     public static Finding? Read(IEnumerable<ClusterCondition>? conditions, string type) =>
         conditions?.FirstOrDefault(condition => condition.Type == type) is { } found

@@ -36,7 +36,8 @@ internal static class OutageReport
             Node: not null, Terminating: false, ExitCode: not (DamagedMemberRule.DataDamaged or DamagedMemberRule.Failed),
         }));
 
-    private static bool IsQuorum(ClusterView view, Func<MemberSlot, bool> counts)
+    /// <summary>Whether a majority of the last known voters meets a condition.</summary>
+    public static bool IsQuorum(ClusterView view, Func<MemberSlot, bool> counts)
     {
         var known = (view.Status.Members ?? []).Where(member => member is { Id: not null, Learner: not true }).ToList();
         var voters = known.Count > 0 ? known.ConvertAll(member => view.FindSlot(member.Ordinal)) : [.. view.Slots];

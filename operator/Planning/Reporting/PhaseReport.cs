@@ -16,8 +16,13 @@ internal static class PhaseReport
             return Phases.QuorumLost;
         if (rule.Phase == Phases.Paused)
             return Phases.Paused;
+        if (view.IsParked)
+            return Phases.Hibernated;
         if (!view.Bootstrapped || conditions.Any(IsCreating))
             return Phases.Creating;
+        if (view.Move.IsActive && !IsTrue(conditions, ConditionTypes.Degraded))
+            return Phases.Moving;
+
         // Replacing a member takes the same steps as scaling out, so use the previous phase to distinguish the two cases.
         var isReplacing = view.VoterCount < view.Desired.Replicas && view.Status.Phase is Phases.Healing or Phases.Degraded;
         if (rule.Phase == Phases.Scaling && isReplacing)

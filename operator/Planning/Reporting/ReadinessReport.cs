@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using Raft.Operator.Api;
+using Raft.Operator.Planning.Observation;
 
 namespace Raft.Operator.Planning.Reporting;
 
@@ -23,14 +24,28 @@ internal static class ReadinessReport
         Finding Read(string type) => Finding.Read(conditions, type)!;
 
         var now = view.Now.UtcDateTime;
-        foreach (var (type, status, seconds) in Stalls)
+        var repairedAt = FindRepairEnd(view, conditions);
+        foreach (var (type, status, seconds) in Stalls.Where(stall => !view.IsParked || stall.Type == ConditionTypes.SpecValid))
         {
-            if (conditions.FirstOrDefault(one => one.Type == type && one.Status == status) is { } problem)
-                return ReadyState.Of(Read(type) with { Status = false }, now >= problem.LastTransitionTime?.AddSeconds(seconds));
+            // The change that gives a full cluster more space must not fail because the cluster is full.
+            if (conditions.FirstOrDefault(one => one.Type == type && one.Status == status) is not { } problem
+                || (type == ConditionTypes.NoSpace && repairedAt is null))
+                continue;
+            var since = type == ConditionTypes.NoSpace && repairedAt > problem.LastTransitionTime ? repairedAt : problem.LastTransitionTime;
+            return ReadyState.Of(Read(type) with { Status = false }, now >= since?.AddSeconds(seconds));
         }
 
-        if (Read(ConditionTypes.StorageResized) is { Reason: "ClassCannotExpand" or "ExpansionRejected" } fixedSize)
+        if (view.IsParked)
+        {
+            return view.Observation.Pods.IsEmpty
+                ? new(new(true, Phases.Hibernated, "the cluster is parked, as its spec requires"))
+                : ReadyState.Reconciling(new(false, "Progressing", step.Reason));
+        }
+
+        if (FindVolumeObstacle(view, conditions) is { } fixedSize)
             return ReadyState.Stalled(fixedSize);
+        if (FindRejection(view) is { } rejection)
+            return ReadyState.Stalled(new(false, "PodRejected", rejection));
 
         foreach (var slot in view.Slots)
         {
@@ -41,8 +56,8 @@ internal static class ReadinessReport
         var available = Read(ConditionTypes.Available);
         if (step is Step.Nothing || rule.Phase == Phases.Paused || HasReachedSpec(view))
         {
-            return available.Status == true && FindPendingAccess(view) is { } pending
-                ? ReadyState.Reconciling(pending)
+            return available.Status == true && FindPendingAccess(view) is { } pending ? ReadyState.Reconciling(pending)
+                : Read(ConditionTypes.NoSpace).Status == true ? ReadyState.Reconciling(Read(ConditionTypes.NoSpace) with { Status = false })
                 : new(available.Status == true ? new(true, "Ready", "the cluster accepts writes") : available);
         }
 
@@ -56,6 +71,35 @@ internal static class ReadinessReport
             ? ReadyState.Stalled(new(false, "PodTrouble", $"{failing.Name}: {failing.Trouble}"))
             : ReadyState.Reconciling(new(false, "Progressing", step.Reason));
     }
+
+    /// <summary>Returns when the last expansion, move or rolling update has ended, or null while one is in progress.</summary>
+    private static DateTime? FindRepairEnd(ClusterView view, IReadOnlyList<ClusterCondition> conditions)
+    {
+        var changes = conditions
+            .Where(one => one.Type is ConditionTypes.StorageResized or ConditionTypes.MovingVolumes or ConditionTypes.UpToDate).ToList();
+        return !view.Desired.Cluster.Spec.Paused
+            && changes.Exists(one => one.Reason is VolumeReport.Resizing or Phases.Moving or Rollout.Rolling or "Pending" or "Queued")
+                ? null
+                : changes.Max(one => one.LastTransitionTime);
+    }
+
+    /// <summary>An autoscaler can take minutes to add a node for a move, so only a lasting warning counts.</summary>
+    private static Finding? FindVolumeObstacle(ClusterView view, IReadOnlyList<ClusterCondition> conditions) =>
+        (Finding.Read(conditions, ConditionTypes.StorageResized), Finding.Read(conditions, ConditionTypes.MovingVolumes)) switch
+        {
+            ({ Reason: "ClassCannotExpand" or "ExpansionRejected" } fixedSize, _) => fixedSize,
+            _ when view.Move.Refusal is { } refusal => new(false, VolumeReport.TooSmall, refusal),
+            (_, { Reason: VolumeReport.CannotStart } stuck) when view.Slots.Any(slot => slot is { IsVoter: false, Warning: not null }
+                && view.Now - slot.Pod?.CreatedAt >= Rules.StuckPodRule.StartTimeout) => stuck,
+            _ => null,
+        };
+
+    /// <summary>Returns why Kubernetes rejects the current template, from a dry run or from the StatefulSet's own attempts.</summary>
+    private static string? FindRejection(ClusterView view) => view.PodRejection is { } cause
+        ? $"Kubernetes would reject the next pod, so no healthy member restarts: {cause}; {PodTrouble.RejectionRemedy}"
+        : view.Slots.FirstOrDefault(slot => slot is { Pod: null, Warning: not null }) is { } missing && view.HasCurrentTemplate
+            ? $"{missing.Name}: {missing.Warning}"
+            : null;
 
     private static bool IsFailing(ClusterView view, MemberSlot slot) =>
         slot.Pod is { Problem: not null, Node: not null, Terminating: false } pod && !view.IsOutdated(slot)

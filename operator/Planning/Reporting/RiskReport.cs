@@ -14,11 +14,6 @@ internal static class RiskReport
 {
     private const int QuotaPercent = 70;
 
-    private const int VolumePercent = 80;
-
-    /// <summary>The space on a volume for the log and the reserve.</summary>
-    private const long VolumeOverheadBytes = 128L << 20;
-
     /// <summary>How long a cluster counts as new.</summary>
     private static readonly TimeSpan NewClusterAge = TimeSpan.FromDays(7);
 
@@ -30,6 +25,7 @@ internal static class RiskReport
             (ConditionTypes.StepFailing, StuckSteps(view.Deferred.Remaining(step))),
             (ConditionTypes.NearQuota, Quota(view)),
             (ConditionTypes.VolumeAtRisk, Volumes(view)),
+            (ConditionTypes.VolumeDeleting, VolumeReport.Deleting(view)),
             (ConditionTypes.OpenAccess, OpenAccess(view.Desired.Cluster.Spec)),
             (ConditionTypes.EarlierBackups, EarlierBackups(view)),
         ];
@@ -89,10 +85,11 @@ internal static class RiskReport
         // A large file system that others have filled is safe while the rest of the quota fits.
         var tight = view.Slots.Select(slot => (slot.Name, Use: slot.Identity?.Status!))
             .Where(member => member.Use is { VolumeBytes.Total: > 0 } use
-                && use.VolumeBytes.Free < use.QuotaBytes - use.StoreBytes + VolumeOverheadBytes)
+                && use.VolumeBytes.Free < use.QuotaBytes - use.StoreBytes + VolumeView.OverheadBytes)
             .ToList();
         var full = tight.FindAll(member =>
-            member.Use.VolumeBytes.Free < (member.Use.VolumeBytes.Total / 100 * (100 - VolumePercent)) + (VolumeOverheadBytes / 2));
+            member.Use.VolumeBytes.Free
+            < (member.Use.VolumeBytes.Total / 100 * (100 - VolumeView.FullPercent)) + (VolumeView.OverheadBytes / 2));
         if (full.Count > 0)
         {
             return new Finding(
@@ -101,7 +98,7 @@ internal static class RiskReport
                 + "delete keys and compact the history");
         }
 
-        return tight.Find(member => member.Use.VolumeBytes.Total < member.Use.QuotaBytes + VolumeOverheadBytes).Use is { } small
+        return tight.Find(member => member.Use.VolumeBytes.Total < member.Use.QuotaBytes + VolumeView.OverheadBytes).Use is { } small
             ? new Finding(
                 true, "QuotaTooLarge",
                 $"the quota of {small.QuotaBytes >> 20} MiB does not fit on a volume of {small.VolumeBytes.Total >> 20} MiB; increase "

@@ -17,7 +17,7 @@ internal static class RolloutReport
             .Where(slot => slot.Pod is { } pod && pod.TemplateHash != view.DesiredHash)
             .Select(slot => slot.Name)
             .ToList();
-        var isHeld = view.Desired.Cluster.Spec is { Updates.Hold: true } or { Paused: true };
+        var isHeld = view.Desired.Cluster.Spec is { Updates.Hold: true } or { Paused: true } || view.IsParked;
         var isActive = Rollout.IsActive(view.Status) && !isHeld;
         if (outdated.Count == 0)
         {

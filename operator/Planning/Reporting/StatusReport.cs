@@ -15,8 +15,11 @@ internal static class StatusReport
         conditions.AddRange(ReadinessReport.Create(view, rule, step, conditions)
             .ToConditions(view.Status.Conditions, view.Desired.Cluster.Metadata.Generation, view.Now.UtcDateTime));
         var backups = BackupSummary.Create(view.Observation.Backups, view.Status.ClusterId);
-        conditions.AddRange(backups?.CreateConditions(view.Desired.Cluster, view.Now.UtcDateTime) ?? []);
-        var upgrade = UpgradeRule.Advance(view);
+        conditions.AddRange((view.IsParked ? null : backups)?.CreateConditions(view.Desired.Cluster, view.Now.UtcDateTime) ?? []);
+
+        // Later steps follow the recorded progress, so it must not advance with a default in place of an unreadable value.
+        var isReadable = view.Desired.Cluster.Unreadable is null;
+        var upgrade = isReadable ? UpgradeRule.Advance(view) : view.Status.Upgrade;
         return new RaftClusterStatus
         {
             Phase = PhaseReport.Create(view, rule, conditions),
@@ -28,7 +31,7 @@ internal static class StatusReport
             Mirroring = view.Status.Mirroring,
             Recovery = view.Status.Recovery,
             FencedVolumes = view.Status.FencedVolumes,
-            Bootstrap = BootstrapReport.CreateStatus(view),
+            Bootstrap = isReadable ? BootstrapReport.CreateStatus(view) : view.Status.Bootstrap,
             Leader = view.Leader?.Name,
             Members = Members(view),
             Replicas = view.Slots.Count(slot => slot.Pod is not null),
@@ -119,7 +122,7 @@ internal static class StatusReport
         var tags = view.Slots.Select(slot => ImageName.VersionOf(slot.Pod?.Image)).OfType<string>().Distinct().ToList();
         return tags.Count switch
         {
-            0 => null,
+            0 => view.IsParked || view.IsWaking ? view.Status.CurrentVersion : null,
             1 => tags[0],
             _ => tags.FirstOrDefault(tag => tag == view.Status.CurrentVersion)
                 ?? tags.FirstOrDefault(tag => tag != view.Desired.Cluster.Spec.Version),

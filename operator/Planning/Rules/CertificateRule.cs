@@ -55,8 +55,9 @@ internal static class CertificateRule
                 new CertificateTask.CreateAuthority(domain.Authority, domain.CommonName, AuthorityLifetime(view), [.. existingLeaves]));
         }
 
+        // An expired CA cannot sign, so it is replaced first.
         return CompleteLeaves(view, domain, authority)
-            ?? RenewLeaf(view, domain, signing)
+            ?? (view.Now < signing.NotAfter ? RenewLeaf(view, domain, signing) : null)
             ?? (IsSignedBy(view, domain, signing) ? ReplaceAuthority(view, domain, authority, signing) : null);
     }
 

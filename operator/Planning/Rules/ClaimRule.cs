@@ -10,17 +10,18 @@ internal static class ClaimRule
     /// <summary>Recreates the StatefulSet to change its immutable claim template. The pods are orphaned and keep running.</summary>
     public static Step? ReplaceTemplate(ClusterView view)
     {
-        if (view.Observation.StatefulSet is not { } existing || StatefulSetBuilder.FindClaimTemplate(existing) is not { } template)
+        if (view.Observation.StatefulSet is not { } existing || StatefulSetBuilder.FindClaimTemplate(existing) is not { } template
+            || ClaimSettings.Of(existing) is not { } current || !view.Move.IsAccepted || view.IsStartingPods)
             return null;
 
         var desired = view.Desired;
-        var change = StatefulSetBuilder.ClaimSize(existing)?.ToDecimal() < desired.StorageSize.ToDecimal()
-            ? $"a volume size of {desired.StorageSize}"
+        var change = current.Class != desired.Claims.Class ? $"the storage class {desired.Claims.Class}"
+            : current.Bytes != desired.Claims.Bytes ? $"a volume size of {desired.StorageSize}"
             : ClaimMetadata.IsOutdatedTemplate(desired.Cluster, template.Metadata) ? "other labels or annotations for new PVCs" : null;
-        return change is not null && !VolumeExpansionRule.FindSmallClaims(view).Any()
-            ? new Step.RecreateStatefulSet(
-                $"recreating the StatefulSet with {change}; the pods continue to run", existing.Metadata.Name, existing.Metadata.Uid)
-            : null;
+        if (change is null || (current.Class == desired.Claims.Class && VolumeExpansionRule.FindSmallClaims(view).Any()))
+            return null;
+        return (Step?)RecordOrigin(view) ?? new Step.RecreateStatefulSet(
+            $"recreating the StatefulSet with {change}; the pods continue to run", existing.Metadata.Name, existing.Metadata.Uid);
     }
 
     public static Step? UpdateMetadata(ClusterView view) => view.Deferred.FirstDue(
@@ -29,4 +30,12 @@ internal static class ClaimRule
         let change = ClaimMetadata.Of(view.Desired.Cluster).Except(volume.Metadata!)
         where change.Labels.Count + change.Annotations.Count > 0
         select new Step.UpdateClaimMetadata($"updating the labels and annotations of {volume.Name}", volume.Name, volume.Uid, change));
+
+    /// <summary>For a PVC of release 0.3.0 or earlier, only the claim template shows that it is obsolete.</summary>
+    private static Step.UpdateClaimMetadata? RecordOrigin(ClusterView view) => (
+        from volume in view.Observation.Volumes
+        where volume is { Terminating: false } and ({ GivenClass: null } or { GivenBytes: null }) && view.Move.IsObsolete(volume)
+        select new Step.UpdateClaimMetadata(
+            $"recording the class and the size of {volume.Name}", volume.Name, volume.Uid,
+            new([], view.Move.OriginOf(volume)!.ToAnnotations()))).FirstOrDefault();
 }

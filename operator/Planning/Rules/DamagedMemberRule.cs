@@ -104,7 +104,8 @@ internal static class DamagedMemberRule
     /// healthy voters. Until then, the request is skipped, so that later rules can finish the previous replacement.
     /// </summary>
     private static MemberSlot? SelectRequest(ClusterView view) => view.Slots.FirstOrDefault(
-        slot => IsRequested(slot) && !slot.IsLeader && view.CanRemove(slot) && (view.IsComplete || !slot.Healthy));
+        slot => IsRequested(slot) && !slot.IsLeader && view.CanRemove(slot)
+            && ((view.IsComplete && view.PodRejection is null) || !slot.Healthy));
 
     private static Step.MoveLeader MoveLeader(MemberSlot leader, MemberSlot target) => new(
         $"transferring leadership from {leader.Name}, which will be replaced, to {target.Name}",

@@ -2,7 +2,6 @@
 
 using k8s.Models;
 using Raft.Operator.Api;
-using Raft.Operator.Planning.Objects;
 
 namespace Raft.Operator.Planning.Rules;
 
@@ -32,8 +31,7 @@ internal static class Dependencies
     public static bool BlocksRecovery(ClusterView view) => IsRecovering(view) && Blocks(view, Work.Recovery);
 
     /// <summary>Whether a deleted pod would return with the current template, its ServiceAccount and its certificates.</summary>
-    public static bool CanReplacePods(ClusterView view) =>
-        TemplateHash.Of(view.Observation.StatefulSet?.Spec?.Template) == view.CurrentHash && !Blocks(view, Work.ReplacePods);
+    public static bool CanReplacePods(ClusterView view) => view.HasCurrentTemplate && !Blocks(view, Work.ReplacePods);
 
     /// <summary>The membership changes one member at a time.</summary>
     public static bool HasNoLearner(ClusterView view) => !view.Members.Any(member => member.IsLearner);

@@ -11,8 +11,11 @@ internal static class HealthRule
     {
         var unhealthy = view.Slots.FirstOrDefault(slot => slot.Ordinal < view.Desired.Replicas
             && slot is not { IsVoter: true, Healthy: true, CaughtUp: true });
-        if (unhealthy is null)
-            return null;
+        return unhealthy is null ? null : WaitFor(view, unhealthy);
+    }
+
+    public static Step.Wait WaitFor(ClusterView view, MemberSlot unhealthy)
+    {
         var cause = LostPodRule.DescribeOutage(view, unhealthy) ?? unhealthy.Ailment?.Description ?? CatchUp.Describe(view, unhealthy);
         var problem = cause ?? unhealthy.Trouble ?? unhealthy.Pod switch
         {

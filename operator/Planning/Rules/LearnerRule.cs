@@ -15,12 +15,14 @@ internal static class LearnerRule
         if (view.Members.FirstOrDefault(member => member.IsLearner) is not { } learner)
             return null;
         var slot = view.Slots.FirstOrDefault(slot => slot.Member?.Id == learner.Id);
-        if (slot is null || slot.Ordinal >= view.Desired.Replicas)
+        if (slot is null || slot.Ordinal >= view.Size)
             return Remove(learner, slot, "is no longer needed");
         if (DamagedMemberRule.FindDamage(view, slot) is { } damage)
             return Remove(learner, slot, $"cannot be used: {damage}");
         if (slot is { Pod: { ReplacementRequested: true, Terminating: false }, AwaitsIdentity: false })
             return Remove(learner, slot, "is being replaced at a user's request");
+        if (view.Move.MustLeave(slot))
+            return Remove(learner, slot, "is on a volume that must be replaced");
         if (slot.AwaitsIdentity)
         {
             // The learner has lost its volume if it has started before, or if its PVC is not marked as joining.

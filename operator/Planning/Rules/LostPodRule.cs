@@ -70,5 +70,5 @@ internal static class LostPodRule
     /// stays, because its data counts towards the quorum again when the node returns.
     /// </summary>
     private static bool IsLeftToOthers(ClusterView view, MemberSlot slot) => slot.Member is not null
-        && (slot.Pod!.ReplacementRequested || (slot.Ordinal < view.Desired.Replicas && FindOutage(view, slot)?.LacksSpareVolume == true));
+        && (slot.Pod!.ReplacementRequested || (slot.Ordinal < view.Size && FindOutage(view, slot)?.LacksSpareVolume == true));
 }

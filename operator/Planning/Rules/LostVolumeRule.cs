@@ -25,9 +25,13 @@ internal static class LostVolumeRule
     public static Step? DeleteStaleVolume(ClusterView view)
     {
         // VolumeRetentionRule handles the volumes of members that were removed by scaling in.
-        var used = Math.Min(view.StatefulSetReplicas, view.Desired.Replicas);
+        var used = Math.Min(view.StatefulSetReplicas, view.Size);
         foreach (var slot in view.Slots.Where(slot => slot.Ordinal < used && IsStale(view, slot)))
         {
+            // After a move, the old volume has intact data, so it remains while another voter has a problem.
+            if (view.Move.IsActive && slot.Member is null && slot.Volume is { } old && (old.Terminating || view.Move.IsObsolete(old))
+                && view.Slots.Any(other => other.IsVoter && other is not { Healthy: true, CaughtUp: true }))
+                continue;
             if (slot.Volume is { Terminating: false } volume)
             {
                 // After recovery from quorum loss, this volume may hold the only copy of some writes, so retain it before deleting the PVC.

@@ -32,14 +32,16 @@ internal static class ObjectRule
     }
 
     /// <summary>
-    /// Returns the number of pods that can be evicted at the same time, which is 0 during a membership change. Unless the spec sets a
-    /// number, it is as many as the cluster can tolerate without losing quorum. Clusters with one or two members cannot tolerate any
-    /// failure, but still permit one eviction so that their nodes can be drained.
+    /// Returns the number of pods that can be evicted at the same time, which is 0 during a membership change, and while evictions
+    /// could delete the volumes of a quorum. Unless the spec sets a number, it is as many as the cluster can tolerate without losing
+    /// quorum. Clusters with one or two members cannot tolerate any failure, but still permit one eviction so that their nodes can be
+    /// drained.
     /// </summary>
     public static int MaxUnavailable(ClusterView view)
     {
         var isChanging = view.Members.Any(member => member.IsLearner)
-            || (view.MembersKnown && view.VoterCount == 2 && view.Desired.Replicas != 2);
+            || (view.MembersKnown && view.VoterCount == 2 && view.Desired.Replicas != 2)
+            || view.Slots.Count(view.Move.IsDeleting) > Quorum.Tolerance(Math.Max(1, view.VoterCount));
         if (isChanging)
             return 0;
         var voters = view.VoterCount > 0 ? Math.Min(view.VoterCount, view.Desired.Replicas) : view.Desired.Replicas;

@@ -10,7 +10,7 @@ internal static class ScaleInRule
 {
     public static Step? Decide(ClusterView view)
     {
-        var replicas = view.Desired.Replicas;
+        var replicas = view.Size;
         var remainingPods = Math.Max(replicas, StatefulSetRule.RequiredReplicas(view));
         if (view.StatefulSetReplicas > remainingPods && view.Observation.StatefulSet is { } statefulSet)
         {
@@ -30,9 +30,11 @@ internal static class ScaleInRule
             return null;
         if (surplus.IsLeader)
             return TransferLeadership(view, surplus);
+        var cause = view.Move.IsActive && surplus.Ordinal == view.Desired.Replicas
+            ? "the move no longer needs a temporary member"
+            : $"the cluster is scaling in to {view.Desired.Replicas} members";
         return view.CanRemove(surplus)
-            ? new Step.RemoveMember(
-                $"removing {surplus.Name}, because the cluster is scaling in to {replicas} members", surplus.Name, surplus.Member!.Id)
+            ? new Step.RemoveMember($"removing {surplus.Name}, because {cause}", surplus.Name, surplus.Member!.Id)
             : new Step.Wait($"{surplus.Name} cannot be removed, because too few other members are healthy", RequeueIntervals.Short);
     }
 

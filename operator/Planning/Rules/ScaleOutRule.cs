@@ -12,7 +12,7 @@ internal static class ScaleOutRule
 {
     public static Step? Decide(ClusterView view)
     {
-        var replicas = view.Desired.Replicas;
+        var replicas = view.Size;
         if (view.StatefulSetReplicas < replicas && view.Observation.StatefulSet is { } statefulSet)
         {
             if (view.Observation.ForeignClaims is [var foreign, ..])
@@ -22,8 +22,11 @@ internal static class ScaleOutRule
                     RequeueIntervals.Long);
             }
 
-            var grow = RemoveEarlierClaim(view) ?? new Step.ScaleStatefulSet(
-                $"scaling to {replicas} members", statefulSet.Metadata.Name, statefulSet.Metadata.Uid, replicas);
+            var reason = view.Move.HasTemporaryMember
+                ? $"starting {view.Desired.Names.Pod(replicas - 1)} as a temporary member for the move"
+                : $"scaling to {replicas} members";
+            var grow = RemoveEarlierClaim(view)
+                ?? new Step.ScaleStatefulSet(reason, statefulSet.Metadata.Name, statefulSet.Metadata.Uid, replicas);
             return view.Deferred.FirstDue(grow) ?? AddLearner(view, view.StatefulSetReplicas);
         }
 
@@ -53,7 +56,7 @@ internal static class ScaleOutRule
     private static Step? RemoveEarlierClaim(ClusterView view)
     {
         var claim = view.Slots.FirstOrDefault(slot =>
-            slot is { Volume: not null, Member: null } && slot.Ordinal >= view.StatefulSetReplicas && slot.Ordinal < view.Desired.Replicas)
+            slot is { Volume: not null, Member: null } && slot.Ordinal >= view.StatefulSetReplicas && slot.Ordinal < view.Size)
             ?.Volume;
         if (claim is null)
             return null;

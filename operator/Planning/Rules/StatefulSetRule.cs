@@ -64,7 +64,7 @@ internal static class StatefulSetRule
         var ordinals = view.MembersKnown
             // A learner beyond the desired replica count needs no pod, because LearnerRule will remove it.
             ? view.Slots
-                .Where(slot => slot.IsVoter || (slot.Member is not null && slot.Ordinal < view.Desired.Replicas))
+                .Where(slot => slot.IsVoter || (slot.Member is not null && slot.Ordinal < view.Size))
                 .Select(slot => slot.Ordinal)
             : (view.Status.Members ?? []).Where(member => member.Id is not null).Select(member => member.Ordinal);
 

@@ -41,8 +41,8 @@ internal static class StuckPodRule
     public static Step? ReplaceOutdatedPod(ClusterView view)
     {
         // Skip removed members, because they cannot start with any template.
-        var stuck = view.Slots.LastOrDefault(
-            slot => view.IsOutdated(slot) && !view.HasStaleVolume(slot) && !AwaitsReplacement(view, slot) && IsStuck(view, slot));
+        var stuck = view.Slots.LastOrDefault(slot => view.IsOutdated(slot) && !view.HasStaleVolume(slot)
+            && !AwaitsReplacement(view, slot) && IsStuck(view, slot) && !RestartGuard.WouldLoseData(view, slot));
         if (stuck is null)
             return null;
         return FindPodInTransition(view) is { } other
@@ -96,5 +96,5 @@ internal static class StuckPodRule
     /// of its removal.
     /// </summary>
     private static bool CanStart(ClusterView view, MemberSlot slot) =>
-        !view.HasStaleVolume(slot) && (slot.Member is not null || slot.Ordinal < view.Desired.Replicas);
+        !view.HasStaleVolume(slot) && (slot.Member is not null || slot.Ordinal < view.Size);
 }

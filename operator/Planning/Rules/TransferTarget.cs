@@ -14,8 +14,9 @@ internal static class TransferTarget
     public static MemberSlot? Select(ClusterView view, bool mustBeUpdated, int? below = null) =>
         view.Slots
             .Where(slot => slot is { IsVoter: true, IsLeader: false, Healthy: true, CaughtUp: true })
-            .Where(slot => slot.Ordinal < (below ?? view.Desired.Replicas) && !(mustBeUpdated && view.IsOutdated(slot)))
+            .Where(slot => slot.Ordinal < (below ?? view.Size) && !(mustBeUpdated && view.IsOutdated(slot)))
             .OrderBy(slot => slot.Pod!.ReplacementRequested)
+            .ThenBy(view.Move.MustLeave)
             .ThenBy(view.IsOutdated)
             .ThenBy(slot => slot.Ordinal)
             .FirstOrDefault();

@@ -17,7 +17,8 @@ internal static class VolumeExpansionRule
             claim => new Step.ResizeVolume($"expanding {claim.Name} from {claim.Requested} to {size}", claim.Name, claim.Uid, size)));
     }
 
-    /// <summary>Returns the PVCs that request less storage than the spec requires.</summary>
+    /// <summary>Returns the PVCs that request less storage than the spec requires, except those that a move replaces.</summary>
     public static IEnumerable<VolumeView> FindSmallClaims(ClusterView view) => view.Observation.Volumes.Where(volume =>
-        !volume.Terminating && volume.Requested is { } requested && requested.ToDecimal() < view.Desired.StorageSize.ToDecimal());
+        !volume.Terminating && volume.Requested is { } requested && requested.ToDecimal() < view.Desired.StorageSize.ToDecimal()
+        && !view.Move.IsObsolete(volume));
 }

@@ -7,14 +7,14 @@ namespace Raft.Operator.Planning.Rules;
 /// <summary>Applies <c>spec.storage.retention</c> to the PVCs.</summary>
 internal static class VolumeRetentionRule
 {
-    /// <summary>Deletes a PVC whose member was removed by scaling in.</summary>
+    /// <summary>Deletes a PVC whose member was removed by scaling in. The temporary member of a move never leaves one.</summary>
     public static Step? DeleteUnusedClaim(ClusterView view)
     {
-        if (view.Desired.Cluster.Spec.Storage.Retention.WhenScaled != VolumeRetentionSpec.Delete)
-            return null;
-        var used = Math.Max(view.StatefulSetReplicas, view.Desired.Replicas);
+        var deletesAll = view.Desired.Cluster.Spec.Storage.Retention.WhenScaled == VolumeRetentionSpec.Delete;
+        var used = Math.Max(view.StatefulSetReplicas, view.Size);
         var unused = view.Slots.LastOrDefault(slot => slot is { Volume.Terminating: false, Pod: null, Member: null }
-            && slot.Ordinal >= used && slot.Volume.ClusterUid == view.Desired.Uid);
+            && slot.Ordinal >= used && slot.Volume.ClusterUid == view.Desired.Uid
+            && (deletesAll || (view.Move.IsActive && slot.Ordinal == view.Desired.Replicas)));
         return unused is { Volume: { } volume }
             ? new Step.DeleteVolumeClaim($"{volume.Name} belonged to a member that was removed by scaling in", volume.Name, volume.Uid)
             : null;

@@ -3,6 +3,7 @@
 using k8s;
 using k8s.Models;
 using Raft.Operator.Api;
+using Raft.Operator.Planning;
 using Raft.Operator.Planning.Reporting;
 using Raft.Operator.Plugin.Runtime;
 
@@ -33,7 +34,7 @@ internal sealed record ClusterSummary(
             {
                 new("StatusStale", staleness, $"if this persists, check `kubectl get pods -A -o wide -l {OperatorPods.Selector}`"),
             },
-            .. FindProblems(cluster, status),
+            .. Merge(FindProblems(cluster, status)),
             .. await FindUnreadyAsync<RaftUser>(call, cluster, user => (user.Spec, user.Status)),
             .. await FindUnreadyAsync<RaftRole>(call, cluster, role => (role.Spec, role.Status)),
         ];
@@ -42,6 +43,14 @@ internal sealed record ClusterSummary(
             Invocation.Condition(cluster, ConditionTypes.Progressing) is { Status: true } step ? step.Message : null,
             survey.Tolerance, status.Access?.AuthEnabled, status.Backup?.LastVerifiedAt, status.Backup?.Recoverable, survey.Members,
             problems, survey.Notice, staleness is null ? null : true, status.Backup?.Former);
+    }
+
+    /// <summary>Several conditions can have one cause. Keeps the problem whose message says the most about it.</summary>
+    private static IEnumerable<ProblemSummary> Merge(IEnumerable<ProblemSummary> problems)
+    {
+        List<ProblemSummary> all = [.. problems.DistinctBy(one => one.Message ?? one.Reason)];
+        return all.Where(one => !all.Exists(other => other != one && one.Message is { Length: > 0 } message
+            && other.Message?.Contains(message, StringComparison.Ordinal) == true));
     }
 
     private static IEnumerable<ProblemSummary> FindProblems(RaftCluster cluster, RaftClusterStatus status)
@@ -53,8 +62,9 @@ internal sealed record ClusterSummary(
 
         foreach (var condition in status.Conditions ?? [])
         {
-            var isStarting = status.Phase == Phases.Creating && condition.Reason is ConditionReport.Creating;
-            if (!isStarting && Remedies.Find(condition) is { } remedy)
+            var isExpected = (status.Phase == Phases.Creating && condition.Reason is ConditionReport.Creating)
+                || condition.Reason is Phases.Hibernated or ClusterView.Waking;
+            if (!isExpected && Remedies.Find(condition) is { } remedy)
                 yield return new(condition.Reason ?? condition.Type, condition.Message, remedy);
         }
     }

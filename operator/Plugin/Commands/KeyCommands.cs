@@ -31,7 +31,7 @@ internal static class KeyCommands
     private static Command Create(Command command, string[] names, Operation run)
     {
         var usage = $"[CLUSTER] {string.Join(' ', names)}";
-        var arguments = new Argument<string[]>("ARGUMENTS") { Description = $"{usage}. {ClusterHint}" };
+        var arguments = new Argument<string[]>(usage) { Description = ClusterHint };
         command.Add(arguments);
         command.Add(Flags.Output);
         command.Add(MemberTunnel.SecretFlag);
@@ -62,7 +62,29 @@ internal static class KeyCommands
         var value = words[1] == "-" ? await ByteString.FromStreamAsync(Console.OpenStandardInput(), call.Stop) : Text(words[1]);
         using var tunnel = await MemberTunnel.OpenAsync(call, cluster);
         var options = await tunnel.AuthenticateAsync(call.Stop);
-        Print(call, await tunnel.Client.Keys.PutAsync(new() { Key = Text(words[0]), Value = value }, options), [Text("OK")]);
+        try
+        {
+            Print(call, await tunnel.Client.Keys.PutAsync(new() { Key = Text(words[0]), Value = value }, options), [Text("OK")]);
+        }
+        catch (RpcException error) when (error.StatusCode == StatusCode.ResourceExhausted
+            && error.Status.Detail.Contains("space exceeded", StringComparison.Ordinal))
+        {
+            throw new PluginException($"{error.Status.Detail}; {await ExplainNoSpaceAsync(call, cluster, words[0])}");
+        }
+    }
+
+    /// <summary>The server must answer as etcd does, so its message cannot name the quota.</summary>
+    private static async Task<string> ExplainNoSpaceAsync(Invocation call, RaftCluster cluster, string key)
+    {
+        if (Invocation.Condition(cluster, ConditionTypes.NoSpace) is { Status: true } full)
+            return full.Message;
+        var quotas = (await call.Api.TryListAsync<RaftQuota>())
+            .Where(quota => quota.Spec.ClusterRef.Name == cluster.Metadata.Name)
+            .Where(quota => key.StartsWith(quota.Spec.Prefix, StringComparison.Ordinal))
+            .Select(quota => $"RaftQuota {quota.Metadata.Name} ({quota.Status.Summary})").ToList();
+        return quotas is []
+            ? "see `kubectl raft status`"
+            : $"this key is limited by {string.Join(" and ", quotas)}; delete keys, or raise it";
     }
 
     /// <summary>After a member has stopped, continues on another one without missing a change.</summary>

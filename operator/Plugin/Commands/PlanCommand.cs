@@ -39,7 +39,9 @@ internal static class PlanCommand
             Set(spec, ResourceApi.ToJson(current.Spec), setting);
 
         var changed = spec.Count == 0 ? current : await ValidateAsync(call, current, new JsonObject { ["spec"] = spec });
-        var preview = PlanPreview.Create(changed, await ObserveAsync(call, changed), DateTimeOffset.UtcNow);
+        var members = changed.Spec.Storage.Size == current.Spec.Storage.Size ? [] : (await MemberSurvey.TakeAsync(call, current)).Members;
+        var preview = PlanPreview.Create(
+            changed, await ObserveAsync(call, changed), DateTimeOffset.UtcNow, members.Max(member => member.StoreBytes) ?? 0);
         if (Invocation.Condition(changed, ConditionTypes.SpecValid) is { Status: false } invalid)
             throw new PluginException(invalid.Message);
         if (!call.TryPrint(preview))

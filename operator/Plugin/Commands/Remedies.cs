@@ -2,6 +2,7 @@
 
 using Raft.Operator.Api;
 using Raft.Operator.Planning;
+using Raft.Operator.Planning.Reporting;
 
 namespace Raft.Operator.Plugin.Commands;
 
@@ -19,12 +20,13 @@ internal static class Remedies
         [(ConditionTypes.RecoveryProposed, "True")] = "review and approve it with `kubectl raft recover`",
         [(ConditionTypes.BootstrapFailed, "True")] = "correct spec.bootstrap or the store",
         [(ConditionTypes.OpenAccess, "True")] = FollowMessage,
+        [(ConditionTypes.VolumeDeleting, "True")] = FollowMessage,
         [(ConditionTypes.NoSpace, "True")] = FollowMessage,
         [(ConditionTypes.VolumeAtRisk, "True")] = "increase spec.storage.size; the operator then expands the volumes",
         [(ConditionTypes.NearQuota, "True")] = "set spec.compaction, delete keys, or raise spec.serverOptions.quotaBackendBytes",
         [(ConditionTypes.SpecValid, "False")] = "correct the spec",
         [(ConditionTypes.ObjectsOwned, "False")] = $"delete the object, or annotate it with {Labels.AdoptBy}",
-        [(ConditionTypes.StorageResized, "False")] = "check that the storage class can expand volumes",
+        [(ConditionTypes.StorageResized, "False")] = "check that the storage class can expand volumes, or move to another class",
         [(ConditionTypes.UpgradeBlocked, "True")] = "follow the message, or set the previous spec.version again",
         [(ConditionTypes.QuorumAtRisk, "True")] = "add nodes, and set spec.placement.rebalance or requireSpread",
         [(ConditionTypes.StepFailing, "True")] = "remove the cause; the operator then repeats the step",
@@ -54,6 +56,9 @@ internal static class Remedies
     public static string? Find(ClusterCondition condition) =>
         ByCondition.TryGetValue((condition.Type, condition.Status), out var general)
             ? ByReason.GetValueOrDefault(condition.Reason ?? "", general)
+        : condition is { Type: ConditionTypes.Stalled, Reason: "PodRejected" or VolumeReport.TooSmall } ? FollowMessage
+        : condition is { Type: ConditionTypes.MovingVolumes, Reason: VolumeReport.CannotStart }
+            ? "provide a node and a volume for it; if you have changed spec.storage, reverting that ends the move"
         : condition is { Type: ConditionTypes.Stalled, Reason: "NotCatchingUp" }
             ? "give the member a faster disk or link, or reduce the writes until it has caught up"
         : null;

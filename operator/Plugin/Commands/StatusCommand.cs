@@ -43,6 +43,10 @@ internal static class StatusCommand
 
     private static void Print(ClusterSummary summary)
     {
+        // The message of the step often repeats that of a problem.
+        if (summary.Activity is { } activity
+            && summary.Problems.Exists(one => one.Message?.Contains(activity, StringComparison.Ordinal) == true))
+            summary = summary with { Activity = null };
         var phase = summary.Stale == true ? $"unknown; last reported as {summary.Phase ?? "nothing"}"
             : summary.Activity is null ? summary.Phase
             : $"{summary.Phase}: {summary.Activity}";

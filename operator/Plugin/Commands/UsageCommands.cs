@@ -24,7 +24,7 @@ internal static class UsageCommands
         new Option<string>("--by") { Description = "Add up the rows by this column." }.AcceptOnlyFromAmong([.. TenantTables.Groups]);
 
     private static readonly Argument<string[]> Words =
-        new("ARGUMENTS") { Description = "[CLUSTER] [PREFIX]. CLUSTER is optional if the namespace has only one." };
+        new("[CLUSTER] [PREFIX]") { Description = "CLUSTER is optional if the namespace has only one." };
 
     public static Command Usage() => new Command("usage", "Print the live keys and bytes under a prefix, by path segment.")
     {
@@ -48,6 +48,10 @@ internal static class UsageCommands
         using var tunnel = await MemberTunnel.OpenAsync(call, await call.GetClusterAsync(name));
         var request = new UsageRequest { Prefix = ByteString.CopyFromUtf8(prefix), Limit = call.Get(Limit) };
         var usage = await ExplainAsync(tunnel.Client.Tenants.UsageAsync(request, await tunnel.AuthenticateAsync(call.Stop)).ResponseAsync);
+
+        // A single word without a slash is a prefix only if keys have it.
+        if (name is null && prefix.Length > 0 && !prefix.Contains('/', StringComparison.Ordinal) && usage.Total.Keys == 0)
+            throw new PluginException($"'{prefix}' is neither a RaftCluster in namespace {call.Api.Namespace} nor the prefix of a key");
         Print(call, usage, TenantTables.Format(usage, hasBars: !Console.IsOutputRedirected));
     }
 

@@ -29,9 +29,17 @@ internal sealed class Invocation(ParseResult parsed, ResourceApi api, Cancellati
     /// <summary>Describes what the operator is doing. Throws if it will not act.</summary>
     public static string Activity(RaftCluster cluster) =>
         cluster.Spec.Paused ? throw new PluginException($"RaftCluster {cluster.Name()} is paused; set spec.paused to false")
+        : cluster.Spec.Hibernated == true ? throw Parked(cluster)
         : Condition(cluster, ConditionTypes.SpecValid) is { Status: false } invalid ? throw new PluginException(invalid.Message)
         : Condition(cluster, ConditionTypes.Progressing) is { Status: true } step ? step.Message
         : "waiting for the operator";
+
+    /// <exception cref="PluginException">The cluster is parked.</exception>
+    public static void RequireAwake(RaftCluster cluster)
+    {
+        if (HibernationReport.IsReported(cluster))
+            throw Parked(cluster);
+    }
 
     public T? Get<T>(Option<T> flag) => parsed.GetValue(flag);
 
@@ -96,6 +104,9 @@ internal sealed class Invocation(ParseResult parsed, ResourceApi api, Cancellati
         });
         return current;
     }
+
+    private static PluginException Parked(RaftCluster cluster) =>
+        new($"RaftCluster {cluster.Name()} is parked; set spec.hibernated to false");
 
     private async Task<bool> ChangeAsync<T>(string name, JsonObject fields, Func<JsonNode, Task> send, string verb)
     {

@@ -40,6 +40,7 @@ internal sealed record MemberTunnel(PortForward Forward, string Host, V1Secret? 
     /// <summary>Connects to any member that has a leader, starting with the leader in the status, which may be out of date.</summary>
     public static async Task<MemberTunnel> OpenAsync(Invocation call, RaftCluster cluster)
     {
+        Invocation.RequireAwake(cluster);
         var secret = await ReadSecretAsync(call, cluster);
         var pods = new Queue<string>(Enumerable.Range(0, cluster.Spec.Replicas).Select(ClusterNames.Of(cluster).Pod)
             .Union((cluster.Status.Members ?? []).Select(member => member.Name)).OrderBy(pod => pod != cluster.Status.Leader));
@@ -93,9 +94,10 @@ internal sealed record MemberTunnel(PortForward Forward, string Host, V1Secret? 
         {
             client?.Dispose();
             forward?.Dispose();
-            throw new PluginException($"cannot connect to {pod}: " + (limit.IsCancellationRequested
-                ? "it does not answer; its node may be down"
-                : PluginException.Describe(error)));
+            var cause = limit.IsCancellationRequested ? $"it has not answered within {timeout.TotalSeconds:0} s"
+                : PluginException.Describe(error).Trim() is { Length: > 0 } text ? text
+                : "the connection has ended";
+            throw new PluginException($"cannot connect to {pod}: {cause}");
         }
     }
 

@@ -22,6 +22,7 @@ internal sealed class PluginException(string message) : Exception(message)
             $"cannot reach the API server: {failure.Content?.Trim()}; check the context, your login and the network",
         HttpRequestException or TaskCanceledException =>
             $"cannot reach the API server: {error.InnerException?.Message ?? error.Message}; check the context and the network",
+        RpcException { Status.Detail: "" } silent => $"the request has failed with {silent.StatusCode}; check `kubectl raft status`",
         RpcException rejection => rejection.Status.Detail,
         _ => error.Message,
     };

@@ -91,8 +91,9 @@ spec:
                 startingDeadlineSeconds:
                   type: integer
                   format: int32
-                  description: Deadline for starting a missed backup, in seconds. Only the latest missed backup is taken.
                   minimum: 10
+                  maximum: 2147483647
+                  description: Deadline for starting a missed backup, in seconds. Only the latest missed backup is taken.
                   default: 3600
                 concurrencyPolicy:
                   type: string
@@ -105,8 +106,9 @@ spec:
                 deadlineSeconds:
                   type: integer
                   format: int32
-                  description: Time limit for each Job of this schedule and its backups.
                   minimum: 1
+                  maximum: 2147483647
+                  description: Time limit for each Job of this schedule and its backups.
                   default: 3600
                 retention:
                   type: object
@@ -114,33 +116,37 @@ spec:
                     last:
                       type: integer
                       format: int32
-                      description: Number of most recent backups to keep.
                       minimum: 0
+                      maximum: 2147483647
+                      description: Number of most recent backups to keep.
                       default: 8
                     daily:
                       type: integer
                       format: int32
-                      description: Number of daily backups to keep (the newest of each UTC day).
                       minimum: 0
+                      maximum: 2147483647
+                      description: Number of daily backups to keep (the newest of each UTC day).
                       default: 7
                     weekly:
                       type: integer
                       format: int32
-                      description: Number of weekly backups to keep (the newest of each week).
                       minimum: 0
+                      maximum: 2147483647
+                      description: Number of weekly backups to keep (the newest of each week).
                       default: 4
                     monthly:
                       type: integer
                       format: int32
-                      description: Number of monthly backups to keep (the newest of each month).
                       minimum: 0
+                      maximum: 2147483647
+                      description: Number of monthly backups to keep (the newest of each month).
                       default: 6
                     recoveryWindowDays:
                       type: integer
                       format: int32
-                      description: Number of days within which each point in time remains recoverable. It applies only if the store has an archived log.
                       minimum: 0
                       maximum: 36500
+                      description: Number of days within which each point in time remains recoverable. It applies only if the store has an archived log.
                       default: 7
                   default:
                     last: 8
@@ -193,15 +199,16 @@ spec:
                     maxDelaySeconds:
                       type: integer
                       format: int32
-                      description: Maximum time for which entries are collected before they are uploaded. This is the recovery point objective.
                       minimum: 1
                       maximum: 240
+                      description: Maximum time for which entries are collected before they are uploaded. This is the recovery point objective.
                       default: 10
                     fullBackupAfterMiB:
                       type: integer
                       format: int32
-                      description: Size of the archived log after which an additional full backup is taken, to limit the recovery time.
                       minimum: 1
+                      maximum: 2147483647
+                      description: Size of the archived log after which an additional full backup is taken, to limit the recovery time.
                       default: 4096
                   default:
                     enabled: false
@@ -302,6 +309,8 @@ spec:
                           count:
                             type: integer
                             format: int32
+                            minimum: -2147483648
+                            maximum: 2147483647
                             description: Number of consecutive failures.
                           at:
                             type: string

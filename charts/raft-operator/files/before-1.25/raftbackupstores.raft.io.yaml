@@ -366,6 +366,8 @@ spec:
                           count:
                             type: integer
                             format: int32
+                            minimum: -2147483648
+                            maximum: 2147483647
                             description: Number of consecutive failures.
                           at:
                             type: string
@@ -403,6 +405,8 @@ spec:
                       backups:
                         type: integer
                         format: int32
+                        minimum: -2147483648
+                        maximum: 2147483647
                         description: Number of backups.
                       firstBackupAt:
                         type: string
@@ -435,6 +439,8 @@ spec:
                 omittedClusters:
                   type: integer
                   format: int32
+                  minimum: -2147483648
+                  maximum: 2147483647
                   description: Number of further clusters that do not fit into the list.
               description: Observed state of the store, with the condition Reachable. The operator writes it.
               default:

@@ -37,9 +37,9 @@ spec:
                 replicas:
                   type: integer
                   format: int32
-                  description: 'Number of voting members. Prefer odd numbers: 4 members tolerate no more failures than 3.'
                   minimum: 1
                   maximum: 9
+                  description: 'Number of voting members. Prefer odd numbers: 4 members tolerate no more failures than 3.'
                   default: 3
                 image:
                   type: string
@@ -71,13 +71,13 @@ spec:
                   properties:
                     size:
                       type: string
-                      description: Size of each volume, in M, G, T, Mi, Gi or Ti, for example 1.5Gi. It can grow, but not shrink.
+                      description: Size of each volume, in M, G, T, Mi, Gi or Ti, for example 1.5Gi. Raising it expands the volumes. Lowering it moves the members to new volumes, one at a time.
                       pattern: ^([1-9][0-9]{0,5}([.][0-9]{1,3})?|0[.][1-9][0-9]{0,2})[MGT]i?$
                       maxLength: 12
                       default: 8Gi
                     storageClassName:
                       type: string
-                      description: Storage class of the volumes. If unset, the default class of the Kubernetes cluster applies. It cannot be changed later.
+                      description: Storage class of the volumes. If unset, the default class of the Kubernetes cluster applies. Changing it moves the members to new volumes, one at a time.
                       maxLength: 253
                     labels:
                       type: object
@@ -185,6 +185,8 @@ spec:
                                   weight:
                                     type: integer
                                     format: int32
+                                    minimum: -2147483648
+                                    maximum: 2147483647
                             requiredDuringSchedulingIgnoredDuringExecution:
                               type: object
                               properties:
@@ -287,6 +289,8 @@ spec:
                                   weight:
                                     type: integer
                                     format: int32
+                                    minimum: -2147483648
+                                    maximum: 2147483647
                             requiredDuringSchedulingIgnoredDuringExecution:
                               type: array
                               items:
@@ -414,6 +418,8 @@ spec:
                                   weight:
                                     type: integer
                                     format: int32
+                                    minimum: -2147483648
+                                    maximum: 2147483647
                             requiredDuringSchedulingIgnoredDuringExecution:
                               type: array
                               items:
@@ -528,9 +534,13 @@ spec:
                           maxSkew:
                             type: integer
                             format: int32
+                            minimum: -2147483648
+                            maximum: 2147483647
                           minDomains:
                             type: integer
                             format: int32
+                            minimum: -2147483648
+                            maximum: 2147483647
                           nodeAffinityPolicy:
                             type: string
                           nodeTaintsPolicy:
@@ -560,15 +570,15 @@ spec:
                     heartbeatIntervalMilliseconds:
                       type: integer
                       format: int32
-                      description: Interval between leader heartbeats, in milliseconds.
                       minimum: 10
                       maximum: 10000
+                      description: Interval between leader heartbeats, in milliseconds.
                     electionTimeoutMilliseconds:
                       type: integer
                       format: int32
-                      description: Time without a heartbeat after which a member starts an election, in milliseconds. It must be at least five heartbeat intervals.
                       minimum: 50
                       maximum: 50000
+                      description: Time without a heartbeat after which a member starts an election, in milliseconds. It must be at least five heartbeat intervals.
                     snapshotCount:
                       type: integer
                       format: int64
@@ -622,16 +632,16 @@ spec:
                     certificateDays:
                       type: integer
                       format: int32
-                      description: Lifetime of certificates, in days. The operator renews them after two thirds of their lifetime.
                       minimum: 1
                       maximum: 3650
+                      description: Lifetime of certificates, in days. The operator renews them after two thirds of their lifetime.
                       default: 90
                     authorityDays:
                       type: integer
                       format: int32
-                      description: Lifetime of certificate authorities, in days. The operator replaces them after two thirds of their lifetime.
                       minimum: 3
                       maximum: 36500
+                      description: Lifetime of certificate authorities, in days. The operator replaces them after two thirds of their lifetime.
                       default: 3650
                     extraSubjectNames:
                       type: array
@@ -794,8 +804,9 @@ spec:
                     maxUnavailable:
                       type: integer
                       format: int32
-                      description: Number of members that can be evicted at the same time. If unset, it is derived from the quorum size.
                       minimum: 0
+                      maximum: 2147483647
+                      description: Number of members that can be evicted at the same time. If unset, it is derived from the quorum size.
                   default:
                     enabled: true
                   description: Limit on voluntary evictions, for example during node drains.
@@ -823,8 +834,9 @@ spec:
                     canaryTimeoutSeconds:
                       type: integer
                       format: int32
-                      description: Seconds that the first upgraded member has to start and catch up. If unset, 600.
                       minimum: 10
+                      maximum: 2147483647
+                      description: Seconds that the first upgraded member has to start and catch up. If unset, 600.
                     holdClusterVersion:
                       type: boolean
                       description: Whether to keep the cluster version after an upgrade, so that a rollback stays possible. A change restarts no pod.
@@ -835,6 +847,7 @@ spec:
                   type: string
                   format: date-time
                   description: Time at which to perform a rolling restart. If the time has already passed, the restart begins immediately. `kubectl raft restart` sets this field.
+                  pattern: ^([0-9]{4})-([0-9]{2}-[0-9]{2})[Tt]([0-9]{2}:[0-9]{2}:[0-9]{2})([.,][0-9]+)?([Zz]|[+-][0-9]{2}:[0-9]{2})$
                 bootstrap:
                   type: object
                   properties:
@@ -883,6 +896,7 @@ spec:
                               type: string
                               format: date-time
                               description: Restores the state at this time, according to the clocks of the members.
+                              pattern: ^([0-9]{4})-([0-9]{2}-[0-9]{2})[Tt]([0-9]{2}:[0-9]{2}:[0-9]{2})([.,][0-9]+)?([Zz]|[+-][0-9]{2}:[0-9]{2})$
                             revision:
                               type: integer
                               format: int64
@@ -988,8 +1002,9 @@ spec:
                     lostPodSeconds:
                       type: integer
                       format: int32
-                      description: Seconds to wait, beyond the termination grace period, before replacing the member and volume of a pod on a lost node. The operator does not replace a member if the cluster could lose quorum, or if its volume is local and no other is available.
                       minimum: 10
+                      maximum: 2147483647
+                      description: Seconds to wait, beyond the termination grace period, before replacing the member and volume of a pod on a lost node. The operator does not replace a member if the cluster could lose quorum, or if its volume is local and no other is available.
                       default: 300
                     keepLostVolumes:
                       type: boolean
@@ -998,8 +1013,9 @@ spec:
                     proposeAfterSeconds:
                       type: integer
                       format: int32
-                      description: Seconds without a quorum after which the operator proposes a recovery, if too many voters are permanently lost. The recovery starts only after a user has approved it.
                       minimum: 10
+                      maximum: 2147483647
+                      description: Seconds without a quorum after which the operator proposes a recovery, if too many voters are permanently lost. The recovery starts only after a user has approved it.
                       default: 300
                   default:
                     lostPodSeconds: 300
@@ -1017,6 +1033,12 @@ spec:
                         - NodePort
                         - LoadBalancer
                       default: ClusterIP
+                    nodePort:
+                      type: integer
+                      format: int32
+                      minimum: 1
+                      maximum: 65535
+                      description: Fixed port on the nodes, usually from 30000 to 32767. If unset, Kubernetes chooses one, or keeps the current one.
                     ipFamilyPolicy:
                       type: string
                       description: 'IP families of the Service: SingleStack, PreferDualStack or RequireDualStack. If unset, Kubernetes selects one family.'
@@ -1071,6 +1093,9 @@ spec:
                 priorityClassName:
                   type: string
                   description: Name of the PriorityClass for the member pods.
+                hibernated:
+                  type: boolean
+                  description: Stops all pods, and keeps the volumes, the identity and the Secrets. Backups and alerts rest until it is false again.
                 paused:
                   type: boolean
                   description: Pauses the operator for this cluster. It still updates the status.
@@ -1083,7 +1108,7 @@ spec:
               properties:
                 phase:
                   type: string
-                  description: 'Current activity: Creating, Running, Scaling, Updating, Healing, Degraded, QuorumLost, Paused, Invalid or Deleting.'
+                  description: 'Current activity: Creating, Running, Scaling, Updating, Moving, Healing, Degraded, QuorumLost, Hibernated, Paused, Invalid or Deleting.'
                 observedGeneration:
                   type: integer
                   format: int64
@@ -1244,6 +1269,8 @@ spec:
                       ordinal:
                         type: integer
                         format: int32
+                        minimum: -2147483648
+                        maximum: 2147483647
                         description: Ordinal of the pod.
                       id:
                         type: string
@@ -1314,10 +1341,14 @@ spec:
                           exitCode:
                             type: integer
                             format: int32
+                            minimum: -2147483648
+                            maximum: 2147483647
                             description: Exit code of the server.
                           sinceRestart:
                             type: integer
                             format: int32
+                            minimum: -2147483648
+                            maximum: 2147483647
                             description: Restart count of the container when the operator first observed this exit code.
                         description: Recent exits of the server that may indicate damaged data.
                         x-kubernetes-map-type: atomic
@@ -1330,14 +1361,20 @@ spec:
                 replicas:
                   type: integer
                   format: int32
+                  minimum: -2147483648
+                  maximum: 2147483647
                   description: Number of pods.
                 readyReplicas:
                   type: integer
                   format: int32
+                  minimum: -2147483648
+                  maximum: 2147483647
                   description: Number of healthy voting members.
                 updatedReplicas:
                   type: integer
                   format: int32
+                  minimum: -2147483648
+                  maximum: 2147483647
                   description: Number of pods with the current template.
                 selector:
                   type: string
@@ -1351,6 +1388,8 @@ spec:
                 clusterVersion:
                   type: integer
                   format: int32
+                  minimum: -2147483648
+                  maximum: 2147483647
                   description: Cluster version, which determines the features in use and the oldest software that can run.
                 upgrade:
                   type: object
@@ -1373,6 +1412,8 @@ spec:
                     fromMaxClusterVersion:
                       type: integer
                       format: int32
+                      minimum: -2147483648
+                      maximum: 2147483647
                       description: Highest cluster version that the previous image supports.
                     rollbackPossible:
                       type: boolean

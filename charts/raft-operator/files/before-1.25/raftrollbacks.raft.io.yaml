@@ -59,6 +59,7 @@ spec:
                       type: string
                       format: date-time
                       description: The state at this time, according to the clocks of the members. It needs a log archive.
+                      pattern: ^([0-9]{4})-([0-9]{2}-[0-9]{2})[Tt]([0-9]{2}:[0-9]{2}:[0-9]{2})([.,][0-9]+)?([Zz]|[+-][0-9]{2}:[0-9]{2})$
                     revision:
                       type: integer
                       format: int64
@@ -88,8 +89,9 @@ spec:
                 deadlineSeconds:
                   type: integer
                   format: int32
-                  description: Time limit for each of the five attempts.
                   minimum: 1
+                  maximum: 2147483647
+                  description: Time limit for each of the five attempts.
                   default: 3600
                 pod:
                   type: object
@@ -212,6 +214,8 @@ spec:
                           count:
                             type: integer
                             format: int32
+                            minimum: -2147483648
+                            maximum: 2147483647
                             description: Number of consecutive failures.
                           at:
                             type: string

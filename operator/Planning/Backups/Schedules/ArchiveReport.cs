@@ -26,7 +26,7 @@ internal static class ArchiveReport
     {
         if (!view.Spec.Archiving.Enabled)
             return status with { Archive = null, Recoverable = null };
-        if (view.Location is null)
+        if (view.Location is null || view.IsParked)
             return status with { Archive = null };
         // The running archiver still belongs to the previous cluster.
         if (status.ClusterId != view.ClusterId)
@@ -44,7 +44,7 @@ internal static class ArchiveReport
 
     public static Finding? Describe(ScheduleView view, LogArchiveStatus? archive) => archive switch
     {
-        _ when !view.Spec.Archiving.Enabled => null,
+        _ when !view.Spec.Archiving.Enabled || view.IsParked => null,
         null => new(false, "ClusterNotReady", $"waiting for RaftCluster {view.Spec.ClusterRef.Name}"),
         { Message: { } problem } => new(false, archive.State, problem),
         { State: nameof(ArchiverState.Gap) } =>

@@ -13,7 +13,7 @@ internal static class ArchiverRule
 {
     public static BackupStep? Decide(ScheduleView view)
     {
-        if (!view.Spec.Archiving.Enabled || view is not { Cluster: { } cluster, Location: { } location })
+        if (!view.Spec.Archiving.Enabled || view is not { Cluster: { } cluster, Location: { } location, IsParked: false })
             return view.Archiver is { } unused ? new BackupStep.DeleteArchiver(unused.Name, unused.Uid) : null;
         if (view.FindStore(view.Spec.StoreRef.Name) is not { } store)
             return null;

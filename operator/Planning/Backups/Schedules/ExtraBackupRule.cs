@@ -11,7 +11,7 @@ namespace Raft.Operator.Planning.Backups.Schedules;
 /// <summary>Takes a backup outside the timetable if waiting for the next one would leave the cluster poorly protected.</summary>
 internal static class ExtraBackupRule
 {
-    private const string Initial = "initial", Retry = "retry", Damage = "damage", Gap = "gap", LogSize = "log-size";
+    private const string Initial = "initial", Retry = "retry", Damage = "damage", Gap = "gap", LogSize = "log-size", Wake = "wake";
     private const int ArchiverStartSeconds = 60;
 
     /// <summary>Minimum delay after a failure or repeated damage, so that a defective store does not cause a stream of backups.</summary>
@@ -36,6 +36,8 @@ internal static class ExtraBackupRule
             return hasPaused || (previousCause != Retry && HasStoreRecovered(view, failedAt)) ? Retry : null;
         if (view.Current.Any(each => each.HasFoundDamage() && (each == newest || each.Status.Verification!.At > newest.FinishedAt())))
             return hasPaused || previousCause != Damage ? Damage : null;
+        if (HasWokenSince(view, newest))
+            return Wake;
         return view.Spec.Archiving.Enabled && view.Status.Archive is { } archive ? FindArchiveCause(view, archive, newest.Status) : null;
     }
 
@@ -46,6 +48,10 @@ internal static class ExtraBackupRule
     /// </summary>
     private static bool HasWaitedForArchiver(ScheduleView view) => view.Status.ClusterId == view.ClusterId
         && view.Status.Archive is { Message: null, State: not nameof(ArchiverState.Starting) } or { LagSeconds: >= ArchiverStartSeconds };
+
+    /// <summary>Otherwise, the backups of a cluster that was parked would count as stale until the next one is due.</summary>
+    private static bool HasWokenSince(ScheduleView view, RaftBackup backup) => view.Cluster?.Status.Conditions?.Any(
+        one => one is { Type: ConditionTypes.Hibernated, Reason: "Awake" } && one.LastTransitionTime > backup.CreationTimestamp()) == true;
 
     private static bool HasStoreRecovered(ScheduleView view, DateTime since) =>
         view.FindStore(view.Spec.StoreRef.Name) is { } store && SuspectStoreRule.IsReachable(store) && store.Status.ProbedAt > since;

@@ -17,7 +17,7 @@ internal static class ScheduleReport
         {
             ClusterId = view.ClusterId,
             LastScheduledAt = view.LastScheduledAt,
-            NextAt = view.Spec.Suspend ? null : view.Times?.Next(view.Now),
+            NextAt = view.Spec.Suspend || view.IsParked ? null : view.Times?.Next(view.Now),
             IntervalSeconds = (long?)view.Times?.LongestInterval(view.Now).TotalSeconds,
             LastCompleted = view.LastUsable?.Name(),
             LastCompletedAt = view.LastUsable?.Status.CompletedAt,
@@ -37,7 +37,7 @@ internal static class ScheduleReport
             Status = view.WithConditions(
                 status,
                 ReadyState.Of(
-                    scheduled with { Status = scheduled.Status == true || scheduled.Reason == "Suspended" },
+                    scheduled with { Status = scheduled.Status == true || scheduled.Reason is "Suspended" or Phases.Hibernated },
                     isStalled: scheduled.Reason is "InvalidSpec" or StoreValidator.Invalid),
                 (BackupConditionTypes.Scheduled, scheduled),
                 (BackupConditionTypes.Verified, view.Spec.Verification.Enabled ? Verified(view) : null),

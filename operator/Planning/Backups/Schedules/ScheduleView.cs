@@ -8,6 +8,7 @@ using Raft.Operator.Planning.Agents;
 using Raft.Operator.Planning.Backups.Full;
 using Raft.Operator.Planning.Backups.Jobs;
 using Raft.Operator.Planning.Observation;
+using Raft.Operator.Planning.Reporting;
 
 namespace Raft.Operator.Planning.Backups.Schedules;
 
@@ -66,6 +67,8 @@ internal sealed class ScheduleView(RaftBackupSchedule schedule, IEnumerable<Raft
         ? new ClusterLocation(Cluster.Namespace(), Cluster.Name(), id)
         : null;
 
+    public bool IsParked => HibernationReport.IsReported(Cluster);
+
     /// <summary>The last known cluster ID. It outlives the cluster, so that users can still see the recoverable range.</summary>
     public string? ClusterId => Location?.ClusterId ?? Status.ClusterId;
 
@@ -83,6 +86,7 @@ internal sealed class ScheduleView(RaftBackupSchedule schedule, IEnumerable<Raft
             new("InvalidSpec", $"spec.schedule is invalid: expected an expression such as '0 * * * *', got '{Spec.Schedule}'"),
         { Spec.Suspend: true } => new("Suspended", "spec.suspend is true"),
         { Cluster: null } => new("ClusterNotFound", $"RaftCluster {Spec.ClusterRef.Name} does not exist"),
+        { IsParked: true } => new(Phases.Hibernated, $"RaftCluster {Spec.ClusterRef.Name} is parked"),
         { Location: null } => new("ClusterNotReady", $"RaftCluster {Spec.ClusterRef.Name} is being created or deleted"),
         _ => VerifyRule.FindSpecProblem(Spec.Verification) ?? FindStoreProblem(Spec.StoreRef.Name),
     };

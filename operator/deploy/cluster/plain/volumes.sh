@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 
-# Provisions volumes for the `standard` storage class: one subdirectory of FOLDER per PVC, deleted together with the PVC. The volumes are
+# Provisions volumes for `standard` and its copies: one subdirectory of FOLDER per PVC, deleted together with the PVC. The volumes are
 # `local` rather than `hostPath`, so that the kubelet applies fsGroup and non-root pods can write to them.
 #   volumes.sh FOLDER        all nodes can access FOLDER, so each of them can use a volume, as with a network disk
 #   volumes.sh FOLDER NODE   only NODE can access FOLDER: provisions the PVCs of pods that are scheduled to it
@@ -30,18 +30,19 @@ allowVolumeExpansion: true
 YAML
 }
 
-# Prints the pending actions, one per line: `create UID NAMESPACE CLAIM SIZE`, `grow UID NAMESPACE CLAIM SIZE`, `wipe UID`.
+# Prints the pending actions, one per line: `create UID NAMESPACE CLAIM SIZE CLASS`, `grow UID NAMESPACE CLAIM SIZE`, `wipe UID`.
 # shellcheck disable=SC2016
 program='
   ([.items[] | select(.kind == "PersistentVolume") | {key: .metadata.name, value: .}] | from_entries) as $volumes
+  | [.items[] | select(.kind == "StorageClass" and .provisioner == $provisioner) | .metadata.name] as $classes
   | .items[]
   | if .kind == "PersistentVolumeClaim" then
-      select(.spec.storageClassName == "standard")
+      select(.spec.storageClassName | IN($classes[]))
       | select($node == "" or .metadata.annotations["volume.kubernetes.io/selected-node"] == $node)
       | "pvc-\(.metadata.uid)" as $name | .spec.resources.requests.storage as $size
       | "\(.metadata.uid) \(.metadata.namespace) \(.metadata.name) \($size)" as $claim
       | if .metadata.deletionTimestamp then empty
-        elif $volumes[$name] == null and .status.phase == "Pending" and .spec.volumeName == null then "create \($claim)"
+        elif $volumes[$name] == null and .status.phase == "Pending" and .spec.volumeName == null then "create \($claim) \(.spec.storageClassName)"
         elif .status.phase == "Bound" and .status.capacity.storage != $size then "grow \($claim)"
         else empty end
     else
@@ -51,14 +52,14 @@ program='
     end'
 
 create() {
-  local uid=$1 namespace=$2 claim=$3 size=$4
+  local uid=$1 namespace=$2 claim=$3 size=$4 class=$5
   mkdir -p "$volumes/$uid"
   kubectl create -f - <<YAML
 apiVersion: v1
 kind: PersistentVolume
 metadata: {name: pvc-$uid, annotations: {pv.kubernetes.io/provisioned-by: $provisioner, raft.io/node: "$node"}}
 spec:
-  storageClassName: standard
+  storageClassName: $class
   persistentVolumeReclaimPolicy: Delete
   accessModes: [ReadWriteOnce]
   capacity: {storage: $size}
@@ -82,7 +83,7 @@ wipe() {
 
 reconcile() {
   local action arguments
-  kubectl get pvc,pv --all-namespaces -o json | jq -r --arg provisioner "$provisioner" --arg node "$node" "$program" | while read -r action arguments; do
+  kubectl get pvc,pv,storageclass --all-namespaces -o json | jq -r --arg provisioner "$provisioner" --arg node "$node" "$program" | while read -r action arguments; do
     # shellcheck disable=SC2086
     "$action" $arguments < /dev/null
   done

@@ -28,11 +28,25 @@ public sealed class OperatorChartTests(ApiServer server)
                 objects.OfType<V1Role>()
                     .Where(role => !role.Metadata.Name.EndsWith("-lease", StringComparison.Ordinal))
                     .SelectMany(role => role.Rules))
+            .Where(rule => rule.ResourceNames is not [Extensions.LeaderElection.InstallationLock.Name])
             .SelectMany(Permissions);
         Type[] core = [typeof(RaftClusterController), typeof(Access.AccessReconciler), typeof(Quotas.QuotaReconciler)];
         var controllers = hasBackups ? [.. core, typeof(BackupReconciler)] : core;
         Assert.Equal(controllers.SelectMany(RequiredPermissions).Order(StringComparer.Ordinal), granted.Order(StringComparer.Ordinal));
         Assert.Equal(hasBackups, Pod(objects).Containers[0].Args.Any(flag => flag.StartsWith("--agent-image=", StringComparison.Ordinal)));
+    }
+
+    [Theory]
+    [InlineData("view", "")]
+    [InlineData("edit", "raftbackups raftbackupschedules raftbackupstores raftclusters raftclusters/scale raftquotas")]
+    [InlineData("admin", "raftroles raftrollbacks raftusers")]
+    public async Task Aggregates_roles_on_request_and_leaves_users_and_rollbacks_to_administrators(string target, string writable)
+    {
+        var label = $"rbac.authorization.k8s.io/aggregate-to-{target}";
+        Assert.DoesNotContain((await RenderAsync("")).OfType<V1ClusterRole>(), role => role.GetLabel(label) is not null);
+        var role = (await RenderAsync("rbac.aggregate=true")).OfType<V1ClusterRole>().Single(role => role.GetLabel(label) == "true");
+        var written = role.Rules.Where(rule => rule.Verbs.Contains("patch")).SelectMany(rule => rule.Resources);
+        Assert.Equal(writable, string.Join(' ', written.Order(StringComparer.Ordinal)));
     }
 
     [Fact]
@@ -48,8 +62,8 @@ public sealed class OperatorChartTests(ApiServer server)
         var objects = await RenderAsync("watchNamespaces={only}");
         Assert.Equal(
             [
-                "nodes get", "nodes list", "persistentvolumes get", "persistentvolumes list", "persistentvolumes patch",
-                "storage.k8s.io/storageclasses get",
+                "coordination.k8s.io/leases get", "nodes get", "nodes list", "persistentvolumes get", "persistentvolumes list",
+                "persistentvolumes patch", "storage.k8s.io/storageclasses get",
             ],
             BoundRoles(objects).Single().Rules.SelectMany(Permissions).Order(StringComparer.Ordinal));
         Assert.Contains("--namespace=only", Pod(objects).Containers.Single().Args);

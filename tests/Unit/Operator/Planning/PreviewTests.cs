@@ -19,6 +19,8 @@ public sealed class PreviewTests
     [InlineData(1, 3, "2", "8Gi")]
     [InlineData(3, 3, "2", "9Gi")]
     [InlineData(5, 3, "2", "9Gi")]
+    [InlineData(3, 3, "1", "4Gi")]
+    [InlineData(1, 1, "1", "4Gi")]
     public void The_operator_takes_the_predicted_steps(int before, int after, string version, string size)
     {
         var run = new OperatorSimulation(seed: 1, TestResources.Cluster(before));

@@ -151,6 +151,8 @@ public sealed class RandomClusterTests(ITestOutputHelper output)
         {
             spec.Version = "good";
             spec.Updates.Hold = false;
+            spec.Hibernated = false;
+            spec.Storage.StorageClassName = spec.Storage.StorageClassName == "missing" ? "standard" : spec.Storage.StorageClassName;
         });
         simulation.Settle();
     }
@@ -160,7 +162,7 @@ public sealed class RandomClusterTests(ITestOutputHelper output)
         var random = simulation.Random;
         simulation.ChangeSpec(spec =>
         {
-            switch (random.Next(7))
+            switch (random.Next(11))
             {
                 case 0 or 1:
                     spec.Replicas = random.Next(1, 6);
@@ -176,6 +178,15 @@ public sealed class RandomClusterTests(ITestOutputHelper output)
                     break;
                 case 5:
                     spec.Updates.Hold = !spec.Updates.Hold;
+                    break;
+                case 6 or 7:
+                    spec.Storage.StorageClassName = random.GetItems(["standard", "fast", "missing", null], 1)[0];
+                    break;
+                case 8:
+                    spec.Storage.Size = random.GetItems(["4Gi", "8Gi", "16Gi"], 1)[0];
+                    break;
+                case 9:
+                    spec.Hibernated = spec.Hibernated != true;
                     break;
                 default:
                     spec.Storage.Retention.WhenScaled = random.Next(2) == 0 ? VolumeRetentionSpec.Retain : VolumeRetentionSpec.Delete;
@@ -193,13 +204,16 @@ public sealed class RandomClusterTests(ITestOutputHelper output)
         var pod = pods[random.Next(pods.Count)];
         simulation.Kubernetes.RemoveForeignObjects();
         RenewCertificates(simulation);
-        switch (random.Next(9))
+
+        // The end of a pod deletes a volume that is marked for deletion, and no operator can prevent that.
+        bool CanStop(Pod? one) => one?.Claim?.Terminating != true || CanLoseVolume(simulation, one);
+        switch (random.Next(11))
         {
             case 0:
                 simulation.Log($"fault: pod {pod.Ordinal} crashes");
                 pod.StartsInTicks = 2;
                 break;
-            case 1:
+            case 1 when CanStop(pod):
                 simulation.Log($"fault: pod {pod.Ordinal} is evicted");
                 simulation.Kubernetes.Delete(pod);
                 break;
@@ -234,9 +248,19 @@ public sealed class RandomClusterTests(ITestOutputHelper output)
                 claimed.Disk.ExitCode = 65;
                 simulation.Kubernetes.SetReady(pod, false);
                 break;
-            case 8 when simulation.Kubernetes.StatefulSet is { } statefulSet:
+            case 9 or 10 when simulation.Cluster.Status.Bootstrapped == true:
+                var isAll = random.Next(2) == 0;
+                foreach (var held in pods.Where(one => (isAll || one == pod) && one.Ready && one.Ordinal < simulation.Kubernetes.Replicas))
+                {
+                    simulation.Log($"fault: the volume of pod {held.Ordinal} is marked for deletion");
+                    held.Claim!.Terminating = true;
+                }
+
+                break;
+            case 8 when simulation.Kubernetes.StatefulSet is { Spec.Replicas: > 0 } statefulSet
+                && CanStop(simulation.Kubernetes.Pods.GetValueOrDefault(statefulSet.Spec.Replicas.Value - 1)):
                 simulation.Log("fault: a user scales the StatefulSet in");
-                statefulSet.Spec.Replicas = Math.Max(1, statefulSet.Spec.Replicas!.Value - 1);
+                statefulSet.Spec.Replicas = Math.Max(1, statefulSet.Spec.Replicas.Value - 1);
                 break;
         }
     }

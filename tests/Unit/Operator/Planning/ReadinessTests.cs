@@ -45,6 +45,40 @@ public sealed class ReadinessTests
         _run.RunUntil(() => Verdict == Current);
     }
 
+    [Theory]
+    [InlineData(false, Failed)]
+    [InlineData(true, InProgress)]
+    public void A_full_cluster_does_not_fail_the_change_that_repairs_it(bool raisesQuota, string verdict)
+    {
+        var observed = new ObservationBuilder(TestResources.Cluster(configure: spec => spec.DisruptionBudget.Enabled = false));
+        observed.WithNoSpaceAlarm(usedPercent: 100).Cluster.Status = observed.Plan().Status;
+        observed.Now += TimeSpan.FromHours(1);
+        if (raisesQuota)
+            observed.WithOutdatedPods(0, 1, 2);
+        Assert.Equal(verdict, Judge(observed.Plan().Status.Conditions));
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(3)]
+    public void A_pod_that_would_be_rejected_fails_before_a_member_restarts(int replicas)
+    {
+        var cluster = TestResources.Cluster(replicas, configure: spec => spec.DisruptionBudget.Enabled = false);
+        var observed = new ObservationBuilder(cluster).WithOutdatedPods([.. Enumerable.Range(0, replicas)]);
+        observed.PlanStep<Step.DeletePod>();
+        var plan = observed.Plan(observation => observation with { PodRejection = "violates PodSecurity" });
+        Assert.Equal((false, Failed), (plan.Step.Changes, Judge(plan.Status.Conditions)));
+        Assert.Contains("violates PodSecurity", plan.Status.Condition(ConditionTypes.Stalled).Message);
+    }
+
+    [Fact]
+    public void A_new_cluster_whose_pods_are_rejected_fails()
+    {
+        _run.RunUntil(() => _run.Kubernetes.StatefulSet is not null);
+        var observation = _run.Observe() with { Pods = [], Warnings = _run.Observe().Warnings.Add(0, "FailedCreate") };
+        Assert.Equal(Failed, Judge(Planner.Plan(_run.Desired, observation, _run.Kubernetes.Now).Status.Conditions));
+    }
+
     [Fact]
     public void A_cluster_stays_current_during_a_repair()
     {

@@ -66,6 +66,27 @@ public sealed class WatchdogTests
     }
 
     [Fact]
+    public async Task Nothing_is_overdue_while_the_queue_starts_other_entries_late()
+    {
+        _watchdog.Expect(Entity("b", "1"), TimeSpan.Zero);
+        _watchdog.Expect(_entity, TimeSpan.Zero);
+        _time.Advance(Watchdog.DelayMax);
+        await RunAsync(Entity("b", "1"), _ => Task.CompletedTask);
+        Assert.Empty(After(Watchdog.DelayMax / 2));
+        Assert.Single(After(Watchdog.DelayMax));
+    }
+
+    [Fact]
+    public void Each_further_recovery_of_an_entry_waits_longer()
+    {
+        _watchdog.Expect(_entity, TimeSpan.Zero);
+        Assert.Single(After(Watchdog.DelayMax));
+        _watchdog.Expect(_entity, TimeSpan.Zero);
+        Assert.Empty(After(Watchdog.DelayMax));
+        Assert.Single(After(Watchdog.DelayMax));
+    }
+
+    [Fact]
     public async Task A_reconciliation_without_progress_is_canceled_and_retried()
     {
         var running = RunAsync(_entity, stop => Task.Delay(Timeout.Infinite, stop));

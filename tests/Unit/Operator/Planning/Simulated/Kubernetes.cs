@@ -36,6 +36,23 @@ internal sealed class Claim(int ordinal, string uid, ResourceQuantity size)
     public string Uid => uid;
     public Disk Disk { get; init; } = new();
     public ResourceQuantity Size { get; set; } = size;
+    public string? Class { get; init; }
+
+    /// <summary>Whether the class exists.</summary>
+    public bool CanBind => Class != "missing";
+
+    /// <summary>The <see cref="Labels.StorageClass"/> annotation.</summary>
+    public string? GivenClass { get; set; }
+
+    /// <summary>The <see cref="Labels.StorageBytes"/> annotation.</summary>
+    public long? GivenBytes { get; set; }
+
+    public void Annotate(IDictionary<string, string?> annotations)
+    {
+        GivenClass = annotations.TryGetValue(Labels.StorageClass, out var name) ? name : GivenClass;
+        GivenBytes = annotations.TryGetValue(Labels.StorageBytes, out var bytes) ? long.Parse(bytes!, null) : GivenBytes;
+    }
+
     public bool Terminating { get; set; }
     public string? ClusterUid { get; set; } = TestResources.ClusterUid;
     public string? OwnerUid { get; set; }
@@ -127,7 +144,7 @@ internal sealed class Kubernetes(Random random, ClusterNames names)
         {
             // A pod whose PVC was deleted remains pending. The controller creates a new PVC only with a new pod.
             if (pod.Claim is null && !LacksVolumes
-                && Claims.TryGetValue(pod.Ordinal, out var claim) && !claim.Terminating && !claim.Disk.NodeDeleted)
+                && Claims.TryGetValue(pod.Ordinal, out var claim) && claim is { Terminating: false, CanBind: true, Disk.NodeDeleted: false })
             {
                 pod.Claim = claim;
             }
@@ -144,7 +161,12 @@ internal sealed class Kubernetes(Random random, ClusterNames names)
             if (Pods.ContainsKey(ordinal) || random.Next(4) == 0)
                 continue;
             if (!Claims.ContainsKey(ordinal))
-                Claims[ordinal] = new Claim(ordinal, NextUid(), StatefulSetBuilder.ClaimSize(statefulSet)!);
+            {
+                var name = StatefulSetBuilder.StorageClass(statefulSet) ?? "standard";
+                Claims[ordinal] = new Claim(ordinal, NextUid(), StatefulSetBuilder.ClaimSize(statefulSet)!) { Class = name };
+                Claims[ordinal].Annotate(StatefulSetBuilder.FindClaimTemplate(statefulSet)!.Metadata.Annotations);
+            }
+
             Pods[ordinal] = new Pod(ordinal, NextUid(), statefulSet.Spec.Template, Now);
         }
 
@@ -207,7 +229,10 @@ internal sealed class Kubernetes(Random random, ClusterNames names)
         Verification = claim.Verification,
         Joining = claim.Joining,
         Requested = claim.Size,
-        Capacity = claim.Size,
+        Capacity = claim.CanBind ? claim.Size : null,
+        StorageClass = claim.Class,
+        GivenClass = claim.GivenClass,
+        GivenBytes = claim.GivenBytes,
         Terminating = claim.Terminating,
         OwnerUid = claim.OwnerUid,
         Expandable = true,

@@ -80,6 +80,7 @@ internal sealed class OperatorSimulation
         ReuseEqualObjects();
         var spec = Cluster.Spec;
         Log($"spec: replicas={spec.Replicas} version={spec.Version} hold={spec.Updates.Hold} whenScaled={spec.Storage.Retention.WhenScaled}");
+        Log($"spec: class={spec.Storage.StorageClassName} size={spec.Storage.Size} hibernated={spec.Hibernated}");
     }
 
     /// <summary>Replaces existing objects with equal desired objects, so that the planner can skip the slow deep comparison.</summary>
@@ -241,6 +242,13 @@ internal sealed class OperatorSimulation
                     && (!Raft.HasQuorum || Raft.Members.Any(member => member.Ordinal >= scale.Replicas))) break;
                 set.Spec.Replicas = scale.Replicas;
                 break;
+            case Step.Hibernate park when Kubernetes.StatefulSet is { } set && set.Metadata.Uid == park.Uid:
+                set.Spec.Replicas = 0;
+                break;
+            case Step.UpdateClaimMetadata update:
+                Claim(update.Uid)?.Annotate(update.Change.Annotations);
+                _volumeCache.Update();
+                break;
             case Step.RecordClusterIdentity record when Cluster.Status.ClusterId is null:
                 Cluster.Status.ClusterId = record.ClusterId.ToString();
                 Cluster.Status.FirstMemberId = record.FirstMemberId.ToString();
@@ -297,7 +305,7 @@ internal sealed class OperatorSimulation
                 break;
             case Step.ResizeVolume resize:
                 if (Claim(resize.Uid) is { } growing)
-                    growing.Size = resize.Size;
+                    (growing.Size, growing.GivenBytes) = (resize.Size, ClaimSettings.BytesOf(resize.Size));
                 break;
             case Step.DeleteVolumeClaim delete:
                 if (Claim(delete.Uid) is not { } claim)
@@ -396,6 +404,12 @@ internal sealed class OperatorSimulation
         Assert.Equal(Cluster.Spec.Replicas, Raft.Voters.Count(Raft.IsRunning));
         Assert.Equal(Cluster.Spec.Replicas, Raft.Members.Count);
         Assert.Equal(Cluster.Spec.Replicas, Kubernetes.Pods.Count);
+        Assert.All(Kubernetes.Pods.Values.Select(pod => pod.Claim!), claim =>
+        {
+            Assert.False(claim.Terminating);
+            Assert.Equal(Cluster.Spec.Storage.StorageClassName ?? claim.Class, claim.Class);
+            Assert.Equal(Desired.StorageSize, claim.Size);
+        });
         if (!Cluster.Spec.Updates.Hold)
             Assert.All(Kubernetes.Pods.Values, pod => Assert.Equal(TemplateHash.Of(Kubernetes.StatefulSet!.Spec.Template), pod.Hash));
         Assert.Equal("True", Cluster.Status.Conditions!.Single(condition => condition.Type == ConditionTypes.Available).Status);

@@ -29,6 +29,9 @@ internal sealed class SafetyRules(OperatorSimulation simulation)
         && claim.Verification?.EndsWith(nameof(CanaryVerdict.Outvoted), StringComparison.Ordinal) != true
         && !(simulation.Kubernetes.Pods.TryGetValue(member.Ordinal, out var pod) && pod.NodeLost);
 
+    private bool IsHeldByPod(GroupMember member) => simulation.Kubernetes.Pods.GetValueOrDefault(member.Ordinal)
+        is { DeletionTimestamp: null, Claim: { Terminating: true } claim } && claim.Disk.Member == member.Id;
+
     public void Verify(Plan plan)
     {
         var violation = plan.Step switch
@@ -40,6 +43,7 @@ internal sealed class SafetyRules(OperatorSimulation simulation)
             Step.PromoteLearner promote => PromoteLearner(promote),
             Step.MoveLeader when _hasLearner => "transfers leadership during a membership change",
             Step.DeleteVolumeClaim claim => DeleteClaim(claim),
+            Step.Hibernate when simulation.Raft.Voters.Any(IsHeldByPod) => "stops a pod whose volume is then deleted",
             Step.ScaleStatefulSet scale => ScaleStatefulSet(scale),
             Step.InitializeMember { FormNewCluster: true } when simulation.Cluster.Status.Bootstrapped == true =>
                 "creates a second cluster",
@@ -51,7 +55,12 @@ internal sealed class SafetyRules(OperatorSimulation simulation)
     private string? DeletePod(Step.DeletePod step)
     {
         var ordinal = simulation.Names.PodOrdinal(step.Name)!.Value;
-        if (simulation.Kubernetes.Pods.GetValueOrDefault(ordinal)?.Uid != step.Uid || !_runningVoters.Contains(ordinal))
+        if (simulation.Kubernetes.Pods.GetValueOrDefault(ordinal)?.Uid != step.Uid)
+            return null;
+        if (simulation.Raft.Voters.Any(voter => voter.Ordinal == ordinal && IsHeldByPod(voter))
+            && _runningVoters.Count(other => other != ordinal) < _quorumSize)
+            return "deletes data that the quorum needs";
+        if (!_runningVoters.Contains(ordinal))
             return null;
         // Without a quorum, the member cannot serve requests anyway.
         if (_runningVoters.Count < _quorumSize)
@@ -73,7 +82,14 @@ internal sealed class SafetyRules(OperatorSimulation simulation)
         if (_hasLearner)
             return "removes a voter during the addition of a learner";
         if (_intactVoters.Contains(voter.Id) && voter.Ordinal < simulation.Cluster.Spec.Replicas)
-            return "removes a voter with intact data";
+        {
+            var (claim, desired) = (simulation.Kubernetes.Claims[voter.Ordinal], simulation.Desired.Claims);
+            if (!claim.Terminating && claim.GivenClass == desired.Class && claim.GivenBytes <= desired.Bytes)
+                return "removes a voter with intact data";
+            if (_runningVoters.Count(ordinal => ordinal != voter.Ordinal) < simulation.Cluster.Spec.Replicas)
+                return "moves a member without a complete set of other voters";
+        }
+
         if (voter.Id == simulation.Raft.LeaderId)
             return "removes the leader";
         var remaining = _runningVoters.Count(ordinal => ordinal != voter.Ordinal);

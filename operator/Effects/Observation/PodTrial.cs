@@ -1,0 +1,112 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using System.Collections.Concurrent;
+using System.Net;
+using System.Text.Json;
+using k8s;
+using k8s.Autorest;
+using k8s.Models;
+using Raft.Operator.Api;
+using Raft.Operator.Planning;
+using Raft.Operator.Planning.Objects;
+using Raft.Operator.Planning.Observation;
+using Raft.Operator.Planning.Rules;
+
+namespace Raft.Operator.Effects.Observation;
+
+/// <summary>Finds out with a dry run whether Kubernetes would accept a member's next pod.</summary>
+internal sealed class PodTrial(IKubernetes kubernetes, TimeProvider time)
+{
+    private static readonly TimeSpan Lifetime = TimeSpan.FromSeconds(8);
+
+    /// <summary>
+    /// Refusals that say nothing about the real pod: the operator lacks the permission, a webhook does not support dry runs, or a quota
+    /// still counts the pod that would be deleted.
+    /// </summary>
+    private static readonly string[] Inconclusive = ["cannot create resource", "does not support dry run", "exceeded quota"];
+
+    private readonly ConcurrentDictionary<string, Result> _results = new(StringComparer.Ordinal);
+
+    /// <summary>Returns the cause of the rejection. Returns null if none is known, or if no restart is due.</summary>
+    public async Task<string?> FindRejectionAsync(RaftCluster cluster, ClusterObservation observation, CancellationToken cancellationToken)
+    {
+        var (set, now) = (observation.StatefulSet, time.GetUtcNow());
+        var hash = TemplateHash.Of(set?.Spec?.Template);
+        var mayRestart = VolumeMove.HasBegun(cluster) || PlacementRule.AwaitsFreeNode(cluster);
+        if (set is null || observation.Pods.LastOrDefault(pod => mayRestart || pod.TemplateHash != hash || pod.ReplacementRequested)
+            is not { } next)
+        {
+            Forget(cluster);
+            return null;
+        }
+
+        if (!_results.TryGetValue(cluster.Uid(), out var result) || result.Template != hash || now - result.At >= Lifetime)
+        {
+            var rejection = await TryAsync(Build(cluster, set, next), cancellationToken).ConfigureAwait(false);
+            _results[cluster.Uid()] = result = new(hash, now, rejection);
+        }
+
+        return result.Rejection;
+    }
+
+    public void Forget(RaftCluster cluster) => _results.TryRemove(cluster.Uid(), out _);
+
+    /// <summary>Builds the pod as the StatefulSet controller does.</summary>
+    private static V1Pod Build(RaftCluster cluster, V1StatefulSet set, PodView pod)
+    {
+        var (template, claim) = (set.Spec.Template, ClusterNames.Of(cluster).Claim(pod.Ordinal));
+        var data = new V1Volume { Name = ClusterNames.ClaimTemplate, PersistentVolumeClaim = new() { ClaimName = claim } };
+        return new()
+        {
+            Metadata = template.Metadata with
+            {
+                Name = pod.Name,
+                NamespaceProperty = set.Namespace(),
+                Labels = new Dictionary<string, string>(template.Metadata.Labels) { ["statefulset.kubernetes.io/pod-name"] = pod.Name },
+                OwnerReferences = [ObjectBuilder.Owner(cluster, controller: true) with
+                {
+                    ApiVersion = "apps/v1", Kind = V1StatefulSet.KubeKind, Name = set.Name(), Uid = set.Uid(),
+                }],
+            },
+            Spec = template.Spec with
+            {
+                Hostname = pod.Name,
+                Subdomain = set.Spec.ServiceName,
+                Volumes = [data, .. template.Spec.Volumes ?? []],
+            },
+        };
+    }
+
+    /// <summary>The name is still taken. The API server checks that last, so a conflict means that the pod is accepted.</summary>
+    private async Task<string?> TryAsync(V1Pod pod, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await kubernetes.CoreV1.CreateNamespacedPodAsync(pod, pod.Namespace(), dryRun: "All", cancellationToken: cancellationToken)
+                .ConfigureAwait(false);
+            return null;
+        }
+        catch (HttpOperationException error)
+        {
+            return error.Response.StatusCode is HttpStatusCode.BadRequest or HttpStatusCode.Forbidden or HttpStatusCode.UnprocessableEntity
+                && ReadMessage(error) is { } message && !Inconclusive.Any(text => message.Contains(text, StringComparison.Ordinal))
+                    ? PodTrouble.Shorten(message)
+                    : null;
+        }
+    }
+
+    /// <summary>Returns null if the response comes from a proxy instead of the API server.</summary>
+    private static string? ReadMessage(HttpOperationException error)
+    {
+        try
+        {
+            return KubernetesJson.Deserialize<V1Status>(error.Response.Content ?? "").Message;
+        }
+        catch (JsonException)
+        {
+            return null;
+        }
+    }
+
+    private sealed record Result(string? Template, DateTimeOffset At, string? Rejection);
+}

@@ -1,0 +1,28 @@
+// SPDX-License-Identifier: Apache-2.0
+
+namespace Raft.Operator.Planning.Rules;
+
+/// <summary>
+/// Parks a cluster by scaling its StatefulSet to zero. Waking needs no rule: <see cref="StatefulSetRule"/> gives each recorded member its
+/// pod again, and <see cref="BootstrapRule"/> never forms a cluster twice.
+/// </summary>
+internal static class HibernationRule
+{
+    public static Step? Park(ClusterView view) =>
+        view is { Desired.Cluster.Spec.Hibernated: true, IsParked: false, Observation.StatefulSet: { } set } && FindObstacle(view) is null
+            ? new Step.Hibernate("stopping all pods, because spec.hibernated is true", set.Metadata.Name, set.Metadata.Uid)
+            : null;
+
+    /// <summary>Keeps all later rules from a parked cluster. The retention policy still applies, for its deletion.</summary>
+    public static Step? Rest(ClusterView view) => !view.IsParked ? null
+        : view.Deferred.FirstDue(VolumeRetentionRule.UpdateOwner(view)) ?? (view.Observation.Pods is [var pod, ..]
+            ? new Step.Wait($"pod {pod.Name} is stopping", RequeueIntervals.Short)
+            : new Step.Nothing("the cluster is parked"));
+
+    /// <summary>Returns what must happen before the pods may stop, or null.</summary>
+    public static string? FindObstacle(ClusterView view) =>
+        view.Slots.FirstOrDefault(view.Move.IsDeleting) is { } slot ? $"{slot.Name} has left its PVC, which is marked for deletion"
+        : view.Status.Mirroring == true ? "the migration from etcd has had its cutover"
+        : Dependencies.IsRecovering(view) || RestoreSource.IsRequired(view.Desired.Cluster) ? "the restore or the recovery has finished"
+        : null;
+}

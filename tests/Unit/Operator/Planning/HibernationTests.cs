@@ -1,0 +1,78 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using Raft.Operator.Api;
+using Raft.Operator.Planning.Tests.Simulated;
+
+namespace Raft.Operator.Planning.Tests;
+
+public sealed class HibernationTests
+{
+    [Theory]
+    [InlineData(1)]
+    [InlineData(3)]
+    public void Parks_and_wakes_the_same_members_without_a_warning(int replicas)
+    {
+        var run = Park(replicas);
+        var (members, claims) = (run.Raft.Members.ToList(), run.Kubernetes.Claims.Values.ToList());
+        Assert.Equal((Phases.Hibernated, "1"), (run.Cluster.Status.Phase, run.Cluster.Status.CurrentVersion));
+        Assert.Equal("True", run.Cluster.Status.Condition(ConditionTypes.Ready).Status);
+
+        run.Kubernetes.Now += TimeSpan.FromDays(200);
+        run.Run(1);
+        run.ChangeSpec(spec => spec.Hibernated = false);
+        run.Settle();
+        Assert.Equal(members, run.Raft.Members);
+        Assert.Equal(claims, run.Kubernetes.Claims.Values);
+        Assert.DoesNotContain(run.Events, one => one.IsWarning);
+    }
+
+    [Fact]
+    public void Changes_wait_until_the_cluster_is_awake_and_an_upgrade_keeps_its_canary()
+    {
+        var run = Park(3);
+        run.ChangeSpec(spec => (spec.Replicas, spec.Version, spec.Storage.StorageClassName) = (2, "2", "fast"));
+        run.Run(60);
+        Assert.DoesNotContain(run.Steps, step => step.Changes && step is not (Step.Hibernate or Step.UpdateObject));
+        Assert.Equal(3, run.Kubernetes.Claims.Count);
+
+        run.ChangeSpec(spec => spec.Hibernated = null);
+        run.RunUntil(() => run.Raft.HasQuorum);
+        Assert.All(run.Kubernetes.Pods.Values, pod => Assert.EndsWith(":1", pod.Image));
+        run.Settle();
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(3)]
+    public void Stalls_without_a_quorum_of_volumes(int replicas)
+    {
+        var run = Park(replicas);
+        run.Kubernetes.Claims.Remove(0);
+        run.Kubernetes.Claims.Remove(1);
+        run.ChangeSpec(spec => spec.Hibernated = false);
+        run.Run(120);
+        Assert.Equal("True", run.Cluster.Status.Condition(ConditionTypes.Stalled).Status);
+        Assert.DoesNotContain(run.Steps, step => step is Step.InitializeMember);
+    }
+
+    [Fact]
+    public void Replaces_one_lost_volume_of_three_after_waking()
+    {
+        var run = Park(3);
+        run.Kubernetes.Claims.Remove(0);
+        run.ChangeSpec(spec => spec.Hibernated = false);
+        run.Settle();
+        Assert.Single(run.Steps.OfType<Step.RemoveMember>());
+    }
+
+    private static OperatorSimulation Park(int replicas)
+    {
+        var run = new OperatorSimulation(seed: 1, TestResources.Cluster(replicas));
+        run.Settle();
+        run.Steps.Clear();
+        run.ChangeSpec(spec => spec.Hibernated = true);
+        run.Run(120);
+        Assert.Empty(run.Kubernetes.Pods);
+        return run;
+    }
+}
