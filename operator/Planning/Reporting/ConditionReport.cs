@@ -135,6 +135,8 @@ internal static class ConditionReport
             return new Finding(true, "MemberSick", sick + CountHealthy(view));
         if (incomplete.Count == 0)
             return new Finding(false, "AllHealthy", CountHealthy(view));
+        if (stuck is null && Previous(view, ConditionTypes.Degraded)?.Reason == ClusterView.Waking && HibernationReport.IsRecent(view))
+            return new Finding(false, ClusterView.Waking, CountHealthy(view));
         return stuck is not null
             ? new Finding(true, "PodTrouble", $"{stuck.Name}: {stuck.Trouble}; {CountHealthy(view)}")
             : new Finding(true, MemberUnhealthy, $"{incomplete[0].Name} is not a healthy voting member; {CountHealthy(view)}");

@@ -40,10 +40,14 @@ internal static class HibernationReport
         if (view.IsParked)
             return new(false, Phases.Hibernated, "spec.hibernated is true");
         return view.IsWaking && HasQuorumOfVolumes(view) && !view.Slots.Any(slot => slot.Pod is { Problem: not null, Node: not null })
-            && Previous(view) is { } since && (since.Status == "True" || view.Now.UtcDateTime - since.LastTransitionTime < WakeTimeout)
+            && IsRecent(view)
                 ? new(false, ClusterView.Waking, "the members are starting")
                 : null;
     }
+
+    /// <summary>Whether the cluster was parked so recently that its members may still be starting.</summary>
+    public static bool IsRecent(ClusterView view) =>
+        Previous(view) is { } since && (since.Status == "True" || view.Now.UtcDateTime - since.LastTransitionTime < WakeTimeout);
 
     private static bool HasQuorumOfVolumes(ClusterView view) =>
         OutageReport.IsQuorum(view, slot => slot is { Volume: { MemberId: not null, Terminating: false }, AwaitsIdentity: false });

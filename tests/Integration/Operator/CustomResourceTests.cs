@@ -121,6 +121,9 @@ public sealed class CustomResourceTests(ApiServer server) : IAsyncLifetime
     [InlineData(MinimalSpec, """{"tls":null,"storage":null}""")]
     [InlineData(MinimalSpec, """{"tls":{"certificateDays":30,"enabled":null}}""")]
     [InlineData("""{"version":"1","tls":{"enabled":false}}""", """{"tls":{"extraSubjectNames":["db.example"]}}""")]
+    [InlineData(MinimalSpec, """{"storage":{"size":"4Gi","storageClassName":"fast"}}""")]
+    [InlineData(MinimalSpec, """{"restartAt":"2026-12-30T10:00:00,123456789+01:00"}""")]
+    [InlineData(MinimalSpec, """{"clientService":{"type":"NodePort","nodePort":32379}}""")]
     public async Task Accepts_an_update(string spec, string change)
     {
         await CreateAsync("updated", spec);
@@ -128,10 +131,6 @@ public sealed class CustomResourceTests(ApiServer server) : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData(MinimalSpec, """{"storage":{"size":"4Gi"}}""", "a volume can grow, but not shrink")]
-    [InlineData("""{"version":"1","storage":{"size":"9G"}}""", """{"storage":{"size":"8Gi"}}""", "a volume can grow, but not shrink")]
-    [InlineData(MinimalSpec, """{"storage":{"storageClassName":"fast"}}""", "storageClassName cannot be changed")]
-    [InlineData("""{"version":"1","storage":{"storageClassName":"fast"}}""", """{"storage":{"storageClassName":null}}""", "storageClassName cannot be changed")]
     [InlineData(MinimalSpec, """{"tls":{"enabled":false}}""", "TLS cannot be enabled or disabled")]
     [InlineData("""{"version":"1","tls":{"enabled":false}}""", """{"tls":null}""", "TLS cannot be enabled or disabled")]
     public async Task Rejects_an_update_of_an_immutable_field(string spec, string change, string message)

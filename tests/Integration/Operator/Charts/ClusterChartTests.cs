@@ -4,6 +4,7 @@ using k8s;
 using Raft.Operator.Api;
 using Raft.Operator.Host.Tests.Kubernetes;
 using Raft.Operator.Planning;
+using Raft.Operator.Planning.Certificates;
 
 namespace Raft.Operator.Host.Tests.Charts;
 
@@ -83,9 +84,58 @@ public sealed class ClusterChartTests(ApiServer server)
     public async Task The_install_notes_reflect_the_values(string setting, string expected) =>
         Assert.Contains(expected, await Helm.NotesAsync(server, "charts/raft-cluster", "--set", setting), StringComparison.Ordinal);
 
+    [Fact]
+    public async Task Certificates_fill_the_clusters_Secrets_and_have_the_names_that_the_operator_would_issue()
+    {
+        var text = await Helm.RunAsync(
+            "template", "charted", Repository.Find("charts/raft-cluster"), "--namespace", "x", "--set",
+            "certManager.enabled=true,certManager.issuerRef.name=clients,certManager.peerIssuerRef.name=peers",
+            "--set", "tls.extraSubjectNames={db.example.com,192.0.2.1},clientService.type=NodePort,clientService.nodePort=32379");
+        var documents = text.Split("---\n", StringSplitOptions.RemoveEmptyEntries);
+        var cluster = KubernetesYaml.Deserialize<RaftCluster>(
+            documents.Single(one => one.Contains("\nkind: RaftCluster", StringComparison.Ordinal)));
+        var certificates = documents.Where(one => one.Contains("\nkind: Certificate", StringComparison.Ordinal))
+            .Select(one => KubernetesYaml.Deserialize<Certificate>(one).Spec).ToDictionary(spec => spec.SecretName);
+        var secrets = CertificateNames.Of(cluster);
+
+        Assert.Equal(["clients", "peers", "clients"], secrets.Leaves.Select(name => certificates[name].IssuerRef["name"]));
+        Assert.Equal(CertificateNames.ServerSubjects(cluster), Subjects(secrets.Server));
+        Assert.Equal(CertificateNames.PeerSubjects(cluster), Subjects(secrets.Peer));
+        Assert.Contains("192.0.2.1", certificates[secrets.Server].IpAddresses);
+        Assert.Equal(32379, new DesiredState(cluster).ClientService.Spec.Ports.Single().NodePort);
+
+        IEnumerable<string> Subjects(string secret) =>
+            certificates[secret].DnsNames.Concat(certificates[secret].IpAddresses).Order(StringComparer.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("certManager.issuerRef.name=a", "peerIssuerRef.name")]
+    [InlineData("certManager.issuerRef.name=a,certManager.peerIssuerRef.name=a,certManager.peerIssuerRef.kind=Issuer", "CA of its own")]
+    public async Task Certificates_need_two_issuers(string issuers, string cause)
+    {
+        var error = await Assert.ThrowsAsync<InvalidOperationException>(() => RenderAsync("--set", $"certManager.enabled=true,{issuers}"));
+        Assert.Contains(cause, error.Message, StringComparison.Ordinal);
+    }
+
     private static async Task<RaftCluster> RenderAsync(params string[] settings)
     {
         var text = await Helm.RunAsync(["template", "charted", Repository.Find("charts/raft-cluster"), "--namespace", "x", .. settings]);
         return KubernetesYaml.Deserialize<RaftCluster>(text);
+    }
+
+    public sealed class Certificate
+    {
+        public CertificateSpec Spec { get; set; } = new();
+    }
+
+    public sealed class CertificateSpec
+    {
+        public string SecretName { get; set; } = "";
+
+        public IDictionary<string, string> IssuerRef { get; set; } = new Dictionary<string, string>();
+
+        public IList<string> DnsNames { get; set; } = [];
+
+        public IList<string> IpAddresses { get; set; } = [];
     }
 }

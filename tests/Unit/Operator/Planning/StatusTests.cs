@@ -35,25 +35,6 @@ public sealed class StatusTests
     }
 
     [Theory]
-    [InlineData("4Gi", null)]
-    [InlineData("8Gi", "fast")]
-    public void Rejects_shrinking_a_volume_or_changing_its_storage_class(string size, string? storageClass)
-    {
-        var builder = Cluster(spec =>
-        {
-            spec.Storage.Size = size;
-            spec.Storage.StorageClassName = storageClass;
-        });
-        var existing = new DesiredState(TestResources.Cluster());
-        builder.StatefulSet = existing.StatefulSet(3, existing.Template, existing.StorageSize);
-
-        var plan = builder.Plan();
-
-        Assert.Equal("invalid spec", plan.Rule);
-        Assert.Equal(Phases.Invalid, plan.Status.Phase);
-    }
-
-    [Theory]
     [InlineData("Unschedulable", 10, "False", "Creating")]
     [InlineData("Unschedulable", 100, "True", "PodTrouble")]
     [InlineData(null, 100, "False", "Creating")]

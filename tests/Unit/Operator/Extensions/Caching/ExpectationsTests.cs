@@ -90,6 +90,8 @@ public sealed class ExpectationsTests
 
         public int Refreshes { get; private set; }
 
+        public IEnumerable<ObjectKey> Owners => [];
+
         public Type ObjectType => typeof(V1ConfigMap);
 
         public Task Synchronized => Task.CompletedTask;
