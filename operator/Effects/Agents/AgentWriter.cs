@@ -37,7 +37,7 @@ internal sealed class AgentWriter(IKubernetesClient kubernetes)
             throw new StepRejectedException($"Deployment {name} already exists and has another owner");
         var fields = KubernetesJson.Serialize(deployment with { Metadata = deployment.Metadata with { Uid = existing?.Uid() } });
         await kubernetes.PatchAsync<V1Deployment>(
-            new V1Patch(fields, V1Patch.PatchType.ApplyPatch), name, @namespace, FieldManager, force: existing is not null,
+            ApplyPatch.Of(fields), name, @namespace, FieldManager, force: existing is not null,
             cancellationToken: cancellationToken).ConfigureAwait(false);
     }
 

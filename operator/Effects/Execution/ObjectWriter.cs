@@ -150,7 +150,7 @@ internal sealed class ObjectWriter(IKubernetesClient kubernetes, LiveObjects liv
         var fields = JsonNode.Parse(KubernetesJson.Serialize((object)target))!;
         if (uid is not null)
             fields["metadata"]!["uid"] = uid;
-        var patch = new V1Patch(fields.ToJsonString(), V1Patch.PatchType.ApplyPatch);
+        var patch = ApplyPatch.Of(fields.ToJsonString());
         var force = uid is not null;
         return target switch
         {

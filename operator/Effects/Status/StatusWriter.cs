@@ -2,7 +2,6 @@
 
 using System.Text.Json.Nodes;
 using k8s;
-using k8s.Models;
 using KubeOps.KubernetesClient;
 using Raft.Operator.Api;
 
@@ -40,7 +39,7 @@ internal sealed class StatusWriter(IKubernetesClient kubernetes) : IStatusWriter
             ["status"] = Derived(status),
         };
         await kubernetes.ApiClient.CustomObjects.PatchNamespacedCustomObjectStatusAsync<RaftCluster>(
-            new V1Patch(patch.ToJsonString(), V1Patch.PatchType.ApplyPatch), RaftCluster.Group, RaftCluster.Version,
+            ApplyPatch.Of(patch.ToJsonString()), RaftCluster.Group, RaftCluster.Version,
             cluster.Metadata.NamespaceProperty, RaftCluster.Plural, cluster.Metadata.Name,
             fieldManager: FieldManager, force: true, cancellationToken: cancellationToken).ConfigureAwait(false);
         return true;

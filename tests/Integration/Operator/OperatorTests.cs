@@ -43,8 +43,10 @@ public sealed class OperatorTests(ApiServer server) : IAsyncLifetime
     public async Task Creates_all_objects_of_a_cluster_and_reports_its_steps()
     {
         await using var running = await RunningOperator.StartAsync(server, _namespace);
-        await _clusters.CreateAsync("db");
+        const string Note = "\U0001F600 \\uD83D\\uDE00";
+        await _clusters.CreateAsync("db", spec => spec.PodAnnotations = new Dictionary<string, string> { ["note"] = Note });
         await Until.TrueAsync("the StatefulSet exists", () => ExistsAsync(StatefulSetAsync));
+        Assert.Equal(Note, (await StatefulSetAsync()).Spec.Template.Metadata.Annotations["note"]);
         await server.Admin.CoreV1.ReadNamespacedServiceAsync("db-peers", _namespace, cancellationToken: Stop);
         await server.Admin.CoreV1.ReadNamespacedServiceAsync("db-client", _namespace, cancellationToken: Stop);
         await server.Admin.CoreV1.ReadNamespacedServiceAccountAsync("db", _namespace, cancellationToken: Stop);

@@ -139,7 +139,8 @@ public sealed partial class ReferencePageTests
 
     private static string TypeOf(YamlMappingNode field) => (TextOf(field, "minimum"), TextOf(field, "maximum")) switch
     {
-        ({ Length: > 0 } min, { Length: > 0 } max) => $"{TextOf(field, "type")}, {min} to {max}",
+        ("-2147483648", "2147483647") => TextOf(field, "type"),
+        ({ Length: > 0 } min, { Length: > 0 } max and not "2147483647") => $"{TextOf(field, "type")}, {min} to {max}",
         ({ Length: > 0 } min, _) => $"{TextOf(field, "type")}, at least {min}",
         _ => TextOf(field, "type"),
     };
