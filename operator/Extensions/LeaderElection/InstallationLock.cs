@@ -63,7 +63,7 @@ internal sealed class InstallationLock(IKubernetes kubernetes, LeaseIdentity ide
         {
             // Some platforms protect kube-system. The operator must still work there.
             if (!Interlocked.Exchange(ref _hasWarned, true))
-                logger.LogWarning("Cannot check for other installations, so make sure that there is none: {Error}", error.Message);
+                logger.LogWarning("Cannot check for other installations, so run only one: {Error}", error.Message);
             return (_rival = null) is null;
         }
         catch (HttpOperationException)

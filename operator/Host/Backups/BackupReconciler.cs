@@ -15,6 +15,7 @@ using Raft.Operator.Extensions.Reconciliation;
 using Raft.Operator.Host.Controllers;
 using Raft.Operator.Host.Metrics;
 using Raft.Operator.Planning.Backups;
+using Raft.Operator.Planning.Backups.Full;
 
 namespace Raft.Operator.Host.Backups;
 

@@ -61,6 +61,18 @@ public sealed class CertificateRuleTests
         Assert.True(after.NotAfter > before.NotAfter);
     }
 
+    [Theory]
+    [InlineData(200)]
+    [InlineData(4000)]
+    public void Replaces_expired_certificates_and_CAs_of_a_parked_cluster(int days)
+    {
+        Run(TimeSpan.FromMinutes(1));
+        (_builder.Cluster.Spec.Hibernated, _builder.StatefulSet!.Spec.Replicas) = (true, 0);
+        _builder.Now += TimeSpan.FromDays(days);
+        Run(TimeSpan.FromMinutes(20));
+        Assert.All(_secrets.Values, secret => Assert.False(secret.Certificate!.DueForRenewal(_builder.Now)));
+    }
+
     [Fact]
     public void Client_and_peer_certificates_use_separate_CAs()
     {
@@ -216,7 +228,11 @@ public sealed class CertificateRuleTests
         var certificate = NewCertificate($"leaf-{_tasks}", authority.Certificate!.Digest, task.Lifetime);
         return secret with
         {
-            Certificate = certificate with { SubjectNames = task.SubjectNames },
+            Certificate = certificate with
+            {
+                SubjectNames = task.SubjectNames,
+                NotAfter = certificate.NotAfter < authority.Certificate.NotAfter ? certificate.NotAfter : authority.Certificate.NotAfter,
+            },
             CertificateChangedAt = _builder.Now,
             TrustChangedAt = secret.Trusted.SequenceEqual(authority.Trusted) ? secret.TrustChangedAt : _builder.Now,
             Trusted = authority.Trusted,

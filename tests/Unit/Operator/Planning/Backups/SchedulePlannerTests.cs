@@ -38,6 +38,23 @@ public sealed class SchedulePlannerTests
         Assert.Single(_world.Events, "RetentionDeleted");
     }
 
+    [Fact]
+    public void Rests_while_the_cluster_is_parked_and_takes_a_backup_when_it_has_woken()
+    {
+        var schedule = _world.AddSchedule(spec => (spec.StartingDeadlineSeconds, spec.Archiving.Enabled) = (60, true));
+        _world.Run(minutes: 5);
+        ClusterCondition parked = new() { Type = ConditionTypes.Hibernated, Status = "True" };
+        _world.Cluster!.Status.Conditions = [parked];
+        _world.Run(minutes: 150);
+        Assert.Equal(("initial", (true, Phases.Hibernated)), (History, Condition(schedule.Status, ConditionTypes.Ready)));
+        Assert.Empty(_world.All<V1Deployment>());
+
+        (parked.Status, parked.Reason, parked.LastTransitionTime) = ("False", "Awake", _world.Now);
+        _world.Run(minutes: 5);
+        Assert.Equal("initial wake", History);
+        Assert.Single(_world.All<V1Deployment>());
+    }
+
     [Theory]
     [InlineData(3600, "0500")]
     [InlineData(86400, "0500")]

@@ -2,10 +2,9 @@
 
 using k8s.Models;
 using Raft.Operator.Api;
-using Raft.Operator.Planning.Backups.Full;
 using Raft.Operator.Planning.Reporting;
 
-namespace Raft.Operator.Planning.Backups;
+namespace Raft.Operator.Planning.Backups.Full;
 
 /// <summary>Plans for an unreadable store, backup, schedule or rollback. Its Jobs and its stored objects stay as they are.</summary>
 internal static class UnreadablePlanner
