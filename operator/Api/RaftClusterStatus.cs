@@ -258,7 +258,7 @@ public static class ConditionTypes
     /// <summary>The members are moving to other volumes. Absent until this first happens.</summary>
     public const string MovingVolumes = "MovingVolumes";
 
-    /// <summary>A member's PVC is marked for deletion, and only its pod still holds it. Absent until this first happens.</summary>
+    /// <summary>A member's PVC is marked for deletion, and only its pod still holds it.</summary>
     public const string VolumeDeleting = "VolumeDeleting";
 
     /// <summary>The pods are stopped on request. Absent until this is first requested.</summary>

@@ -20,12 +20,12 @@ internal static class RiskReport
     public static IEnumerable<(string Type, Finding Finding)> Create(ClusterView view, Step step)
     {
         yield return (ConditionTypes.QuorumAtRisk, Placement(view));
+        yield return (ConditionTypes.VolumeDeleting, VolumeReport.Deleting(view));
         (string Type, Finding? Problem)[] warnings =
         [
             (ConditionTypes.StepFailing, StuckSteps(view.Deferred.Remaining(step))),
             (ConditionTypes.NearQuota, Quota(view)),
             (ConditionTypes.VolumeAtRisk, Volumes(view)),
-            (ConditionTypes.VolumeDeleting, VolumeReport.Deleting(view)),
             (ConditionTypes.OpenAccess, OpenAccess(view.Desired.Cluster.Spec)),
             (ConditionTypes.EarlierBackups, EarlierBackups(view)),
         ];

@@ -52,11 +52,11 @@ internal static class VolumeReport
         return new(true, Phases.Moving, remaining.Length > 0 ? $"members that still have to move: {remaining}" : "the move is finishing");
     }
 
-    public static Finding? Deleting(ClusterView view) =>
+    public static Finding Deleting(ClusterView view) =>
         string.Join(", ", view.Slots.Where(view.Move.IsDeleting).Select(slot => slot.Volume!.Name)) is { Length: > 0 } claims
             ? new(true, "MarkedForDeletion", $"{claims} will be deleted as soon as the pod ends; do not delete or evict that pod until the "
                 + "operator has moved its member to a new volume")
-            : null;
+            : new(false, "NotMarked", "no member's PVC is marked for deletion");
 
     private static bool CannotJoin(ClusterView view, MemberSlot slot) =>
         slot is { IsVoter: false, Trouble: not null } && slot.Ordinal < view.Size && !view.HasStaleVolume(slot)
