@@ -155,7 +155,8 @@ internal sealed class ClusterView
     public bool HasStaleVolume(MemberSlot slot) => slot.Volume?.MemberId is { } id
         && (MembersKnown
             ? Members.All(member => member.Id != id)
-            : Status.Members is { Count: > 0 } previous && previous.All(member => member.Id != id.ToString()));
+            : Status.Members is { } previous && previous.Any(member => member.Id is not null)
+                && previous.All(member => member.Id != id.ToString()));
 
     /// <summary>Whether the cluster has a quorum and would keep it if this voter were removed.</summary>
     public bool CanRemove(MemberSlot voter) =>

@@ -18,7 +18,9 @@ internal sealed class UpgradeView
         var reports = slots.Select(slot => slot.Identity?.Status).OfType<MemberReport>().ToList();
         var container = observation.StatefulSet?.Spec?.Template?.Spec?.Containers?.FirstOrDefault(
             container => container.Name == ClusterNames.Container);
-        CurrentImage = status.Bootstrapped == true ? status.CurrentImage ?? container?.Image ?? wanted : wanted;
+        CurrentImage = status.Bootstrapped == true ? status.CurrentImage ?? container?.Image ?? wanted
+            : cluster.Spec.Updates.Hold ? container?.Image ?? wanted
+            : wanted;
         ClusterVersion = reports.Max(report => (int?)report.ClusterVersion) ?? status.ClusterVersion;
         MaxClusterVersion = reports.Min(report => (int?)report.MaxClusterVersion) ?? ClusterVersion ?? MemberReport.InitialVersion;
         AwaitsApproval = NeedsFullRestart

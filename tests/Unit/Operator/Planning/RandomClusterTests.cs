@@ -25,6 +25,12 @@ public sealed class RandomClusterTests(ITestOutputHelper output)
         output.WriteLine($"{plans} plans in {Stopwatch.GetElapsedTime(started).TotalSeconds:0.0} s");
     }
 
+    /// <summary>In both runs, the image changes while a cluster is parked before its bootstrap has been recorded.</summary>
+    [Theory]
+    [InlineData(2465)]
+    [InlineData(2495)]
+    public void Converges_after_a_rare_order_of_events(int seed) => Assert.True(Simulate(seed, RunWithFaults) > StepsWithFaults);
+
     [Fact]
     public void Recovers_only_with_a_matching_approval_and_never_runs_two_clusters()
     {
