@@ -6,7 +6,7 @@ using Raft.Operator.Planning.Rules;
 
 namespace Raft.Operator.Planning.Reporting;
 
-/// <summary>Reports a parked cluster, whose missing quorum is no failure.</summary>
+/// <summary>Reports a parked cluster, which is not expected to have a quorum.</summary>
 internal static class HibernationReport
 {
     /// <summary>The state of a resource that cannot be applied to a parked cluster.</summary>
