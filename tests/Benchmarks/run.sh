@@ -6,7 +6,7 @@
 #   run.sh                     runs the workloads, which takes about 25 minutes
 #   run.sh --part large        measures the memory usage and the restart time with 10 million keys
 #   run.sh --part pause        measures the longest pause of writes under full load for 10 minutes
-#   run.sh --part store        compares this server and etcd with large values, in about 8 minutes; another name is tool
+#   run.sh --part store        compares this server and etcd with large values, in about 12 minutes; another name is tool
 #   run.sh --part growth       compares operations on 100,000 and 1,000,000 keys; this takes about 25 minutes
 #   run.sh --part tenants      measures how a busy user delays a quiet one, in about 6 minutes
 #   run.sh --part control-plane  compares stores of 3 and 10 GB under 250 puts of 11 KB per second; this takes about an hour
