@@ -12,7 +12,7 @@ using Raft.Protocol.Etcd;
 namespace Raft.Server.Tests.Admission;
 
 /// <summary>Verifies that the server rejects malformed requests with the same status codes as etcd.</summary>
-public sealed class MalformedRequestTests
+public sealed class MalformedRequestTests(EmptyCluster empty)
 {
     private static readonly byte[] Undecodable = Frame(0, 3, 0x0a, 0xff, 0xff);
     private static readonly byte[] Incomplete = Frame(0, 1000, 0x0a);
@@ -52,7 +52,7 @@ public sealed class MalformedRequestTests
     [Fact]
     public async Task Methods_that_keep_unknown_fields_reject_large_requests()
     {
-        await using var cluster = await LocalCluster.StartAsync(1);
+        var cluster = await empty.GetAsync();
         await using var server = await InProcessServer.StartAsync();
         using var http = CreateHttp2Client();
         byte[] unknownField = [0x78, 1];

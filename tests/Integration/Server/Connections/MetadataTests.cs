@@ -12,7 +12,7 @@ namespace Raft.Server.Tests.Connections;
 /// Verifies that the server accepts large metadata, as etcd does. If the metadata exceeds the limits, the server rejects the request but
 /// keeps the connection open.
 /// </summary>
-public sealed class MetadataTests
+public sealed class MetadataTests(EmptyCluster empty)
 {
     private const string RangeMethod = "/etcdserverpb.KV/Range";
 
@@ -27,7 +27,7 @@ public sealed class MetadataTests
     [InlineData(900, 10)]
     public async Task Accepts_large_metadata(int count, int valueBytes)
     {
-        await using var cluster = await LocalCluster.StartAsync(1);
+        var cluster = await empty.GetAsync();
         var metadata = new Metadata();
         for (var index = 0; index < count; index++)
         {
@@ -43,7 +43,7 @@ public sealed class MetadataTests
     [Fact]
     public async Task Rejects_oversized_metadata_without_closing_the_connection()
     {
-        await using var cluster = await LocalCluster.StartAsync(1);
+        var cluster = await empty.GetAsync();
         using var client = await ConnectAsync(cluster.Members[0].ClientUrl);
         var half = new byte[ConnectionSetup.MetadataBytesMax / 2 + 1];
         half.AsSpan().Fill((byte)'x');
@@ -68,7 +68,7 @@ public sealed class MetadataTests
     [Fact]
     public async Task Accepts_every_byte_that_http_permits_in_a_value()
     {
-        await using var cluster = await LocalCluster.StartAsync(1);
+        var cluster = await empty.GetAsync();
         using var client = await ConnectAsync(cluster.Members[0].ClientUrl);
         byte[] value =
             [(byte)'\t', .. Enumerable.Range(0x20, 0xe0).Where(letter => letter != 0x7f).Select(letter => (byte)letter), (byte)'x'];

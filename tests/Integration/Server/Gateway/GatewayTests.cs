@@ -7,7 +7,7 @@ using System.Text.Json.Nodes;
 namespace Raft.Server.Tests.Gateway;
 
 /// <summary>Verifies that the JSON gateway and the health endpoints use the same request and response formats as etcd.</summary>
-public sealed class GatewayTests
+public sealed class GatewayTests(EmptyCluster empty)
 {
     private static readonly HttpClient Http = new();
 
@@ -70,7 +70,7 @@ public sealed class GatewayTests
     [Fact]
     public async Task The_metrics_listener_does_not_serve_the_JSON_gateway()
     {
-        await using var cluster = await LocalCluster.StartAsync(1);
+        var cluster = await empty.GetAsync();
         var url = cluster.Members[0].MetricsUrl;
         foreach (var path in new[] { "/metrics", "/health", "/livez", "/readyz", "/version" })
         {
@@ -166,7 +166,7 @@ public sealed class GatewayTests
     [Fact]
     public async Task Error_messages_and_HTTP_statuses_match_etcd()
     {
-        await using var cluster = await LocalCluster.StartAsync(1);
+        var cluster = await empty.GetAsync();
         foreach (var (path, body, status, code, message) in new (string, string, HttpStatusCode, int, string?)[]
         {
             ("kv/range", "{}", HttpStatusCode.BadRequest, 3, "etcdserver: key is not provided"),
@@ -224,7 +224,7 @@ public sealed class GatewayTests
     [Fact]
     public async Task An_invalid_request_closes_its_stream()
     {
-        await using var cluster = await LocalCluster.StartAsync(1);
+        var cluster = await empty.GetAsync();
         using var request = new HttpRequestMessage(HttpMethod.Post, $"{cluster.Endpoints}/v3/watch");
         request.Content = new StringContent("""{"create_request":{"key":"Zm9v"}}{"create_request":{"key":7}}""");
         using var response = await Http.SendAsync(request, TestContext.Current.CancellationToken);

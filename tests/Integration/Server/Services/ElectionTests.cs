@@ -10,7 +10,7 @@ using Pair = Raft.Protocol.Etcd.KeyValue;
 namespace Raft.Server.Tests.Services;
 
 /// <summary>Tests the v3electionpb.Election service. Its errors match etcd 3.4 and 3.5.</summary>
-public sealed class ElectionTests
+public sealed class ElectionTests(EmptyCluster empty)
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
 
@@ -112,7 +112,7 @@ public sealed class ElectionTests
     [Fact]
     public async Task Errors_match_etcd()
     {
-        await using var cluster = await LocalCluster.StartAsync(1);
+        var cluster = await empty.GetAsync();
         var elections = Elections(cluster, 0);
         var wrong = new LeaderKey { Name = Bytes("race"), Key = Bytes("race/5"), Rev = 99, Lease = 5 };
 

@@ -9,7 +9,7 @@ using LockClient = Raft.Protocol.Etcd.Locks.Lock.LockClient;
 namespace Raft.Server.Tests.Services;
 
 /// <summary>Tests the v3lockpb.Lock service. Its errors match etcd 3.4 and 3.5.</summary>
-public sealed class LockTests
+public sealed class LockTests(EmptyCluster empty)
 {
     [Fact]
     public async Task Grants_a_lock_in_request_order_across_members()
@@ -105,7 +105,7 @@ public sealed class LockTests
     [Fact]
     public async Task Errors_match_etcd()
     {
-        await using var cluster = await LocalCluster.StartAsync(1);
+        var cluster = await empty.GetAsync();
         var client = new Client(cluster, 0);
 
         foreach (var lease in (long[])[12345, -1])

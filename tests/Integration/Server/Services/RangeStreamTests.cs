@@ -7,7 +7,7 @@ using Raft.Protocol.Etcd;
 namespace Raft.Server.Tests.Services;
 
 /// <summary>Verifies that RangeStream returns a range in several messages, as etcd 3.7 does.</summary>
-public sealed class RangeStreamTests
+public sealed class RangeStreamTests(EmptyCluster empty)
 {
     private const int Keys = 400;
 
@@ -33,7 +33,7 @@ public sealed class RangeStreamTests
     [Fact]
     public async Task Rejects_the_same_requests_as_unary_Range()
     {
-        await using var cluster = await LocalCluster.StartAsync(1);
+        var cluster = await empty.GetAsync();
         var client = new KV.KVClient(cluster.GetChannel(cluster.Members[0]));
         var future = await Assert.ThrowsAsync<RpcException>(
             async () =>

@@ -9,7 +9,7 @@ namespace Raft.Server.Tests.Services;
 /// <summary>
 /// Verifies that the server reproduces the formatting inconsistencies between etcd's services; see <c>docs/reference/compatibility.md</c>.
 /// </summary>
-public sealed class ResponseFormatTests
+public sealed class ResponseFormatTests(EmptyCluster empty)
 {
     [Fact]
     public async Task Headers_alarms_and_URLs_use_the_etcd_format()
@@ -41,7 +41,7 @@ public sealed class ResponseFormatTests
     [InlineData("etcdserverpb.Nothing", "Put")]
     public async Task Responds_to_unknown_methods_with_UNIMPLEMENTED(string service, string name)
     {
-        await using var cluster = await LocalCluster.StartAsync(1);
+        var cluster = await empty.GetAsync();
         var put = Marshallers.Create(static (PutRequest request) => request.ToByteArray(), PutRequest.Parser.ParseFrom);
         var method = new Method<PutRequest, PutRequest>(MethodType.Unary, service, name, put, put);
         var calls = cluster.GetChannel(cluster.Members[0]).CreateCallInvoker();

@@ -12,7 +12,7 @@ using Voting = Raft.Protocol.Etcd.Elections.Election;
 namespace Raft.Server.Tests.Services;
 
 /// <summary>Verifies that a gRPC request that is retried within a client session takes effect only once.</summary>
-public sealed class SessionTests
+public sealed class SessionTests(EmptyCluster empty)
 {
     private static readonly TxnRequest ReadOnly = new()
     {
@@ -115,7 +115,7 @@ public sealed class SessionTests
     [Fact]
     public async Task Reads_and_writes_reject_invalid_session_metadata()
     {
-        await using var cluster = await LocalCluster.StartAsync(1);
+        var cluster = await empty.GetAsync();
         var kv = GetKv(cluster, cluster.Members[0]);
         (string Expected, Metadata Metadata)[] wrong =
         [
@@ -218,7 +218,7 @@ public sealed class SessionTests
     [Fact]
     public async Task Every_method_rejects_invalid_session_metadata()
     {
-        await using var cluster = await LocalCluster.StartAsync(1);
+        var cluster = await empty.GetAsync();
         var (client, peer) =
             (cluster.GetChannel(cluster.Members[0]).CreateCallInvoker(), cluster.GetPeerChannel(cluster.Members[0]).CreateCallInvoker());
         var raw = Marshallers.Create(static bytes => bytes, static bytes => bytes);

@@ -9,7 +9,7 @@ using Raft.Protocol.Etcd;
 namespace Raft.Server.Tests.Services;
 
 /// <summary>Verifies that the fast path responds like gRPC for ASP.NET Core. The content type selects the path.</summary>
-public sealed class UnaryFastPathTests : IDisposable
+public sealed class UnaryFastPathTests(EmptyCluster empty) : IDisposable
 {
     private const string FastPath = "application/grpc";
     private const string GeneralPath = "application/grpc+proto";
@@ -109,7 +109,7 @@ public sealed class UnaryFastPathTests : IDisposable
     [Fact]
     public async Task A_write_that_was_sent_after_its_deadline_has_no_effect()
     {
-        await using var cluster = await LocalCluster.StartAsync(1);
+        var cluster = await empty.GetAsync();
 
         await AssertSameAsync(cluster.Members[0], 4, "Put", Frame(new PutRequest { Key = Key }), ("grpc-timeout", "0n"));
 
