@@ -49,6 +49,7 @@ internal sealed class ControlPlanePart(BenchmarkPlan plan, string apiServer, str
 
         var (small, large) = (plan.Keys * samples.AverageBytes / 1e9, largePods * samples.AverageBytes / 1e9);
         var larger = IsSelected("large") ? FormattableString.Invariant($" The larger one has {largePods:N0} ({large:0.#} GB).") : "";
+        var baseline = plan.Servers.Any(kind => kind.Name == ServerKind.Baseline) ? " A baseline runs only in the steady state." : "";
         var text = string.Create(CultureInfo.InvariantCulture, $"""
             {Format(_results)}
 
@@ -59,7 +60,7 @@ internal sealed class ControlPlanePart(BenchmarkPlan plan, string apiServer, str
 
             The data includes the history. The list has pages of {PageKeys:N0} keys. etcdctl syncs its file to the members' disk. A member's
             time runs from its start until it serves a linearizable read. ∞ means that an operation failed, or did not finish within
-            {Limit.TotalMinutes} minutes. A baseline runs only in the steady state.
+            {Limit.TotalMinutes} minutes.{baseline}
 
             One run through a real kube-apiserver, with {ApiServerRound.Pods:N0} pods and {ApiServerRound.UpdatesPerSecond} updates
             per second:
