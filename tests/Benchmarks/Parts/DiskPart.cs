@@ -43,7 +43,8 @@ internal sealed class DiskPart(BenchmarkPlan plan, CancellationToken stop)
         var load = new KubernetesLoad(client, plan.Keys, Interval, stop);
         await load.PrepareAsync();
 
-        var writtenBefore = cluster.WrittenBytes;
+        var disk = new DataDisk(plan.Data);
+        var writtenBefore = disk.WrittenBytes;
         var (running, started, sizes) = (load.RunAsync(_duration, Pause), TimeProvider.System.GetTimestamp(), new long[Periods]);
         while (await Task.WhenAny(running, Task.Delay(1000, CancellationToken.None)) != running)
         {
@@ -52,7 +53,7 @@ internal sealed class DiskPart(BenchmarkPlan plan, CancellationToken stop)
         }
 
         var writes = (await running).Count;
-        var perWrite = (cluster.WrittenBytes - writtenBefore) / writes / 1024;
+        var perWrite = (disk.WrittenBytes - writtenBefore) / 1024.0 / writes / cluster.Members.Count ?? double.NaN;
         return [kind.Name, $"{writes:N0}", $"{perWrite:N1}", .. sizes.Select(static bytes => $"{bytes >> 20:N0}")];
     }
 }

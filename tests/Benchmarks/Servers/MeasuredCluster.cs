@@ -34,12 +34,6 @@ internal sealed class MeasuredCluster(ServerKind kind, DirectoryInfo data, int s
     public long StoreFileBytes =>
         Members.Max(member => GetSize(Path.Combine(member.DataDirectory, kind.IsEtcd ? "member/snap" : "store")));
 
-    /// <summary>The number of bytes that a member has written to its disk, on average.</summary>
-    public double WrittenBytes => Members.Average(static member => long.Parse(
-        File.ReadLines($"/proc/{member.Process!.Id}/io")
-            .First(line => line.StartsWith("write_bytes", StringComparison.Ordinal)).Split(' ')[1],
-        System.Globalization.CultureInfo.InvariantCulture));
-
     public void StartUninitialized(LocalMember member) => _cluster.Start(member, "await");
 
     public void Restart(LocalMember member) => _cluster.Restart(member);
