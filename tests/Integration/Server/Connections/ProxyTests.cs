@@ -30,9 +30,16 @@ public sealed class ProxyTests
         }
 
         Assert.DoesNotContain("example.com", text, StringComparison.Ordinal);
-        await File.WriteAllTextAsync(file, proxy == "nginx" ? $"{text}daemon off; master_process off; pid {file}.pid;" : text);
+        var addition = proxy == "nginx" ? $"daemon off; master_process off; pid {file}.pid;" : "option log-health-checks\n";
+        await File.WriteAllTextAsync(file, text + addition);
         await using var process = ChildProcess.Start($"/usr/sbin/{proxy}", [.. flags.Split(' '), file]);
         await Until.TrueAsync("the proxy serves", async () => (await Etcdctl.TryAsync(address, "put", "k", "before")).ExitCode == 0);
+        if (proxy == "haproxy")
+        {
+            // Until a member has passed its first check, one failed check during the election would take it out.
+            await Until.TrueAsync("HAProxy has checked all members", () =>
+                cluster.Members.All(member => process.Output.Contains($"raft/{member.Name} succeeded", StringComparison.Ordinal)));
+        }
 
         await (await cluster.WaitForLeaderAsync()).Process!.KillAsync();
 
