@@ -10,7 +10,7 @@
 #   run.sh --part growth       compares operations on 100,000 and 1,000,000 keys; this takes about 25 minutes
 #   run.sh --part tenants      measures how a busy user delays a quiet one, in about 6 minutes
 #   run.sh --part control-plane  compares stores of 3 and 10 GB under 250 puts of 11 KB per second; this takes about an hour
-#   run.sh --part endurance    restarts, replaces, backs up and restores a store of 30 GB; this takes about an hour, and 55 GB
+#   run.sh --part endurance    restarts, replaces, backs up and restores a store of 30 GB; this takes about 35 minutes, and 55 GB
 #   run.sh --part disk         measures the disk usage during 30 minutes of a workload shaped like Kubernetes
 #   run.sh --quick             runs one short round, which takes about three minutes
 #   run.sh --baseline PATH     also runs another build of this server
