@@ -12,11 +12,17 @@ internal abstract record UpgradeStep(string Reason) : Step(Reason)
     public sealed record CreateUpgradeBackup(string Reason, RaftBackup Backup) : UpgradeStep(Reason);
 
     /// <summary>Compares the hashes of the members, and records the <see cref="CanaryVerdict"/> on the canary's PVC.</summary>
-    public sealed record VerifyCanary(string Reason, PodView Canary, VolumeView Volume, ImmutableArray<PodView> Others)
+    /// <param name="StoreBytes">The size of the largest store.</param>
+    public sealed record VerifyCanary(string Reason, PodView Canary, VolumeView Volume, ImmutableArray<PodView> Others, long StoreBytes)
         : UpgradeStep(Reason)
     {
-        /// <summary>Hashing a large store takes minutes.</summary>
-        public override TimeSpan TimeLimit => TimeSpan.FromMinutes(10);
+        /// <summary>A fifth of the speed in the benchmarks, because a member also serves its clients.</summary>
+        private const long HashedBytesPerSecond = 10_000_000;
+
+        /// <summary>A hash reads the whole store.</summary>
+        public TimeSpan HashTimeout => TimeSpan.FromMinutes(9) + TimeSpan.FromSeconds(StoreBytes / HashedBytesPerSecond);
+
+        public override TimeSpan TimeLimit => HashTimeout + TimeSpan.FromMinutes(1);
     }
 
     public sealed record RaiseClusterVersion(string Reason, PodView Leader, int Version) : UpgradeStep(Reason)

@@ -16,9 +16,6 @@ internal sealed class UpgradeExecutor(MemberClients clients, VolumeWriter volume
 {
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(10);
 
-    /// <summary>A hash reads the whole store.</summary>
-    private static readonly TimeSpan HashTimeout = TimeSpan.FromMinutes(9);
-
     public Task ExecuteAsync(RaftCluster cluster, UpgradeStep step, CancellationToken cancellationToken) => step switch
     {
         UpgradeStep.CreateUpgradeBackup when settings.Image is null => throw new StepRejectedException(
@@ -30,12 +27,14 @@ internal sealed class UpgradeExecutor(MemberClients clients, VolumeWriter volume
     };
 
     /// <summary>Compares the data of the first member with that of the others, at one revision, while writes continue.</summary>
-    public static async Task<CanaryVerdict> CompareAsync(IReadOnlyList<MemberClient> members, CancellationToken cancellationToken)
+    private static async Task<CanaryVerdict> CompareAsync(
+        IReadOnlyList<MemberClient> members, TimeSpan hashTimeout, CancellationToken cancellationToken)
     {
         var statuses = await Task.WhenAll(members.Select(member =>
             member.Maintenance.StatusAsync(new(), Within(RequestTimeout, cancellationToken)).ResponseAsync)).ConfigureAwait(false);
         var revision = statuses.Max(status => status.Header.Revision);
-        var results = await Task.WhenAll(members.Select(member => HashAsync(member, revision, cancellationToken))).ConfigureAwait(false);
+        var results = await Task.WhenAll(members.Select(member => HashAsync(member, revision, hashTimeout, cancellationToken)))
+            .ConfigureAwait(false);
         if (results.OfType<HashKVResponse>().DistinctBy(result => result.CompactRevision).Count() > 1)
             throw new StepRejectedException("the hashes are not comparable, because the members are compacted at different revisions");
 
@@ -46,14 +45,15 @@ internal sealed class UpgradeExecutor(MemberClients clients, VolumeWriter volume
     }
 
     /// <summary>Returns null if the member lacks the revision even after it has caught up.</summary>
-    private static async Task<HashKVResponse?> HashAsync(MemberClient member, long revision, CancellationToken cancellationToken)
+    private static async Task<HashKVResponse?> HashAsync(
+        MemberClient member, long revision, TimeSpan timeout, CancellationToken cancellationToken)
     {
         var options = Within(RequestTimeout, cancellationToken);
         await member.Cluster.MemberListAsync(new() { Linearizable = true }, options).ConfigureAwait(false);
         var status = await member.Maintenance.StatusAsync(new(), options).ConfigureAwait(false);
         return status.Header.Revision < revision
             ? null
-            : await member.Maintenance.HashKVAsync(new() { Revision = revision }, Within(HashTimeout, cancellationToken))
+            : await member.Maintenance.HashKVAsync(new() { Revision = revision }, Within(timeout, cancellationToken))
                 .ConfigureAwait(false);
     }
 
@@ -65,7 +65,7 @@ internal sealed class UpgradeExecutor(MemberClients clients, VolumeWriter volume
         var credentials = await clients.ReadCredentialsAsync(cluster, cancellationToken).ConfigureAwait(false);
         var verdict = await CompareAsync(
             [.. step.Others.Prepend(step.Canary).Select(pod => clients.GetOrCreate(cluster, pod.Name, pod.Ip!, credentials))],
-            cancellationToken).ConfigureAwait(false);
+            step.HashTimeout, cancellationToken).ConfigureAwait(false);
         var annotation = new JsonObject { [Labels.Verification] = $"{step.Canary.Uid} {verdict}" };
         await volumes.AnnotateAsync(cluster, step.Volume.Name, step.Volume.Uid, annotation, cancellationToken).ConfigureAwait(false);
     }

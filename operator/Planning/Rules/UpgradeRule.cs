@@ -110,7 +110,8 @@ internal static class UpgradeRule
         return canary.Volume is { } volume
             ? new UpgradeStep.VerifyCanary(
                 $"comparing the data of {canary.Name} with that of the other members", canary.Pod!, volume,
-                [.. view.Slots.Where(slot => slot.Healthy && slot.Ordinal != canary.Ordinal).Select(slot => slot.Pod!)])
+                [.. view.Slots.Where(slot => slot.Healthy && slot.Ordinal != canary.Ordinal).Select(slot => slot.Pod!)],
+                view.Slots.Max(slot => slot.Identity?.Status?.StoreBytes) ?? 0)
             : new Step.Wait($"waiting for the PVC of {canary.Name}", RequeueIntervals.Short);
     }
 }

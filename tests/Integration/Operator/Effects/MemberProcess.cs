@@ -37,6 +37,9 @@ internal sealed class MemberProcess : IAsyncDisposable
 
     public string Output => _process.Output;
 
+    /// <summary>Stops all responses, but leaves the connections open, as a failed node does.</summary>
+    public Task SuspendAsync() => _process.SuspendAsync();
+
     public async ValueTask DisposeAsync()
     {
         await _process.DisposeAsync();

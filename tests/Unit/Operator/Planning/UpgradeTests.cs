@@ -27,6 +27,22 @@ public sealed class UpgradeTests
         Assert.Equal((UpgradeStates.Completed, false), (Status.Upgrade!.State, Status.Upgrade.RollbackPossible));
     }
 
+    [Theory]
+    [InlineData(0, 9)]
+    [InlineData(30, 59)]
+    public void The_time_for_the_hashes_grows_with_the_store(long gigabytes, int minutes)
+    {
+        var builder = new ObservationBuilder(TestResources.Cluster(3, "new", spec => spec.DisruptionBudget.Enabled = false));
+        builder.Cluster.Status.CurrentImage = "raft-datastore:1";
+        builder.WithOutdatedPods(0, 1).WithReports(report => report with { StoreBytes = gigabytes * 1_000_000_000 });
+        builder.Cluster.Status = builder.Plan().Status;
+
+        var step = builder.PlanStep<UpgradeStep.VerifyCanary>();
+
+        Assert.Equal(TimeSpan.FromMinutes(minutes), step.HashTimeout);
+        Assert.True(step.TimeLimit > step.HashTimeout, "a hash must time out first, so that its failure is reported");
+    }
+
     [Fact]
     public void Refuses_a_rollback_after_the_version_has_risen()
     {
