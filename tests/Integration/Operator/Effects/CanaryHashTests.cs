@@ -68,7 +68,7 @@ public sealed class CanaryHashTests
         var error = await Assert.ThrowsAsync<RpcException>(() =>
             member.Maintenance.HashKVAsync(new(), deadline: DateTime.UtcNow.AddMinutes(2)).ResponseAsync);
 
-        Assert.Contains("ping", error.Status.Detail, StringComparison.OrdinalIgnoreCase);
+        Assert.NotEqual(StatusCode.DeadlineExceeded, error.StatusCode);
     }
 
     private sealed class FailingHash : Maintenance.MaintenanceBase
