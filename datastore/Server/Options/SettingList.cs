@@ -178,7 +178,8 @@ internal static class SettingList
             (o, v) => Names(v).Aggregate(o, WithFeatureGate)),
         new(
             "corrupt-check-time", "10m",
-            "Interval at which the leader checks all members for corruption, such as 90s, 10m or 1h30m. 0 disables the check.",
+            "Minimum pause between the leader's checks of all members for corruption, such as 90s, 10m or 1h30m. 0 disables the check. "
+            + "The pause is also at least 20 times as long as the last check, which can mean hours for a large store.",
             (o, v) => o with { CorruptCheckTime = DurationOrZero(v, TimeSpan.FromSeconds(1)) })
         {
             Aliases = ["experimental-corrupt-check-time"],
