@@ -10,7 +10,7 @@ using Raft.Protocol.V1;
 namespace Raft.KeyValue.Requests;
 
 /// <summary>
-/// Measures the footprint of a write: the memory for the live key-value pairs that it replaces, deletes or returns. A large value counts
+/// Measures the cost of a write, mainly the memory for the live key-value pairs that it replaces, deletes or returns. A large value counts
 /// only if it is returned or written again. Deleted keys and the state of caches and files do not count.
 /// A summary provides the size of a deleted range. Any other measurement is a scan, which stops at the limit.
 /// </summary>

@@ -2,7 +2,7 @@
 
 namespace Raft.KeyValue.Requests;
 
-/// <summary>The limits for the footprint of one write (see <see cref="WriteFootprint"/>).</summary>
+/// <summary>The limits for the cost of one write (see <see cref="WriteFootprint"/>).</summary>
 /// <param name="Bytes">The memory that the write may use.</param>
 /// <param name="Keys">The number of live keys that the write may read, replace or delete, or null for any number.</param>
 /// <param name="ResponseFactor">The memory that the response needs, relative to a gRPC response.</param>
