@@ -13,6 +13,7 @@ namespace Raft.KeyValue.Reading;
 /// <para>
 /// A summary is derived, local and held only in memory. Members divide the keys differently, but give the same answers. No division is
 /// wrong, only slow: a store starts with a single run of unknown size, and <see cref="SummaryRefinement"/> splits it.
+/// Neither a crash nor an older release can leave it out of date. Replicated commands never use it, so it cannot make members diverge.
 /// </para>
 /// <para>
 /// A commit only prepends its changes to a list. They are added to the runs once the list is as long as the array of runs, so copying that

@@ -32,11 +32,16 @@ public sealed partial class ReferencePageTests
     [InlineData("raftrollback")]
     public void The_reference_page_for_each_resource_matches_its_CRD(string resource)
     {
-        var yaml = new YamlStream();
-        using var file = File.OpenText(Path.Combine(Repository.Root, "crds", $"{resource}s.raft.io.yaml"));
-        yaml.Load(file);
-        var schema = yaml.Documents[0].RootNode["spec"]["versions"][0]["schema"]["openAPIV3Schema"]["properties"];
+        var schema = SchemaOf(resource);
         new ReferencePage($"{resource}.md").Verify([.. FieldsOf(schema["spec"], "spec"), .. FieldsOf(schema["status"], "status")]);
+    }
+
+    [Fact]
+    public void The_reference_page_for_common_fields_matches_the_CRDs()
+    {
+        var status = SchemaOf("raftbackup")["status"]["properties"];
+        new ReferencePage("common-fields.md").Verify(
+            [.. FieldsOf(status["conditions"], "status.conditions"), .. FieldsOf(status["jobs"], "status.jobs")]);
     }
 
     /// <summary>The description of a value is the comment above it, apart from settings that are commented out.</summary>
@@ -105,6 +110,14 @@ public sealed partial class ReferencePageTests
         .Where(static field => field.FieldType == typeof(T))
         .Select(static field => (T)field.GetValue(null)!);
 
+    private static YamlNode SchemaOf(string resource)
+    {
+        var yaml = new YamlStream();
+        using var file = File.OpenText(Path.Combine(Repository.Root, "crds", $"{resource}s.raft.io.yaml"));
+        yaml.Load(file);
+        return yaml.Documents[0].RootNode["spec"]["versions"][0]["schema"]["openAPIV3Schema"]["properties"];
+    }
+
     /// <summary>All fields with a description. Fields of Kubernetes types, such as affinities, have none.</summary>
     private static IEnumerable<(string Path, string[] Cells)> FieldsOf(YamlNode schema, string path)
     {
@@ -129,13 +142,31 @@ public sealed partial class ReferencePageTests
             }
 
             var name = $"{path}{(isList ? "[]" : "")}.{key}";
-            yield return (name, [TypeOf(field), TextOf(field, "default") is { Length: > 0 } given ? $"`{given}`" : "", description]);
-            foreach (var nested in FieldsOf(field, name))
+            var parts = FieldsOf(field, name).ToList();
+            var link = LinkToCommonType(name, field, parts);
+            var defaultValue = TextOf(field, "default") is { Length: > 0 } given ? $"`{given}`" : "";
+            yield return (name, [link ?? TypeOf(field), defaultValue, description]);
+            if (link is not null)
             {
-                yield return nested;
+                continue;
+            }
+
+            foreach (var part in parts)
+            {
+                yield return part;
             }
         }
     }
+
+    /// <summary>Returns null unless <c>common-fields.md</c> describes the parts of the field.</summary>
+    private static string? LinkToCommonType(string name, YamlMappingNode field, List<(string Path, string[] Cells)> parts) => name switch
+    {
+        "status.conditions" => "[conditions](common-fields.md#conditions)",
+        "status.jobs" => "[jobs](common-fields.md#jobs)",
+        _ when parts.Count == 1 && parts[0].Cells[^1] == "Name of the object, which must be in the same namespace." =>
+            (TextOf(field, "type") == "array" ? "array of [references]" : "[reference]") + "(common-fields.md#references)",
+        _ => null,
+    };
 
     private static string TypeOf(YamlMappingNode field) => (TextOf(field, "minimum"), TextOf(field, "maximum")) switch
     {
