@@ -75,7 +75,7 @@ internal sealed class ControlPlanePart(BenchmarkPlan plan, string apiServer, str
         var servers = results.Select(static result => result.Server).Distinct().ToList();
         var rows =
             from title in results.Select(static result => result.Title).Distinct()
-            let cells = servers.Select(server => Of(results, server, title).FormatSpread("#,0.##").Replace("Infinity", "∞"))
+            let cells = servers.Select(server => Of(results, server, title).FormatSpread(Series.AnyMagnitude).Replace("Infinity", "∞"))
             select (string[])[title, .. cells];
         return Markdown.Table(["measurement", .. servers], rows);
     }

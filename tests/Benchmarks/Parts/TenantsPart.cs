@@ -42,16 +42,18 @@ internal sealed class TenantsPart(BenchmarkPlan plan, string[]? only, Cancellati
         var cells =
             from row in rows
             from kind in plan.Servers
+            let alone = Of(kind.Name, row.Title, static one => one.Alone)
             select new[]
             {
                 row.Title, kind.Name, Of(kind.Name, row.Title, static one => one.QuietMilliseconds).FormatSpread("#,0.0"),
-                Of(kind.Name, row.Title, static one => one.Alone).FormatSpread("#,0.0"), Kept(kind.Name, row.Title).FormatSpread("0%"),
+                alone.FormatSpread("#,0.0"), alone.Median > 0 ? Kept(kind.Name, row.Title).FormatSpread("0%") : "-",
             };
         var text = string.Create(CultureInfo.InvariantCulture, $"""
             {Markdown.Table(["the busy user", "server", "quiet put (ms)", "busy user alone (requests/s)", "of which it keeps"], cells)}
 
             Each user has one connection to the leader. The quiet user pauses for {TenantRound.PauseMs} ms after each put, and its time is
             the median. `usage` takes {usage.FormatMedian("#,0")} ms for {plan.Keys:N0} keys in {Prefixes} prefixes (median of nine).
+            A dash means that the busy user alone completed no request in most rounds.
             """);
         return new(
             [

@@ -11,12 +11,12 @@ internal static class ReportPage
 
     private static readonly (Part Part, string Title)[] Sections =
     [
+        (Part.Workloads, "Workloads"),
         (Part.Store, "Large values"),
         (Part.Growth, "Ten times the data"),
         (Part.Tenants, "A busy and a quiet user"),
         (Part.ControlPlane, "A large control plane"),
         (Part.Endurance, "The life of a very large store"),
-        (Part.Workloads, "Workloads"),
         (Part.Disk, "Disk usage"),
         (Part.Large, "Large data set"),
         (Part.Pause, "Write pauses"),

@@ -7,6 +7,9 @@ namespace Raft.Benchmarks.Reports;
 /// <summary>The values of one quantity, in the order of the rounds. Empty if the quantity was not measured.</summary>
 internal sealed class Series(IEnumerable<double> values)
 {
+    /// <summary>A format for values of any magnitude: up to two decimals below 100, and none from there on.</summary>
+    public const string AnyMagnitude = "#,0.##";
+
     private readonly double[] _values = [.. values];
 
     public int Rounds => _values.Length;
@@ -25,5 +28,11 @@ internal sealed class Series(IEnumerable<double> values)
     public string FormatSpread(string format) =>
         FormatMedian(format) + (Rounds > 1 ? $" ({Format(_values.Min(), format)} to {Format(_values.Max(), format)})" : "");
 
-    private static string Format(double? value, string format) => value?.ToString(format, CultureInfo.InvariantCulture) ?? "-";
+    private static string Format(double? value, string format) => value switch
+    {
+        null => "-",
+        > 0 and < 0.005 when format == TargetRow.Ratio => "<0.01x",
+        >= 100 when format == AnyMagnitude => value.Value.ToString("#,0", CultureInfo.InvariantCulture),
+        _ => value.Value.ToString(format, CultureInfo.InvariantCulture),
+    };
 }
