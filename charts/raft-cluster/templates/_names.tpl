@@ -5,11 +5,21 @@
 {{ $name }}
 {{- end }}
 
+{{- /* The version in image tags and git tags, which have no build metadata. */}}
+{{- define "raft-cluster.version" -}}
+{{ .Chart.AppVersion | splitList "+" | first }}
+{{- end }}
+
+{{- /* Turns a text with a version into a valid label value. Flux appends +DIGEST to the chart's version. */}}
+{{- define "raft-cluster.label-value" -}}
+{{ . | replace "+" "_" | trunc 63 | trimAll "-_." | quote }}
+{{- end }}
+
 {{- define "raft-cluster.labels" -}}
 app.kubernetes.io/name: raft
 app.kubernetes.io/instance: {{ .Release.Name }}
 app.kubernetes.io/managed-by: {{ .Release.Service }}
-helm.sh/chart: {{ .Chart.Name }}-{{ .Chart.Version }}
+helm.sh/chart: {{ include "raft-cluster.label-value" (printf "%s-%s" .Chart.Name .Chart.Version) }}
 {{- end }}
 
 {{- /* Takes (list CONTEXT VALUE TYPE). Renders "true" if VALUE is true, or if it is auto and the API server serves TYPE. */}}
@@ -21,7 +31,7 @@ helm.sh/chart: {{ .Chart.Name }}-{{ .Chart.Version }}
 {{- /* The runbook base URL. For published charts, it defaults to the source repository in the chart's home field. */}}
 {{- define "raft-cluster.runbooks" -}}
 {{- $folder := "docs/runbooks" }}
-{{- if .Chart.Home }}{{ $folder = printf "%s/blob/v%s/%s" .Chart.Home .Chart.Version $folder }}{{ end }}
+{{- if .Chart.Home }}{{ $folder = printf "%s/blob/v%s/%s" .Chart.Home (include "raft-cluster.version" .) $folder }}{{ end }}
 {{- .Values.monitoring.runbookUrl | default $folder | trimSuffix "/" }}
 {{- end }}
 

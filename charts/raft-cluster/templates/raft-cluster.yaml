@@ -8,7 +8,7 @@ metadata:
 spec:
   replicas: {{ .Values.replicas }}
   image: {{ .Values.image | quote }}
-  version: {{ .Values.version | default .Chart.AppVersion | quote }}
+  version: {{ .Values.version | default (include "raft-cluster.version" .) | quote }}
   imagePullPolicy: {{ .Values.imagePullPolicy }}
   paused: {{ .Values.paused }}
   {{- if .Values.hibernated }}

@@ -1,7 +1,7 @@
 {{/* Names, labels and conditions that several templates use. */}}
 
 {{- define "raft-operator.name" -}}
-{{ .Release.Name | trunc 52 | trimSuffix "-" }}
+{{ .Release.Name | trunc 52 | trimAll "-." }}
 {{- end }}
 
 {{- define "raft-operator.account" -}}
@@ -18,12 +18,22 @@ app.kubernetes.io/name: raft-operator
 app.kubernetes.io/instance: {{ .Release.Name }}
 {{- end }}
 
+{{- /* The version in image tags and git tags, which have no build metadata. */}}
+{{- define "raft-operator.version" -}}
+{{ .Chart.AppVersion | splitList "+" | first }}
+{{- end }}
+
+{{- /* Turns a text with a version into a valid label value. Flux appends +DIGEST to the chart's version. */}}
+{{- define "raft-operator.label-value" -}}
+{{ . | replace "+" "_" | trunc 63 | trimAll "-_." | quote }}
+{{- end }}
+
 {{- define "raft-operator.labels" -}}
 {{ include "raft-operator.selector" . }}
-app.kubernetes.io/version: {{ .Chart.AppVersion | quote }}
+app.kubernetes.io/version: {{ include "raft-operator.label-value" .Chart.AppVersion }}
 app.kubernetes.io/managed-by: {{ .Release.Service }}
 app.kubernetes.io/component: operator
-helm.sh/chart: {{ .Chart.Name }}-{{ .Chart.Version }}
+helm.sh/chart: {{ include "raft-operator.label-value" (printf "%s-%s" .Chart.Name .Chart.Version) }}
 {{- end }}
 
 {{/*
@@ -55,6 +65,6 @@ left alone, because Helm rejects an installation with objects that it does not o
 {{- /* The runbook base URL. For published charts, it defaults to the source repository in the chart's home field. */}}
 {{- define "raft-operator.runbooks" -}}
 {{- $folder := "docs/runbooks" }}
-{{- if .Chart.Home }}{{ $folder = printf "%s/blob/v%s/%s" .Chart.Home .Chart.Version $folder }}{{ end }}
+{{- if .Chart.Home }}{{ $folder = printf "%s/blob/v%s/%s" .Chart.Home (include "raft-operator.version" .) $folder }}{{ end }}
 {{- .Values.monitoring.runbookUrl | default $folder | trimSuffix "/" }}
 {{- end }}

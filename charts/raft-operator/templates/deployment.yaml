@@ -1,3 +1,4 @@
+{{- $version := include "raft-operator.version" . }}
 {{- /* An operator watches either one namespace or all namespaces, so each watched namespace gets its own Deployment and lease. */ -}}
 {{- range $namespace := (include "raft-operator.namespaces" . | fromJsonArray) | default (list "") }}
 {{- with $ }}
@@ -48,7 +49,7 @@ spec:
         seccompProfile: {type: RuntimeDefault}
       containers:
       - name: operator
-        image: "{{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}"
+        image: "{{ .Values.image.repository }}:{{ .Values.image.tag | default $version }}"
         imagePullPolicy: {{ .Values.image.pullPolicy }}
         args:
         - --leader-election={{ .Values.leaderElection }}
@@ -58,7 +59,7 @@ spec:
         - --parallel={{ .Values.parallel }}
         - --max-rolling-clusters={{ .Values.maxRollingClusters }}
         {{- if .Values.backups.enabled }}
-        - --agent-image={{ .Values.backups.agentImage.repository }}:{{ .Values.backups.agentImage.tag | default .Chart.AppVersion }}
+        - --agent-image={{ .Values.backups.agentImage.repository }}:{{ .Values.backups.agentImage.tag | default $version }}
         - --agent-image-pull-policy={{ .Values.image.pullPolicy }}
         {{- end }}
         - --log-level={{ .Values.log.level }}
