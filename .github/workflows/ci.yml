@@ -26,6 +26,7 @@ jobs:
       - uses: actions/setup-dotnet@67a3573c9a986a3f9c594539f4ab511d57bb3ce9 # v4.3.1
         with: {global-json-file: global.json}
       - run: make test
+      - run: make test-servers
       - uses: actions/upload-artifact@ea165f8d65b6e75b540449e92b4886f43607fa02 # v4.6.2
         if: failure()
         with: {name: test-logs, path: artifacts/tests}
@@ -45,8 +46,7 @@ jobs:
       - uses: actions/setup-dotnet@67a3573c9a986a3f9c594539f4ab511d57bb3ce9 # v4.3.1
         with: {global-json-file: global.json}
       - run: .github/install-micromamba.sh
-      # The robustness test needs root for its network namespaces. sudo replaces PATH unless env restores it.
-      - run: sudo --preserve-env=CI,DOTNET_ROOT env "PATH=$PATH" make test-all NEEDS=programs NATIVE=1
+      - run: .github/in-debian.sh make test-all NEEDS=programs NATIVE=1
       - uses: actions/upload-artifact@ea165f8d65b6e75b540449e92b4886f43607fa02 # v4.6.2
         if: failure()
         with: {name: programs-logs, path: artifacts/tests}
@@ -74,7 +74,8 @@ jobs:
       - uses: actions/setup-dotnet@67a3573c9a986a3f9c594539f4ab511d57bb3ce9 # v4.3.1
         with: {global-json-file: global.json}
       - uses: helm/kind-action@a1b0e391336a6ee6713a0583f8c6240d70863de3 # v1.12.0
-        with: {install_only: true, version: v0.30.0} # its default is Kubernetes 1.34
+        with: {install_only: true, version: v0.30.0, kubectl_version: v1.34.3} # this kind defaults to Kubernetes 1.34
+      - run: .github/install-micromamba.sh
       - run: make e2e QUICK=1
       - uses: actions/upload-artifact@ea165f8d65b6e75b540449e92b4886f43607fa02 # v4.6.2
         if: failure()
