@@ -12,14 +12,19 @@ namespace Raft.Documentation.Tests;
 /// <summary>Verifies that the reference pages describe the current code. <c>make docs-update</c> rewrites them.</summary>
 public sealed partial class ReferencePageTests
 {
-    [Theory]
-    [InlineData("flags.md", true)]
-    [InlineData("etcd-settings.md", false)]
-    public void The_flags_reference_is_up_to_date(string page, bool isImplemented) => new ReferencePage(page).Verify(
+    [Fact]
+    public void The_flags_reference_is_up_to_date() => new ReferencePage("flags.md").Verify(
         from setting in SettingList.All
-        where setting.IsImplemented == isImplemented
-        let description = setting.Description.Replace("|", "\\|", StringComparison.Ordinal)
-        select ("--" + setting.Name, new[] { setting.Default.Length > 0 ? $"`{setting.Default}`" : "", description }));
+        where setting.IsImplemented
+        select ("--" + setting.Name, CellsOf(setting.Default, setting.Description)));
+
+    /// <summary>Settings that are handled alike share a row.</summary>
+    [Fact]
+    public void The_reference_for_other_settings_of_etcd_is_up_to_date() => new ReferencePage("etcd-settings.md").Verify(
+        from setting in SettingList.All
+        where !setting.IsImplemented
+        group "--" + setting.Name by (setting.Default, setting.Description) into names
+        select (string.Join(", ", names.Order(StringComparer.Ordinal)), CellsOf(names.Key.Default, names.Key.Description)));
 
     [Theory]
     [InlineData("raftcluster")]
@@ -109,6 +114,9 @@ public sealed partial class ReferencePageTests
         .SelectMany(static type => type.GetFields(BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.Static))
         .Where(static field => field.FieldType == typeof(T))
         .Select(static field => (T)field.GetValue(null)!);
+
+    private static string[] CellsOf(string defaultValue, string description) =>
+        [defaultValue.Length > 0 ? $"`{defaultValue}`" : "", description.Replace("|", "\\|", StringComparison.Ordinal)];
 
     private static YamlNode SchemaOf(string resource)
     {
