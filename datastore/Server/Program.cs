@@ -23,6 +23,11 @@ if (args is [KeyHistoryCommand.Name, ..])
     return await new KeyHistoryCommand(Environment.GetEnvironmentVariable, Console.Out, Console.Error).RunAsync(args);
 }
 
+if (args is [ValueCommands.Put or ValueCommands.Get, ..])
+{
+    return await new ValueCommands(Environment.GetEnvironmentVariable, Console.Out, Console.Error).RunAsync(args);
+}
+
 if (SnapshotArguments.Normalize(args) is { } rest)
 {
     return await SnapshotCommands.RunAsync(rest, Environment.GetEnvironmentVariable, Console.Out, Console.Error);

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using Grpc.AspNetCore.Server;
+using Grpc.AspNetCore.Server.Model;
 using Grpc.Reflection;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
+using Microsoft.Extensions.DependencyInjection.Extensions;
 using Raft.Protocol.Etcd;
 using Raft.Server.Accounting;
 using Raft.Server.Admission;
@@ -17,6 +19,7 @@ using Raft.Server.Lifecycle;
 using Raft.Server.Metrics;
 using Raft.Server.Options;
 using Raft.Server.Restoring;
+using Raft.Server.Rpc;
 using Raft.Server.Services;
 using Raft.Server.Snapshots;
 using Raft.Server.Tls;
@@ -152,6 +155,8 @@ internal static class ServerApplication
             .AddServiceOptions<ReflectionServiceImpl>(LimitLibraryRequests)
             .AddServiceOptions<ReflectionV1ServiceImpl>(LimitLibraryRequests);
         services.AddReflection();
+        services.RemoveAll(typeof(IServiceMethodProvider<>));
+        services.AddSingleton(typeof(IServiceMethodProvider<>), typeof(UntypedMethodProvider<>));
     }
 
     /// <summary>

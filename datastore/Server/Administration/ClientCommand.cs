@@ -2,6 +2,7 @@
 
 using System.CommandLine;
 using System.CommandLine.Help;
+using System.CommandLine.Parsing;
 using System.Security.Cryptography;
 using Grpc.Core;
 using Raft.Server.Options;
@@ -11,8 +12,9 @@ namespace Raft.Server.Administration;
 /// <summary>Runs a command that connects to a cluster, and turns its failures into messages and exit codes.</summary>
 internal static class ClientCommand
 {
-    /// <param name="key">The argument for which the parser would take a misspelled flag.</param>
-    public static async Task<int> RunAsync(Command command, Argument<string?> key, string[] arguments, TextWriter output, TextWriter error)
+    /// <param name="texts">The arguments for which the parser would take a misspelled flag.</param>
+    public static async Task<int> RunAsync(
+        Command command, string[] arguments, TextWriter output, TextWriter error, params Argument[] texts)
     {
         ClusterConnection.Flags.ToList().ForEach(command.Add);
         try
@@ -20,7 +22,9 @@ internal static class ClientCommand
             var root = new Command("raft-server") { new HelpOption(), command };
             var parsed = root.Parse(arguments, new() { ResponseFileTokenReplacer = null });
             var unknown = parsed.Errors.Count == 0 && parsed.CommandResult.Command.Arguments.Count > 0 && !arguments.Contains("--")
-                && parsed.GetResult(key)?.Tokens is [{ Value: ['-', _, ..] flag }] ? $"unknown flag {flag}" : null;
+                && texts.SelectMany(text => parsed.GetResult(text)?.Tokens ?? []).FirstOrDefault(IsFlag) is { } flag
+                    ? $"unknown flag {flag.Value}; write -- before an argument that starts with a dash"
+                    : null;
             return (unknown ?? parsed.Errors.Select(static problem => problem.Message).FirstOrDefault()) is { } mistake
                 ? throw new SettingException(mistake)
                 : await parsed.InvokeAsync(new() { EnableDefaultExceptionHandler = false, Output = output, Error = error });
@@ -45,4 +49,6 @@ internal static class ClientCommand
         { StatusCode: StatusCode.Unimplemented } => "the member is etcd, or older than release 0.3.0",
         _ => problem.Status.Detail,
     };
+
+    private static bool IsFlag(Token token) => token.Value is ['-', _, ..];
 }

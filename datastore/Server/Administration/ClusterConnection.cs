@@ -75,6 +75,13 @@ internal sealed class ClusterConnection : IDisposable
         }
     }
 
+    /// <summary>Sends a request that is not safe to repeat. A read finds an available member first.</summary>
+    public async Task<T> CallOnceAsync<T>(Func<ChannelBase, AsyncUnaryCall<T>> call)
+    {
+        await CallAsync(channel => new Cluster.ClusterClient(channel).MemberListAsync(new() { Linearizable = true }, Options));
+        return await call(_channels[_available!]);
+    }
+
     public void Dispose()
     {
         _channels.Values.ToList().ForEach(static channel => channel.Dispose());

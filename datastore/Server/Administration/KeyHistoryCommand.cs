@@ -33,7 +33,7 @@ internal sealed class KeyHistoryCommand(Func<string, string?> environment, TextW
     {
         var command = new Command(Name, "Print when keys have changed, newest first.") { _key, _prefix, _since, _limit, _values, _format };
         command.SetAction(SearchAsync);
-        return ClientCommand.RunAsync(command, _key, arguments, output, error);
+        return ClientCommand.RunAsync(command, arguments, output, error, _key);
     }
 
     private async Task<int> SearchAsync(ParseResult parsed, CancellationToken stop)

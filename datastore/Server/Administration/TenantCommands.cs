@@ -42,7 +42,7 @@ internal sealed class TenantCommands(Func<string, string?> environment, TextWrit
             Running(
                 new("quota", "List the quotas, or replace the quota of a prefix.") { _prefix, _bytes, _keys, _rate, _remove }, QuotaAsync),
         };
-        return await ClientCommand.RunAsync(command, _prefix, arguments, output, error);
+        return await ClientCommand.RunAsync(command, arguments, output, error, _prefix);
     }
 
     private static long? ReadSize(ParseResult parsed, Option<string> flag) => parsed.GetValue(flag) is { } text

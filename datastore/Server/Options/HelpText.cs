@@ -13,6 +13,8 @@ internal static class HelpText
 
         Usage:
           Raft.Server [flags]
+          Raft.Server put KEY VALUE
+          Raft.Server get KEY
           Raft.Server snapshot --help
           Raft.Server tenants --help
           Raft.Server history --help

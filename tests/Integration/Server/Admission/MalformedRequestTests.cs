@@ -58,9 +58,10 @@ public sealed class MalformedRequestTests(EmptyCluster empty)
         byte[] unknownField = [0x78, 1];
         var body = Frame(0, 2048, [.. Enumerable.Repeat(unknownField, 1024).SelectMany(bytes => bytes)]);
         var methods = server.Application.Services.GetRequiredService<EndpointDataSource>().Endpoints
-            .Select(endpoint => endpoint.Metadata.GetMetadata<GrpcMethodMetadata>()?.Method)
-            .OfType<IMethod>()
-            .Where(method => method.GetType().GenericTypeArguments[0].Assembly != typeof(KV).Assembly)
+            .Select(endpoint => endpoint.Metadata.GetMetadata<GrpcMethodMetadata>())
+            .OfType<GrpcMethodMetadata>()
+            .Where(call => !call.ServiceType.BaseType!.Assembly.FullName!.StartsWith("Raft.", StringComparison.Ordinal))
+            .Select(call => call.Method)
             .ToList();
 
         Assert.NotEmpty(methods);
