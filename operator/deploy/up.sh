@@ -106,6 +106,20 @@ write_value() {
   [ -n "$written" ]
 }
 
+# Recommends only programs that this machine has.
+print_client_commands() {
+  if [ -n "$has_plugin" ]; then
+    printf '  kubectl raft %s\n' "put $sample greeting hello" "get $sample greeting" "status $sample"
+    return
+  fi
+  echo "  kubectl port-forward service/$sample-client $local_port:2379 &"
+  if command -v etcdctl > /dev/null; then
+    printf '  etcdctl %s\n' 'put greeting hello' 'get greeting'
+  else
+    printf '\nAny etcd client can then connect to https://localhost:%s, with the certificates in %s.\n' "$local_port" "${access#"$PWD"/}"
+  fi
+}
+
 RAFT_CLUSTER=$("$cluster" which)
 export RAFT_CLUSTER
 "$cluster" check
@@ -132,9 +146,11 @@ apply_sample "$datastore"
 await_available "${datastore##*:}"
 require_same_target
 save_access
+has_plugin=
 if [[ $(dotnet --version 2> /dev/null) == 10.* ]]; then
   with_progress 'building kubectl raft' install_plugin
   echo "export PATH='$access/bin':\$PATH" >> "$access/env"
+  has_plugin=1
 else
   progress 'the .NET 10 SDK is not installed, so kubectl raft is not built'
 fi
@@ -151,17 +167,10 @@ cat <<READY
 The datastore is available. To use it:
 
   . ${access#"$PWD"/}/env
-  kubectl raft put $sample greeting hello
-  kubectl raft status $sample
-
-Or with etcdctl (Debian: etcd-client, Homebrew: etcd):
-
-  kubectl port-forward service/$sample-client $local_port:2379 &
-  etcdctl put greeting hello
-  etcdctl get greeting
+$(print_client_commands)
 
   kubectl get raftclusters                        show its status
-  kubectl scale raftcluster $sample --replicas=5     add members, one at a time
+  kubectl scale raftcluster $sample --replicas=5    add members, one at a time
   make down                                       stop it; \`make up\` continues with its data
   make down WIPE=1                                delete it
 

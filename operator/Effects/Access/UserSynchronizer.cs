@@ -93,7 +93,7 @@ internal sealed class UserSynchronizer(
             }
             catch (RpcException error) when (!stop.IsCancellationRequested)
             {
-                throw new StepRejectedException($"{step} failed: {error.Status.Detail}");
+                throw new StepRejectedException($"{step} failed: {CallFailure.Describe(error)}");
             }
 
             executed(step);

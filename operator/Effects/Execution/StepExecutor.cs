@@ -47,7 +47,7 @@ internal sealed class StepExecutor(
         catch (RpcException error) when (!cancellationToken.IsCancellationRequested)
         {
             // The member may have executed the request anyway. The next observation shows whether it did.
-            return $"{error.StatusCode}: {error.Status.Detail}".TrimEnd(':', ' ');
+            return CallFailure.Describe(error);
         }
         catch (HttpOperationException error)
         {

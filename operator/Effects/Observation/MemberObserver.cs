@@ -130,7 +130,7 @@ internal sealed class MemberObserver(MemberClients clients, LeaderWatches leader
         }
         catch (Exception error) when (IsUnreachable(error))
         {
-            return new MemberList.Unknown($"{pod.Name}: {Describe(error)}");
+            return new MemberList.Unknown($"{pod.Name}: {CallFailure.Describe(error)}");
         }
     }
 
@@ -147,7 +147,7 @@ internal sealed class MemberObserver(MemberClients clients, LeaderWatches leader
         }
         catch (Exception error) when (IsUnreachable(error))
         {
-            return new MemberProbe.Unreachable(Describe(error));
+            return new MemberProbe.Unreachable(CallFailure.Describe(error));
         }
     }
 
@@ -157,7 +157,4 @@ internal sealed class MemberObserver(MemberClients clients, LeaderWatches leader
     // Invalid credentials or an untrusted server mark only this member as unreachable; they do not fail the whole observation.
     private static bool IsUnreachable(Exception error) =>
         error is RpcException or HttpRequestException or IOException or CryptographicException or ObjectDisposedException;
-
-    private static string Describe(Exception error) =>
-        error is RpcException { StatusCode: var code, Status.Detail: var detail } ? $"{code}: {detail}".TrimEnd(':', ' ') : error.Message;
 }

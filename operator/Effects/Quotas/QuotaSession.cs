@@ -33,7 +33,7 @@ internal sealed class QuotaSession(MemberClient member, CancellationToken stop)
         {
             throw new StepRejectedException(error.StatusCode == StatusCode.Unimplemented
                 ? "quotas need members of release 0.3.0 or later"
-                : $"a request for quotas failed: {error.Status.Detail}");
+                : $"a request for quotas failed: {CallFailure.Describe(error)}");
         }
     }
 

@@ -7,6 +7,7 @@ using KubeOps.Abstractions.Events;
 using KubeOps.Abstractions.Rbac;
 using KubeOps.KubernetesClient;
 using Raft.Operator.Api;
+using Raft.Operator.Effects;
 using Raft.Operator.Effects.Access;
 using Raft.Operator.Extensions.Caching;
 using Raft.Operator.Extensions.Events;
@@ -63,7 +64,7 @@ internal sealed class AccessReconciler(
         }
         catch (Exception error) when (!stop.IsCancellationRequested)
         {
-            return error is RpcException rejection ? $"a request for users or roles failed: {rejection.Status.Detail}" : error.Message;
+            return error is RpcException ? $"a request for users or roles failed: {CallFailure.Describe(error)}" : error.Message;
         }
     }
 

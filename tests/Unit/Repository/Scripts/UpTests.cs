@@ -34,6 +34,21 @@ public sealed class UpTests : IDisposable
             _machine.Calls.Single(call => call.Contains("helm upgrade")));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Recommends_only_programs_that_the_machine_has(bool hasEtcdctl)
+    {
+        if (hasEtcdctl)
+            _machine.Install("etcdctl", "");
+
+        var (exitCode, output) = await _machine.UpAsync();
+
+        Assert.True(exitCode == 0, output);
+        Assert.DoesNotContain("\n  kubectl raft", output);
+        Assert.Equal(hasEtcdctl, output.Contains("etcdctl"));
+    }
+
     [Fact]
     public async Task Succeeds_without_curl()
     {
