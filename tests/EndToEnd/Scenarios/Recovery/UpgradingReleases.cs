@@ -20,6 +20,7 @@ public sealed class UpgradingReleases(SampleCluster shared) : RecoveryScenario(s
     private const string Second = "d45b4d55";
     private const string Third = "4570d8fd";
     private const string Fourth = "2a9dbd1a";
+    private const string Fifth = "1e895333";
 
     private string Current => Environment.FirstTag;
 
@@ -83,6 +84,7 @@ public sealed class UpgradingReleases(SampleCluster shared) : RecoveryScenario(s
     [Theory]
     [InlineData(Third, 3)]
     [InlineData(Fourth, 5)]
+    [InlineData(Fifth, 6)]
     public async Task Upgrades_a_release_and_rolls_back_to_it(string release, int version)
     {
         await Environment.Operator.InstallReleasedAsync(release, isFirstRelease: false);

@@ -35,6 +35,8 @@ internal static class FixtureWriter
 
         await File.WriteAllLinesAsync(Path.Combine(folder, "sessions"), new[] { first, second }.Select(s => $"{s.Session} {s.Revision}"));
         await File.WriteAllLinesAsync(Path.Combine(folder, "expected"), await SampleData.DescribeAsync(channel));
+        if (release.HasRevisionTimes)
+            await File.WriteAllTextAsync(Path.Combine(folder, "history"), await SampleData.DescribeHistoryAsync(channel));
         await member.Process!.KillAsync();
         Copy(member.DataDirectory, Path.Combine(folder, "killed"));
         cluster.Restart(member);

@@ -22,6 +22,7 @@ public sealed class MixedVersionTests
     [InlineData(Release.Second)]
     [InlineData(Release.Third)]
     [InlineData(Release.Fourth)]
+    [InlineData(Release.Fifth)]
     public async Task Each_release_has_a_fixture(string commit)
     {
         var release = new Release(commit);
@@ -79,6 +80,16 @@ public sealed class MixedVersionTests
         await ReplaceAsync(cluster, last, old);
         Assert.Equal(exitCode, await last.Process.WaitForExitAsync());
         Assert.Matches("Start the version that wrote|A newer version of this software wrote", last.Process.Output);
+    }
+
+    [Fact]
+    public async Task Upgrades_the_fifth_release_and_rolls_back_to_it()
+    {
+        var old = new Release(Release.Fifth).Server.With("--log-retention=0");
+        await using var cluster = await LocalCluster.StartAsync(old.With(FrequentSnapshots), size: 3);
+        await cluster.WaitForLatestVersionAsync();
+
+        await RollAsync(cluster, WithoutSpareLog.With("--hold-cluster-version"), old, WithoutSpareLog);
     }
 
     [Fact]

@@ -14,8 +14,11 @@ internal sealed record Release(string Commit)
     public const string Second = "d45b4d55";
     public const string Third = "4570d8fd";
     public const string Fourth = "2a9dbd1a";
+    public const string Fifth = "1e895333";
 
     public ServerProgram Server => ServerProgram.Raft with { Path = FindProgram("Server") };
+
+    public bool HasRevisionTimes => Commit is not (First or Second or Third or Fourth);
 
     public string Fixture => Repository.Find($"tests/Integration/Agent/Releases/{Commit}.tar.gz");
 

@@ -30,12 +30,19 @@ public sealed class ReleasedDataTests : IAsyncDisposable
     [InlineData(Release.Third, "killed")]
     [InlineData(Release.Fourth, "stopped")]
     [InlineData(Release.Fourth, "killed")]
+    [InlineData(Release.Fifth, "stopped")]
+    [InlineData(Release.Fifth, "killed")]
     public async Task Opens_a_data_directory(string release, string directory)
     {
         UseDirectory(release, directory);
 
         await AssertSessionsAsync();
         await AssertDataAsync();
+        if (new Release(release).HasRevisionTimes)
+        {
+            var history = await SampleData.DescribeHistoryAsync(_cluster.GetChannel(Member));
+            Assert.Equal(await File.ReadAllTextAsync(PathOf("history")), history);
+        }
     }
 
     [Fact]
@@ -56,6 +63,7 @@ public sealed class ReleasedDataTests : IAsyncDisposable
     [InlineData(Release.Second)]
     [InlineData(Release.Third)]
     [InlineData(Release.Fourth)]
+    [InlineData(Release.Fifth)]
     public async Task Restores_a_snapshot(string release)
     {
         new Release(release).ExtractFixture(_cluster.Folder);
@@ -76,6 +84,8 @@ public sealed class ReleasedDataTests : IAsyncDisposable
     [InlineData(Release.Third, "encrypted")]
     [InlineData(Release.Fourth, "plain")]
     [InlineData(Release.Fourth, "encrypted")]
+    [InlineData(Release.Fifth, "plain")]
+    [InlineData(Release.Fifth, "encrypted")]
     public async Task Verifies_and_restores_a_backup_with_its_archived_log(string release, string name)
     {
         new Release(release).ExtractFixture(_cluster.Folder);

@@ -82,6 +82,14 @@ internal static class SampleData
         return lines;
     }
 
+    /// <summary>Lists each change with its time.</summary>
+    public static async Task<string> DescribeHistoryAsync(GrpcChannel channel)
+    {
+        var request = new ListChangesRequest { Key = All, RangeEnd = All, Limit = 1000, Values = true };
+        var response = await new Revisions.RevisionsClient(channel).ListChangesAsync(request, await LogInAsync(channel));
+        return string.Join('\n', response.Changes);
+    }
+
     /// <summary>The agent has no password, so it can read only while authentication is disabled.</summary>
     public static async Task DisableAuthenticationAsync(GrpcChannel channel) =>
         await new Auth.AuthClient(channel).AuthDisableAsync(new(), await LogInAsync(channel));
