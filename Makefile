@@ -8,7 +8,7 @@ export DOTNET_CLI_TELEMETRY_OPTOUT := 1
 export DOTNET_NOLOGO := 1
 
 .DEFAULT_GOAL := help
-.PHONY: help build up down run test test-all test-extended quick scenarios-update docs-update e2e upgrade-test test-arm64 recovery-scenarios scale scale-faults sim check lab exercise robustness differential bench bench-backup images charts package test-packages crds lint
+.PHONY: help build up down run test test-servers test-all test-extended quick scenarios-update docs-update e2e upgrade-test test-arm64 recovery-scenarios scale scale-faults sim check lab exercise robustness differential bench bench-backup images charts package test-packages crds lint
 
 help: ## show this list
 	@awk 'BEGIN { FS = ":.*## " } /^[a-z0-9-]+:.*## / { printf "  make %-18s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -25,11 +25,14 @@ down: ## stop the cluster started by `make up` (WIPE=1 also deletes its data)
 run: ## run three members as local processes until Ctrl-C (TLS=1: with certificates)
 	@datastore/run-local.sh
 
-test: ## run the tests that need only the .NET SDK (PROJECT=Consensus: all tests of one part; NATIVE=1: with the image's server binary)
-	@tests/run.sh $(PROJECT)
+test: ## run the short tests, which need only the .NET SDK (PROJECT=Consensus: all tests of one part; NATIVE=1: with the image's server binary)
+	@tests/run.sh $(if $(PROJECT)$(NEEDS)$(FULL),$(PROJECT),--quick)
+
+test-servers: ## also run the tests that start servers, with the image's server binary, and more random cases (needs gcc)
+	@NEEDS=sdk NATIVE=$(or $(NATIVE),1) tests/run.sh $(PROJECT)
 
 test-all: ## also run the tests that need other programs, and install these (NEEDS=programs, extras or releases: only that group)
-	@NEEDS='$(or $(NEEDS),sdk programs extras releases)' tests/run.sh $(PROJECT)
+	@NEEDS='$(or $(NEEDS),sdk programs extras releases)' NATIVE=$(or $(NATIVE),1) tests/run.sh $(PROJECT)
 
 test-extended: ## run what .ci/run omits: full sizes, browsers, further object stores, Docker, arm64 and all scenarios (about four hours)
 	@FULL=1 tests/run.sh Unit/Datastore Unit/Operator Simulation Differential
@@ -45,8 +48,7 @@ test-extended: ## run what .ci/run omits: full sizes, browsers, further object s
 	@$(MAKE) test-packages
 	@$(MAKE) recovery-scenarios
 
-quick: ## run the tests that need no server or other process, in about a minute
-	@tests/run.sh --quick
+quick: test ## the same as `make test`
 
 scenarios-update: ## rewrite the expected output in tests/Scenarios after changing the consensus core
 	@UPDATE_SCENARIOS=1 tests/run.sh Consensus -- -class Raft.Consensus.Tests.ScenarioTests
@@ -58,14 +60,14 @@ e2e: ## run the end-to-end tests on Kubernetes (QUICK=1 runs the core scenarios;
 	@STORE=$(STORE) tests/EndToEnd/run.sh $(FILTER)
 
 upgrade-test: ## build the releases from the git history, and upgrade from them, with processes and on Kubernetes
-	@NEEDS=releases tests/run.sh Agent
+	@NEEDS=releases NATIVE=1 tests/run.sh Agent
 	@RELEASES=1 tests/EndToEnd/run.sh $(FILTER)
 
 test-arm64: ## compile the programs for arm64 and run them in an emulator (QUICK=1: only the server)
 	@tests/EndToEnd/arm64.sh
 
 recovery-scenarios: ## run all backup and recovery scenarios at full size, with processes and on Kubernetes (more than an hour)
-	@LONG=1 tests/run.sh --scenarios
+	@LONG=1 NATIVE=1 tests/run.sh --scenarios
 	@LONG=1 tests/EndToEnd/run.sh Scenarios.Recovery
 
 scale: ## run one operator with 1,000 simulated clusters on a real API server, and print its API and memory usage (CLUSTERS=200)
@@ -77,17 +79,17 @@ scale-faults: ## run the same clusters with delayed and expired watches, API ser
 	@FAULT_CLUSTERS=$(or $(CLUSTERS),1000) tests/run.sh Integration/Operator -- -class Raft.Operator.Host.Tests.Scale.FaultTests
 
 sim: ## run the simulator (SEED=42 replays a run, SEEDS=1000 FROM=5000 runs many, SICK=1 keeps faults, MUTATIONS=1 breaks each rule, MUTATION=quorum breaks one)
-	@tests/Simulation/run.sh $(if $(SEED),--seed $(SEED)) $(if $(SEEDS),--seeds $(SEEDS)) $(if $(FROM),--from $(FROM)) \
+	@datastore/Simulation/Simulator/run.sh $(if $(SEED),--seed $(SEED)) $(if $(SEEDS),--seeds $(SEEDS)) $(if $(FROM),--from $(FROM)) \
 		$(if $(SICK),--sick) $(if $(MUTATIONS),--mutations) $(if $(MUTATION),--mutation '$(MUTATION)')
 
 check: ## try every order of events on the consensus core, within bounds (SITUATION=election, DEPTH=12; MUTATION=half-quorum or all breaks rules)
-	@tests/Simulation/run.sh --check '$(SITUATION)' '$(DEPTH)' '$(MUTATION)'
+	@datastore/Simulation/Simulator/run.sh --check '$(SITUATION)' '$(DEPTH)' '$(MUTATION)'
 
 lab: ## build the lab, a web page that runs the consensus core, and open it (SEEDS="3 42" or none selects simulator timelines)
-	@SEEDS="$(SEEDS)" docs/lab/Web/build.sh --open
+	@SEEDS="$(SEEDS)" datastore/Simulation/Lab/build.sh --open
 
 exercise: ## write Raft's rules yourself, in MyRules.cs, and let the simulator grade them (STAGE=elections, HINT=1)
-	@tests/Simulation/Exercise/run.sh '$(STAGE)' $(if $(HINT),--hint)
+	@datastore/Simulation/Simulator/Exercise/run.sh '$(STAGE)' $(if $(HINT),--hint)
 
 robustness: ## inject faults into a cluster of real processes (MINUTES=60, SEED=7 repeats the faults; SKIP_SYNCS=log or store must fail)
 	@tests/Integration/Robustness/run.sh --minutes $(or $(MINUTES),5) $(if $(SEED),--seed $(SEED)) \

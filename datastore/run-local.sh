@@ -10,6 +10,10 @@
 set -euo pipefail
 
 repository=$(CDPATH='' cd "$(dirname "$0")/.." && pwd)
+# shellcheck source=operator/deploy/progress.sh
+source "$repository/operator/deploy/progress.sh"
+# shellcheck source=operator/deploy/sdk.sh
+source "$repository/operator/deploy/sdk.sh"
 data=${DATA:-$repository/.run/local${TLS:+-tls}}
 certificates=$data/certificates
 server=$repository/datastore/Server/bin/Release/net10.0/Raft.Server
@@ -61,9 +65,36 @@ stop_members() {
   echo "Stopped. The data remains in $data; FRESH=1 deletes it at the next start."
 }
 
+# Another program on these ports would answer the readiness checks, and receive the user's requests.
+require_free_ports() {
+  local name offset port
+  for name in "${names[@]}"; do
+    for offset in 0 1 2; do
+      port=$(($(client_port "$name") + offset))
+      (: < "/dev/tcp/127.0.0.1/$port") 2> /dev/null || continue
+      echo "Port $port is in use. Stop the program that listens there, such as etcd or another \`make run\`." >&2
+      exit 1
+    done
+  done
+}
+
+is_ready() (
+  exec 3<> "/dev/tcp/127.0.0.1/$(($(client_port "$1") + 2))" &&
+    printf 'GET /readyz HTTP/1.1\r\nHost: 127.0.0.1\r\nConnection: close\r\n\r\n' >&3 &&
+    read -r -t 5 _ status _ <&3 && [ "$status" = 200 ]
+)
+
+# The server's own commands, preset with the addresses of these members.
+write_client() {
+  mkdir -p "$repository/.run"
+  printf '#!/usr/bin/env bash\nDOTNET_ROOT=%q ETCDCTL_ENDPOINTS=%q ETCDCTL_CACERT=%q exec %q "$@"\n' \
+    "$DOTNET_ROOT" "$(client_urls)" "${TLS:+$certificates/ca.crt}" "$server" > "$repository/.run/raft-server"
+  chmod +x "$repository/.run/raft-server"
+}
+
 await_ready() {
   local name=$1 deadline=$((SECONDS + 60))
-  until curl -fsS -o /dev/null "$(metrics_url "$name")/readyz" 2> /dev/null; do
+  until is_ready "$name" 2> /dev/null; do
     if ((SECONDS > deadline)) || ! kill -0 "${pids[@]}" 2> /dev/null; then
       echo "Member $name did not become ready. The last lines of $data/$name.log:" >&2
       tail -n 20 "$data/$name.log" >&2
@@ -73,11 +104,14 @@ await_ready() {
   done
 }
 
-echo "Building the server ..."
-dotnet build "$repository/datastore/Server/Raft.Server.csproj" -c Release --nologo -v quiet
+need_sdk
+require_free_ports
+DOTNET_TieredPGO=0 RunAnalyzers=${RunAnalyzers:-false} with_progress 'compiling the server' \
+  dotnet build "$repository/datastore/Server/Raft.Server.csproj" -c Release --nologo -v quiet
 if [ -n "${FRESH:-}" ]; then rm -rf "$data"; fi
 mkdir -p "$data"
 if [ -n "${TLS:-}" ]; then create_certificates; fi
+write_client
 
 pids=()
 trap stop_members EXIT
@@ -90,9 +124,12 @@ cat <<READY
 
 Three members are ready. In another terminal:
 
+  .run/raft-server put greeting hello
+  .run/raft-server get greeting
+
+Or, if you have etcdctl:
+
   export ETCDCTL_API=3 ETCDCTL_ENDPOINTS=$(client_urls)${TLS:+ ETCDCTL_CACERT=$certificates/ca.crt}
-  etcdctl put greeting hello
-  etcdctl get greeting
   etcdctl endpoint status -w table
 
 Health: $(metrics_url a)/readyz   Metrics: $(metrics_url a)/metrics   Logs: $data/*.log

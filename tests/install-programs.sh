@@ -29,7 +29,7 @@ for group in "$@"; do
     Differential:programs) operator/deploy/etcd.sh ;;
     Agent:extras) tests/Shared/ObjectStores/install.sh ;;
     Agent:releases) tests/build-releases.sh programs ;;
-    Lab:extras) docs/lab/Web/build.sh ;;
+    Lab:extras) datastore/Simulation/Lab/build.sh ;;
     Operator:programs)
       operator/deploy/etcd.sh
       operator/deploy/cluster/plain/install-kubernetes.sh --binaries

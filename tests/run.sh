@@ -6,7 +6,8 @@
 #   tests/run.sh                               runs the tests that need only the .NET SDK
 #   tests/run.sh NAME ... [-- OPTION ...]      runs all tests of these projects or their folders, such as Server or Consensus, with runner
 #                                              options such as -method '*Vote*'
-#   tests/run.sh --quick                       runs the tests that start no process, with a tenth of the random cases
+#   tests/run.sh --quick                       runs the smoke tests, and the tests that start no process with a tenth of their random cases;
+#                                              compiles only tests/Quick.slnf, without analyzers unless RunAnalyzers=true
 #   tests/run.sh --scenarios                   runs the tests with the Scenario trait; LONG=1 selects their full size
 # NEEDS selects tests by their trait Needs, and installs what they need. It lists one or more of:
 #   sdk        no trait
@@ -14,14 +15,16 @@
 #   extras     a browser, Go, Node.js, Patroni, further object stores
 #   releases   the released versions, built from the git history
 # FULL=1 runs the slowest random tests at five times their default size.
-# NATIVE=1 compiles the server ahead of time, as for the image, and tests that binary. This adds two minutes to the build, but the members
-# start faster.
+# NATIVE=1 compiles the server ahead of time, as for the image, and tests that binary. This needs gcc and adds two minutes to the build,
+# but each member starts with a fraction of the CPU time. It is the default for a run of all projects; NATIVE=0 turns it off.
 set -euo pipefail
 
 repository=$(CDPATH='' cd "$(dirname "$0")/.." && pwd)
 cd "$repository"
 # shellcheck source=operator/deploy/prerequisites.sh
 source operator/deploy/prerequisites.sh
+# shellcheck source=operator/deploy/sdk.sh
+source operator/deploy/sdk.sh
 configuration=${CONFIGURATION:-Release}
 logs=$repository/artifacts/tests
 
@@ -29,7 +32,7 @@ quick_projects=(tests/Simulation tests/Unit/* tests/Integration/Fuzzing)
 all_projects=(tests/Unit/* tests/Simulation tests/Integration/*)
 
 # A few tests in the quick projects start processes, and have the trait Starts=processes. A few tests in the following projects start none,
-# and have the trait Starts=nothing.
+# and have the trait Starts=nothing. The smoke tests have Starts=few.
 mixed_projects=(tests/Integration/Agent tests/Integration/Robustness)
 
 is_project() { compgen -G "$1/*.csproj" > /dev/null; }
@@ -66,18 +69,25 @@ is_selected() { [[ " $needs " == *" $1 "* ]]; }
 build() {
   local target=Raft.sln
   [ ${#folders[@]} -ne 1 ] || target=$(project_of "${folders[0]}")
+  [ -z "$quick" ] || target=tests/Quick.slnf
   with_progress "compiling $target" dotnet build "$target" -c "$configuration" --nologo -v quiet
 }
 
 publish_server() {
-  local published=$repository/artifacts/publish/for-tests purpose=ForTests
-  if [ -n "${NATIVE:-}" ]; then
-    published=$repository/artifacts/publish/raft-datastore purpose=ForImage
-    need_linker
-  fi
-  with_progress 'compiling the server' \
-    dotnet publish datastore/Server -c "$configuration" -p:$purpose=true --output "$published" --nologo -v quiet
+  local published=$repository/artifacts/publish/raft-datastore
+  [ "${NATIVE:-0}" != 0 ] && [ -z "${RAFT_SERVER:-}" ] || return 0
+  need_linker
+  with_progress 'compiling the native server' \
+    dotnet publish datastore/Server -c "$configuration" -p:ForImage=true --output "$published" --nologo -v quiet
   export RAFT_SERVER=$published/Raft.Server
+}
+
+# A project prints its result only when it ends. The sleep must not keep the script's output open.
+report_until_exit() {
+  progress 'running the tests'
+  while sleep 20 > /dev/null 2>&1 && kill -0 $$ 2> /dev/null; do progress 'running the tests ...'; done &
+  reporter=$!
+  trap 'kill "$reporter" 2> /dev/null || true' EXIT
 }
 
 # Runs tests that are already built, and prints their result. A run that exits without a summary, for example after a crash, counts as
@@ -101,7 +111,7 @@ run_folder() {
   fi
   # shellcheck disable=SC2086
   printf '%-26s%5d passed %3d failed %3d skipped  %s\n' "$name" $summary
-  grep -A 1 -F '[SKIP]' "$log" || true
+  [ -n "${QUICK:-}" ] || grep -A 1 -F '[SKIP]' "$log" || true
   failures_in "$log"
 }
 
@@ -116,8 +126,8 @@ failures_in() {
   grep -m 1 -F '#recording=' "$1" || true # The lab link of the first failed consensus test, which follows its stack trace.
 }
 
-# Suites with servers mostly wait, so the suites that compute run at the same time, with a low priority. So do the operator's tests, which
-# wait for an API server. Faults and measurements get the machine to themselves.
+# Suites without timeouts run at the same time as those with servers, at a low priority. So do the operator's tests, which wait for an API
+# server. Faults and measurements get the machine to themselves.
 run_lanes() {
   local folder main=() side=() alone=()
   for folder in "${folders[@]}"; do
@@ -160,6 +170,7 @@ while [ $# -gt 0 ] && [ "$1" != -- ]; do
 done
 [ $# -eq 0 ] || shift
 
+[ ${#folders[@]} -gt 0 ] || [ -n "$quick" ] || NATIVE=${NATIVE:-1}
 if [ ${#folders[@]} -gt 0 ]; then needs=${NEEDS:-sdk programs extras releases}; else needs=${NEEDS:-sdk} folders=("${all_projects[@]}"); fi
 for need in $needs; do
   [[ $need =~ ^(sdk|programs|extras|releases)$ ]] ||
@@ -169,18 +180,28 @@ for need in programs extras releases; do
   if ! is_selected $need; then set -- "$@" -trait- "Needs=$need"; elif ! is_selected sdk; then set -- "$@" -trait "Needs=$need"; fi
 done
 
+need_sdk
 mkdir -p "$logs"
 # Most processes run for only a few seconds, so dynamic PGO would use a third of the CPU time.
 export DOTNET_TieredPGO=0
 omitted=
 if [ -n "$quick" ]; then
   folders=("${quick_projects[@]}" "${mixed_projects[@]}")
+  export QUICK=1 RunAnalyzers=${RunAnalyzers:-false}
   build
-  export QUICK=1
+  publish_server
+  report_until_exit
   {
-    printf '%s -trait Starts=nothing\n' "${mixed_projects[@]}"
+    printf '%s -trait Starts=nothing -trait Starts=few\n' "${mixed_projects[@]}"
     printf '%s -trait- Starts=processes\n' "${quick_projects[@]}"
   } | xargs -P 2 -I '{}' bash -c 'tests/run.sh --run {} "$@"' bash "$@"
+  cat <<'OMITTED'
+Not run:
+  make test-servers   adds the other tests with servers or scripts, the skipped tests, and more random cases
+  make test-all       also adds the tests with etcd, its clients, kube-apiserver and other programs
+  make lint           the analyzers and other static checks
+  make e2e            the tests on Kubernetes
+OMITTED
 else
   candidates=("${folders[@]}") folders=() groups=()
   for folder in "${candidates[@]}"; do
@@ -196,7 +217,8 @@ else
   [ "$needs" = sdk ] || tests/install-programs.sh "${groups[@]}"
   [[ ${groups[*]} != *Operator:programs* ]] || { use_cached_tool kubectl; use_cached_tool helm; }
   build
-  [[ ${folders[*]} != *Integration/* || -n ${RAFT_SERVER:-} ]] || publish_server
+  [[ ${folders[*]} != *Integration/* ]] || publish_server
+  report_until_exit
   run_lanes "$@"
 fi
 [ -z "$omitted" ] || echo "Not run, because they need other programs, which \`make test-all\` installs:$omitted"

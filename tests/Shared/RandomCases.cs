@@ -8,7 +8,7 @@ namespace Raft.Tests;
 /// <summary>Scales and seeds the random test cases. All test projects include this file.</summary>
 internal static class RandomCases
 {
-    /// <summary>Whether the tests were started by <c>make quick</c>, which must finish within a minute.</summary>
+    /// <summary>Whether the tests were started by <c>make test</c>, for which people wait.</summary>
     public static bool IsQuickRun { get; } = Environment.GetEnvironmentVariable("QUICK") is { Length: > 0 };
 
     /// <summary>Whether the slowest tests run at their full size, as in <c>make test-extended</c>.</summary>

@@ -2,7 +2,7 @@
 
 using System.Text.Json;
 using Raft.Consensus;
-using Raft.Simulation.Tests.Timeline;
+using Raft.Simulation.Timeline;
 
 namespace Raft.Simulation.Tests;
 

@@ -15,6 +15,9 @@ public static class FreePort
     private const int Blocks = 200;
     private const int BlockSize = 100;
 
+    /// <summary>The block with ports of <c>make run</c>.</summary>
+    private const int LocalRunBlock = 22_300;
+
     /// <summary>A process owns a block of TCP ports while it has bound the UDP port at its start.</summary>
     private static readonly List<Socket> Claims = [];
 
@@ -38,7 +41,7 @@ public static class FreePort
 
     private static int ClaimBlock()
     {
-        foreach (var start in Enumerable.Range(0, Blocks).Shuffle().Select(block => First + (block * BlockSize)))
+        foreach (var start in Enumerable.Range(0, Blocks).Shuffle().Select(block => First + (block * BlockSize)).Except([LocalRunBlock]))
         {
             if (TryBind(SocketType.Dgram, start) is not { } claim)
                 continue;

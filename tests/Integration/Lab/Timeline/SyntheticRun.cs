@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using Raft.Consensus;
-using Raft.Simulation.Tests.Timeline;
+using Raft.Simulation.Timeline;
 
 namespace Raft.Timeline.Tests;
 

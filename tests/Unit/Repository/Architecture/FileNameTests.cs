@@ -10,7 +10,7 @@ public sealed partial class FileNameTests
     [Fact]
     public void Source_files_do_not_have_vague_names()
     {
-        var vague = new[] { "datastore", "docs/lab", "operator", "tests" }
+        var vague = new[] { "datastore", "operator", "tests" }
             .SelectMany(SourceTree.Sources)
             .Select(SourceTree.PathOf)
             .Where(path => Vague().IsMatch(path));

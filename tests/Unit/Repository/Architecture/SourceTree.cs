@@ -13,14 +13,12 @@ internal static class SourceTree
 
     public static DirectoryInfo Root { get; } = new(Repository.Root);
 
-    /// <summary>The production projects: <c>datastore/*</c> and <c>operator/*</c>.</summary>
+    /// <summary>The production projects: <c>datastore/*</c> and <c>operator/*</c>, without the simulation.</summary>
     public static IEnumerable<FileInfo> Projects() =>
-        new[] { "datastore", "operator" }.SelectMany(folder => Files(folder, "*.csproj"));
+        AllProjects().Where(project => PathOf(project).Split('/') is not (["tests", ..] or ["datastore", "Simulation", ..]));
 
-    /// <summary>The test projects, their shared libraries, and the lab.</summary>
-    public static IEnumerable<FileInfo> TestProjects() => Files("tests", "*.csproj").Concat(Files("docs/lab", "*.csproj"));
-
-    public static IEnumerable<FileInfo> AllProjects() => Projects().Concat(TestProjects());
+    public static IEnumerable<FileInfo> AllProjects() =>
+        new[] { "datastore", "operator", "tests" }.SelectMany(folder => Files(folder, "*.csproj"));
 
     /// <summary>Returns the C# files under a directory.</summary>
     public static IEnumerable<FileInfo> Sources(string folder) => Files(folder, "*.cs");

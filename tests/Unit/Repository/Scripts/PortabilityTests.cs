@@ -17,7 +17,6 @@ public sealed partial class PortabilityTests
             .Concat(SimulatedMachine.ScriptsOf("datastore"))
             .Concat(SimulatedMachine.ScriptsOf("operator"))
             .Concat(SimulatedMachine.ScriptsOf("charts"))
-            .Concat(SimulatedMachine.ScriptsOf("docs/lab"))
             .Where(script => !DebianOnly.Any(folder => script.StartsWith(folder, StringComparison.Ordinal)))];
 
     [Theory]
@@ -90,7 +89,7 @@ public sealed partial class PortabilityTests
     }
 
     private static string[] AllScripts() =>
-        [.. new[] { ".ci", "charts", "datastore", "docs/lab", "operator", "tests" }.SelectMany(SimulatedMachine.ScriptsOf)];
+        [.. new[] { ".ci", "charts", "datastore", "operator", "tests" }.SelectMany(SimulatedMachine.ScriptsOf)];
 
     [GeneratedRegex(@"[$<]\(([^()]|\([^()]*\))*\bcase \S+ in\b")]
     private static partial Regex SubstitutedCase();

@@ -1,0 +1,34 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using Raft.Consensus;
+using Raft.Node.Ports;
+using Raft.Simulation.Members;
+using Raft.World.Rules;
+
+namespace Raft.Simulation.Mutations;
+
+/// <summary>Mutations that break the rules of the consensus core.</summary>
+internal static class CoreMutations
+{
+    public static IReadOnlyList<Mutation> All { get; } =
+    [
+        .. BrokenRules.All.Except(RarelyHarmfulRules.All)
+            .Select(static rule => new Mutation(rule.Name, new WithRule(rule), rule.IsAboutSickMembers)),
+    ];
+
+    private sealed class WithRule(BrokenRule rule) : Components
+    {
+        public override ConsensusRules Rules => rule.Rules;
+
+        public override IWriteAheadLog Log(SimulatedLog log) => new HardStateLog(log, rule.Persist);
+    }
+
+    /// <summary>Changes the hard state that the consensus core passes to the log.</summary>
+    private sealed class HardStateLog(SimulatedLog log, Func<HardState, HardState> change) : IWriteAheadLog
+    {
+        public void Append(LogWrite write, Action<LogWrite, Exception?> completed) =>
+            log.Append(write.HardState is { } state ? write with { HardState = change(state) } : write, completed);
+
+        public void CompactUpTo(EntryId last) => log.CompactUpTo(last);
+    }
+}

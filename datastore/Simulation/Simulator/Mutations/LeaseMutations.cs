@@ -1,0 +1,76 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using Raft.Consensus;
+using Raft.Node;
+using Raft.Node.Ports;
+using Raft.Protocol.Etcd;
+using Raft.Protocol.V1;
+using Raft.Simulation.Members;
+
+namespace Raft.Simulation.Mutations;
+
+/// <summary>Mutations that break the lease expiry rules.</summary>
+internal static class LeaseMutations
+{
+    public static IReadOnlyList<Mutation> All { get; } =
+    [
+        new("leases are renewed without confirmation by a quorum", new WithRules(new SkipsQuorum())),
+        new("a new leader uses the lease deadlines of its earlier leadership", new WithRules(new KeepsOldDeadlines())),
+        new("a lease is renewed after its revocation was proposed", new WithRules(new RenewsRevokedLeases())),
+        new("followers renew leases without the leader", new WithLocalRenewals()),
+        new(
+            "leases expire after half of their time to live",
+            new WithOptions(static options => options with { TickMs = 2 * options.TickMs })),
+        new("leases never expire", new WithOptions(static options => options with { LeasesRevokedPerTick = 0 })),
+    ];
+
+    private sealed class WithRules(LeaseRules rules) : Components
+    {
+        public override NodeOptions Options(NodeOptions options) => options with { LeaseRules = rules };
+    }
+
+    private sealed class WithOptions(Func<NodeOptions, NodeOptions> change) : Components
+    {
+        public override NodeOptions Options(NodeOptions options) => change(options);
+    }
+
+    private sealed class SkipsQuorum : LeaseRules
+    {
+        public override bool ConfirmsLeadership => false;
+    }
+
+    private sealed class KeepsOldDeadlines : LeaseRules
+    {
+        public override long DeadlineAfterElection(long known, long full) => known > 0 ? known : full;
+    }
+
+    private sealed class RenewsRevokedLeases : LeaseRules
+    {
+        public override bool CanRenewExpired => true;
+    }
+
+    private sealed class WithLocalRenewals : Components
+    {
+        public override IForwarder Forwarder(SimulatedMember member) => new RenewsLocally(member);
+    }
+
+    private sealed class RenewsLocally(SimulatedMember member) : IForwarder
+    {
+        public Task<ForwardResponse> ForwardAsync(MemberId leader, ForwardRequest request, CancellationToken cancellation)
+        {
+            if (request.LeaseKeepAlive is not { } renewal)
+                return member.Ports.ForwardAsync(leader, request, cancellation);
+            using var view = member.Node!.Store.OpenView();
+            return Task.FromResult(
+                new ForwardResponse
+                {
+                    LeaseKeepAlive = new LeaseKeepAliveResponse { ID = renewal.ID, TTL = view.FindLease(renewal.ID)?.TtlSeconds ?? 0 },
+                });
+        }
+
+        public Task<LogIndex> ReadIndexAsync(MemberId leader, CancellationToken cancellation) =>
+            member.Ports.ReadIndexAsync(leader, cancellation);
+
+        public Task<bool> PingAsync(MemberId leader, bool isLarge) => member.Ports.PingAsync(leader, isLarge);
+    }
+}
