@@ -170,7 +170,7 @@ The datastore is available. To use it:
 $(print_client_commands)
 
   kubectl get raftclusters                        show its status
-  kubectl scale raftcluster $sample --replicas=5    add members, one at a time
+  kubectl scale raftcluster $sample --replicas=5   add members, one at a time
   make down                                       stop it; \`make up\` continues with its data
   make down WIPE=1                                delete it
 
