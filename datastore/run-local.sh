@@ -115,7 +115,7 @@ write_client
 
 pids=()
 trap stop_members EXIT
-trap 'exit 130' INT
+trap 'exit 0' INT # Ctrl-C is the normal way to stop.
 trap 'exit 143' TERM
 for name in "${names[@]}"; do start_member "$name"; done
 for name in "${names[@]}"; do await_ready "$name"; done
@@ -136,10 +136,13 @@ Health: $(metrics_url a)/readyz   Metrics: $(metrics_url a)/metrics   Logs: $dat
 Process IDs of the members ${names[*]}: ${pids[*]}
 Press Ctrl-C to stop them.
 READY
-running=${#names[@]}
-while [ "$running" -gt 0 ]; do
-  { sleep 1; now=$(jobs -pr | wc -l); } 2> /dev/null # Bash would print the source of a killed job.
-  [ "$now" -eq "$running" ] || echo "A member has stopped; $((now)) of ${#names[@]} are running. See $data/*.log" >&2
-  running=$now
+running=("${names[@]}")
+while [ ${#running[@]} -gt 0 ]; do
+  { sleep 1; alive=$(jobs -pr); } 2> /dev/null # Bash would print the source of a killed job.
+  for index in "${!running[@]}"; do
+    grep -qx "${pids[index]}" <<< "$alive" && continue
+    unset 'running[index]'
+    echo "Member ${names[index]} has stopped; ${#running[@]} of ${#names[@]} are running. See $data/${names[index]}.log" >&2
+  done
 done
 exit 1

@@ -25,7 +25,7 @@ internal static class ClientCommand
                 && texts.SelectMany(text => parsed.GetResult(text)?.Tokens ?? []).FirstOrDefault(IsFlag) is { } flag
                     ? $"unknown flag {flag.Value}; write -- before an argument that starts with a dash"
                     : null;
-            return (unknown ?? parsed.Errors.Select(static problem => problem.Message).FirstOrDefault()) is { } mistake
+            return (unknown ?? parsed.Errors.Select(Explain).FirstOrDefault()) is { } mistake
                 ? throw new SettingException(mistake)
                 : await parsed.InvokeAsync(new() { EnableDefaultExceptionHandler = false, Output = output, Error = error });
         }
@@ -45,10 +45,16 @@ internal static class ClientCommand
 
     public static string Describe(RpcException problem) => problem switch
     {
-        { Status.DebugException: { } cause } => $"{cause.GetBaseException().Message} (check --endpoints and the TLS flags)",
+        { Status.DebugException: { } cause } =>
+            $"{cause.GetBaseException().Message} (check that the members are running, and --endpoints and the TLS flags)",
         { StatusCode: StatusCode.Unimplemented } => "the member is etcd, or older than release 0.3.0",
         _ => problem.Status.Detail,
     };
+
+    private static string Explain(ParseError problem) =>
+        problem.SymbolResult is ArgumentResult { Tokens: [], Parent: CommandResult } missing
+            ? $"{missing.Argument.Name} is missing"
+            : problem.Message;
 
     private static bool IsFlag(Token token) => token.Value is ['-', _, ..];
 }

@@ -50,7 +50,7 @@ internal sealed class FlagParser
         if (argument is "gateway" or "grpc-proxy")
             return $"there is no command '{argument}'; etcd's own {argument} can connect to this server";
         if (argument is not ['-', _, ..])
-            return $"unexpected argument '{argument}': expected --flag=value";
+            return $"unexpected argument '{argument}': expected --flag=value, or the command put, get, history, tenants or snapshot";
 
         var parts = argument[(argument[1] == '-' ? 2 : 1)..].Split(['=', ':'], 2);
         var (name, value) = (parts[0], parts.ElementAtOrDefault(1));

@@ -8,6 +8,8 @@
 # SEEDS="3 42" selects the simulator timelines that the page contains. SEEDS=none omits them and does not build the simulator.
 set -euo pipefail
 CDPATH='' cd "$(dirname "$0")/../../.."
+# shellcheck source=operator/deploy/progress.sh
+source operator/deploy/progress.sh
 page=datastore/Simulation/Lab/Page
 published=artifacts/lab/published
 runtime=$published/wwwroot/_framework
@@ -17,7 +19,7 @@ seeds=${SEEDS:-1 3 42}
 
 record_timelines() {
   local seed
-  dotnet build datastore/Simulation/Simulator -c Release --nologo -v quiet >&2
+  with_progress 'compiling the simulator' dotnet build datastore/Simulation/Simulator -c Release --nologo -v quiet
   for seed in $seeds; do
     # Tolerate a failed run: the user may have broken the core on purpose, and the timeline then shows the violation.
     datastore/Simulation/Simulator/bin/Release/net10.0/Raft.Simulation --seed "$seed" --pages "$timelines" > /dev/null ||
@@ -27,7 +29,7 @@ record_timelines() {
 
 if [ "${1:-}" != --page ] || [ ! -d "$runtime" ]; then
   rm -rf "$published" "$timelines" # Files from earlier builds have different names and would not be overwritten.
-  dotnet publish datastore/Simulation/Lab -c Release -o "$published" --nologo -v quiet >&2
+  with_progress 'compiling the lab' dotnet publish datastore/Simulation/Lab -c Release -o "$published" --nologo -v quiet
   [ "$seeds" = none ] || record_timelines
 fi
 

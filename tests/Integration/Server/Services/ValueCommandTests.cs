@@ -14,6 +14,7 @@ public sealed class ValueCommandTests
         Assert.Equal((0, "OK\n"), await ServerCommand.RunAsync("put", endpoints, "--", "größe", "-1 m"));
         var (code, output) = await ServerCommand.RunAsync("put", endpoints, "größe", "--ignore-value");
 
+        Assert.StartsWith("VALUE is missing", (await ServerCommand.RunAsync("put", endpoints, "größe")).Output, StringComparison.Ordinal);
         Assert.Equal(64, code);
         Assert.Contains("unknown flag --ignore-value", output, StringComparison.Ordinal);
         Assert.Equal((0, "größe\n-1 m\n"), await ServerCommand.RunAsync("get", endpoints, "größe"));
