@@ -1141,7 +1141,7 @@ spec:
               properties:
                 phase:
                   type: string
-                  description: 'Current activity: Creating, Running, Scaling, Updating, Moving, Healing, Degraded, QuorumLost, Hibernated, Paused, Invalid or Deleting.'
+                  description: 'Current activity: Creating, Running, Scaling, Updating, Moving, Healing, Degraded, QuorumLost, Hibernated, Waking, Paused, Invalid or Deleting.'
                 observedGeneration:
                   type: integer
                   format: int64
@@ -1452,6 +1452,31 @@ spec:
                       type: boolean
                       description: Whether the members can return to the previous image.
                   description: State of the latest upgrade.
+                  x-kubernetes-map-type: atomic
+                heldTemplate:
+                  type: string
+                  description: Pod template for new pods, as JSON, while that of the spec waits for a hold, an upgrade or the end of parking.
+                withdrawal:
+                  type: object
+                  properties:
+                    cause:
+                      type: string
+                      description: The pod and its problem.
+                    at:
+                      type: string
+                      format: date-time
+                      description: Time of the withdrawal.
+                    generation:
+                      type: integer
+                      format: int64
+                      description: Generation of the spec at that time.
+                    nodes:
+                      type: integer
+                      format: int32
+                      minimum: -2147483648
+                      maximum: 2147483647
+                      description: Number of nodes that could take a member at that time.
+                  description: Why the operator has withdrawn an additional pod that could not start.
                   x-kubernetes-map-type: atomic
                 rebalancedAt:
                   type: string

@@ -26,6 +26,9 @@ public static class Phases
     /// <summary>The pods are stopped because <c>spec.hibernated</c> is true.</summary>
     public const string Hibernated = "Hibernated";
 
+    /// <summary>The members of a parked cluster are starting.</summary>
+    public const string Waking = "Waking";
+
     /// <summary>The cluster accepts requests, but fewer members are healthy than desired.</summary>
     public const string Degraded = "Degraded";
 

@@ -13,8 +13,8 @@ namespace Raft.Operator.Api;
 public sealed class RaftClusterStatus
 {
     [Description(
-        "Current activity: Creating, Running, Scaling, Updating, Moving, Healing, Degraded, QuorumLost, Hibernated, Paused, Invalid or "
-        + "Deleting.")]
+        "Current activity: Creating, Running, Scaling, Updating, Moving, Healing, Degraded, QuorumLost, Hibernated, Waking, Paused, "
+        + "Invalid or Deleting.")]
     public string? Phase { get; set; }
 
     [Description("Generation of the resource that this status describes.")]
@@ -77,6 +77,13 @@ public sealed class RaftClusterStatus
     [Description("State of the latest upgrade.")]
     [XMapType(XMapType.Atomic)]
     public UpgradeStatus? Upgrade { get; set; }
+
+    [Description("Pod template for new pods, as JSON, while that of the spec waits for a hold, an upgrade or the end of parking.")]
+    public string? HeldTemplate { get; set; }
+
+    [Description("Why the operator has withdrawn an additional pod that could not start.")]
+    [XMapType(XMapType.Atomic)]
+    public WithdrawalStatus? Withdrawal { get; set; }
 
     [Description("Time at which the operator began to restart members for spec.placement.rebalance. Unset once they are spread.")]
     public DateTime? RebalancedAt { get; set; }

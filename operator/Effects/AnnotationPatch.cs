@@ -9,11 +9,11 @@ namespace Raft.Operator.Effects;
 
 internal static class AnnotationPatch
 {
-    /// <summary>Sets an annotation. Fails if the object has been recreated, because the UID is immutable.</summary>
-    public static Task SetAsync<T>(IKubernetesClient kubernetes, T target, string key, string value, CancellationToken cancellationToken)
+    /// <summary>Sets or removes an annotation. Fails if the object has been recreated, because the UID is immutable.</summary>
+    public static Task SetAsync<T>(IKubernetesClient kubernetes, T target, string key, string? value, CancellationToken cancellationToken)
         where T : IKubernetesObject<V1ObjectMeta>
     {
-        var metadata = new { uid = target.Uid(), annotations = new Dictionary<string, string> { [key] = value } };
+        var metadata = new { uid = target.Uid(), annotations = new Dictionary<string, string?> { [key] = value } };
         return kubernetes.PatchAsync<T>(
             new V1Patch(JsonSerializer.Serialize(new { metadata }), V1Patch.PatchType.MergePatch), target.Name(), target.Namespace(),
             cancellationToken: cancellationToken);

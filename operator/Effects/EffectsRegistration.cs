@@ -30,6 +30,8 @@ internal static class EffectsRegistration
         .AddSingleton<NodeReader>()
         .AddSingleton<WarningReader>()
         .AddSingleton<PodTrial>()
+        .AddSingleton<VolumeTrialReader>()
+        .AddSingleton<CanaryHashes>()
         .AddSingleton<OutageReader>()
         .AddSingleton<CacheAudit>()
         .AddSingleton<MemberObserver>()

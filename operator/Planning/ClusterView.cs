@@ -12,7 +12,10 @@ namespace Raft.Operator.Planning;
 internal sealed class ClusterView
 {
     /// <summary>The reason of the conditions while <see cref="IsWaking"/> holds.</summary>
-    public const string Waking = "Waking";
+    public const string Waking = Phases.Waking;
+
+    /// <summary>The reason of the condition Hibernated until the last pod has stopped.</summary>
+    public const string Stopping = "Stopping";
 
     private readonly string? _restartRequest;
 
@@ -31,6 +34,7 @@ internal sealed class ClusterView
         Upgrade = new UpgradeView(desired.Cluster, observation, Slots);
         _restartRequest = RestartRequest.FindLatest(desired.Cluster, observation, now);
         Move = new VolumeMove(this);
+        Growth = new ClusterGrowth(this);
     }
 
     public DesiredState Desired { get; }
@@ -80,8 +84,16 @@ internal sealed class ClusterView
 
     public VolumeMove Move { get; }
 
+    public ClusterGrowth Growth { get; }
+
+    /// <summary>Needs a valid spec.</summary>
+    public TemplateRelease Release => field ??= new(this);
+
     /// <summary>The number of members that the cluster should have now, including the temporary member of a move.</summary>
-    public int Size => Desired.Replicas + (Move.HasTemporaryMember ? 1 : 0);
+    public int Size => Growth.Size;
+
+    /// <summary><c>spec.replicas</c>, without the pods that have been withdrawn.</summary>
+    public int Replicas => Math.Min(Desired.Replicas, Size);
 
     /// <summary>Whether the pods have been stopped because of <c>spec.hibernated</c>.</summary>
     public bool IsParked => Desired.Cluster.Spec.Hibernated == true
@@ -89,9 +101,9 @@ internal sealed class ClusterView
 
     /// <summary>Whether the cluster has been parked, and has not had a quorum since.</summary>
     public bool IsWaking => !IsParked && Bootstrapped && !HasQuorum && Status.Conditions?.Any(
-        one => one.Type == ConditionTypes.Hibernated && (one.Status == "True" || one.Reason == Waking)) == true;
+        one => one is { Type: ConditionTypes.Hibernated, Reason: Stopping or Phases.Hibernated or Waking }) == true;
 
-    /// <summary>Whether a waking cluster still lacks pods. They get their former template, so no upgrade skips its canary.</summary>
+    /// <summary>Whether a waking cluster still lacks pods. They get their former template.</summary>
     public bool IsStartingPods => IsWaking && Observation.Warnings.IsEmpty && Observation.Pods.Length < Math.Max(1, StatefulSetReplicas);
 
     /// <summary>Why Kubernetes would reject a pod with the current template, or null.</summary>
@@ -99,7 +111,7 @@ internal sealed class ClusterView
 
     /// <summary>Whether new pods get the current template.</summary>
     public bool HasCurrentTemplate =>
-        Desired.Problems.Count == 0 && TemplateHash.Of(Observation.StatefulSet?.Spec?.Template) == CurrentHash;
+        Desired.Problems.Count == 0 && TemplateHash.Of(Observation.StatefulSet?.Spec?.Template) == TemplateHash.Of(Release.Template);
 
     /// <summary>Whether the cluster rejects writes that add data.</summary>
     public bool HasNoSpaceAlarm => Leader?.Identity?.Status?.HasNoSpaceAlarm == true;
@@ -114,7 +126,7 @@ internal sealed class ClusterView
 
     /// <summary>Whether all desired members are healthy voters that have caught up.</summary>
     public bool IsComplete =>
-        Slots.All(slot => slot.Ordinal >= Desired.Replicas || slot is { IsVoter: true, Healthy: true, CaughtUp: true });
+        Slots.All(slot => slot.Ordinal >= Replicas || slot is { IsVoter: true, Healthy: true, CaughtUp: true });
 
     public bool HasQuorum =>
         MembersKnown && Leader is not null && Slots.Count(slot => slot is { IsVoter: true, Working: true }) >= Quorum.Size(VoterCount);
@@ -123,30 +135,23 @@ internal sealed class ClusterView
     public int StatefulSetReplicas => Observation.StatefulSetReplicas;
 
     /// <summary>The desired pod template, including requested restarts.</summary>
-    public V1PodTemplateSpec Template => Desired.TemplateRestartedAt(_restartRequest, Upgrade.Image);
+    public V1PodTemplateSpec Template => TemplateWith(Upgrade.Image);
 
     public string? DesiredHash => TemplateHash.Of(Template);
-
-    /// <summary>Whether the StatefulSet keeps its template. Other changes wait with an upgrade, as they may need its image.</summary>
-    public bool HoldsTemplate => Desired.Cluster.Spec.Updates.Hold || Upgrade.HoldsTemplate || IsStartingPods;
 
     /// <summary>Whether all members are healthy with the desired template.</summary>
     public bool IsRolledOut =>
         Desired.Problems.Count == 0 && IsComplete && Slots.All(slot => slot.Pod is null || slot.Pod.TemplateHash == DesiredHash);
 
-    /// <summary>
-    /// The hash of the current pod template. While updates are on hold, the existing StatefulSet's template is considered current.
-    /// </summary>
-    public string? CurrentHash =>
-        HoldsTemplate && Observation.StatefulSet is { } existing ? TemplateHash.Of(existing.Spec?.Template) : DesiredHash;
-
     /// <summary>Whether a rolling update may proceed: either it is already in progress, or the rollout limit allows it to start.</summary>
     public bool CanUpdatePods => Observation.CanStartRollout || Rollout.IsActive(Status);
+
+    public V1PodTemplateSpec TemplateWith(string? image) => Desired.TemplateRestartedAt(_restartRequest, image);
 
     public MemberSlot? FindSlot(int ordinal) => Slots.FirstOrDefault(slot => slot.Ordinal == ordinal);
 
     /// <summary>Whether the pod was created from an outdated template.</summary>
-    public bool IsOutdated(MemberSlot slot) => slot.Pod is { } pod && pod.TemplateHash != CurrentHash;
+    public bool IsOutdated(MemberSlot slot) => Release.IsOutdated(slot);
 
     /// <summary>
     /// Whether the volume contains the data of a member that has been removed. While the member list is unknown, the members in the

@@ -79,6 +79,12 @@ internal static class Labels
     /// <summary>RaftCluster annotation: set to <c>spec.version</c> by a user to approve an upgrade that stops all members.</summary>
     public const string ApproveUpgrade = "raft.io/approve-upgrade";
 
+    /// <summary>RaftCluster annotation: set by a user to approve a move in place. The operator removes it afterwards.</summary>
+    public const string ApproveMove = "raft.io/approve-move";
+
+    /// <summary>Pod annotation: the temporary member that the pod's spread rules ignore.</summary>
+    public const string TemporaryMember = "raft.io/temporary-member";
+
     /// <summary>PVC annotation: the UID of a canary pod and its <see cref="CanaryVerdict"/>, separated by a space.</summary>
     public const string Verification = "raft.io/verification";
 

@@ -10,6 +10,9 @@ internal sealed record MemberSlot
     /// <summary>Maximum number of applied entries by which a member may trail the leader and still be considered caught up.</summary>
     public const ulong LagMax = 5000;
 
+    /// <summary>Time after which a pod that is not ready counts as stuck.</summary>
+    public static readonly TimeSpan StartTimeout = TimeSpan.FromSeconds(60);
+
     public required int Ordinal { get; init; }
 
     /// <summary>Name of the pod and of the member.</summary>
@@ -51,8 +54,17 @@ internal sealed record MemberSlot
     /// <summary>The ailment that the member reports, or else the leader.</summary>
     public AilmentReport? Ailment { get; init; }
 
-    /// <summary>Whether the member takes part in the quorum and gets clients. It may still be sick, for example slow.</summary>
-    public bool Working => Serving && Pod is { Ready: true, Terminating: false };
+    /// <summary>Whether the member takes part in the quorum and can serve clients. It may still be sick, for example slow.</summary>
+    public bool Working => Serving && IsReady && Pod is { Terminating: false };
+
+    /// <summary>Whether the pod is ready, or stays out of the client Service only because its member is joining or leaving.</summary>
+    public bool IsReady => Pod is { Ready: true } || (ReportsReady && (!IsVoter || Identity!.Status!.DrainingFor is not null));
+
+    /// <summary>Whether the member itself is ready. Kubernetes may not have probed it yet.</summary>
+    public bool ReportsReady => Identity?.Status?.IsReady == true && Pod is { Problem: null, Terminating: false };
+
+    /// <summary>Whether the member is a healthy voter that has caught up.</summary>
+    public bool IsCurrent => IsVoter && Healthy && CaughtUp;
 
     public bool Healthy => Working && Ailment is null;
 
@@ -67,6 +79,10 @@ internal sealed record MemberSlot
         Volume?.Verification?.Split(' ') is [var pod, var text] && pod == Pod?.Uid && Enum.TryParse<CanaryVerdict>(text, out var verdict)
             ? verdict
             : null;
+
+    /// <summary>Whether Kubernetes cannot create the pod, or the pod has a problem and has not been ready for the given time.</summary>
+    public bool IsStuckAt(DateTimeOffset now, TimeSpan? timeout = null) => Trouble is not null && (Pod is null
+        || (Pod is { Ready: false, Terminating: false } && now - (Pod.ReadyChangedAt ?? Pod.CreatedAt) >= (timeout ?? StartTimeout)));
 
     /// <summary>
     /// Whether the volume is known to hold no member data. If the pod is unreachable, the value is true only if the PVC is missing or was

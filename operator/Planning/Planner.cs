@@ -84,6 +84,9 @@ internal static class Planner
             new("volume retention", VolumeRetentionRule.UpdateOwner),
             new("volume metadata", ClaimRule.UpdateMetadata),
             new("quorum", QuorumRule.Decide),
+            new("volume metadata", ClaimRule.AcceptExisting),
+            new("volume retention", VolumeRetentionRule.AdoptOwnData),
+            new("volume move", VolumeMoveRule.ManageTrial),
             new("corrupt alarm", DamagedMemberRule.DisarmAlarm, Phases.Healing),
             new("no space", NoSpaceRule.Decide),
             new("migration", MirrorRule.Decide),
@@ -95,7 +98,7 @@ internal static class Planner
             new("stale volume", LostVolumeRule.DeleteStaleVolume, Phases.Healing),
             new("scale in", ScaleInRule.Decide, Phases.Scaling, Dependencies.HasNoLearner),
             new("scale out", ScaleOutRule.Decide, Phases.Scaling, Dependencies.CanAddMembers),
-            new("upgrade", UpgradeRule.Decide, Phases.Updating, Dependencies.CanRestartMembers),
+            new("upgrade", UpgradeRule.Decide, Phases.Updating, Dependencies.HasNoLearner),
             new("volume move", VolumeMoveRule.Decide, Phases.Moving, Dependencies.CanRestartMembers),
         ]),
         new("upkeep", Barrier: Dependencies.HasUnfinishedSteps,
@@ -110,6 +113,8 @@ internal static class Planner
             new("migration", MirrorRule.Wait),
             new("rollout limit", RollingUpdateRule.WaitForOtherClusters),
             new("rebalancing", PlacementRule.Rebalance, Phases.Updating, Dependencies.CanRestartMembers) { MovesMembers = true },
+            new("scale out", ScaleOutRule.Wait, Phases.Scaling),
+            new("volume move", VolumeMoveRule.Wait, Phases.Moving),
         ]),
     ];
 
@@ -127,7 +132,8 @@ internal static class Planner
         var view = new ClusterView(desired, observation, now, history);
         foreach (var rule in rules)
         {
-            if (rule.Needs?.Invoke(view) != false && view.Deferred.FirstDue(RestartGuard.Check(view, rule.Decide(view))) is { } step)
+            var proposed = rule.Needs?.Invoke(view) == false ? null : rule.Decide(view);
+            if (view.Deferred.FirstDue(RemovalGuard.Check(view, RestartGuard.Check(view, proposed))) is { } step)
             {
                 return new Plan(rule.Name, step, StatusReport.Create(view, rule, step))
                 {

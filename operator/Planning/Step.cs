@@ -20,9 +20,6 @@ internal abstract record Step(string Reason)
     /// </summary>
     public virtual bool IsDestructive => false;
 
-    /// <summary>The time after which the execution of the step counts as hanging.</summary>
-    public virtual TimeSpan TimeLimit => TimeSpan.FromMinutes(2);
-
     /// <summary>The reason field of the event that is published after the step.</summary>
     public virtual string EventReason => GetType().Name;
 
@@ -114,9 +111,15 @@ internal abstract record Step(string Reason)
     /// <summary>Promotes a learner to a voter.</summary>
     public sealed record PromoteLearner(string Reason, string Name, MemberId MemberId) : Step(Reason);
 
+    /// <summary>Makes a member fail its readiness probe for a while, so that it leaves the client Service.</summary>
+    public sealed record DrainMember(string Reason, PodView Pod) : Step(Reason);
+
     /// <summary>Removes a member if it exists.</summary>
     public sealed record RemoveMember(string Reason, string Name, MemberId MemberId) : Step(Reason)
     {
+        /// <summary>The member's pod if it has left the client Service. Its clients then reconnect before the removal.</summary>
+        public PodView? Drained { get; init; }
+
         /// <inheritdoc/>
         public override bool IsDestructive => true;
     }
@@ -161,6 +164,14 @@ internal abstract record Step(string Reason)
 
     /// <summary>Changes labels and annotations of a PVC.</summary>
     public sealed record UpdateClaimMetadata(string Reason, string Name, string Uid, GivenMetadata Change) : Step(Reason);
+
+    /// <summary>Creates the pod of <see cref="VolumeTrialBuilder"/>.</summary>
+    public sealed record StartVolumeTrial(string Reason, V1Pod Pod) : Step(Reason);
+
+    public sealed record EndVolumeTrial(string Reason, string Uid) : Step(Reason);
+
+    /// <summary>Removes the annotation <see cref="Labels.ApproveMove"/>.</summary>
+    public sealed record ClearMoveApproval(string Reason) : Step(Reason);
 
     /// <summary>Sets the annotation <see cref="Labels.History"/> of the RaftCluster.</summary>
     public sealed record RecordHistory(string Reason, string Value) : Step(Reason);

@@ -35,11 +35,10 @@ internal sealed class UpgradeView
             : wanted == CurrentImage || cluster.Spec.Updates.Hold || AwaitsApproval ? null
             : Begin(cluster, wanted);
         Image = Record is { State: UpgradeStates.RolledBack or UpgradeStates.BackingUp } ? Record.From : Record?.To ?? wanted;
-        HoldsTemplate = Record?.State == UpgradeStates.BackingUp && container?.Image == Image;
     }
 
-    /// <summary>Whether the template waits for the backup. That of a failed upgrade does not, as its pods may be needed for it.</summary>
-    public bool HoldsTemplate { get; }
+    /// <summary>Whether only a canary may run <see cref="Image"/>.</summary>
+    public bool IsUnverified => Record?.State is UpgradeStates.Verifying or UpgradeStates.Stopped;
 
     /// <summary>The image that all members ran most recently.</summary>
     public string CurrentImage { get; }

@@ -40,6 +40,13 @@ internal sealed class ClientRedirection(MemberHost host, TimeProvider time, ILog
         }
     });
 
+    /// <summary>Asks all clients to reconnect, and gives their calls time to end. Streams stay open, so it does not await them.</summary>
+    public async Task RedirectAllAsync(CancellationToken cancellation)
+    {
+        RedirectSome(ageMin: TimeSpan.Zero, countMax: int.MaxValue);
+        await Task.Delay(2 * RoundInterval, time, cancellation);
+    }
+
     /// <summary>If the host fails to start, it cancels this task, and would log the cancellation as a crash.</summary>
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
@@ -63,7 +70,7 @@ internal sealed class ClientRedirection(MemberHost host, TimeProvider time, ILog
             {
                 hasLogged = false;
             }
-            else if (await health.IsAnotherHealthyAsync(stoppingToken) && RedirectSome() && !hasLogged)
+            else if (await health.IsAnotherHealthyAsync(stoppingToken) && RedirectSome(AgeMin, ConnectionsPerRoundMax) && !hasLogged)
             {
                 hasLogged = true;
                 logger.RedirectingClients(MemberHealth.Describe(health.Ailment));
@@ -71,9 +78,9 @@ internal sealed class ClientRedirection(MemberHost host, TimeProvider time, ILog
         }
     }
 
-    private bool RedirectSome()
+    private bool RedirectSome(TimeSpan ageMin, int countMax)
     {
-        var due = _connections.Where(open => time.GetElapsedTime(open.Value) >= AgeMin).Take(ConnectionsPerRoundMax).ToList();
+        var due = _connections.Where(open => time.GetElapsedTime(open.Value) >= ageMin).Take(countMax).ToList();
         foreach (var (connection, _) in due)
         {
             _connections.TryRemove(connection, out _);

@@ -31,7 +31,9 @@ internal static class HealthEndpoints
         endpoints.MapChecks("/readyz", checks.ReadinessChecks);
 
         // Serve this check only at /readyz/follows_leader. It is left out of the aggregate /readyz, because etcd has no such check.
-        endpoints.MapCheck("/readyz", checks.FollowsLeader);
+        // With ?voter, it also fails on a learner. Earlier releases ignore the parameter, so one probe fits all images.
+        endpoints.MapGet("/readyz/follows_leader", (HttpContext context) => RespondAsync(
+            context, context.Request.Query.ContainsKey("voter") ? [checks.FollowsLeader, checks.NonLearner] : [checks.FollowsLeader], []));
 
         // etcd includes this check in /readyz. Here, that would block scripts that wait for a learner to be ready before they promote it.
         endpoints.MapCheck("/readyz", checks.NonLearner);

@@ -37,7 +37,8 @@ internal sealed class Readiness(MemberHost host)
     /// The check for the pod's readiness probe. It does not contact other members, so that an overloaded cluster does not make all
     /// members unready at the same time. For the same reason, it ignores alarms, which affect the whole cluster.
     /// </summary>
-    public HealthCheck FollowsLeader => new("follows_leader", _ => new(GetReadinessError()));
+    public HealthCheck FollowsLeader => new(
+        "follows_leader", _ => new(host.Running?.Health.DrainingFor is null ? GetReadinessError() : "this member is about to be removed"));
 
     /// <summary>Passes if the member is a voter.</summary>
     public HealthCheck NonLearner => new(

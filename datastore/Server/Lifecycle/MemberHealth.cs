@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using System.Diagnostics;
 using Raft.Consensus;
 using Raft.Node.Ports;
 
@@ -13,7 +14,14 @@ internal sealed class MemberHealth(Node.Node node, NodeLoop loop, IForwarder pee
 {
     private const int BlockedTimeoutsMax = 3;
 
+    /// <summary>A drain ends by itself, so that the member gets clients again if its removal does not follow.</summary>
+    private static readonly TimeSpan DrainDuration = TimeSpan.FromMinutes(1);
+
     private Dictionary<MemberId, Ailment> _logged = [];
+    private volatile Stopwatch? _drain;
+
+    /// <summary>The time since <see cref="Drain"/>, or null. A leader keeps its clients, so that one member is always ready.</summary>
+    public TimeSpan? DrainingFor => _drain?.Elapsed is { } elapsed && elapsed < DrainDuration && !node.Status.IsLeader ? elapsed : null;
 
     public Ailment Ailment => IsBlocked ? Ailment.StalledStore : node.Status.Consensus.Ailment;
 
@@ -39,6 +47,9 @@ internal sealed class MemberHealth(Node.Node node, NodeLoop loop, IForwarder pee
             "it cannot catch up, because its disk or its link is slower than the writes; the leader pauses between snapshots",
         _ => $"it reports the ailment {ailment}",
     };
+
+    /// <summary>Fails the readiness probe for a while, because the member is about to be removed.</summary>
+    public void Drain() => _drain = DrainingFor is null ? Stopwatch.StartNew() : _drain;
 
     /// <summary>Whether another member is known to serve clients.</summary>
     public async Task<bool> IsAnotherHealthyAsync(CancellationToken stop)

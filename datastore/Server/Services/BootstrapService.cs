@@ -2,13 +2,15 @@
 
 using Grpc.Core;
 using Raft.Protocol.V1;
+using Raft.Server.Connections;
 using Raft.Server.Lifecycle;
 using Raft.Server.Restoring;
 
 namespace Raft.Server.Services;
 
 /// <summary>Implements raft.v1.Bootstrap, which assigns an identity to a member.</summary>
-internal sealed class BootstrapService(MemberHost host, Options.ServerOptions options, StreamedRestore restore, ForcedCluster forced)
+internal sealed class BootstrapService(
+    MemberHost host, Options.ServerOptions options, StreamedRestore restore, ForcedCluster forced, ClientRedirection redirection)
     : Bootstrap.BootstrapBase
 {
     public override Task<IdentityResponse> Identity(IdentityRequest request, ServerCallContext context) =>
@@ -50,6 +52,17 @@ internal sealed class BootstrapService(MemberHost host, Options.ServerOptions op
     public override async Task<RaiseClusterVersionResponse> RaiseClusterVersion(
         RaiseClusterVersionRequest request, ServerCallContext context) =>
         new() { Version = await host.Require().Node.RaiseClusterVersionAsync(context.CancellationToken) };
+
+    public override async Task<DrainResponse> Drain(DrainRequest request, ServerCallContext context)
+    {
+        host.Require().Health.Drain();
+        if (request.CloseConnections)
+        {
+            await redirection.RedirectAllAsync(context.CancellationToken);
+        }
+
+        return new DrainResponse();
+    }
 
     public override async Task<ForceNewClusterResponse> ForceNewCluster(ForceNewClusterRequest request, ServerCallContext context)
     {

@@ -3,6 +3,7 @@
 using Grpc.Core;
 using Raft.Node;
 using Raft.Protocol.V1;
+using Raft.Server.Health;
 using Raft.Server.Lifecycle;
 using Raft.Server.Options;
 using Raft.Server.Rpc;
@@ -13,7 +14,8 @@ namespace Raft.Server.Services;
 /// Implements raft.v1.MemberStatus, which reports the state of this member to the operator. Accepts all callers, as Maintenance/Status
 /// does.
 /// </summary>
-internal sealed class MemberStatusService(MemberHost host, ServerOptions options, TimeProvider time) : MemberStatus.MemberStatusBase
+internal sealed class MemberStatusService(MemberHost host, Readiness readiness, ServerOptions options, TimeProvider time)
+    : MemberStatus.MemberStatusBase
 {
     private static readonly TimeSpan CheckInterval = TimeSpan.FromMilliseconds(250);
 
@@ -108,6 +110,12 @@ internal sealed class MemberStatusService(MemberHost host, ServerOptions options
             response.UnsentSnapshotBytes[receiver.Value] = bytes;
         }
 
+        if (member.Health.DrainingFor is { } draining)
+        {
+            response.DrainingMs = (long)draining.TotalMilliseconds;
+        }
+
+        response.IsReady = readiness.GetReadinessError() is null;
         response.IsLearner = status.IsLearner;
         response.ClusterVersion = member.Node.ClusterVersion;
         response.MaxClusterVersion = Protocol.ClusterVersion.Latest;

@@ -101,9 +101,20 @@ internal sealed class MembershipExecutor(MemberClients clients, MemberObserver o
             deadline: DateTime.UtcNow + RequestTimeout, cancellationToken: cancellationToken).ConfigureAwait(false);
     }
 
+    public async Task DrainAsync(RaftCluster cluster, PodView pod, bool closesConnections, CancellationToken cancellationToken)
+    {
+        var credentials = await clients.ReadCredentialsAsync(cluster, cancellationToken).ConfigureAwait(false);
+        using var client = MemberClients.CreateForPeerPort(cluster, pod.Name, pod.Ip!, credentials);
+        await client.Bootstrap.DrainAsync(
+            new DrainRequest { CloseConnections = closesConnections },
+            deadline: DateTime.UtcNow + RequestTimeout, cancellationToken: cancellationToken).ConfigureAwait(false);
+    }
+
     /// <summary>Removes a member, unless it has already been removed.</summary>
     public async Task RemoveAsync(RaftCluster cluster, Step.RemoveMember step, CancellationToken cancellationToken)
     {
+        if (step.Drained is { } pod)
+            await DrainAsync(cluster, pod, closesConnections: true, cancellationToken).ConfigureAwait(false);
         var (client, members) = await ConnectAsync(cluster, cancellationToken).ConfigureAwait(false);
         if (members.All(member => member.Id != step.MemberId))
             return;

@@ -78,6 +78,7 @@ internal sealed class StepExecutor(
             Step.InitializeMember initialize => InitializeAsync(cluster, initialize, cancellationToken),
             Step.AddLearner add => AddLearnerAsync(cluster, add, cancellationToken),
             Step.PromoteLearner promote => membership.PromoteAsync(cluster, promote, cancellationToken),
+            Step.DrainMember drain => membership.DrainAsync(cluster, drain.Pod, closesConnections: false, cancellationToken),
             Step.RemoveMember remove => membership.RemoveAsync(cluster, remove, cancellationToken),
             Step.MoveLeader move => membership.MoveLeaderAsync(cluster, move, cancellationToken),
             Step.DisarmNoSpaceAlarm => membership.DisarmNoSpaceAlarmAsync(cluster, cancellationToken),
@@ -92,6 +93,12 @@ internal sealed class StepExecutor(
                 update.Name, @namespace, update.Uid,
                 new JsonObject { ["metadata"] = JsonSerializer.SerializeToNode(update.Change, JsonSerializerOptions.Web) },
                 cancellationToken),
+            Step.StartVolumeTrial start =>
+                kubernetes.ApiClient.CoreV1.CreateNamespacedPodAsync(start.Pod, @namespace, cancellationToken: cancellationToken),
+            Step.EndVolumeTrial end => kubernetes.ApiClient.CoreV1.DeleteNamespacedPodAsync(
+                VolumeTrialBuilder.NameOf(cluster), @namespace, new() { Preconditions = new() { Uid = end.Uid } },
+                cancellationToken: cancellationToken),
+            Step.ClearMoveApproval => AnnotationPatch.SetAsync(kubernetes, cluster, Labels.ApproveMove, null, cancellationToken),
             Step.RecordHistory history => AnnotationPatch.SetAsync(kubernetes, cluster, Labels.History, history.Value, cancellationToken),
             Step.IssueCertificates issue => certificates.ExecuteAsync(cluster, issue.Task, cancellationToken),
             RecoveryStep recover => recovery.ExecuteAsync(cluster, recover, cancellationToken),

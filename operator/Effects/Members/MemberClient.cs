@@ -52,7 +52,7 @@ internal sealed class MemberClient(string host, string address, int port, TlsCre
             ConnectTimeout = TimeSpan.FromSeconds(2),
             // Close idle connections early: there can be 1,000 clusters, and a cluster in a steady state is queried only every few minutes.
             PooledConnectionIdleTimeout = TimeSpan.FromSeconds(15),
-            // The hash of a large store has a distant deadline. Without pings, a failed node would block the cluster's steps until then.
+            // The hash of a large store has a distant deadline. Without pings, a failed node would block the upgrade until then.
             KeepAlivePingDelay = TimeSpan.FromSeconds(15),
             KeepAlivePingTimeout = TimeSpan.FromSeconds(15),
             KeepAlivePingPolicy = HttpKeepAlivePingPolicy.WithActiveRequests,

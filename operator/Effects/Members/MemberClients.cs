@@ -42,7 +42,7 @@ internal sealed class MemberClients(SecretStore secrets) : IDisposable
         .GetOrAdd(ObjectKey.Of(cluster), _ => new ClusterConnections())
         .GetOrCreate(ClusterNames.Of(cluster).Host(pod), address, credentials);
 
-    /// <summary>Creates a connection to the peer port of a pod. It is not pooled, because each member is initialized only once.</summary>
+    /// <summary>Creates a connection to the peer port of a pod. It is not pooled, because it is rarely needed.</summary>
     public static MemberClient CreateForPeerPort(RaftCluster cluster, string pod, string address, CredentialSecrets credentials) =>
         new(ClusterNames.Of(cluster).Host(pod), address, ClusterNames.PeerPort, TlsCredentials.Parse(credentials.Peer));
 

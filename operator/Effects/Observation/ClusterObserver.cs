@@ -2,10 +2,8 @@
 
 using System.Buffers.Binary;
 using System.Collections.Immutable;
-using System.Net;
 using System.Security.Cryptography;
 using k8s;
-using k8s.Autorest;
 using k8s.Models;
 using KubeOps.KubernetesClient;
 using Raft.Operator.Api;
@@ -34,6 +32,8 @@ internal sealed class ClusterObserver(
     NodeReader nodes,
     WarningReader warnings,
     PodTrial trial,
+    VolumeTrialReader volumeTrial,
+    CanaryHashes hashes,
     MemberObserver memberObserver,
     RecoveryObserver recoveryObserver,
     MemberClients clients,
@@ -73,6 +73,7 @@ internal sealed class ClusterObserver(
         secrets.Forget(cluster);
         warnings.Forget(cluster);
         trial.Forget(cluster);
+        hashes.Forget(cluster);
         audit.Forget(cluster);
     }
 
@@ -112,6 +113,8 @@ internal sealed class ClusterObserver(
             Nodes = await nodes.ReadAsync(cluster, pods, cancellationToken).ConfigureAwait(false),
             Warnings = await warnings.ReadAsync(cluster, observation, cancellationToken).ConfigureAwait(false),
             PodRejection = await trial.FindRejectionAsync(cluster, observation, cancellationToken).ConfigureAwait(false),
+            VolumeTrial = await volumeTrial.ReadAsync(cluster, cancellationToken).ConfigureAwait(false),
+            Comparison = hashes.Read(cluster, pods),
             ForeignClaims = await ForeignClaimReader.ReadAsync(cluster, observation, objects, cancellationToken).ConfigureAwait(false),
         };
     }
@@ -120,33 +123,8 @@ internal sealed class ClusterObserver(
         RaftCluster cluster, ClusterNames names, IObjectReader objects, CancellationToken cancellationToken)
     {
         var claims = await objects.ListAsync<V1PersistentVolumeClaim>(names, names.Claim, cancellationToken).ConfigureAwait(false);
-        var desiredSize = SpecValidator.Validate(cluster).Count == 0 ? new ResourceQuantity(cluster.Spec.Storage.Size).ToDecimal() : 0;
-        var volumes = ImmutableArray.CreateBuilder<VolumeView>();
-        foreach (var volume in claims.Select(claim => VolumeView.From(claim, names)).OfType<VolumeView>())
-        {
-            // The storage class matters only if the volume has to grow.
-            volumes.Add(volume.Requested is { } requested && requested.ToDecimal() < desiredSize
-                ? volume with { Expandable = await IsExpandableAsync(volume.StorageClass, cancellationToken).ConfigureAwait(false) }
-                : volume);
-        }
-
-        return volumes.ToImmutable();
-    }
-
-    private async Task<bool?> IsExpandableAsync(string? name, CancellationToken cancellationToken)
-    {
-        if (string.IsNullOrEmpty(name))
-            return false;
-        try
-        {
-            var storageClass = await kubernetes.ApiClient.StorageV1.ReadStorageClassAsync(
-                name, cancellationToken: cancellationToken).ConfigureAwait(false);
-            return storageClass.AllowVolumeExpansion == true;
-        }
-        catch (HttpOperationException error) when (error.Response.StatusCode is HttpStatusCode.NotFound or HttpStatusCode.Forbidden)
-        {
-            return error.Response.StatusCode == HttpStatusCode.NotFound ? false : null;
-        }
+        var volumes = claims.Select(claim => VolumeView.From(claim, names)).OfType<VolumeView>();
+        return await StorageClassReader.CompleteAsync(kubernetes.ApiClient, cluster, volumes, cancellationToken).ConfigureAwait(false);
     }
 
     private async Task<ImmutableArray<IKubernetesObject<V1ObjectMeta>>> ReadObjectsAsync(

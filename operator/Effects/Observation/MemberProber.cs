@@ -49,6 +49,8 @@ internal static class MemberProber
             ClusterVersion = Math.Max((int)status.ClusterVersion, MemberReport.InitialVersion),
             MaxClusterVersion = Math.Max((int)status.MaxClusterVersion, MemberReport.InitialVersion),
             VolumeBytes = ((long)status.VolumeBytes, (long)status.VolumeFreeBytes),
+            IsReady = status.HasIsReady ? status.IsReady : null,
+            DrainingFor = status.HasDrainingMs ? TimeSpan.FromMilliseconds(status.DrainingMs) : null,
             AreVolumesFull = status.AreVolumesFull,
             UnsentSnapshotBytes = status.UnsentSnapshotBytes.ToImmutableDictionary(each => new MemberId(each.Key), each => each.Value),
             Ailments = status.Ailments.ToImmutableDictionary(

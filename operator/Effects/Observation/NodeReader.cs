@@ -7,6 +7,7 @@ using k8s.Autorest;
 using k8s.Models;
 using Raft.Operator.Api;
 using Raft.Operator.Extensions.Caching;
+using Raft.Operator.Planning;
 using Raft.Operator.Planning.Observation;
 using Raft.Operator.Planning.Rules;
 
@@ -27,7 +28,8 @@ internal sealed class NodeReader(IKubernetes kubernetes, TimeProvider time) : ID
 
     public Task<ImmutableArray<NodeView>> ReadAsync(RaftCluster cluster, IEnumerable<PodView> pods, CancellationToken cancellationToken) =>
         ReadAsync(
-            PlacementRule.AwaitsFreeNode(cluster) || pods.Any(pod => pod.Node is { } name && _nodes.All(node => node.Name != name)),
+            PlacementRule.AwaitsFreeNode(cluster) || VolumeMove.HasBegun(cluster)
+                || pods.Any(pod => pod.Node is { } name && _nodes.All(node => node.Name != name)),
             cancellationToken);
 
     public async Task<ImmutableArray<NodeView>> ReadAsync(bool isUrgent, CancellationToken cancellationToken)

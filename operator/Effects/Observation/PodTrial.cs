@@ -78,7 +78,7 @@ internal sealed class PodTrial(IKubernetes kubernetes, TimeProvider time)
             {
                 Name = name,
                 NamespaceProperty = set.Namespace(),
-                Labels = new Dictionary<string, string>(template.Metadata.Labels) { ["statefulset.kubernetes.io/pod-name"] = name },
+                Labels = new Dictionary<string, string>(template.Metadata.Labels) { [PodPlacement.PodNameLabel] = name },
                 OwnerReferences = [ObjectBuilder.Owner(cluster, controller: true) with
                 {
                     ApiVersion = "apps/v1", Kind = V1StatefulSet.KubeKind, Name = set.Name(), Uid = set.Uid(),

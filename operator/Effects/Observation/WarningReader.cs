@@ -58,7 +58,7 @@ internal sealed class WarningReader(IKubernetes kubernetes, TimeProvider time)
 
     private async Task<string?> FindWarningAsync(RaftCluster cluster, Suspect suspect, CancellationToken cancellationToken) =>
         await WarningEvents.FindLatestAsync(kubernetes, cluster.Namespace(), suspect.Uid, cancellationToken).ConfigureAwait(false)
-            is { } warning ? $"{warning}; {suspect.Remedy}" : null;
+            is { } warning ? $"{warning}; {(PodTrouble.IsClaimRejection(warning) ? PodTrouble.ClaimRemedy : suspect.Remedy)}" : null;
 
     /// <summary>The object whose events may explain why a pod does not run.</summary>
     /// <param name="Template">A warning about an earlier template must not stall its correction.</param>

@@ -204,7 +204,7 @@ internal sealed class RaftClusterController(
     /// <summary>Executes the planned step. Returns the error message, or null if the step succeeded.</summary>
     private async Task<string?> ExecuteAsync(RaftCluster entity, Plan plan, CancellationToken cancellationToken)
     {
-        watchdog.Allow(entity, plan.Step.TimeLimit);
+        watchdog.Allow(entity, Watchdog.DurationMax);
         var error = await executor.ExecuteAsync(entity, plan.Step, cancellationToken);
         var isRetry = plan.History.Find(plan.Step) is { IsStuck: true };
         histories.Set(entity, plan.History.Add(plan.Step, error, time.GetUtcNow()));

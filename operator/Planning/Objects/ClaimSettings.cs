@@ -25,6 +25,14 @@ internal sealed record ClaimSettings(string Class, long Bytes)
 
     public static long BytesOf(ResourceQuantity size) => (long)Math.Min(size.ToDecimal(), long.MaxValue);
 
+    public void ApplyTo(V1PersistentVolumeClaim claim)
+    {
+        claim.Spec.StorageClassName = Class == DefaultClass ? null : Class;
+        claim.Spec.Resources.Requests["storage"] = new(Bytes, 0, ResourceQuantity.SuffixFormat.BinarySI);
+        foreach (var (name, value) in ToAnnotations())
+            claim.SetAnnotation(name, value);
+    }
+
     public Dictionary<string, string?> ToAnnotations() =>
         new() { [Labels.StorageClass] = Class, [Labels.StorageBytes] = Bytes.ToString(CultureInfo.InvariantCulture) };
 }

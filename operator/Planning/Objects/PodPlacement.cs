@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using k8s;
 using k8s.Models;
 using Raft.Operator.Api;
 
@@ -10,6 +11,7 @@ internal static class PodPlacement
 {
     public const string HostLabel = "kubernetes.io/hostname";
     public const string ZoneLabel = "topology.kubernetes.io/zone";
+    public const string PodNameLabel = "statefulset.kubernetes.io/pod-name";
 
     public static V1Affinity? Affinity(RaftCluster cluster)
     {
@@ -38,6 +40,32 @@ internal static class PodPlacement
 
         V1TopologySpreadConstraint Evenly(string key, string otherwise) =>
             new() { MaxSkew = 1, TopologyKey = key, WhenUnsatisfiable = otherwise, LabelSelector = Members(cluster) };
+    }
+
+    /// <summary>
+    /// Makes the spread rules ignore the temporary member of a move, or count all pods again if it is null. Otherwise, the member that
+    /// shares its zone would find all zones equally full, and could leave that zone for good.
+    /// </summary>
+    public static V1PodTemplateSpec Ignoring(V1PodTemplateSpec template, string? temporary)
+    {
+        var previous = template.GetAnnotation(Labels.TemporaryMember);
+        if (previous == temporary)
+            return template;
+
+        var copy = KubernetesJson.Deserialize<V1PodTemplateSpec>(KubernetesJson.Serialize(template));
+        copy.SetAnnotation(Labels.TemporaryMember, temporary);
+        var preferences = copy.Spec.Affinity?.PodAntiAffinity?.PreferredDuringSchedulingIgnoredDuringExecution ?? [];
+        var selectors = (copy.Spec.TopologySpreadConstraints ?? []).Select(constraint => constraint.LabelSelector)
+            .Concat(preferences.Select(preference => preference.PodAffinityTerm?.LabelSelector));
+        foreach (var selector in selectors.OfType<V1LabelSelector>())
+        {
+            var rules = selector.MatchExpressions?.Where(rule => rule.Key != PodNameLabel || rule.Values?.Contains(previous) != true);
+            if (temporary is not null)
+                rules = [.. rules ?? [], new() { Key = PodNameLabel, OperatorProperty = "NotIn", Values = [temporary] }];
+            selector.MatchExpressions = rules?.ToList() is [_, ..] list ? list : null;
+        }
+
+        return copy;
     }
 
     private static V1LabelSelector Members(RaftCluster cluster) => new() { MatchLabels = Labels.Selector(ClusterNames.Of(cluster)) };

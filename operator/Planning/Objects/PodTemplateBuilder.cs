@@ -14,6 +14,8 @@ internal static class PodTemplateBuilder
 {
     public static readonly TimeSpan GracePeriod = TimeSpan.FromSeconds(30);
 
+    private const string ReadyPath = "/readyz/follows_leader";
+
     /// <summary>Builds the template and adds its hash as an annotation.</summary>
     /// <param name="restartRequest">The latest request to restart all members; see <see cref="RestartRequest"/>.</param>
     public static V1PodTemplateSpec Build(RaftCluster cluster, string? restartRequest = null, string? image = null)
@@ -33,8 +35,19 @@ internal static class PodTemplateBuilder
         if (restartRequest is not null)
             template.Metadata.Annotations[Labels.RestartedAt] = restartRequest;
         template.Metadata.Annotations[Labels.TemplateHash] = Hash(template);
-        return template;
+
+        // Keeps a learner out of the client Service. It follows the hash, so that the pods from operator 0.4.0 stay current.
+        return WithReadyPath(template, $"{ReadyPath}?voter");
     }
+
+    public static V1Container? FindServer(V1PodTemplateSpec? template) =>
+        template?.Spec?.Containers?.FirstOrDefault(container => container.Name == ClusterNames.Container);
+
+    /// <summary>Keeps the readiness probe from operator 0.4.0 until the user changes the template.</summary>
+    public static V1PodTemplateSpec WithProbeOf(V1PodTemplateSpec template, V1PodTemplateSpec? existing) =>
+        TemplateHash.Of(existing) == TemplateHash.Of(template) && FindServer(existing)?.ReadinessProbe?.HttpGet?.Path == ReadyPath
+            ? WithReadyPath(template, ReadyPath)
+            : template;
 
     /// <summary>
     /// Adds the IDs of the fenced clusters to a template. The hash does not change, so the running members are not restarted. They do not
@@ -49,6 +62,14 @@ internal static class PodTemplateBuilder
             [Labels.FencedClusterIds] = string.Join(',', clusterIds),
         };
         return template with { Metadata = template.Metadata with { Annotations = annotations } };
+    }
+
+    private static V1PodTemplateSpec WithReadyPath(V1PodTemplateSpec template, string path)
+    {
+        var containers = template.Spec.Containers.Select(one => one is { Name: ClusterNames.Container, ReadinessProbe: { } probe }
+            ? one with { ReadinessProbe = probe with { HttpGet = probe.HttpGet with { Path = path } } }
+            : one);
+        return template with { Spec = template.Spec with { Containers = [.. containers] } };
     }
 
     private static string Hash(V1PodTemplateSpec template)
@@ -124,7 +145,7 @@ internal static class PodTemplateBuilder
         LivenessProbe = Probe("/livez", periodSeconds: 10, failures: 6),
         // Check only that the member follows a leader. The full /readyz check also fails on alarms and slow linearizable reads, which
         // affect the whole cluster and would remove all members from the Service at the same time.
-        ReadinessProbe = Probe("/readyz/follows_leader", periodSeconds: 2, failures: 3),
+        ReadinessProbe = Probe(ReadyPath, periodSeconds: 2, failures: 3),
         TerminationMessagePolicy = "FallbackToLogsOnError",
         // No preStop hook is necessary, because the server transfers leadership on SIGTERM.
         SecurityContext = ContainerSecurityContext(),

@@ -57,6 +57,11 @@ internal sealed record ClusterObservation
     /// <summary>The lost nodes, by the ordinals of their members.</summary>
     public ImmutableDictionary<int, OutageView> Outages { get; init; } = ImmutableDictionary<int, OutageView>.Empty;
 
+    /// <summary>The latest comparison of a canary's data, or null if this operator has started none.</summary>
+    public HashComparison? Comparison { get; init; }
+
+    public VolumeTrialView VolumeTrial { get; init; } = new();
+
     public KubernetesFeatures Features { get; init; } = new();
 
     /// <summary>Whether the operator-wide limit on concurrent rolling updates allows this cluster to start its update.</summary>

@@ -55,6 +55,12 @@ internal sealed record MemberReport(
     /// <summary>The highest cluster version that the member supports.</summary>
     public int MaxClusterVersion { get; init; } = InitialVersion;
 
+    /// <summary>Whether the member could serve clients. Null before release 0.5.0, whose members cannot be drained either.</summary>
+    public bool? IsReady { get; init; }
+
+    /// <summary>For how long the member has been leaving the client Service, or null if it is not.</summary>
+    public TimeSpan? DrainingFor { get; init; }
+
     /// <summary>The size and the free space of the member's file system in bytes, or zeros if they are unknown.</summary>
     public (long Total, long Free) VolumeBytes { get; init; }
 

@@ -9,6 +9,11 @@ internal static class PodTrouble
 {
     public const string RejectionRemedy = "check spec.podSpec, spec.resources and spec.priorityClassName against the namespace's policies";
 
+    public const string ClaimRemedy = "check spec.storage against the namespace's quota and policies";
+
+    /// <summary>The server's exit code for damaged data.</summary>
+    public const int DataDamaged = 74;
+
     public const string OutOfMemory = "OOMKilled";
 
     public const string FullVolume = "the volume is full; increase spec.storage.size";
@@ -35,14 +40,15 @@ internal static class PodTrouble
         var unscheduled = pod.Status?.Conditions?.FirstOrDefault(condition => condition is { Type: "PodScheduled", Status: "False" });
         return (problem, FindCrash(container)) switch
         {
-            ("ErrImagePull" or "ImagePullBackOff" or "ErrImageNeverPull" or "InvalidImageName", _) =>
+            _ when IsPullError(problem) =>
                 $"{problem} ({Shorten(waiting?.Message)}); correct spec.image, spec.version or spec.imagePullSecrets",
             (_, { Reason: OutOfMemory }) => $"{OutOfMemory}; raise spec.resources.limits.memory, or free memory on the node",
-            (_, { Message: { } log }) when LastError(log)?.Contains("No space left", StringComparison.Ordinal) == true => FullVolume,
+            (_, { } exit) when HasFullVolume(exit) => FullVolume,
             (_, { } exit) =>
                 $"{problem ?? "restarting"} after exit code {exit.ExitCode} ({Shorten(LastError(exit.Message) ?? exit.Reason)}); see "
                 + $"kubectl logs --previous -n {pod.Namespace()} {pod.Name()}",
             (null, _) => null,
+            ("Succeeded" or "Completed", _) => "it has stopped",
             _ when unscheduled?.Message?.Contains("PersistentVolumeClaim", StringComparison.Ordinal) == true =>
                 $"{problem} ({Shorten(unscheduled.Message)}); check spec.storage.storageClassName and its provisioner",
             _ when unscheduled?.Message?.Contains("available persistent volumes", StringComparison.Ordinal) == true =>
@@ -52,6 +58,13 @@ internal static class PodTrouble
             _ => $"{problem} ({Shorten(waiting?.Message ?? pod.Status?.Message)})",
         };
     }
+
+    /// <summary>Whether the server's image cannot be pulled, or crashes for another cause than its memory or its volume.</summary>
+    public static bool HasFailingImage(V1ContainerStatus? server) => IsPullError(server?.State?.Waiting?.Reason)
+        || (FindCrash(server) is { Reason: not OutOfMemory, ExitCode: not DataDamaged } exit && !HasFullVolume(exit));
+
+    /// <summary>Whether an event of the StatefulSet is about a PVC that Kubernetes has rejected, rather than a pod.</summary>
+    public static bool IsClaimRejection(string warning) => warning.Contains("persistentvolumeclaims \"", StringComparison.Ordinal);
 
     /// <summary>Returns the containers, the server first, without the init containers that have completed.</summary>
     public static IEnumerable<V1ContainerStatus> ListContainers(V1Pod pod) =>
@@ -71,6 +84,12 @@ internal static class PodTrouble
 
     public static string Shorten(string? detail) =>
         string.IsNullOrWhiteSpace(detail) ? "no details" : detail.Length > DetailLengthMax ? $"{detail[..DetailLengthMax]}..." : detail;
+
+    private static bool IsPullError(string? reason) =>
+        reason is "ErrImagePull" or "ImagePullBackOff" or "ErrImageNeverPull" or "InvalidImageName";
+
+    private static bool HasFullVolume(V1ContainerStateTerminated exit) =>
+        LastError(exit.Message)?.Contains("No space left", StringComparison.Ordinal) == true;
 
     /// <summary>The message holds the end of the log. Errors in the settings are printed before logging starts, without a level.</summary>
     private static string? LastError(string? log)

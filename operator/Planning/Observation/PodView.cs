@@ -53,6 +53,9 @@ internal sealed record PodView
     /// <summary>Whether the container was killed for its memory, and has not started successfully since then.</summary>
     public bool IsOutOfMemory { get; init; }
 
+    /// <inheritdoc cref="PodTrouble.HasFailingImage"/>
+    public bool HasFailingImage { get; init; }
+
     /// <summary>The container's most recent exit code, or null if it has never terminated.</summary>
     public int? ExitCode { get; init; }
 
@@ -95,6 +98,7 @@ internal sealed record PodView
             Problem = ProblemOf(pod),
             Explanation = PodTrouble.Describe(pod, container, ProblemOf(pod)),
             IsOutOfMemory = PodTrouble.FindCrash(container)?.Reason == PodTrouble.OutOfMemory,
+            HasFailingImage = PodTrouble.HasFailingImage(container),
             ExitCode = (container?.State?.Terminated ?? container?.LastState?.Terminated)?.ExitCode,
             Restarts = container?.RestartCount ?? 0,
             ReplacementRequested = pod.GetAnnotation(Labels.Replace) == "true",

@@ -67,6 +67,9 @@ internal sealed record VolumeView
     /// <summary>Whether the storage class supports volume expansion; null if unknown.</summary>
     public bool? Expandable { get; init; }
 
+    /// <summary>Whether the storage class is the default. It is determined only after the spec has stopped naming a class.</summary>
+    public bool HasDefaultClass { get; init; }
+
     public bool Terminating { get; init; }
 
     public GivenMetadata? Metadata { get; init; }

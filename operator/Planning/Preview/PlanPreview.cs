@@ -16,9 +16,14 @@ internal sealed record PreviewedStep(string Action, string Description, int Tole
 /// <param name="Obstacle">Why the steps end before the cluster matches its spec, or null if they do not.</param>
 internal sealed record PlanPreview(IReadOnlyList<PreviewedStep> Steps, int LowestTolerance, string? Obstacle)
 {
+    public const string InPlace = "InPlace";
+
     private const int StepsMax = 500;
 
     private static readonly ImmutableArray<Rule> KnownRules = [.. Planner.Rules.Where(rule => !rule.ReadsSecrets)];
+
+    /// <summary>How the members move to new volumes: InPlace or WithTemporaryMember. Null if they do not.</summary>
+    public string? Move { get; init; }
 
     public int Restarts => Steps.Count(step => step.Action == nameof(Step.DeletePod));
 
@@ -31,17 +36,22 @@ internal sealed record PlanPreview(IReadOnlyList<PreviewedStep> Steps, int Lowes
     {
         var (desired, predicted) = (new DesiredState(cluster), new PredictedCluster(cluster, objects, now, storeBytes));
         var (steps, lowest) = (new List<PreviewedStep>(), predicted.GetTolerance());
+        string? move = null;
         for (var round = 0; round < StepsMax; round++)
         {
             var plan = Planner.Plan(desired, predicted.Observe(), now, KnownRules);
             var isStatusNew = KubernetesJson.Serialize(cluster.Status) != KubernetesJson.Serialize(plan.Status);
             cluster.Status = plan.Status;
+            var view = new ClusterView(desired, predicted.Observe(), now);
+            move ??= view.Move.IsInPlace ? InPlace : view.Move.NeedsTemporaryMember ? "WithTemporaryMember" : null;
+            if (plan.Step is Step.ScaleStatefulSet scale && scale.Replicas > desired.Replicas && LacksSpareNode(view))
+                return End($"spec.placement leaves no node for the temporary member; add a node{VolumeMove.OfferInPlace(cluster)}");
             if (!plan.Step.Changes && isStatusNew)
                 continue;
             if (plan.Status.Conditions!.FirstOrDefault(one => one.Reason == VolumeReport.TooSmall) is { } refusal && !plan.Step.Changes)
-                return new(steps, lowest, refusal.Message);
+                return End(refusal.Message);
             if (!plan.Step.Changes)
-                return new(steps, lowest, plan.Step is Step.Nothing && plan.Status.Phase != Phases.Deleting ? null : plan.Step.Reason);
+                return End(plan.Step is Step.Nothing && plan.Status.Phase != Phases.Deleting ? null : plan.Step.Reason);
 
             var isPredictable = predicted.TryApply(plan.Step);
             steps.Add(new(plan.Step.EventReason, plan.Step.Reason, predicted.GetTolerance()));
@@ -50,6 +60,12 @@ internal sealed record PlanPreview(IReadOnlyList<PreviewedStep> Steps, int Lowes
                 break;
         }
 
-        return new(steps, lowest, "further steps depend on the result of the last one");
+        return End("further steps depend on the result of the last one");
+
+        PlanPreview End(string? obstacle) => new(steps, lowest, obstacle) { Move = move };
     }
+
+    private static bool LacksSpareNode(ClusterView view) =>
+        view is { Move.NeedsTemporaryMember: true, Observation.Nodes: [_, ..] nodes, Desired.Cluster.Spec.Placement: { } placement }
+        && placement.RequireSpread is not null && nodes.Count(node => node.Accepts(placement)) <= view.Desired.Replicas;
 }

@@ -88,8 +88,14 @@ internal sealed class PredictedCluster(RaftCluster cluster, ClusterObservation o
                 break;
             case Step.UpdateClaimMetadata update: Change(update.Name, volume => volume with { Metadata = null }); break;
             case Step.RecordHistory history: cluster.SetAnnotation(Labels.History, history.Value); break;
+            case Step.StartVolumeTrial:
+                _objects = _objects with { VolumeTrial = new("trial", VolumeMove.ApprovalFor(cluster), HasPassed: true) };
+                break;
+            case Step.EndVolumeTrial: _objects = _objects with { VolumeTrial = new() }; break;
+            case Step.ClearMoveApproval: cluster.SetAnnotation(Labels.ApproveMove, null); break;
             case UpgradeStep.VerifyCanary verify:
-                Change(verify.Volume.Name, volume => volume with { Verification = $"{verify.Canary.Uid} {CanaryVerdict.Agrees}" });
+                var verdict = $"{verify.Canary.Uid} {CanaryVerdict.Agrees}";
+                Change(_names.Claim(verify.Canary.Ordinal), volume => volume with { Verification = verdict });
                 break;
             case UpgradeStep.CreateUpgradeBackup create:
                 create.Backup.Status = new() { CompletedAt = now.UtcDateTime };
@@ -123,7 +129,7 @@ internal sealed class PredictedCluster(RaftCluster cluster, ClusterObservation o
             _volumes.TryAdd(claim, new() { Ordinal = ordinal, Name = claim, Uid = $"{++_lastId}", ClusterUid = cluster.Uid() });
             var metadata = new V1ObjectMeta { Name = name, Uid = $"{++_lastId}", Annotations = template.Annotations };
             var pod = PodView.From(new() { Metadata = metadata, Spec = spec.Template.Spec }, _names)!;
-            _pods[name] = pod with { Ready = _volumes[claim].MemberId is not null, CreatedAt = now };
+            _pods[name] = pod with { Ready = _volumes[claim].MemberId is not null, CreatedAt = now, Node = "unknown" };
         }
     }
 

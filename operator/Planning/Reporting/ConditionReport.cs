@@ -108,7 +108,7 @@ internal static class ConditionReport
     {
         // During a move, the temporary member makes up for the one that is moving.
         var isCovered = view.Move.IsActive && view.HealthyVoters >= view.Desired.Replicas;
-        var incomplete = view.Slots.Where(slot => slot.Ordinal < view.Desired.Replicas && (slot.IsVoter || !isCovered)
+        var incomplete = view.Slots.Where(slot => slot.Ordinal < view.Desired.Replicas && !(isCovered && IsJoining(slot))
             && slot is not { IsVoter: true, Healthy: true, CaughtUp: true }).ToList();
         var stuck = incomplete.FirstOrDefault(slot => HasPersistentProblem(view, slot));
         var creatingSince = Previous(view, ConditionTypes.Degraded)?.LastTransitionTime is { } time ? Utc(time) : view.Now;
@@ -148,7 +148,10 @@ internal static class ConditionReport
     /// </summary>
     private static bool HasPersistentProblem(ClusterView view, MemberSlot slot) =>
         slot.Trouble is not null
-        && (slot.Pod is not { } pod || pod.IsOutOfMemory || (!pod.Terminating && view.Now - pod.CreatedAt >= StuckPodRule.StartTimeout));
+        && (slot.Pod is not { } pod || pod.IsOutOfMemory || (!pod.Terminating && view.Now - pod.CreatedAt >= MemberSlot.StartTimeout));
+
+    /// <summary>A learner's pod becomes ready only at the first probe after its promotion.</summary>
+    private static bool IsJoining(MemberSlot slot) => !slot.IsVoter || slot is { ReportsReady: true, CaughtUp: true };
 
     private static bool IsCreating(ClusterView view, string type) =>
         Previous(view, type) is null or { Reason: Creating } || (!view.Bootstrapped && Previous(view, type)?.Reason == Phases.Hibernated);

@@ -17,8 +17,8 @@ internal static class HibernationReport
     /// <summary>After months, the nodes may have to be started, and the images pulled.</summary>
     private static readonly TimeSpan WakeTimeout = TimeSpan.FromMinutes(10);
 
-    public static bool IsReported(RaftCluster? cluster) =>
-        Finding.Read(cluster?.Status?.Conditions, ConditionTypes.Hibernated)?.Status == true;
+    public static bool IsReported(RaftCluster? cluster) => cluster?.Status?.Phase == Phases.Hibernated
+        || Finding.Read(cluster?.Status?.Conditions, ConditionTypes.Hibernated)?.Status == true;
 
     /// <summary>Whether the pods are stopped, or may stop before the status shows it.</summary>
     public static bool IsParking(RaftCluster? cluster) => IsReported(cluster)
@@ -31,17 +31,22 @@ internal static class HibernationReport
     /// <summary>Returns the Hibernated condition, or null if the cluster has never been asked to park.</summary>
     public static Finding? Create(ClusterView view) => view switch
     {
-        { IsParked: true } => new(true, Phases.Hibernated, "the pods are stopped; " + (HasQuorumOfVolumes(view) || !view.Bootstrapped
-            ? "the volumes and the Secrets remain"
-            : $"the cluster cannot wake without a recovery{ListLostClaims(view)}")),
+        { IsParked: true, Observation.Pods.IsEmpty: false } => new(false, ClusterView.Stopping, "the pods are stopping"),
+        { IsParked: true } =>
+            new(true, Phases.Hibernated, $"the pods are stopped; {FindLoss(view) ?? "the volumes and the Secrets remain"}"),
         { Desired.Cluster.Spec.Hibernated: true } => HibernationRule.FindObstacle(view) is { } obstacle
             ? new(false, Pending, $"the pods stop once {obstacle}")
-            : new(false, "Stopping", "the pods stop once the operator can act"),
+            : new(false, ClusterView.Stopping, "the pods stop once the operator can act"),
         { IsWaking: true } when !HasQuorumOfVolumes(view) =>
             new(false, ClusterView.Waking, $"too few volumes remain{ListLostClaims(view)}"),
         { IsWaking: true } => new(false, ClusterView.Waking, "the members are starting"),
         _ => Previous(view) is null ? null : new(false, "Awake", "spec.hibernated is not true"),
     };
+
+    /// <summary>Returns why a parked cluster could not wake, or null.</summary>
+    public static string? FindLoss(ClusterView view) => view is { IsParked: true, Bootstrapped: true } && !HasQuorumOfVolumes(view)
+        ? $"too few volumes remain, so after waking, the cluster needs `kubectl raft recover`{ListLostClaims(view)}"
+        : null;
 
     /// <summary>Returns why no quorum is expected now, or null.</summary>
     public static Finding? ExplainOutage(ClusterView view)

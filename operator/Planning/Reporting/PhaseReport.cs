@@ -20,6 +20,8 @@ internal static class PhaseReport
             return Phases.Hibernated;
         if (!view.Bootstrapped || conditions.Any(IsCreating))
             return Phases.Creating;
+        if (view.IsWaking && !IsTrue(conditions, ConditionTypes.Degraded))
+            return Phases.Waking;
         if (view.Move.IsActive && !IsTrue(conditions, ConditionTypes.Degraded))
             return Phases.Moving;
 
@@ -27,6 +29,11 @@ internal static class PhaseReport
         var isReplacing = view.VoterCount < view.Desired.Replicas && view.Status.Phase is Phases.Healing or Phases.Degraded;
         if (rule.Phase == Phases.Scaling && isReplacing)
             return Phases.Healing;
+
+        // Scaling includes steps of rules without a phase, such as an update of the disruption budget.
+        if (rule.Phase is null && view is { HasQuorum: true, Status.Phase: Phases.Scaling } && !view.IsComplete
+            && view.Slots.All(slot => !slot.IsVoter || slot.Healthy || slot.ReportsReady))
+            return Phases.Scaling;
         var isDegraded = IsTrue(conditions, ConditionTypes.Degraded) || IsTrue(conditions, ConditionTypes.NoSpace);
         return rule.Phase ?? (isDegraded ? Phases.Degraded : Phases.Running);
     }

@@ -35,6 +35,8 @@ internal static class ReadinessReport
             return ReadyState.Of(Read(type) with { Status = false }, now >= since?.AddSeconds(seconds));
         }
 
+        if (HibernationReport.FindLoss(view) is { } loss)
+            return ReadyState.Stalled(new(false, "VolumesLost", loss));
         if (view.IsParked)
         {
             return view.Observation.Pods.IsEmpty
@@ -45,7 +47,7 @@ internal static class ReadinessReport
         if (FindVolumeObstacle(view, conditions) is { } fixedSize)
             return ReadyState.Stalled(fixedSize);
         if (FindRejection(view) is { } rejection)
-            return ReadyState.Stalled(new(false, "PodRejected", rejection));
+            return ReadyState.Stalled(new(false, PodTrouble.IsClaimRejection(rejection) ? "ClaimRejected" : "PodRejected", rejection));
 
         foreach (var slot in view.Slots)
         {
@@ -68,9 +70,11 @@ internal static class ReadinessReport
         if (conditions.FirstOrDefault(one => one is { Type: ConditionTypes.StepFailing, Status: "True", Reason: "Rejected" }) is { } stuck)
             return ReadyState.Of(Read(stuck.Type) with { Status = false }, now >= stuck.LastTransitionTime?.AddSeconds(60));
 
-        // An autoscaler can take minutes to add a node, so an unscheduled pod does not count.
+        // An autoscaler can take minutes to add a node, so an unscheduled pod counts only much later, and only if it has no member yet.
+        failing ??= view.Slots.FirstOrDefault(slot =>
+            view.MembersKnown && !slot.IsVoter && slot.IsStuckAt(view.Now, ClusterGrowth.LongPatience));
         var degraded = Read(ConditionTypes.Degraded);
-        return degraded.Status == true && failing is not null
+        return (degraded.Status == true || view.Move.IsActive) && failing is not null
             ? ReadyState.Stalled(new(false, "PodTrouble", $"{failing.Name}: {failing.Trouble}"))
             : ReadyState.Reconciling(new(false, "Progressing", step.Reason));
     }
@@ -86,14 +90,16 @@ internal static class ReadinessReport
                 : changes.Max(one => one.LastTransitionTime);
     }
 
-    /// <summary>An autoscaler can take minutes to add a node for a move, so only a lasting warning counts.</summary>
+    /// <summary>An autoscaler can take minutes to add a node for a move, so only a withdrawal or a lasting warning counts.</summary>
     private static Finding? FindVolumeObstacle(ClusterView view, IReadOnlyList<ClusterCondition> conditions) =>
         (Finding.Read(conditions, ConditionTypes.StorageResized), Finding.Read(conditions, ConditionTypes.MovingVolumes)) switch
         {
             ({ Reason: "ClassCannotExpand" or "ExpansionRejected" } fixedSize, _) => fixedSize,
             _ when view.Move.Refusal is { } refusal => new(false, VolumeReport.TooSmall, refusal),
+            (_, { Reason: VolumeReport.CannotStart } stuck)
+                when (view.Growth.Obstacle ?? view.Observation.VolumeTrial.Problem) is not null => stuck,
             (_, { Reason: VolumeReport.CannotStart } stuck) when view.Slots.Any(slot => slot is { IsVoter: false, Warning: not null }
-                && view.Now - slot.Pod?.CreatedAt >= Rules.StuckPodRule.StartTimeout) => stuck,
+                && view.Now - slot.Pod?.CreatedAt >= MemberSlot.StartTimeout) => stuck,
             _ => null,
         };
 
@@ -108,7 +114,7 @@ internal static class ReadinessReport
 
     private static bool IsFailing(ClusterView view, MemberSlot slot) =>
         slot.Pod is { Problem: not null, Node: not null, Terminating: false } pod && !view.IsOutdated(slot)
-        && view.Now - (pod.ReadyChangedAt ?? pod.CreatedAt) >= Rules.StuckPodRule.StartTimeout;
+        && view.Now - (pod.ReadyChangedAt ?? pod.CreatedAt) >= MemberSlot.StartTimeout;
 
     private static bool HasReachedSpec(ClusterView view) => view.Status.Conditions is { } previous
         && previous.Any(one => one.Type == ConditionTypes.Ready && one.ObservedGeneration == view.Desired.Cluster.Metadata.Generation)

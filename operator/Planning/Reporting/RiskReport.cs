@@ -38,6 +38,9 @@ internal static class RiskReport
 
     private static Finding Placement(ClusterView view)
     {
+        if (view.IsParked)
+            return new(null, Phases.Hibernated, "the cluster is parked");
+
         // A cluster that grows or restarts a member has no stable placement.
         if (!view.IsComplete || view.VoterCount != view.Desired.Replicas)
             return Finding.Read(view.Status.Conditions, ConditionTypes.QuorumAtRisk) ?? new(null, "Pending", "waiting for all members");

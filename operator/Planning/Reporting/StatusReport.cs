@@ -37,8 +37,8 @@ internal static class StatusReport
             Replicas = view.Slots.Count(slot => slot.Pod is not null),
             ReadyReplicas = view.HealthyVoters,
             // Check for problems first, because the pod template cannot be built from an invalid spec.
-            UpdatedReplicas = view.Slots.Count(
-                slot => slot.Pod is not null && view.Desired.Problems.Count == 0 && !view.IsOutdated(slot)),
+            UpdatedReplicas = view.Slots.Count(slot => slot.Pod is not null && view.Desired.Problems.Count == 0
+                && (view.Upgrade.IsUnverified ? slot.Pod.TemplateHash == view.DesiredHash : !view.IsOutdated(slot))),
             Selector = Labels.SelectorText(view.Desired.Names),
             QuorumMissingSince = ConditionReport.QuorumMissingSince(view)?.UtcDateTime,
             CurrentVersion = CurrentVersion(view),
@@ -47,6 +47,8 @@ internal static class StatusReport
                 : view.Upgrade.CurrentImage,
             ClusterVersion = view.Upgrade.ClusterVersion,
             Upgrade = upgrade,
+            HeldTemplate = isReadable && view.Desired.Problems.Count == 0 ? view.Release.Record : view.Status.HeldTemplate,
+            Withdrawal = view.Growth.Withdrawal,
             RebalancedAt = PlacementRule.FindRoundStart(view, restartsMember: rule.MovesMembers),
             Backup = backups is null ? null : backups.Status with { Former = BackupSummary.FindFormerRanges(view) },
             Conditions = conditions,

@@ -37,6 +37,10 @@ internal static class UpgradeReport
                 false, upgrade.State, $"waiting for RaftBackup {upgrade.Backup}; to skip it, remove spec.updates.backupStoreRef"),
             UpgradeStates.Verifying when UpgradeRule.FindUnhealthyCanary(view) is { } canary && IsFailing(view, canary) =>
                 new Finding(true, "CanaryNotReady", $"{UpgradeRule.DescribeUnhealthy(canary)}; to roll back, {back}"),
+            UpgradeStates.Verifying when UpgradeRule.FindComparison(view) is { Verdict: null, EarlierErrors: [_, _, .., var error] } =>
+                new Finding(true, "HashFailed", $"the members' hashes keep failing: {error}; read their logs, or to roll back, {back}"),
+            UpgradeStates.Verifying when UpgradeRule.FindComparison(view) is { } running =>
+                new Finding(false, upgrade.State, $"the members have been hashing their data since {running.StartedAt:u}"),
             _ => new Finding(false, upgrade.State, $"upgrade from {upgrade.From} to {upgrade.To}"),
         };
     }

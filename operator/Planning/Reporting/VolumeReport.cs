@@ -46,10 +46,17 @@ internal static class VolumeReport
                 : new(false, "Settled", "no member is moving");
         }
 
+        if (move.Fallback is { Class: var name })
+            return new(true, VolumeMove.UsingPreviousClass, $"the new class has provided no volume, so a missing member gets class {name}");
         if (!view.MembersKnown)
             return new(true, Phases.Moving, $"the move continues once the cluster {(view.IsParked ? "is awake" : "has a quorum")}");
-        if (move.HasTemporaryMember && view.Slots.FirstOrDefault(slot => CannotJoin(view, slot)) is { } stuck)
-            return new(true, CannotStart, $"{stuck.Name} cannot start on its new volume, so no member is removed: {stuck.Trouble}");
+        var offer = move is { NeedsTemporaryMember: true, IsApproved: false } ? VolumeMove.OfferInPlace(view.Desired.Cluster) : "";
+        if (view.Growth.Obstacle is { } cause)
+            return new(true, CannotStart, $"the move rests, and tries again every few minutes, because {cause}{offer}");
+        if (view.Slots.FirstOrDefault(slot => CannotJoin(view, slot)) is { } stuck)
+            return new(true, CannotStart, $"{stuck.Name} cannot start on its new volume, so no member is removed: {stuck.Trouble}{offer}");
+        if (view.Observation.VolumeTrial.Problem is { } problem)
+            return new(true, CannotStart, $"the trial has not got a new volume, so no member is removed: {problem}");
         var remaining = string.Join(", ", move.Leaving.Select(slot => slot.Name));
         return new(true, Phases.Moving, remaining.Length > 0 ? $"members that still have to move: {remaining}" : "the move is finishing");
     }
@@ -63,5 +70,5 @@ internal static class VolumeReport
     private static bool CannotJoin(ClusterView view, MemberSlot slot) =>
         slot is { IsVoter: false, Trouble: not null } && slot.Ordinal < view.Size && !view.HasStaleVolume(slot)
         && !(slot.Volume is { } volume && (volume.Terminating || view.Move.IsObsolete(volume)))
-        && (slot.Warning is not null || view.Now - slot.Pod?.CreatedAt >= StuckPodRule.StartTimeout);
+        && (slot.Warning is not null || view.Now - slot.Pod?.CreatedAt >= MemberSlot.StartTimeout);
 }

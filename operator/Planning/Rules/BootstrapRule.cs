@@ -98,7 +98,8 @@ internal static class BootstrapRule
     {
         { Volume.Terminating: true } => new($"the PVC of {unknown.Name} is being deleted", RequeueIntervals.Short),
         { Pod: null } => new(
-            $"PVC {unknown.Volume!.Name} may contain data of an earlier cluster: delete it, or increase spec.replicas to use it",
+            $"PVC {unknown.Volume!.Name} may contain the only copy of an earlier cluster's data: set spec.replicas to "
+            + $"{unknown.Ordinal + 1} to use it, or delete it if you are sure that you do not need it",
             RequeueIntervals.Long),
         { Volume: { Capacity: null, MemberId: null } volume } => new(
             $"PVC {volume.Name} of an earlier cluster has no volume yet: {DescribeProblem(unknown)}. If its storage class "

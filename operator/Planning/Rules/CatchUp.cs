@@ -28,7 +28,7 @@ internal static class CatchUp
             return previous is null ? null : previous with { LowestEntries = null };
 
         // Few entries can be large. The member then finds by itself that it is behind, and is not ready.
-        if (slot.CaughtUp && (pod.Ready || slot.RemainingEntries == 0))
+        if (slot.CaughtUp && (slot.IsReady || slot.RemainingEntries == 0))
             return null;
 
         var current = (previous ?? new() { ProgressAt = view.Now.UtcDateTime }) with
@@ -62,6 +62,7 @@ internal static class CatchUp
     /// <summary>Describes what remains, or returns null if the member is not behind.</summary>
     public static string? Describe(ClusterView view, MemberSlot slot) => !slot.Serving ? null : Find(view, slot) switch
     {
+        { RemainingBytes: < 1 << 20 } => "it is installing a snapshot",
         { RemainingBytes: { } bytes } => string.Create(CultureInfo.InvariantCulture, $"{bytes >> 20} MiB of a snapshot remain"),
         { RemainingEntries: var entries } => string.Create(CultureInfo.InvariantCulture, $"{entries} log entries remain"),
         null => null,

@@ -13,7 +13,7 @@ namespace Raft.Operator.Planning.Rules;
 internal static class DamagedMemberRule
 {
     /// <summary>The server's exit code for damaged data.</summary>
-    public const int DataDamaged = 74;
+    public const int DataDamaged = Observation.PodTrouble.DataDamaged;
 
     /// <summary>The server's exit code for a disk failure or an invariant violation. The data may still be intact.</summary>
     public const int Failed = 70;

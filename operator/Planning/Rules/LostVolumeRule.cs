@@ -58,7 +58,8 @@ internal static class LostVolumeRule
     private static (ClusterId Cluster, MemberId Member)? DataOf(ClusterView view, MemberSlot slot) => slot switch
     {
         { Identity: { } identity } => (identity.ClusterId, identity.MemberId),
-        { Volume: { ClusterId: { } cluster, MemberId: { } member } volume } when volume.ClusterUid == view.Desired.Uid => (cluster, member),
+        { Volume: { ClusterId: { } cluster, MemberId: { } member } volume }
+            when volume.ClusterUid == view.Desired.Uid || volume.Terminating => (cluster, member),
         _ => null,
     };
 }

@@ -54,7 +54,19 @@ internal static class ObjectRule
         yield return view.Desired.PeerService;
         yield return view.Desired.ClientService;
         if (view.Desired.Cluster.Spec.DisruptionBudget.Enabled)
-            yield return view.Desired.DisruptionBudget(MaxUnavailable(view), view.Observation.Features);
+            yield return CreateBudget(view);
+    }
+
+    /// <summary>A new pod that cannot start would use up a maximum, so the budget then names the voters that must remain instead.</summary>
+    private static V1PodDisruptionBudget CreateBudget(ClusterView view)
+    {
+        var evictions = MaxUnavailable(view);
+        var budget = view.Desired.DisruptionBudget(evictions, view.Observation.Features);
+        var others = view.Slots.Where(slot => !slot.IsVoter).ToList();
+        if (evictions > 0 && view.VoterCount >= Math.Min(3, view.Desired.Replicas)
+            && others.Exists(slot => slot.IsStuckAt(view.Now)) && !others.Exists(slot => slot.Pod?.Ready == true))
+            budget.Spec = budget.Spec with { MaxUnavailable = null, MinAvailable = Math.Max(0, view.VoterCount - evictions) };
+        return budget;
     }
 
     private static V1PodDisruptionBudget? FindUnneededBudget(ClusterView view) => view.Desired.Cluster.Spec.DisruptionBudget.Enabled

@@ -50,6 +50,25 @@ internal static class PlacementRule
             : null;
     }
 
+    /// <summary>
+    /// Whether an empty pod has taken the place of a member that was restarting. That member's volume may tie it to the zone, so it then
+    /// cannot return, or must share the zone. The empty pod's successor is younger than the member's pod, so this applies only once.
+    /// </summary>
+    public static bool IsMisplaced(ClusterView view, MemberSlot empty)
+    {
+        if (empty is not { AwaitsIdentity: true, Volume.MemberId: null } || empty.Ordinal >= view.Desired.Replicas || !view.Bootstrapped
+            || Dependencies.IsRecovering(view))
+            return false;
+        var members = view.Slots.Where(slot =>
+            slot.Ordinal < view.Desired.Replicas && slot.Volume?.MemberId is not null && !view.HasStaleVolume(slot)).ToList();
+        var zones = members.ToLookup(slot => FindNode(view, slot)?.Zone);
+        var zone = FindNode(view, empty)?.Zone;
+        var spoilsMove = view.Move.IsActive && zone is not null && view.Observation.Nodes.Any(node => node.Zone is not null
+            && node.Accepts(view.Desired.Cluster.Spec.Placement) && zones[node.Zone].Count() < zones[zone].Count());
+        return members.Exists(member => member.Pod?.CreatedAt >= empty.Pod!.CreatedAt
+            && (member.Pod.Node is null ? member.IsStuckAt(view.Now) : spoilsMove && zones[zone].Contains(member)));
+    }
+
     /// <summary>Returns the start of the current round of restarts, or null once the members are spread.</summary>
     public static DateTime? FindRoundStart(ClusterView view, bool restartsMember)
     {

@@ -18,8 +18,8 @@ internal static class RollingUpdateRule
 
     public static Step? Decide(ClusterView view)
     {
-        var outdated = view.Slots.Where(view.IsOutdated).ToList();
-        if (outdated.Count == 0 || !view.CanUpdatePods || view.Desired.Cluster.Spec.Updates.Hold)
+        var outdated = view.Slots.Where(view.Release.MayRestart).ToList();
+        if (outdated.Count == 0 || !view.CanUpdatePods)
             return null;
         // The new template may be the remedy, and the healthy members do not need the sick one.
         if (outdated.Find(slot => slot is { Ailment: not null, IsLeader: false } && view.HealthyVotersWithout(slot) == view.VoterCount - 1)
@@ -66,7 +66,7 @@ internal static class RollingUpdateRule
     }
 
     private static MemberSlot? FindUnhealthyMember(ClusterView view) => view.Slots.FirstOrDefault(
-        slot => slot.Ordinal < view.Desired.Replicas && slot is not { Healthy: true, CaughtUp: true });
+        slot => slot.Ordinal < view.Replicas && slot is not { Healthy: true, CaughtUp: true });
 
     private static Step.Wait WaitFor(ClusterView view, MemberSlot unhealthy) => new(
         unhealthy.Ailment is { } ailment ? $"{unhealthy.Name} must recover before the rolling update continues: {ailment.Description}"

@@ -14,8 +14,9 @@ internal static class ScaleInRule
         var remainingPods = Math.Max(replicas, StatefulSetRule.RequiredReplicas(view));
         if (view.StatefulSetReplicas > remainingPods && view.Observation.StatefulSet is { } statefulSet)
         {
+            var last = view.Desired.Names.Pod(view.StatefulSetReplicas - 1);
             return new Step.ScaleStatefulSet(
-                $"{view.Desired.Names.Pod(view.StatefulSetReplicas - 1)} is no longer a member",
+                view.Growth.IsWithdrawn ? $"withdrawing {last} for now, so that it blocks no member" : $"{last} is no longer a member",
                 statefulSet.Metadata.Name, statefulSet.Metadata.Uid, remainingPods);
         }
 
@@ -31,7 +32,7 @@ internal static class ScaleInRule
         if (surplus.IsLeader)
             return TransferLeadership(view, surplus);
         var cause = view.Move.IsActive && surplus.Ordinal == view.Desired.Replicas
-            ? "the move no longer needs a temporary member"
+            ? view.Growth.Obstacle ?? "the move no longer needs a temporary member"
             : $"the cluster is scaling in to {view.Desired.Replicas} members";
         return view.CanRemove(surplus)
             ? new Step.RemoveMember($"removing {surplus.Name}, because {cause}", surplus.Name, surplus.Member!.Id)

@@ -22,7 +22,7 @@ internal static class ScaleOutRule
                     RequeueIntervals.Long);
             }
 
-            var reason = view.Move.HasTemporaryMember
+            var reason = view.Move.NeedsTemporaryMember
                 ? $"starting {view.Desired.Names.Pod(replicas - 1)} as a temporary member for the move"
                 : $"scaling to {replicas} members";
             var grow = RemoveEarlierClaim(view)
@@ -33,13 +33,18 @@ internal static class ScaleOutRule
         return AddLearner(view, replicas);
     }
 
+    /// <summary>Keeps a cluster with withdrawn pods from counting as settled.</summary>
+    public static Step? Wait(ClusterView view) => view.Replicas < view.Desired.Replicas
+        ? new Step.Wait("the new members wait until the existing ones are updated", RequeueIntervals.Medium)
+        : null;
+
     private static Step? AddLearner(ClusterView view, int replicas)
     {
         var vacant = view.Slots.Where(slot => slot.Ordinal < replicas && slot.Member is null).ToList();
         if (vacant.Count == 0)
             return null;
         var ready = vacant.FirstOrDefault(slot => slot is { AwaitsIdentity: true, Volume.Terminating: false });
-        if (ready is not { Volume: { } volume })
+        if (ready is not { Volume: { } volume } || view.Growth.WouldLeaveGap(ready))
         {
             return new Step.Wait(
                 $"{vacant[0].Name} cannot become a member yet: {DescribeProblem(vacant[0], view)}", RequeueIntervals.Short);

@@ -21,21 +21,23 @@ internal static class StatefulSetRule
         var requiredReplicas = RequiredReplicas(view);
         if (view.Observation.StatefulSet is not { } existing)
         {
-            var replicas = Math.Max(desired.Replicas, requiredReplicas);
+            var replicas = requiredReplicas > 0 ? requiredReplicas : desired.Replicas;
+            var created = desired.StatefulSet(replicas, Complete(view, view.Release.Template), desired.StorageSize);
+            view.Move.Fallback?.ApplyTo(StatefulSetBuilder.FindClaimTemplate(created)!);
             yield return new Step.CreateObject(
                 string.Create(CultureInfo.InvariantCulture, $"creating StatefulSet {desired.Names.StatefulSet} with {replicas} pods"),
-                desired.StatefulSet(replicas, WithFencing(view.Template), desired.StorageSize));
+                created);
             yield break;
         }
 
+        // The template comes first, because the additional pods get it.
         var name = existing.Metadata.Name;
+        yield return Update(view.Release.Template);
         if (view.StatefulSetReplicas < requiredReplicas)
         {
             yield return new Step.ScaleStatefulSet(
                 $"{desired.Names.Pod(requiredReplicas - 1)} is a member and needs its pod", name, existing.Metadata.Uid, requiredReplicas);
         }
-
-        yield return Update(view.HoldsTemplate ? existing.Spec.Template : view.Template);
 
         // A recovery must not depend on a new template that the API server rejects.
         if (!HasFencing(view, existing))
@@ -45,13 +47,20 @@ internal static class StatefulSetRule
         {
             // Keep the existing size, because the claim template is immutable. ClaimRule recreates the StatefulSet to change it.
             var size = StatefulSetBuilder.ClaimSize(existing) ?? desired.StorageSize;
-            var target = desired.StatefulSet(view.StatefulSetReplicas, WithFencing(template), size);
+            var target = desired.StatefulSet(view.StatefulSetReplicas, Complete(view, template), size);
             return Differs(target, existing)
                 ? new Step.UpdateObject($"updating StatefulSet {name}, which differs from its desired state", target, existing.Metadata.Uid)
                 : null;
         }
+    }
 
-        V1PodTemplateSpec WithFencing(V1PodTemplateSpec pod) => PodTemplateBuilder.WithFencedClusters(pod, view.FencedClusterIds);
+    /// <summary>Adds the parts that only new pods need. They are not in the hash, so they restart no pod.</summary>
+    private static V1PodTemplateSpec Complete(ClusterView view, V1PodTemplateSpec template)
+    {
+        var hasTemporaryMember = view.Move.IsActive && Math.Max(view.Size, view.StatefulSetReplicas) > view.Desired.Replicas;
+        template = PodPlacement.Ignoring(template, hasTemporaryMember ? view.Desired.Names.Pod(view.Desired.Replicas) : null);
+        template = PodTemplateBuilder.WithProbeOf(template, view.Observation.StatefulSet?.Spec?.Template);
+        return PodTemplateBuilder.WithFencedClusters(template, view.FencedClusterIds);
     }
 
     /// <summary>
@@ -80,6 +89,7 @@ internal static class StatefulSetRule
             return false;
         // Keep the existing claim template: it is immutable, and its labels may still hold the UID of an earlier RaftCluster.
         target.Spec.VolumeClaimTemplates = existing.Spec?.VolumeClaimTemplates;
-        return ObjectDrift.Differs(target, existing);
+        return ObjectDrift.Differs(target, existing)
+            || target.Spec.Template.GetAnnotation(Labels.TemporaryMember) != existing.Spec!.Template.GetAnnotation(Labels.TemporaryMember);
     }
 }

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using Raft.Operator.Planning.Objects;
 using Raft.Operator.Planning.Observation;
 
 namespace Raft.Operator.Planning.Rules;
@@ -10,9 +11,6 @@ namespace Raft.Operator.Planning.Rules;
 /// </summary>
 internal static class StuckPodRule
 {
-    /// <summary>Time after which a pod that is not ready counts as stuck.</summary>
-    public static readonly TimeSpan StartTimeout = TimeSpan.FromSeconds(60);
-
     private static readonly TimeSpan ClaimCreationTimeout = TimeSpan.FromSeconds(5);
 
     /// <summary>
@@ -41,7 +39,7 @@ internal static class StuckPodRule
     public static Step? ReplaceOutdatedPod(ClusterView view)
     {
         // Skip removed members, because they cannot start with any template.
-        var stuck = view.Slots.LastOrDefault(slot => view.IsOutdated(slot) && !view.HasStaleVolume(slot)
+        var stuck = view.Slots.LastOrDefault(slot => view.Release.MayRepair(slot) && !view.HasStaleVolume(slot)
             && !AwaitsReplacement(view, slot) && IsStuck(view, slot) && !RestartGuard.WouldLoseData(view, slot));
         if (stuck is null)
             return null;
@@ -55,15 +53,15 @@ internal static class StuckPodRule
     /// <summary>A member that was damaged before an upgrade must not become its canary, or the new image would get the blame.</summary>
     private static bool AwaitsReplacement(ClusterView view, MemberSlot slot) =>
         slot is { IsVoter: true, Pod: { ExitCode: DamagedMemberRule.DataDamaged } pod } && pod.Image == view.Status.CurrentImage
-        && pod.Image != view.Template.Spec.Containers[0].Image && view.CanRemove(slot);
+        && pod.Image != view.Release.Template.Spec.Containers[0].Image && view.CanRemove(slot);
 
     private static bool IsStuck(ClusterView view, MemberSlot slot)
     {
-        if (slot.Pod is not { Ready: false, Terminating: false } pod)
+        if (slot is not { IsReady: false, Pod: { Terminating: false } pod })
             return false;
         if (slot.AwaitsIdentity)
             return true;
-        var isOverdue = view.Now - (pod.ReadyChangedAt ?? pod.CreatedAt) > StartTimeout;
+        var isOverdue = view.Now - (pod.ReadyChangedAt ?? pod.CreatedAt) > MemberSlot.StartTimeout;
         if (CatchUp.IsAdvancing(view, slot))
             return false;
 
@@ -86,10 +84,10 @@ internal static class StuckPodRule
         view.Slots.FirstOrDefault(slot => CanStart(view, slot) && slot.Pod switch
         {
             null => slot.Ordinal < view.StatefulSetReplicas,
-            { DeletionTimestamp: { } deletion } => view.Now < deletion + StartTimeout,
+            { DeletionTimestamp: { } deletion } => view.Now < deletion + MemberSlot.StartTimeout,
             { Ready: true } => false,
             { Problem: "Unschedulable" } or { NodeLost: true } or { ExitCode: DamagedMemberRule.DataDamaged } => false,
-            _ => !view.IsOutdated(slot) && slot.Probe is MemberProbe.Unreachable,
+            _ => slot.Pod.TemplateHash == TemplateHash.Of(view.Release.Template) && slot.Probe is MemberProbe.Unreachable,
         });
 
     /// <summary>

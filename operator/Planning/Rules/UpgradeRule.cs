@@ -14,6 +14,9 @@ internal static class UpgradeRule
 {
     private const int DefaultCanaryTimeoutSeconds = 600;
 
+    /// <summary>Each failed comparison adds this time to the pause before the next.</summary>
+    private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(15);
+
     /// <summary>Returns null if the rolling update may proceed.</summary>
     public static Step? Decide(ClusterView view) => (view.Upgrade.Record, Advance(view)) switch
     {
@@ -26,6 +29,8 @@ internal static class UpgradeRule
         ({ State: not UpgradeStates.RolledBack }, { State: UpgradeStates.RolledBack }) =>
             new Step.Wait("the rollback begins", RequeueIntervals.Short),
 
+        ({ State: UpgradeStates.Verifying }, { State: not UpgradeStates.Verifying }) =>
+            new Step.Wait("the canary has passed", TimeSpan.FromSeconds(1)),
         (_, { State: UpgradeStates.Verifying }) => Verify(view),
         _ => null,
     };
@@ -66,8 +71,14 @@ internal static class UpgradeRule
 
     /// <summary>Whether the member runs a new image that has not passed the verification.</summary>
     public static bool IsCanary(ClusterView view, MemberSlot slot) =>
-        view.Upgrade.Record is { State: UpgradeStates.Verifying or UpgradeStates.Stopped } && view.Desired.Problems.Count == 0
+        view.Upgrade.IsUnverified && view.Desired.Problems.Count == 0
         && slot.Pod is { Terminating: false } pod && pod.TemplateHash == view.DesiredHash && slot.Ordinal < view.Desired.Replicas;
+
+    /// <summary>Returns the comparison of the present canary with the present pods, or null.</summary>
+    public static HashComparison? FindComparison(ClusterView view) => view.Observation.Comparison is { } comparison
+        && comparison.Pods[0].Uid == Canaries(view).FirstOrDefault()?.Pod!.Uid && comparison.AppliesTo(view.Observation.Pods)
+            ? comparison
+            : null;
 
     public static MemberSlot? FindUnhealthyCanary(ClusterView view) =>
         Canaries(view).FirstOrDefault(canary => canary is not { Healthy: true, CaughtUp: true });
@@ -90,8 +101,8 @@ internal static class UpgradeRule
         _ => null,
     };
 
-    private static Step BackUp(ClusterView view, UpgradeStatus upgrade) => FindBackup(view) is not null
-        ? new Step.Wait($"the upgrade waits for RaftBackup {upgrade.Backup}", RequeueIntervals.Medium)
+    private static Step? BackUp(ClusterView view, UpgradeStatus upgrade) => FindBackup(view) is not null
+        ? WaitUnlessUrgent(view, $"the upgrade waits for RaftBackup {upgrade.Backup}", RequeueIntervals.Medium)
         : new UpgradeStep.CreateUpgradeBackup($"creating RaftBackup {upgrade.Backup} before the upgrade", new RaftBackup
         {
             Metadata = new V1ObjectMeta { Name = upgrade.Backup, NamespaceProperty = view.Desired.Names.Namespace },
@@ -102,16 +113,33 @@ internal static class UpgradeRule
             },
         });
 
-    /// <summary>The rolling update restarts the canary, and waits for as long as any member is unhealthy.</summary>
+    /// <summary>The rolling update restarts the canary. A stuck member is left out, as the new template may be its remedy.</summary>
     private static Step? Verify(ClusterView view)
     {
-        if (!view.IsComplete || Canaries(view).FirstOrDefault() is not { } canary)
+        if (Canaries(view).FirstOrDefault() is not { IsCurrent: true, Pod: { } pod } canary)
             return null;
-        return canary.Volume is { } volume
+        if (canary.Volume is not { } volume)
+            return new Step.Wait($"waiting for the PVC of {canary.Name}", RequeueIntervals.Short);
+
+        var activity = $"comparing the data of {canary.Name} with that of the other members";
+        switch (FindComparison(view))
+        {
+            case { Verdict: { } verdict }:
+                return new UpgradeStep.RecordVerdict($"the comparison of {canary.Name} has the result {verdict}", pod, volume, verdict);
+            case { Error: null }:
+                return WaitUnlessUrgent(view, activity, RequeueIntervals.Short);
+            case { } failed when view.Now - failed.StartedAt < RetryInterval * failed.EarlierErrors.Count:
+                return WaitUnlessUrgent(view, $"{activity} has failed, and will be repeated: {failed.Error}", RequeueIntervals.Medium);
+        }
+
+        var others = view.Slots.Where(slot => slot.IsVoter && slot.Ordinal != canary.Ordinal && !slot.IsStuckAt(view.Now)).ToList();
+        return others.Count > 0 && others.TrueForAll(slot => slot.IsCurrent)
             ? new UpgradeStep.VerifyCanary(
-                $"comparing the data of {canary.Name} with that of the other members", canary.Pod!, volume,
-                [.. view.Slots.Where(slot => slot.Healthy && slot.Ordinal != canary.Ordinal).Select(slot => slot.Pod!)],
-                view.Slots.Max(slot => slot.Identity?.Status?.StoreBytes) ?? 0)
-            : new Step.Wait($"waiting for the PVC of {canary.Name}", RequeueIntervals.Short);
+                activity, pod, [.. others.Select(slot => slot.Pod!)], view.Slots.Max(slot => slot.Identity?.Status?.StoreBytes) ?? 0)
+            : null;
     }
+
+    /// <summary>A member must leave a PVC that is marked for deletion, however long a backup or a hash takes.</summary>
+    private static Step.Wait? WaitUnlessUrgent(ClusterView view, string reason, TimeSpan interval) =>
+        view.Move.IsActive && view.Slots.Any(view.Move.IsDeleting) ? null : new(reason, interval);
 }

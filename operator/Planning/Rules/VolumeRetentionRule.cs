@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using Raft.Operator.Api;
+using Raft.Operator.Planning.Observation;
 
 namespace Raft.Operator.Planning.Rules;
 
@@ -21,17 +22,21 @@ internal static class VolumeRetentionRule
     }
 
     /// <summary>Adds or removes owner references to match the retention policy. This does not depend on the members' health.</summary>
-    public static Step? UpdateOwner(ClusterView view) => Adopt(view, ofEarlierCluster: false);
+    public static Step? UpdateOwner(ClusterView view) => Adopt(view, ofEarlierCluster: static _ => false);
 
-    /// <summary>Adopts PVCs from an earlier RaftCluster.</summary>
-    public static Step? AdoptClaim(ClusterView view) => Adopt(view, ofEarlierCluster: true);
+    /// <summary>Adopts the retained PVCs that have this cluster's data or none. Repairs and moves delete only adopted ones.</summary>
+    public static Step? AdoptOwnData(ClusterView view) =>
+        Adopt(view, ofEarlierCluster: volume => volume.ClusterId == view.ClusterId || volume is { ClusterId: null, ClusterUid: not null });
 
-    private static Step.AdoptVolumeClaim? Adopt(ClusterView view, bool ofEarlierCluster)
+    /// <summary>Adopts the remaining PVCs from an earlier RaftCluster.</summary>
+    public static Step? AdoptClaim(ClusterView view) => Adopt(view, ofEarlierCluster: static _ => true);
+
+    private static Step.AdoptVolumeClaim? Adopt(ClusterView view, Func<VolumeView, bool> ofEarlierCluster)
     {
         var deleteWithCluster = view.Desired.Cluster.Spec.Storage.Retention.WhenDeleted == VolumeRetentionSpec.Delete;
         var ownerUid = deleteWithCluster ? view.Desired.Uid : null;
-        var claim = view.Observation.Volumes.FirstOrDefault(
-            volume => !volume.Terminating && (volume.ClusterUid != view.Desired.Uid ? ofEarlierCluster : volume.OwnerUid != ownerUid));
+        var claim = view.Observation.Volumes.FirstOrDefault(volume => !volume.Terminating
+            && (volume.ClusterUid != view.Desired.Uid ? ofEarlierCluster(volume) : volume.OwnerUid != ownerUid));
         if (claim is null)
             return null;
         var effect = deleteWithCluster ? "deleted" : "retained";

@@ -32,6 +32,7 @@ internal static class BackupCommands
     private static async Task BackUpAsync(Invocation call)
     {
         var cluster = await call.GetClusterAsync();
+        Invocation.RequireAwake(cluster);
         var name = call.Get(Name) ?? $"{cluster.Name()}-{DateTime.UtcNow:yyyyMMdd-HHmmss}";
         var spec = new { ClusterRef = new LocalReference { Name = cluster.Name() }, StoreRef = await SelectStoreAsync(call, cluster) };
         if (!await call.CreateAsync<RaftBackup>(name, spec))

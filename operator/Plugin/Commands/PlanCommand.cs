@@ -167,12 +167,15 @@ internal static class PlanCommand
         ];
         var pods = await api.ListAsync<V1Pod>(Labels.SelectorText(names));
         var claims = await api.ListAsync<V1PersistentVolumeClaim>(Labels.SelectorText(names));
+        var volumes = claims.Select(claim => VolumeView.From(claim, names)).OfType<VolumeView>();
+        using var nodes = new NodeReader(api.Client, TimeProvider.System);
         return new()
         {
+            Nodes = await nodes.ReadAsync(isUrgent: true, call.Stop),
             StatefulSet = await api.FindAsync<V1StatefulSet>(names.StatefulSet),
             Objects = [.. objects.OfType<IKubernetesObject<V1ObjectMeta>>()],
             Pods = [.. pods.Select(pod => PodView.From(pod, names)).OfType<PodView>()],
-            Volumes = [.. claims.Select(claim => VolumeView.From(claim, names)).OfType<VolumeView>()],
+            Volumes = await StorageClassReader.CompleteAsync(api.Client, cluster, volumes, call.Stop),
             Features = new(PolicyV1: true, UnhealthyPodEvictionPolicy: budget?.Spec.UnhealthyPodEvictionPolicy is not null),
         };
     }
@@ -186,6 +189,13 @@ internal static class PlanCommand
             Console.WriteLine(
                 $"\nRestarts: {preview.Restarts}. Leadership transfers: {preview.LeadershipTransfers}. "
                 + $"Lowest fault tolerance: {StatusCommand.DescribeTolerance(preview.LowestTolerance)}.");
+        }
+
+        if (preview.Move is not null)
+        {
+            Console.WriteLine(preview.Move == PlanPreview.InPlace
+                ? "The members move in place: each one leaves before its successor joins."
+                : "The members move with a temporary member, which needs one more pod and volume.");
         }
 
         if (preview.Obstacle is not null)

@@ -56,7 +56,8 @@ internal static class Remedies
     public static string? Find(ClusterCondition condition) =>
         ByCondition.TryGetValue((condition.Type, condition.Status), out var general)
             ? ByReason.GetValueOrDefault(condition.Reason ?? "", general)
-        : condition is { Type: ConditionTypes.Stalled, Reason: "PodRejected" or VolumeReport.TooSmall } ? FollowMessage
+        : condition is { Type: ConditionTypes.Stalled, Reason: "PodRejected" or "ClaimRejected" or "VolumesLost" or VolumeReport.TooSmall }
+            ? FollowMessage
         : condition is { Type: ConditionTypes.MovingVolumes, Reason: VolumeReport.CannotStart }
             ? "provide a node and a volume for it; if you have changed spec.storage, reverting that ends the move"
         : condition is { Type: ConditionTypes.Stalled, Reason: "NotCatchingUp" }

@@ -55,6 +55,7 @@ internal static partial class RestoreCommand
         (spec.Bootstrap, spec.Paused, spec.RestartAt, spec.ClientService) = (new() { Backup = origin }, false, null, null);
         (spec.Tls.ServerSecretName, spec.Tls.PeerSecretName, spec.Tls.OperatorSecretName) = (null, null, null);
         spec.Tls.ExtraSubjectNames = null;
+        spec.Hibernated = null;
         if (!await call.CreateAsync<RaftCluster>(name, spec))
             return;
 

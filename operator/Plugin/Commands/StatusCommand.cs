@@ -2,6 +2,7 @@
 
 using System.CommandLine;
 using k8s;
+using Raft.Operator.Api;
 using Raft.Operator.Plugin.Runtime;
 using Raft.Protocol;
 using Spectre.Console;
@@ -50,11 +51,12 @@ internal static class StatusCommand
         var phase = summary.Stale == true ? $"unknown; last reported as {summary.Phase ?? "nothing"}"
             : summary.Activity is null ? summary.Phase
             : $"{summary.Phase}: {summary.Activity}";
+        var isParked = summary.Phase == Phases.Hibernated;
         var ranges = (summary.FormerRecoverable ?? []).Append(summary.Recoverable).Where(range => range?.From is not null).DefaultIfEmpty();
         Console.WriteLine($"""
             Cluster:           {summary.Namespace}/{summary.Name}
             Phase:             {Terminal.Clean(phase)}
-            Fault tolerance:   {DescribeTolerance(summary.Tolerance)}
+            Fault tolerance:   {(isParked ? "none; the cluster is parked" : DescribeTolerance(summary.Tolerance))}
             Authentication:    {summary.AuthEnabled switch { true => "enabled", false => "disabled", null => "not managed" }}
             Verified backup:   {TimeText.Format(summary.LastVerifiedBackup)}
             Recoverable:       {string.Join(", ", ranges.Select(TimeText.Format))}
@@ -62,7 +64,7 @@ internal static class StatusCommand
             """);
         Terminal.Table(["MEMBER", "ROLE", "HEALTH", "NODE", "VERSION", "LAG", "SIZE"], summary.Members.Select(member => new object?[]
         {
-            member.Name, member.Role, member.Ailment ?? member.Health, member.Node, member.Version,
+            member.Name, isParked ? null : member.Role, isParked ? "Parked" : member.Ailment ?? member.Health, member.Node, member.Version,
             member.SnapshotBytes is { } unsent ? $"{TenantTables.Bytes(unsent)} of a snapshot" : member.Lag,
             member is { StoreBytes: { } used, QuotaBytes: { } quota }
                 ? $"{TenantTables.Bytes(used)} of {TenantTables.Bytes(quota)}"

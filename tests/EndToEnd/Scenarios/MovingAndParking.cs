@@ -1,14 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 
-using System.Text.Json.Nodes;
+using static Raft.EndToEnd.Tests.VolumeMoves;
 
 namespace Raft.EndToEnd.Tests.Scenarios;
 
 /// <summary>Moves clusters to other volumes, and parks them.</summary>
 public sealed class MovingAndParking(RunningCluster running) : IClassFixture<RunningCluster>
 {
-    private const string OtherClass = "raft-e2e-other";
-
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(10);
 
     private readonly RaftClusterUnderTest _cluster = running.Cluster;
@@ -16,7 +14,7 @@ public sealed class MovingAndParking(RunningCluster running) : IClassFixture<Run
     [Fact]
     public async Task Three_members_move_to_another_class_although_the_operator_is_killed()
     {
-        await CreateOtherClassAsync();
+        await CreateOtherClassAsync(running.Environment);
         var outcome = await _cluster.UnderLoadAsync(
             "move 3 members to another class, and kill the operator",
             async _ =>
@@ -34,7 +32,7 @@ public sealed class MovingAndParking(RunningCluster running) : IClassFixture<Run
     [Fact]
     public async Task One_member_moves_to_another_class_and_leaves_a_volume_that_is_marked_for_deletion()
     {
-        await CreateOtherClassAsync();
+        await CreateOtherClassAsync(running.Environment);
         var single = new RaftClusterUnderTest(running.Environment, "single");
         await single.CreateAsync(1);
         var outcome = await single.UnderLoadAsync(
@@ -88,37 +86,5 @@ public sealed class MovingAndParking(RunningCluster running) : IClassFixture<Run
             () => _cluster.WaitUntilStableAsync(3));
         outcome.LostNothing();
         Assert.Equal(claims, await ReadClaimsAsync(_cluster, "metadata.uid"));
-    }
-
-    private static Task SetClassAsync(RaftClusterUnderTest cluster, string? name) =>
-        cluster.PatchAsync(new JsonObject { ["storage"] = new JsonObject { ["storageClassName"] = name } }.ToJsonString());
-
-    private static async Task<string[]> ReadClaimsAsync(RaftClusterUnderTest cluster, string field) =>
-        (await cluster.KubectlAsync("get", "pvc", "--selector", $"raft.io/cluster={cluster.Name}", "-o", $"jsonpath={{.items[*].{field}}}"))
-        .Split(' ', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
-
-    private static Task WaitForAsync(RaftClusterUnderTest cluster, string type, Func<JsonNode, bool> holds) =>
-        Until.NoProblemAsync($"the condition {type}", Timeout, async _ =>
-        {
-            var resource = await cluster.ResourceAsync();
-            return RaftClusterUnderTest.Condition(resource, type) is { } condition && holds(condition)
-                && (long?)condition["observedGeneration"] == (long?)resource["metadata"]!["generation"]
-                    ? null
-                    : $"{RaftClusterUnderTest.Condition(resource, "Progressing")?["message"]}";
-        });
-
-    private static async Task WaitUntilMovedAsync(RaftClusterUnderTest cluster, int replicas)
-    {
-        await WaitForAsync(cluster, "Ready", ready => (string?)ready["status"] == "True");
-        await cluster.WaitUntilStableAsync(replicas);
-        await Until.TrueAsync("the temporary PVC is gone", Timeout, async () =>
-            (await ReadClaimsAsync(cluster, "metadata.uid")).Length == replicas);
-    }
-
-    private async Task CreateOtherClassAsync()
-    {
-        var copy = await running.Environment.Kubernetes.GetJsonAsync("storageclass", "standard");
-        copy["metadata"] = new JsonObject { ["name"] = OtherClass };
-        await running.Environment.Kubernetes.ApplyAsync(copy.ToJsonString());
     }
 }

@@ -106,6 +106,53 @@ public sealed class UpgradingReleases(SampleCluster shared) : RecoveryScenario(s
     }
 
     [Fact]
+    public async Task Upgrading_the_fifth_operator_restarts_no_pod_and_never_empties_the_Service()
+    {
+        await VolumeMoves.CreateOtherClassAsync(Environment);
+        await Environment.Operator.InstallReleasedAsync(Fifth, isFirstRelease: false);
+        await Sample.CreateAsync(3, Fifth);
+        var idle = Track("idle");
+        await idle.CreateAsync(1, Fifth);
+        var before = await ListIdleObjectsAsync();
+
+        await ChangeAsync($"upgrade the operator from {Fifth} during a move and a held upgrade", Fifth, async () =>
+        {
+            await VolumeMoves.SetClassAsync(Sample, VolumeMoves.OtherClass);
+            await Until.TrueAsync("the temporary pod exists", Timeout, async () => await CountPodsAsync(Fifth) == 4);
+            await Sample.PatchAsync($$"""{"version": "{{Current}}", "updates": {"hold": true} }""");
+            var upgrading = UpgradeAsync();
+            await Until.TrueAsync("the move has ended", 2 * Timeout, async () =>
+            {
+                var endpoints = await Kubernetes.Client.CoreV1.ReadNamespacedEndpointsAsync("sample-client", Namespace);
+                Assert.NotEmpty(endpoints.Subsets.SelectMany(subset => subset.Addresses ?? []));
+                return upgrading.IsCompleted;
+            });
+            await upgrading;
+        });
+
+        Assert.Equal((before, 3), (await ListIdleObjectsAsync(), await CountPodsAsync(Fifth)));
+        Assert.DoesNotContain("with the current template", await Sample.KubectlAsync(
+            "get", "events", $"--field-selector=involvedObject.uid={(await Sample.ResourceAsync())["metadata"]!["uid"]}"));
+
+        // The new probe also works with the old image, and without an operator.
+        await Sample.PatchAsync($$"""{"version": "{{Fifth}}", "updates": null, "podLabels": {"a": "b"} }""");
+        await Sample.WaitUntilStableAsync(3, Fifth);
+        await Environment.Operator.UninstallAsync();
+        await Sample.KubectlAsync("delete", "pod", "sample-1");
+        await Until.NoProblemAsync("the voter is ready", Timeout, stop => Sample.Membership.GetProblemAsync(3, stop));
+        await Environment.Operator.InstallAsync();
+
+        async Task UpgradeAsync()
+        {
+            await Environment.Operator.InstallAsync();
+            await Sample.WaitUntilStableAsync(3, Fifth);
+        }
+
+        Task<string> ListIdleObjectsAsync() => idle.KubectlAsync(
+            "get", "pods,statefulsets", "--selector=raft.io/cluster=idle", "-o=custom-columns=:metadata.uid,:metadata.generation");
+    }
+
+    [Fact]
     public async Task A_canary_that_does_not_start_or_has_different_data_stops_the_rollout()
     {
         await Sample.CreateAsync(3, Second);

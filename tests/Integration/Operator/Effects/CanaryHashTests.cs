@@ -28,17 +28,17 @@ public sealed class CanaryHashTests
     };
 
     [Fact]
-    public async Task A_member_gets_most_of_an_hour_to_hash_30_GB()
+    public async Task A_hash_of_30_GB_gets_most_of_an_hour_in_the_background_and_ends_with_its_pod()
     {
         const string Address = "127.0.0.84";
-        var maintenance = new FailingHash();
+        var maintenance = new StalledHash();
         var builder = WebApplication.CreateSlimBuilder();
         builder.Logging.ClearProviders();
         builder.Services.AddSingleton(maintenance).AddGrpc();
         builder.WebHost.ConfigureKestrel(kestrel =>
             kestrel.Listen(IPAddress.Parse(Address), 2379, listen => listen.Protocols = HttpProtocols.Http2));
         await using var member = builder.Build();
-        member.MapGrpcService<FailingHash>();
+        member.MapGrpcService<StalledHash>();
         member.MapGrpcService<EmptyMemberList>();
         await member.StartAsync();
         using var clients = new MemberClients(new SecretStore(KnownObjects.Create(), []));
@@ -49,11 +49,16 @@ public sealed class CanaryHashTests
             Status = new() { PodIP = Address },
         };
 
-        // The hash fails, so the executor never gets to the PVC.
-        var step = new UpgradeStep.VerifyCanary("test", PodView.From(pod, ClusterNames.Of(_cluster))!, null!, [], 30_000_000_000);
-        await Assert.ThrowsAsync<RpcException>(() => new UpgradeExecutor(clients, null!, null!, null!).ExecuteAsync(_cluster, step, default));
+        var canary = PodView.From(pod, ClusterNames.Of(_cluster))!;
+        using var hashes = new CanaryHashes(clients, TimeProvider.System);
 
-        Assert.InRange(maintenance.Remaining.TotalMinutes, 50, 60);
+        await hashes.StartAsync(_cluster, new("test", canary, [], 30_000_000_000), default);
+
+        var (deadline, canceled) = await maintenance.Call.Task.WaitAsync(TimeSpan.FromMinutes(1));
+        Assert.InRange((deadline - DateTime.UtcNow).TotalMinutes, 50, 60);
+        Assert.True(hashes.Read(_cluster, [canary]) is { Verdict: null, Error: null });
+        Assert.Null(hashes.Read(_cluster, [canary with { Restarts = 1 }]));
+        await Until.TrueAsync("the hash is canceled", () => canceled.IsCancellationRequested);
     }
 
     [Fact]
@@ -71,17 +76,18 @@ public sealed class CanaryHashTests
         Assert.NotEqual(StatusCode.DeadlineExceeded, error.StatusCode);
     }
 
-    private sealed class FailingHash : Maintenance.MaintenanceBase
+    private sealed class StalledHash : Maintenance.MaintenanceBase
     {
-        public TimeSpan Remaining { get; private set; }
+        public TaskCompletionSource<(DateTime Deadline, CancellationToken Canceled)> Call { get; } =
+            new(TaskCreationOptions.RunContinuationsAsynchronously);
 
         public override Task<StatusResponse> Status(StatusRequest request, ServerCallContext context) =>
             Task.FromResult(new StatusResponse { Header = new() });
 
         public override Task<HashKVResponse> HashKV(HashKVRequest request, ServerCallContext context)
         {
-            Remaining = context.Deadline - DateTime.UtcNow;
-            throw new RpcException(new(StatusCode.Aborted, "test"));
+            Call.SetResult((context.Deadline, context.CancellationToken));
+            return new TaskCompletionSource<HashKVResponse>().Task.WaitAsync(context.CancellationToken);
         }
     }
 

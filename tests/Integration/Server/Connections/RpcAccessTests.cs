@@ -131,6 +131,7 @@ public sealed class RpcAccessTests : IAsyncLifetime
         ("raft.v1.Bootstrap/Identity", Callers.Peer, new IdentityRequest()),
         ("raft.v1.Bootstrap/Initialize", Callers.Peer, new InitializeRequest { ClusterId = 5, MemberId = 5, FormNewCluster = true }),
         ("raft.v1.Bootstrap/InitializeFrom", Callers.Peer, new InitializeFromRequest { Start = new() { ClusterId = 5, MemberId = 5 } }),
+        ("raft.v1.Bootstrap/Drain", Callers.Peer, new DrainRequest()),
         ("raft.v1.Bootstrap/RaiseClusterVersion", Callers.Peer, new RaiseClusterVersionRequest()),
         ("raft.v1.Bootstrap/ForceNewCluster", Callers.Peer, new ForceNewClusterRequest { NewClusterId = 5, NewMemberId = 5 }),
         ("etcdserverpb.Auth/AuthEnable", Callers.Root, new AuthEnableRequest()),

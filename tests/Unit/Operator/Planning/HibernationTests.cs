@@ -57,6 +57,37 @@ public sealed class HibernationTests
     }
 
     [Fact]
+    public void A_parked_cluster_without_volumes_is_stalled()
+    {
+        var run = Park(3);
+        Assert.Equal("Unknown", run.Cluster.Status.Condition(ConditionTypes.QuorumAtRisk).Status);
+
+        run.Kubernetes.Claims.Clear();
+        run.Run(1);
+
+        Assert.Equal("VolumesLost", run.Cluster.Status.Condition(ConditionTypes.Stalled).Reason);
+    }
+
+    [Fact]
+    public void Reports_parking_once_the_pods_are_gone_and_waking_until_there_is_a_quorum()
+    {
+        var run = new OperatorSimulation(seed: 1, TestResources.Cluster());
+        run.Settle();
+
+        run.ChangeSpec(spec => spec.Hibernated = true);
+        run.Run(1);
+        run.RunUntil(() => run.Plan().Status.Condition(ConditionTypes.Hibernated).Status == "True");
+        Assert.Empty(run.Kubernetes.Pods);
+
+        run.Kubernetes.LacksVolumes = true;
+        run.ChangeSpec(spec => (spec.Hibernated, spec.Version, spec.PriorityClassName) = (false, "2", "high"));
+        run.Run(200);
+        Assert.Equal(Phases.Waking, run.Cluster.Status.Phase);
+        Assert.All(run.Kubernetes.Pods.Values, pod =>
+            Assert.Equal(("raft-datastore:1", "high"), (pod.Image, pod.Template.Spec.PriorityClassName)));
+    }
+
+    [Fact]
     public void Users_and_quotas_rest_before_the_pods_stop()
     {
         var run = new OperatorSimulation(seed: 1, TestResources.Cluster());

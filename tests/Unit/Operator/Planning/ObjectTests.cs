@@ -116,7 +116,7 @@ public sealed class ObjectTests
     {
         var container = PodTemplateBuilder.Build(TestResources.Cluster()).Spec.Containers.Single();
 
-        Assert.Equal("/readyz/follows_leader", container.ReadinessProbe.HttpGet.Path);
+        Assert.Equal("/readyz/follows_leader?voter", container.ReadinessProbe.HttpGet.Path);
         Assert.Equal("/livez", container.LivenessProbe.HttpGet.Path);
     }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using k8s;
+using k8s.Models;
 using Raft.Operator.Planning.Preview;
 using Raft.Operator.Planning.Tests.Simulated;
 
@@ -36,6 +37,27 @@ public sealed class PreviewTests
         Assert.Equal(
             run.Steps.Select(step => step.EventReason).Where(Compared.Contains),
             preview.Steps.Select(step => step.Action).Where(Compared.Contains));
+    }
+
+    [Theory]
+    [InlineData(4, false, "WithTemporaryMember", 1)]
+    [InlineData(3, false, "WithTemporaryMember", null)]
+    [InlineData(3, true, "InPlace", 0)]
+    public void Names_the_kind_of_a_move(int nodes, bool isApproved, string kind, int? tolerance)
+    {
+        var run = new OperatorSimulation(1, TestResources.Cluster(configure: spec => spec.Placement = new() { RequireSpread = "Nodes" }));
+        run.Kubernetes.Scheduler.Nodes.AddRange(Enumerable.Range(0, nodes).Select(number => new WorkerNode($"{number}", "zone")));
+        run.Settle();
+        run.ChangeSpec(spec => spec.Storage.StorageClassName = "fast");
+        run.Cluster.SetAnnotation(Labels.ApproveMove, isApproved ? "2-of-3-members/fast/8Gi" : null);
+
+        var preview = PlanPreview.Create(run.Cluster, run.Observe(), run.Kubernetes.Now);
+
+        Assert.Equal(kind, preview.Move);
+        if (tolerance is null)
+            Assert.EndsWith("raft.io/approve-move=2-of-3-members/fast/8Gi", preview.Obstacle);
+        else
+            Assert.Equal((null, tolerance.Value), (preview.Obstacle, preview.LowestTolerance));
     }
 
     private static T Copy<T>(T value) => KubernetesJson.Deserialize<T>(KubernetesJson.Serialize(value!));

@@ -21,7 +21,10 @@ public sealed class UpgradeTests
         Change(spec => spec.Version = "new");
 
         Assert.Equal(
-            ["UpdateObject", "DeletePod", "VerifyCanary", "DeletePod", "MoveLeader", "DeletePod", "RaiseClusterVersion"],
+            [
+                "UpdateObject", "DeletePod", "UpdateObject", "VerifyCanary", "RecordVerdict",
+                "UpdateObject", "DeletePod", "MoveLeader", "DeletePod", "RaiseClusterVersion",
+            ],
             _simulation.Steps.Where(step => step.Changes).Select(step => step.EventReason));
         Assert.Equal((3, "raft-datastore:new"), (Status.ClusterVersion, Status.CurrentImage));
         Assert.Equal((UpgradeStates.Completed, false), (Status.Upgrade!.State, Status.Upgrade.RollbackPossible));
@@ -35,12 +38,66 @@ public sealed class UpgradeTests
         var builder = new ObservationBuilder(TestResources.Cluster(3, "new", spec => spec.DisruptionBudget.Enabled = false));
         builder.Cluster.Status.CurrentImage = "raft-datastore:1";
         builder.WithOutdatedPods(0, 1).WithReports(report => report with { StoreBytes = gigabytes * 1_000_000_000 });
+        builder.StatefulSet!.Spec.Template = builder.Desired.TemplateRestartedAt(null, "raft-datastore:1");
         builder.Cluster.Status = builder.Plan().Status;
 
         var step = builder.PlanStep<UpgradeStep.VerifyCanary>();
 
         Assert.Equal(TimeSpan.FromMinutes(minutes), step.HashTimeout);
-        Assert.True(step.TimeLimit > step.HashTimeout, "a hash must time out first, so that its failure is reported");
+    }
+
+    [Fact]
+    public void A_repair_begins_at_the_usual_time_while_a_hash_stalls_and_the_hash_is_then_repeated()
+    {
+        var usual = MeasureRepair();
+        _simulation = Settled(replicas: 3);
+        _simulation.HashDuration = TimeSpan.FromHours(1);
+        Change(spec => spec.Version = "new");
+        Assert.Contains("hashing their data since", Status.Condition(ConditionTypes.UpgradeBlocked).Message);
+
+        Assert.Equal(usual, MeasureRepair());
+
+        _simulation.HashDuration = TimeSpan.Zero;
+        _simulation.Settle();
+        Assert.Equal(
+            ["VerifyCanary", "VerifyCanary", "RecordVerdict"],
+            _simulation.Steps.OfType<UpgradeStep>().Take(3).Select(step => step.EventReason));
+
+        TimeSpan MeasureRepair()
+        {
+            var start = _simulation.Kubernetes.Now;
+            _simulation.Inject(VolumeFault.DataDamaged, 1);
+            _simulation.RunUntil(() => _simulation.Raft.Members.Count == 2);
+            return _simulation.Kubernetes.Now - start;
+        }
+    }
+
+    [Theory]
+    [InlineData(false, "1 1 1")]
+    [InlineData(true, "1 2 2")]
+    public void Only_without_a_quorum_do_members_whose_image_fails_take_a_held_one(bool losesQuorum, string versions)
+    {
+        Change(spec => (spec.Version, spec.Updates.Hold, spec.Updates.BackupStoreRef) = ("2", true, new() { Name = "bucket" }));
+
+        _simulation.Kubernetes.Pods[1].LacksImage = true;
+        _simulation.Kubernetes.Pods[2].LacksImage = losesQuorum;
+        _simulation.Run(300);
+
+        Assert.Equal((versions, true), (Versions, _simulation.Raft.HasQuorum));
+    }
+
+    [Fact]
+    public void The_held_settings_outlive_the_StatefulSet_and_the_operator()
+    {
+        var hash = _simulation.Kubernetes.Pods[0].Hash;
+        Change(spec => (spec.Version, spec.PriorityClassName, spec.Updates.Hold) = ("2", "high", true));
+
+        _simulation.Kubernetes.StatefulSet = null;
+        _simulation.Kubernetes.Pods.Clear();
+        _simulation.RestartOperator();
+        _simulation.Run(60);
+
+        Assert.Equal([hash, hash, hash], _simulation.Kubernetes.Pods.Values.Select(pod => pod.Hash));
     }
 
     [Fact]
@@ -84,7 +141,7 @@ public sealed class UpgradeTests
     {
         _simulation.Verdict = isOutvoted ? CanaryVerdict.Outvoted : CanaryVerdict.Differs;
         Change(spec => spec.Version = "new");
-        AssertBlocked("CanaryDataDiffers", "1 1 new");
+        AssertBlocked("CanaryDataDiffers", isOutvoted ? "1 1 1" : "1 1 new");
         Assert.Equal(isOutvoted ? 1 : 0, _simulation.Steps.Count(step => step is Step.RemoveMember));
 
         _simulation.Verdict = CanaryVerdict.Agrees;

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using k8s.Models;
 using Raft.Operator.Api;
 using Raft.Operator.Planning.Reporting;
 using Raft.Operator.Planning.Tests.Simulated;
@@ -66,6 +67,49 @@ public sealed class VolumeMoveTests
         run.ChangeSpec(spec => spec.Storage.StorageClassName = "standard");
         run.Run(60);
         Assert.DoesNotContain(run.Steps, step => step is Step.ScaleStatefulSet or Step.RemoveMember);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Omitting_the_class_starts_a_move_only_if_it_is_not_the_default(bool isDefault)
+    {
+        var observed = new ObservationBuilder(TestResources.Cluster(configure: spec => spec.DisruptionBudget.Enabled = false))
+            .WithVolume(1, volume => volume with { GivenClass = "standard", StorageClass = "standard", HasDefaultClass = isDefault });
+
+        Assert.Equal(isDefault ? Phases.Running : Phases.Moving, observed.Plan().Status.Phase);
+    }
+
+    [Theory]
+    [InlineData(3, "fast", "2-of-3-members/fast/8Gi", 3)]
+    [InlineData(3, "fast", "2-of-3-members/other/8Gi", 0)]
+    [InlineData(3, "missing", "2-of-3-members/missing/8Gi", 0)]
+    [InlineData(2, "fast", "1-of-2-members/fast/8Gi", 0)]
+    public void A_move_in_place_needs_three_members_its_approval_and_a_volume(int replicas, string name, string approval, int moved)
+    {
+        var run = new OperatorSimulation(
+            1, TestResources.Cluster(replicas, "1", spec => spec.Placement = new() { RequireSpread = "Nodes" }));
+        run.Kubernetes.Scheduler.Nodes.AddRange(Enumerable.Range(0, replicas).Select(number => new WorkerNode($"{number}", "zone")));
+        run.Settle();
+
+        run.Cluster.SetAnnotation(Labels.ApproveMove, approval);
+        run.ChangeSpec(spec => spec.Storage.StorageClassName = name);
+        run.Run(300);
+
+        Assert.Equal((moved, replicas), (run.Steps.Count(step => step is Step.RemoveMember), run.Kubernetes.Pods.Count));
+        Assert.Equal("True", run.Cluster.Status.Condition(moved > 0 ? ConditionTypes.Ready : ConditionTypes.Stalled).Status);
+        Assert.Equal(moved > 0 ? null : approval, run.Cluster.GetAnnotation(Labels.ApproveMove));
+    }
+
+    [Fact]
+    public void A_member_leaves_the_client_Service_before_its_removal()
+    {
+        var run = Start(3);
+        run.ChangeSpec(spec => spec.Replicas = 2);
+
+        run.RunUntil(() => run.Plan().Step is Step.RemoveMember);
+
+        Assert.Equal([true, true, false], run.Kubernetes.Pods.Values.Select(pod => pod.Ready));
     }
 
     [Fact]

@@ -38,6 +38,13 @@ internal sealed class Claim(int ordinal, string uid, ResourceQuantity size)
     public ResourceQuantity Size { get; set; } = size;
     public string? Class { get; init; }
 
+    public long Bytes => ClaimSettings.BytesOf(Size);
+
+    /// <summary>Whether an earlier RaftCluster has left the volume, which then may be larger than the spec requires.</summary>
+    public bool WasRetained { get; set; }
+
+    public string? Zone { get; set; }
+
     /// <summary>Whether the class exists.</summary>
     public bool CanBind => Class != "missing";
 
@@ -87,16 +94,24 @@ internal sealed class Pod(int ordinal, string uid, V1PodTemplateSpec template, D
     public bool IsFenced => FencedClusterIds?.Split(',').Contains(Claim?.Disk.Cluster.ToString()) == true;
     public string Image => template.Spec.Containers[0].Image;
 
+    public bool LacksImage { get; set; }
+
     /// <summary>Whether the image exists.</summary>
-    public bool CanStart => !Image.Contains("bad", StringComparison.Ordinal);
+    public bool CanStart => !LacksImage && !Image.Contains("bad", StringComparison.Ordinal);
     public int MaxClusterVersion => ImageName.VersionOf(Image) == "new" ? 3 : 2;
 
     public DateTimeOffset CreatedAt { get; } = createdAt;
+    public V1PodTemplateSpec Template => template;
+
+    public WorkerNode? Node { get; set; }
+
     public Claim? Claim { get; set; }
     public int StartsInTicks { get; set; } = 2;
     public bool Ready { get; set; }
     public DateTimeOffset ReadyChangedAt { get; set; } = createdAt;
     public DateTimeOffset? DeletionTimestamp { get; set; }
+    public DateTimeOffset? DrainedAt { get; set; }
+
     public bool NodeLost { get; set; }
     public int ExitCode => Claim?.Disk.ExitCode ?? 0;
     public bool Scheduled => Claim is not null;
@@ -109,6 +124,8 @@ internal sealed class Kubernetes(Random random, ClusterNames names)
     private int _uids;
 
     public DateTimeOffset Now { get; set; } = TestResources.Start;
+    public PodScheduler Scheduler { get; } = new(random, names);
+
     public V1StatefulSet? StatefulSet { get; set; }
     public SortedDictionary<int, Pod> Pods { get; } = [];
     public SortedDictionary<int, Claim> Claims { get; } = [];
@@ -140,13 +157,13 @@ internal sealed class Kubernetes(Random random, ClusterNames names)
 
         if (StatefulSet is { } statefulSet)
             RunController(statefulSet);
-        foreach (var pod in Pods.Values)
+        foreach (var pod in Pods.Values.OrderBy(pod => pod.CreatedAt))
         {
             // A pod whose PVC was deleted remains pending. The controller creates a new PVC only with a new pod.
-            if (pod.Claim is null && !LacksVolumes
+            if (pod is { Claim: null, DeletionTimestamp: null } && !LacksVolumes
                 && Claims.TryGetValue(pod.Ordinal, out var claim) && claim is { Terminating: false, CanBind: true, Disk.NodeDeleted: false })
             {
-                pod.Claim = claim;
+                Scheduler.Schedule(pod, claim, Pods.Values);
             }
 
             if (pod.Scheduled && pod.StartsInTicks > 0)
@@ -183,6 +200,19 @@ internal sealed class Kubernetes(Random random, ClusterNames names)
         SetReady(pod, false);
     }
 
+    /// <summary>Deletes a pod if the disruption budget allows it. Its maximum counts from the StatefulSet's replicas.</summary>
+    public bool TryEvict(Pod pod)
+    {
+        var budget = Objects.OfType<V1PodDisruptionBudget>().SingleOrDefault()?.Spec;
+        var needed = budget is null ? 0
+            : budget.MinAvailable is { } least ? int.Parse(least.Value, null)
+            : Replicas - int.Parse(budget.MaxUnavailable.Value, null);
+        if (pod.Ready && Pods.Values.Count(other => other.Ready) <= needed)
+            return false;
+        Delete(pod);
+        return true;
+    }
+
     public void SetReady(Pod pod, bool ready)
     {
         if (pod.Ready == ready)
@@ -201,7 +231,7 @@ internal sealed class Kubernetes(Random random, ClusterNames names)
         FencedClusterIds = pod.FencedClusterIds,
         Image = pod.Image,
         Ip = pod.Running ? "10.0.0.1" : null,
-        Node = pod.Scheduled ? $"node-{pod.Ordinal}" : null,
+        Node = pod.Node?.Name,
         NodeLost = pod.DeletionTimestamp is null ? null : pod.NodeLost,
         Ready = pod.Ready,
         ReadyChangedAt = pod.ReadyChangedAt,
@@ -211,6 +241,8 @@ internal sealed class Kubernetes(Random random, ClusterNames names)
             : !pod.CanStart && pod.StartsInTicks <= 0 ? "ImagePullBackOff"
             : pod.ExitCode != 0 ? "CrashLoopBackOff"
             : null,
+        Explanation = !pod.Scheduled ? "Unschedulable; add a node" : pod.CanStart ? null : "ImagePullBackOff; correct spec.version",
+        HasFailingImage = pod is { Scheduled: true, CanStart: false, StartsInTicks: <= 0 },
         ExitCode = pod.ExitCode == 0 ? null : pod.ExitCode,
         Restarts = pod.ExitCode == 0 ? 0 : (int)(Now - pod.ReadyChangedAt).TotalSeconds / 10,
         ClusterUid = TestResources.ClusterUid,

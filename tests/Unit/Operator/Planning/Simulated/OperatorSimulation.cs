@@ -21,6 +21,8 @@ internal sealed class OperatorSimulation
     private readonly CacheHistory<VolumeView> _volumeCache;
     private readonly RecoveryEffects _recovery;
     private PlanBasis? _basis;
+    private HashComparison? _comparison;
+    private VolumeTrialView _trial = new();
     private StepHistory _history = StepHistory.Empty;
 
     public OperatorSimulation(int seed, RaftCluster cluster)
@@ -53,6 +55,8 @@ internal sealed class OperatorSimulation
     public List<ClusterEvent> Events { get; } = [];
     /// <summary>The result of the next verification of a canary.</summary>
     public CanaryVerdict Verdict { get; set; }
+
+    public TimeSpan HashDuration { get; set; } = TimeSpan.FromSeconds(2);
 
     /// <summary>Selects the steps that have no effect.</summary>
     public Func<Step, bool> IsBroken { get; set; } = _ => false;
@@ -87,7 +91,7 @@ internal sealed class OperatorSimulation
     private void ReuseEqualObjects()
     {
         if (Kubernetes.StatefulSet is { } set && TemplateHash.Of(set.Spec.Template) == TemplateHash.Of(Desired.Template)
-            && !set.Spec.Template.Metadata.Annotations.ContainsKey(Labels.FencedClusterIds))
+            && !set.Spec.Template.Metadata.Annotations.Keys.Any(key => key is Labels.FencedClusterIds or Labels.TemporaryMember))
         {
             set.Spec.Template = Desired.Template;
         }
@@ -117,6 +121,11 @@ internal sealed class OperatorSimulation
             Bootstrap = Agent.Observe(),
             Backups = new([.. Agent.Backups], []),
             Objects = [.. Kubernetes.Objects],
+            Comparison = Kubernetes.Now - _comparison?.StartedAt >= HashDuration ? _comparison! with { Verdict = Verdict } : _comparison,
+            VolumeTrial = VolumeMove.HasBegun(Cluster) ? _trial : new(),
+            Warnings = pods.Where(pod => Kubernetes.Claims.GetValueOrDefault(pod.Ordinal)?.CanBind == false)
+                .ToImmutableDictionary(pod => pod.Ordinal, _ => "check the storage class"),
+            Nodes = [.. Kubernetes.Scheduler.Nodes.Select(node => node.View())],
             FreshIdentity = new FreshIdentity(new ClusterId((ulong)Random.NextInt64(1, long.MaxValue)), NextMemberId()),
         };
 
@@ -181,6 +190,8 @@ internal sealed class OperatorSimulation
         CurrentImage = status.CurrentImage,
         ClusterVersion = status.ClusterVersion,
         Upgrade = status.Upgrade,
+        HeldTemplate = status.HeldTemplate,
+        Withdrawal = status.Withdrawal,
     };
 
     private void WriteStatus(RaftClusterStatus derived)
@@ -221,6 +232,7 @@ internal sealed class OperatorSimulation
                 break;
             case Step.UpdateObject { Target: V1StatefulSet set } update when Kubernetes.StatefulSet?.Metadata.Uid == update.Uid:
                 set.Metadata.Uid = update.Uid;
+                Log($"template: {set.Spec.Template.Spec.Containers[0].Image} {TemplateHash.Of(set.Spec.Template)}");
                 Kubernetes.StatefulSet = set;
                 break;
             case Step.CreateObject create when !Kubernetes.Objects.Exists(other => IsSame(other, create.Target)):
@@ -277,8 +289,24 @@ internal sealed class OperatorSimulation
             case Step.RemoveMember remove when Raft.HasQuorum:
                 Raft.Members.RemoveAll(member => member.Id == remove.MemberId);
                 break;
-            case UpgradeStep.VerifyCanary verify when Claim(verify.Volume.Uid) is { } verified:
-                verified.Verification = $"{verify.Canary.Uid} {Verdict}";
+            case Step.DrainMember drain:
+                Kubernetes.Pods.Values.FirstOrDefault(pod => pod.Uid == drain.Pod.Uid)?.DrainedAt = Kubernetes.Now;
+                break;
+            case Step.StartVolumeTrial { Pod: var trial }:
+                var binds = trial.Spec.Volumes[0].Ephemeral.VolumeClaimTemplate.Spec.StorageClassName != "missing";
+                _trial = new("trial", trial.GetAnnotation(Labels.ApproveMove), binds, binds ? null : "check the storage class");
+                break;
+            case Step.EndVolumeTrial:
+                _trial = new();
+                break;
+            case Step.ClearMoveApproval:
+                Cluster.SetAnnotation(Labels.ApproveMove, null);
+                break;
+            case UpgradeStep.VerifyCanary verify:
+                _comparison = new([verify.Canary, .. verify.Others], Kubernetes.Now);
+                break;
+            case UpgradeStep.RecordVerdict verify when Claim(verify.Volume.Uid) is { } verified:
+                verified.Verification = $"{verify.Canary.Uid} {verify.Verdict}";
                 _volumeCache.Update();
                 break;
             case UpgradeStep.RaiseClusterVersion raise:
@@ -393,6 +421,9 @@ internal sealed class OperatorSimulation
         }
     }
 
+    /// <summary>Discards the state that the operator has only in memory.</summary>
+    public void RestartOperator() => (_history, _comparison) = (StepHistory.Empty, null);
+
     public void Approve(string proposal)
     {
         Log($"a user approves {proposal}");
@@ -408,7 +439,7 @@ internal sealed class OperatorSimulation
         {
             Assert.False(claim.Terminating);
             Assert.Equal(Cluster.Spec.Storage.StorageClassName ?? claim.Class, claim.Class);
-            Assert.Equal(Desired.StorageSize, claim.Size);
+            Assert.Equal(claim.WasRetained ? Math.Max(Desired.Claims.Bytes, claim.Bytes) : Desired.Claims.Bytes, claim.Bytes);
         });
         if (!Cluster.Spec.Updates.Hold)
             Assert.All(Kubernetes.Pods.Values, pod => Assert.Equal(TemplateHash.Of(Kubernetes.StatefulSet!.Spec.Template), pod.Hash));

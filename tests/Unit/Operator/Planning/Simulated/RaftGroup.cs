@@ -68,8 +68,14 @@ internal sealed class RaftGroup(Random random, Kubernetes kubernetes, ClusterNam
         }
 
         foreach (var pod in kubernetes.Pods.Values)
-            kubernetes.SetReady(pod, LeaderId is not null && Members.Any(member => member.Ordinal == pod.Ordinal && IsRunning(member)));
+        {
+            kubernetes.SetReady(pod, LeaderId is not null && DrainingFor(pod) is null
+                && Voters.Any(member => member.Ordinal == pod.Ordinal && IsRunning(member)));
+        }
     }
+
+    private TimeSpan? DrainingFor(Pod pod) =>
+        kubernetes.Now - pod.DrainedAt is { TotalSeconds: < 60 } elapsed && pod.Claim!.Disk.Member != LeaderId ? elapsed : null;
 
     /// <summary>Sets the identity of an uninitialized member.</summary>
     public void Initialize(Pod pod, ClusterId cluster, MemberId member, bool formNewCluster)
@@ -135,6 +141,8 @@ internal sealed class RaftGroup(Random random, Kubernetes kubernetes, ClusterNam
                 LastLogTerm: disk.LastLogTerm, LastLogIndex: disk.LastLogIndex)
             {
                 ClusterVersion = Math.Min(ClusterVersion, pod.MaxClusterVersion),
+                IsReady = leader is not null,
+                DrainingFor = DrainingFor(pod),
                 MaxClusterVersion = pod.MaxClusterVersion,
             });
     }

@@ -86,7 +86,9 @@ internal sealed class SafetyRules(OperatorSimulation simulation)
             var (claim, desired) = (simulation.Kubernetes.Claims[voter.Ordinal], simulation.Desired.Claims);
             if (!claim.Terminating && claim.GivenClass == desired.Class && claim.GivenBytes <= desired.Bytes)
                 return "removes a voter with intact data";
-            if (_runningVoters.Count(ordinal => ordinal != voter.Ordinal) < simulation.Cluster.Spec.Replicas)
+            var isInPlace = simulation.Cluster.Metadata.Annotations?.ContainsKey(Labels.ApproveMove) == true && _runningVoters.Count >= 3
+                && desired.Class != "missing";
+            if (_runningVoters.Count(ordinal => isInPlace || ordinal != voter.Ordinal) < simulation.Cluster.Spec.Replicas)
                 return "moves a member without a complete set of other voters";
         }
 

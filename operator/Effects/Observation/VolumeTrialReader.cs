@@ -1,0 +1,56 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using System.Net;
+using k8s;
+using k8s.Autorest;
+using k8s.Models;
+using KubeOps.KubernetesClient;
+using Raft.Operator.Api;
+using Raft.Operator.Planning;
+using Raft.Operator.Planning.Objects;
+using Raft.Operator.Planning.Observation;
+
+namespace Raft.Operator.Effects.Observation;
+
+/// <summary>Reads the evidence that a move in place will get its volumes.</summary>
+internal sealed class VolumeTrialReader(IKubernetesClient kubernetes, TimeProvider time)
+{
+    public async Task<VolumeTrialView> ReadAsync(RaftCluster cluster, CancellationToken cancellationToken)
+    {
+        if (!VolumeMove.HasBegun(cluster) || SpecValidator.Validate(cluster).Count > 0)
+            return new();
+        var name = VolumeTrialBuilder.NameOf(cluster);
+        if (await kubernetes.GetAsync<V1Pod>(name, cluster.Namespace(), cancellationToken).ConfigureAwait(false) is not { } pod
+            || pod.DeletionTimestamp() is not null || !Ownership.Of(pod).IsOwnedBy(cluster))
+        {
+            return cluster.GetAnnotation(Labels.ApproveMove) is { } approval
+                ? new(PodUid: null, approval, await HasAvailableVolumeAsync(cluster, cancellationToken).ConfigureAwait(false))
+                : new();
+        }
+
+        // The kubelet starts a container only after it has mounted the volume.
+        var hasStarted = (pod.Status?.ContainerStatuses ?? []).Any(one => one.State is { Running: { } } or { Terminated.ExitCode: 0 });
+        var isLate = !hasStarted && time.GetUtcNow() - PodView.Utc(pod.CreationTimestamp()) >= ClusterGrowth.FirstPatience;
+        return new(pod.Uid(), pod.GetAnnotation(Labels.ApproveMove), hasStarted, isLate
+            ? $"check the storage class and its provisioner, and see kubectl describe pod -n {cluster.Namespace()} {name}"
+            : null);
+    }
+
+    /// <summary>A trial would use up a volume that was created by hand, because such a volume is not available again afterwards.</summary>
+    private async Task<bool> HasAvailableVolumeAsync(RaftCluster cluster, CancellationToken cancellationToken)
+    {
+        try
+        {
+            var wanted = ClaimSettings.Of(cluster);
+            var volumes = await kubernetes.ApiClient.CoreV1
+                .ListPersistentVolumeAsync(resourceVersion: "0", cancellationToken: cancellationToken).ConfigureAwait(false);
+            return volumes.Items.Any(one => one is { Status.Phase: "Available", Spec: { ClaimRef: null, VolumeMode: not "Block" } spec }
+                && (spec.StorageClassName ?? "") == wanted.Class && spec.AccessModes.Contains("ReadWriteOnce")
+                && spec.Capacity["storage"].ToDecimal() >= wanted.Bytes);
+        }
+        catch (HttpOperationException error) when (error.Response.StatusCode == HttpStatusCode.Forbidden)
+        {
+            return false;
+        }
+    }
+}

@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using System.Collections.Concurrent;
+
+namespace Raft.Operator.Planning.Tests.Pairs;
+
+/// <summary>
+/// Starts each operation at each step of each other one, and reverts either. RAFT_PLANNING_RUNS sets the size of the sample, CASES selects
+/// another sample, and RAFT_PLANNING_SEED replays one case.
+/// </summary>
+public sealed class PairTests(ITestOutputHelper output)
+{
+    private static readonly Lazy<List<Case>> All = new(() =>
+    [
+        .. (from pool in NodePool.All
+            from first in ClusterOperation.All
+            from step in Enumerable.Range(0, new PairRun(pool, seed: 0).CountSteps(first) + 1)
+            from second in ClusterOperation.All
+            from reverted in Enum.GetValues<Reverted>()
+            select new Case(pool, first, step, second, reverted)).Select((one, index) => one with { Seed = index }),
+    ]);
+
+    [Fact]
+    public void Any_two_operations_keep_the_promises()
+    {
+        var random = new Random(Read("CASES") ?? 0);
+        var runs = Read("RAFT_PLANNING_RUNS") ?? (RandomCases.IsFullRun ? 20_000 : RandomCases.Scale(400));
+
+        // Each pair of operations has its turn before any has a second one.
+        var sample = All.Value.OrderBy(_ => random.Next()).GroupBy(one => (one.First, one.Second)).SelectMany(pair => pair.Index())
+            .OrderBy(one => one.Index).Select(one => one.Item).Take(runs);
+
+        output.WriteLine($"{runs} of {All.Value.Count} cases");
+        Run(Read("RAFT_PLANNING_SEED") is { } seed ? [All.Value[seed]] : sample);
+    }
+
+    /// <summary>Release 0.4.0 fails in each of these pairs.</summary>
+    [Theory]
+    [InlineData(0, "hold an upgrade", 1, "move")]
+    [InlineData(0, "upgrade to a broken image", 9, "park")]
+    [InlineData(3, "move", 1, "restart the operator")]
+    [InlineData(2, "move", 3, "restart the operator")]
+    [InlineData(2, "move", 4, "delete a pod")]
+    [InlineData(0, "recreate without a class", 1, "restart the operator")]
+    public void A_known_pair_keeps_the_promises(int pool, string first, int step, string second) => Run(
+        from seed in Enumerable.Range(0, 4)
+        select new Case(NodePool.All[pool], ClusterOperation.Named(first), step, ClusterOperation.Named(second), Reverted.Neither, seed));
+
+    private static int? Read(string name) => int.TryParse(Environment.GetEnvironmentVariable(name), out var value) ? value : null;
+
+    private void Run(IEnumerable<Case> cases)
+    {
+        var failures = new ConcurrentBag<(Case Case, string Message, IReadOnlyList<string> Timeline)>();
+        Parallel.ForEach(cases, new() { MaxDegreeOfParallelism = Environment.ProcessorCount }, one =>
+        {
+            var run = new PairRun(one.Pool, one.Seed);
+            if (Record.Exception(() => run.Run(one.First, one.Step, one.Second, one.Reverted)) is { } error)
+                failures.Add((one, error is Xunit.Sdk.XunitException ? error.Message : $"{error}", run.Timeline));
+        });
+
+        foreach (var kind in failures.GroupBy(failure => string.Concat(failure.Message.Where(char.IsLetter).Take(70))))
+        {
+            var (example, message, timeline) = kind.MinBy(failure => failure.Timeline.Count);
+            output.WriteLine($"{kind.Count()} times: {message}\n{example}\n{string.Join('\n', timeline.TakeLast(60))}\n");
+        }
+
+        Assert.True(failures.IsEmpty, $"{failures.Count} cases have failed");
+    }
+
+    private sealed record Case(NodePool Pool, ClusterOperation First, int Step, ClusterOperation Second, Reverted Reverted, int Seed = 0);
+}
