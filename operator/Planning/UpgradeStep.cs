@@ -11,7 +11,7 @@ internal abstract record UpgradeStep(string Reason) : Step(Reason)
 {
     public sealed record CreateUpgradeBackup(string Reason, RaftBackup Backup) : UpgradeStep(Reason);
 
-    /// <summary>Starts a <see cref="HashComparison"/> in the background.</summary>
+    /// <summary>Starts a <see cref="CanaryComparison"/> in the background.</summary>
     /// <param name="StoreBytes">The size of the largest store.</param>
     public sealed record VerifyCanary(string Reason, PodView Canary, ImmutableArray<PodView> Others, long StoreBytes) : UpgradeStep(Reason)
     {

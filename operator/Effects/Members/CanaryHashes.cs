@@ -31,13 +31,13 @@ internal sealed class CanaryHashes(MemberClients clients, TimeProvider time) : I
         var credentials = TlsCredentials.Parse(secrets.Client);
         var members = Array.ConvertAll(
             pods, pod => new MemberClient(ClusterNames.Of(cluster).Host(pod.Name), pod.Ip!, ClusterNames.ClientPort, credentials));
-        var started = new HashComparison(pods, time.GetUtcNow()) { EarlierErrors = [.. errors.TakeLast(ErrorsMax)] };
+        var started = new CanaryComparison(pods, time.GetUtcNow()) { EarlierErrors = [.. errors.TakeLast(ErrorsMax)] };
         var stop = new CancellationTokenSource();
         _jobs[cluster.Uid()] = new(started, RunAsync(started, members, step.HashTimeout, stop.Token), stop);
     }
 
     /// <summary>Returns the cluster's comparison. Cancels it and returns null if one of its pods has restarted.</summary>
-    public HashComparison? Read(RaftCluster cluster, IEnumerable<PodView> pods)
+    public CanaryComparison? Read(RaftCluster cluster, IEnumerable<PodView> pods)
     {
         if (_jobs.TryGetValue(cluster.Uid(), out var job) && job.Started.AppliesTo(pods))
             return job.Ended.IsCompleted ? job.Ended.Result : job.Started;
@@ -49,8 +49,8 @@ internal sealed class CanaryHashes(MemberClients clients, TimeProvider time) : I
 
     public void Dispose() => _jobs.Keys.ToList().ForEach(Cancel);
 
-    private static async Task<HashComparison> RunAsync(
-        HashComparison started, MemberClient[] members, TimeSpan timeout, CancellationToken cancellationToken)
+    private static async Task<CanaryComparison> RunAsync(
+        CanaryComparison started, MemberClient[] members, TimeSpan timeout, CancellationToken cancellationToken)
     {
         try
         {
@@ -108,5 +108,5 @@ internal sealed class CanaryHashes(MemberClients clients, TimeProvider time) : I
         job.Stop.Dispose();
     }
 
-    private sealed record Job(HashComparison Started, Task<HashComparison> Ended, CancellationTokenSource Stop);
+    private sealed record Job(CanaryComparison Started, Task<CanaryComparison> Ended, CancellationTokenSource Stop);
 }

@@ -58,7 +58,7 @@ internal sealed record ClusterObservation
     public ImmutableDictionary<int, OutageView> Outages { get; init; } = ImmutableDictionary<int, OutageView>.Empty;
 
     /// <summary>The latest comparison of a canary's data, or null if this operator has started none.</summary>
-    public HashComparison? Comparison { get; init; }
+    public CanaryComparison? Comparison { get; init; }
 
     public VolumeTrialView VolumeTrial { get; init; } = new();
 

@@ -75,7 +75,7 @@ internal static class UpgradeRule
         && slot.Pod is { Terminating: false } pod && pod.TemplateHash == view.DesiredHash && slot.Ordinal < view.Desired.Replicas;
 
     /// <summary>Returns the comparison of the present canary with the present pods, or null.</summary>
-    public static HashComparison? FindComparison(ClusterView view) => view.Observation.Comparison is { } comparison
+    public static CanaryComparison? FindComparison(ClusterView view) => view.Observation.Comparison is { } comparison
         && comparison.Pods[0].Uid == Canaries(view).FirstOrDefault()?.Pod!.Uid && comparison.AppliesTo(view.Observation.Pods)
             ? comparison
             : null;

@@ -21,7 +21,7 @@ internal sealed class OperatorSimulation
     private readonly CacheHistory<VolumeView> _volumeCache;
     private readonly RecoveryEffects _recovery;
     private PlanBasis? _basis;
-    private HashComparison? _comparison;
+    private CanaryComparison? _comparison;
     private VolumeTrialView _trial = new();
     private StepHistory _history = StepHistory.Empty;
 

@@ -4,7 +4,7 @@ namespace Raft.Operator.Planning.Observation;
 
 /// <summary>A comparison of hashes, which runs in the background until it has a verdict or an error.</summary>
 /// <param name="Pods">The pods whose data is compared, the canary first.</param>
-internal sealed record HashComparison(IReadOnlyList<PodView> Pods, DateTimeOffset StartedAt)
+internal sealed record CanaryComparison(IReadOnlyList<PodView> Pods, DateTimeOffset StartedAt)
 {
     public CanaryVerdict? Verdict { get; init; }
 
