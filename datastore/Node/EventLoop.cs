@@ -75,7 +75,7 @@ internal sealed class EventLoop
         Consensus = new ConsensusModule(options.Consensus, recovery.State);
 
         _intake = new RequestIntake(options, Inbox, Membership);
-        Transfers = new LeadershipTransfers(options, Consensus, _clock, Inbox, _intake);
+        Transfers = new LeadershipTransfers(options, Consensus, _clock, Inbox, _intake, successor => LeaseHandover!.SendAsync(successor));
         Space = new SpaceGate(options, Consensus, Store);
         Proposals = new Proposals(
             options, Consensus, ports, Inbox, _intake, Membership.Directory, _proposalQueue, Space, Transfers.TransferBeforeRemoval,
@@ -83,8 +83,9 @@ internal sealed class EventLoop
         Reads = new ReadBarrier(options, Consensus, ports.Forwarder, Inbox, _intake);
         _leaderProbe = new LeaderProbe(options.Consensus, Consensus, ports.Forwarder);
         Versions = new VersionAgreement(options, ports.Forwarder, Membership, Reads, Proposals, () => ClusterVersion);
-        _leaseExpiry = new LeaseExpiry(options, Consensus, Store, _clock, ports, Inbox, _halt, Space);
+        _leaseExpiry = new LeaseExpiry(options, Consensus, Store, _clock, ports, Inbox, _halt, Space, _applier.Record.Last.Index);
         Leases = new LeaseRequests(options, ports.Forwarder, Inbox, Reads, _leaseExpiry, _halt);
+        LeaseHandover = new LeaseHandover(ports.Forwarder, Inbox, Reads, _leaseExpiry, _applier);
         CommitBatching = new CommitBatching(Consensus, () => ports.Wake(false));
         HistoryCompaction = new HistoryCompaction(options, Store, Inbox, _applyQueue, _halt);
         Conversion = new ConversionSteps(options, Store, Inbox, _applyQueue);
@@ -130,6 +131,8 @@ internal sealed class EventLoop
     public uint ClusterVersion => _applier.Record.ClusterVersion;
 
     public LeaseRequests Leases { get; }
+
+    public LeaseHandover LeaseHandover { get; }
 
     public LeadershipTransfers Transfers { get; }
 
@@ -331,7 +334,7 @@ internal sealed class EventLoop
     {
         if (batch.HasForwardedProposal)
             CommitBatching.SendNow();
-        _leaseExpiry.Apply(batch.LeaseChanges);
+        _leaseExpiry.Apply(batch.LeaseChanges, batch.Entries[^1].Id.Index);
         Space.HandleApplied();
         Consensus.Applied(batch.Entries[^1].Id.Index);
         if (batch.MembersChanged)

@@ -138,6 +138,7 @@ public sealed class Node
     /// <exception cref="CommandRejectedException">The state machine rejected the command.</exception>
     public Task<ForwardResponse> HandleForwardedAsync(ForwardRequest request) =>
         request.AcceptedVersion is not null ? Task.FromResult(new ForwardResponse { AcceptedVersion = _loop.Versions.Accepted })
+        : request.LeaseAges is { } ages ? _loop.LeaseHandover.ReceiveAsync(ages)
         : LeaseRequests.IsLeaseRequest(request) ? _loop.Leases.HandleAsync(request)
         : _loop.Proposals.HandleForwardedAsync(request);
 

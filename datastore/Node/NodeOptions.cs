@@ -63,8 +63,11 @@ public sealed record NodeOptions
     /// <summary>Maximum number of changes that one step of a compaction removes, and of keys that one step converts.</summary>
     public int CompactionBatchSize { get; init; } = 1_000;
 
-    /// <summary>Maximum number of expired leases revoked per tick. The rest are revoked in later ticks.</summary>
-    public int LeasesRevokedPerTick { get; init; } = 200;
+    /// <summary>Maximum number of expired leases revoked per second. The rest are revoked later.</summary>
+    public int LeasesRevokedPerSecond { get; init; } = 2_000;
+
+    /// <summary>The time that a holder has to reconnect after a planned handover, in milliseconds, unless its TTL is shorter.</summary>
+    public long LeaseReconnectMs { get; init; } = 5_000;
 
     /// <summary>The memory that one write may use, in bytes. An expired lease that needs more is revoked in batches.</summary>
     public long WriteBytesMax { get; init; } = long.MaxValue;

@@ -35,8 +35,11 @@ public static class ClusterVersion
     /// <summary>The first version in which the store records when its revisions were written.</summary>
     public const uint RevisionTimes = 6;
 
+    /// <summary>The first version in which a leader hands the ages of its leases to its successor.</summary>
+    public const uint LeaseAges = 7;
+
     /// <summary>The highest version that this software supports.</summary>
-    public const uint Latest = 6;
+    public const uint Latest = 7;
 
     /// <summary>Returns the lowest version whose members understand the operation and all fields of a command.</summary>
     public static uint RequiredBy(Command command) => command.OperationCase switch

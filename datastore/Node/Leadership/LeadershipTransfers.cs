@@ -10,8 +10,9 @@ namespace Raft.Node.Leadership;
 /// Transfers leadership to another voter (Raft thesis, §3.10): on request, before this member shuts down, or before it is removed. The
 /// consensus core performs the transfer; this class selects the target and waits for the result.
 /// </summary>
+/// <param name="handOver">Passes this member's unreplicated state to its successor, once that is the leader.</param>
 internal sealed class LeadershipTransfers(
-    NodeOptions options, ConsensusModule consensus, TickClock clock, Inbox inbox, RequestIntake intake)
+    NodeOptions options, ConsensusModule consensus, TickClock clock, Inbox inbox, RequestIntake intake, Func<MemberId, Task> handOver)
 {
     /// <summary>Maximum number of transfer targets that a leader tries before it shuts down.</summary>
     private const int TargetsMax = 2;
@@ -64,7 +65,7 @@ internal sealed class LeadershipTransfers(
         if (!options.TransfersLeadershipBeforeRemoval || term == _removalTerm || SelectTransferTarget(tried: []) is not { } target)
             return;
         _removalTerm = term;
-        consensus.TransferLeadership(target);
+        Start(target, static _ => { });
     }
 
     /// <summary>
@@ -81,11 +82,17 @@ internal sealed class LeadershipTransfers(
         for (var i = _transfers.Count - 1; i >= 0; i--)
         {
             var transfer = _transfers[i];
-            var hasSucceeded = consensus.Leader == transfer.Target;
-            if (hasSucceeded || clock.Now >= transfer.Deadline)
+            if (transfer.Handover is null && consensus.Leader == transfer.Target)
+            {
+                // The member may shut down as soon as the transfer is complete, so that waits for the handover.
+                transfer.Handover = handOver(transfer.Target);
+                inbox.PostWhenCompleted(transfer.Handover, static _ => { });
+            }
+
+            if (transfer.Handover?.IsCompleted == true || clock.Now >= transfer.Deadline)
             {
                 _transfers.RemoveAt(i);
-                transfer.Done(hasSucceeded ? null : NodeError.Timeout);
+                transfer.Done(transfer.Handover is null ? NodeError.Timeout : null);
             }
         }
     }
@@ -168,5 +175,9 @@ internal sealed class LeadershipTransfers(
         }
     }
 
-    private sealed record Transfer(MemberId Target, long Deadline, Action<NodeError?> Done);
+    private sealed record Transfer(MemberId Target, long Deadline, Action<NodeError?> Done)
+    {
+        /// <summary>Null until the target is the leader.</summary>
+        public Task? Handover { get; set; }
+    }
 }

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using Raft.Consensus;
 using Raft.KeyValue.Leases;
 using Raft.Serving;
 
@@ -7,7 +8,7 @@ namespace Raft.Node.Leases;
 
 /// <summary>
 /// Holds the lease deadlines, in ticks. All members learn about leases from the log, but only the leader tracks their expiry. Deadlines are
-/// not replicated: a new leader resets them, so a leader change never causes a lease to expire.
+/// not replicated: a new leader resets them, so a leader change never makes a lease expire early. See also <see cref="LeaseHandover"/>.
 /// </summary>
 /// <param name="tickMs">Duration of a tick, in milliseconds.</param>
 /// <param name="rules">The rules for expiry and renewal.</param>
@@ -36,7 +37,8 @@ internal sealed class LeaseDeadlines(long tickMs, LeaseRules rules)
         _leases.Clear();
     }
 
-    public void Apply(LeaseChange change, long now)
+    /// <param name="applied">An index at or after that of the change.</param>
+    public void Apply(LeaseChange change, LogIndex applied, long now)
     {
         if (change.Lease is not { IsRevoking: false } granted)
         {
@@ -45,7 +47,7 @@ internal sealed class LeaseDeadlines(long tickMs, LeaseRules rules)
             return;
         }
 
-        var lease = new Lease(granted.TtlSeconds);
+        var lease = new Lease(granted.TtlSeconds, applied);
         _leases.Add(change.Id, lease);
         if (IsRunning)
             Start(change.Id, lease, now);
@@ -73,14 +75,30 @@ internal sealed class LeaseDeadlines(long tickMs, LeaseRules rules)
     {
         if (!_leases.TryGetValue(id, out var lease) || (!rules.CanRenewExpired && (lease.IsExpired || lease.Deadline <= now)))
             return null;
-        lease.Deadline = now + lease.Ticks(tickMs);
+        (lease.Deadline, lease.IsRenewed) = (DeadlineAfter(lease.TtlMs, now), true);
         return lease.TtlSeconds;
     }
 
     /// <summary>Returns the remaining and granted TTL in seconds, or null if the lease does not exist.</summary>
     public (long Remaining, long Granted)? GetTimeToLive(long id, long now) => _leases.TryGetValue(id, out var lease)
-        ? (Math.Max(0, lease.Deadline - now) * tickMs / MsPerSecond, lease.TtlSeconds)
+        ? (Math.Min(RemainingMs(lease, now) / MsPerSecond, lease.TtlSeconds), lease.TtlSeconds)
         : null;
+
+    /// <summary>Returns the time that the leases have left, as of this member's last leadership. Later grants are omitted.</summary>
+    public List<(long Id, long RemainingMs)> ListRemaining(long now) =>
+        [.. _leases.Where(static one => one.Value.Deadline > 0).Select(one => (one.Key, RemainingMs(one.Value, now)))];
+
+    /// <summary>Moves a deadline forward to the time that an earlier leader has handed over.</summary>
+    /// <param name="known">The last entry that this earlier leader had applied.</param>
+    public void Shorten(long id, long remainingMs, LogIndex known, bool isFromPreviousTerm, long now)
+    {
+        if (_leases.TryGetValue(id, out var lease) && lease.GrantedBy <= known && rules.IsAgeCurrent(lease.IsRenewed, isFromPreviousTerm)
+            && DeadlineAfter(remainingMs, now) is var deadline && deadline < lease.Deadline)
+        {
+            lease.Deadline = deadline;
+            Schedule(id, lease, deadline);
+        }
+    }
 
     /// <summary>
     /// Returns expired leases, up to a limit; later calls return the rest. A lease that still exists after <paramref name="retryTicks"/> is
@@ -114,10 +132,14 @@ internal sealed class LeaseDeadlines(long tickMs, LeaseRules rules)
 
     private void Start(long id, Lease lease, long now)
     {
-        lease.IsExpired = false;
-        lease.Deadline = rules.DeadlineAfterElection(lease.Deadline, now + lease.Ticks(tickMs));
+        (lease.IsExpired, lease.IsRenewed) = (false, false);
+        lease.Deadline = rules.DeadlineAfterElection(lease.Deadline, DeadlineAfter(lease.TtlMs, now));
         Schedule(id, lease, lease.Deadline);
     }
+
+    private long DeadlineAfter(long ms, long now) => now + rules.PartialTicks + ((ms + tickMs - 1) / tickMs);
+
+    private long RemainingMs(Lease lease, long now) => Math.Max(0, lease.Deadline - now - rules.PartialTicks) * tickMs;
 
     private void Schedule(long id, Lease lease, long tick)
     {
@@ -139,9 +161,14 @@ internal sealed class LeaseDeadlines(long tickMs, LeaseRules rules)
             _schedule.Enqueue(id, lease.Scheduled);
     }
 
-    private sealed class Lease(long ttlSeconds)
+    private sealed class Lease(long ttlSeconds, LogIndex grantedBy)
     {
         public long TtlSeconds => ttlSeconds;
+
+        public long TtlMs => Math.Max(1, ttlSeconds) * MsPerSecond;
+
+        /// <summary>An index at or after that of the grant.</summary>
+        public LogIndex GrantedBy => grantedBy;
 
         /// <summary>The tick at which the lease expires unless it is renewed.</summary>
         public long Deadline { get; set; }
@@ -152,6 +179,7 @@ internal sealed class LeaseDeadlines(long tickMs, LeaseRules rules)
         /// <summary>Whether the lease has expired and is being revoked. If so, it can no longer be renewed.</summary>
         public bool IsExpired { get; set; }
 
-        public long Ticks(long tickMs) => ((Math.Max(1, ttlSeconds) * MsPerSecond) + tickMs - 1) / tickMs;
+        /// <summary>Whether this member has renewed the lease since it last became the leader.</summary>
+        public bool IsRenewed { get; set; }
     }
 }

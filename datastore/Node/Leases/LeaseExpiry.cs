@@ -24,6 +24,11 @@ internal sealed class LeaseExpiry
     /// <summary>Time in milliseconds after which a revocation is proposed again if it has not been applied.</summary>
     private const long RetryMs = 3000;
 
+    /// <summary>The time in milliseconds for each batch of a large lease.</summary>
+    private const long BatchIntervalMs = 100;
+
+    private const long MsPerSecond = 1000;
+
     private static readonly AuthIdentity Root = new() { User = AuthState.Root };
 
     private readonly NodeOptions _options;
@@ -40,38 +45,42 @@ internal sealed class LeaseExpiry
     private readonly List<long> _revoking = [];
 
     private EntryId _lastProposed;
+    private long _lastProposalTick;
     private bool _isMeasuring;
 
     public LeaseExpiry(
         NodeOptions options, ConsensusModule consensus, ConcurrentStore store, TickClock clock, NodePorts ports, Inbox inbox,
-        StoreHalt halt, SpaceGate space)
+        StoreHalt halt, SpaceGate space, LogIndex applied)
     {
         (_options, _consensus, _store, _clock, _ports, _inbox, _halt) = (options, consensus, store, clock, ports, inbox, halt);
         _space = space;
         _deadlines = new LeaseDeadlines(options.TickMs, options.LeaseRules);
-        Load();
+        Load(applied);
     }
 
     /// <summary>Whether lease expiry is running, which is the case only on the leader.</summary>
     public bool IsRunning => _deadlines.IsRunning;
 
+    /// <summary>The last term in which lease expiry has run on this member.</summary>
+    public Term LastTerm { get; private set; }
+
     public LeaseCounters Counters { get; private set; }
 
     /// <summary>Loads the leases from the store, at startup and after a snapshot is installed.</summary>
-    public void Load()
+    public void Load(LogIndex applied)
     {
         using var view = _store.OpenView();
         _deadlines.Clear();
         _revoking.Clear();
         foreach (var lease in view.Leases())
-            Apply(new LeaseChange(lease.Id, lease));
+            Apply(new LeaseChange(lease.Id, lease), applied);
     }
 
-    public void Apply(IReadOnlyList<LeaseChange> changes)
+    public void Apply(IReadOnlyList<LeaseChange> changes, LogIndex applied)
     {
         foreach (var change in changes)
         {
-            Apply(change);
+            Apply(change, applied);
             Counters = change switch
             {
                 (_, null) => Counters with { Revoked = Counters.Revoked + 1 },
@@ -94,7 +103,7 @@ internal sealed class LeaseExpiry
         }
         else if (!_deadlines.IsRunning && applied.Term == _consensus.Term)
         {
-            _lastProposed = applied;
+            (_lastProposed, _lastProposalTick, LastTerm) = (applied, _clock.Now, applied.Term);
             _deadlines.Start(_clock.Now);
         }
     }
@@ -104,15 +113,32 @@ internal sealed class LeaseExpiry
     {
         if (!_deadlines.IsRunning || _isMeasuring || applied.Index < _lastProposed.Index || _space.DelaysDeletes)
             return;
-        if (_deadlines.TakeExpired(_clock.Now, _options.LeasesRevokedPerTick, RetryMs / _options.TickMs) is { Count: > 0 } expired)
+
+        // The rates are per second, however long a tick is, and even if the previous proposals have taken several ticks.
+        var elapsedMs = Math.Max(_options.TickMs, Math.Min((_clock.Now - _lastProposalTick) * _options.TickMs, MsPerSecond));
+        var leasesMax = (int)Math.Ceiling((double)_options.LeasesRevokedPerSecond * elapsedMs / MsPerSecond);
+        _lastProposalTick = _clock.Now;
+        if (_deadlines.TakeExpired(_clock.Now, leasesMax, Math.Max(1, RetryMs / _options.TickMs)) is { Count: > 0 } expired)
         {
             // Reading the keys of a large lease in the event loop would delay heartbeats.
             _isMeasuring = true;
             var limits = new WriteLimits(_options.WriteBytesMax, DiskBytes: _space.StoredBytesLeft / expired.Count);
             _ports.RunInBackground(() => Measure(expired, limits));
         }
-        if (_revoking.Count > 0)
+
+        for (var ms = 0L; ms < _options.TickMs && _revoking.Count > 0 && !_space.DelaysDeletes; ms += BatchIntervalMs)
             _halt.TryRun(ContinueRevocation);
+    }
+
+    /// <inheritdoc cref="LeaseDeadlines.ListRemaining"/>
+    public List<(long Id, long RemainingMs)> ListRemaining() => _deadlines.ListRemaining(_clock.Now);
+
+    /// <summary>Lets leases continue with the ages that an earlier leader has handed over.</summary>
+    public void Adopt(LeaseAges ages)
+    {
+        var (known, isFromPreviousTerm) = (new LogIndex(ages.AppliedIndex), ages.Term + 1 == LastTerm.Value);
+        foreach (var (id, remainingMs) in ages.Ids.Zip(ages.RemainingMs))
+            _deadlines.Shorten(id, Math.Max(remainingMs, _options.LeaseReconnectMs), known, isFromPreviousTerm, _clock.Now);
     }
 
     /// <summary>Renews a lease. The response contains the TTL in seconds, or 0 if the lease does not exist or has expired.</summary>
@@ -142,9 +168,9 @@ internal sealed class LeaseExpiry
             Propose(batch, WriteCost.Estimate(batch));
     }
 
-    private void Apply(LeaseChange change)
+    private void Apply(LeaseChange change, LogIndex applied)
     {
-        _deadlines.Apply(change, _clock.Now);
+        _deadlines.Apply(change, applied, _clock.Now);
         _revoking.Remove(change.Id);
         if (change.Lease is { IsRevoking: true })
             _revoking.Add(change.Id);

@@ -23,7 +23,7 @@ internal sealed class SnapshotInstaller(
     {
         state.Install(data);
         applier.Reload();
-        leases.Load();
+        leases.Load(metadata.Last.Index);
         Invariant.Holds(
             applier.Record.Last == metadata.Last && applier.Record.Configuration.Equals(metadata.Configuration),
             $"the snapshot must contain the state as of {metadata.Last}, but it contains {applier.Record.Last}");

@@ -47,7 +47,7 @@ internal static class EtcdOnlySettings
         .. Ignored("writes are always synced", [], switches: ["unsafe-no-fsync"]),
         .. Ignored("it is always enabled", [], switches: ["pre-vote", "strict-reconfig-check"]),
         .. Ignored(
-            "a new leader restarts each lease with its full TTL", [],
+            "leases keep their age in a planned transfer, and restart with their full TTL after a crash", [],
             switches: ["enable-lease-checkpoint", "enable-lease-checkpoint-persist"]),
         .. Ignored("--corrupt-check-time schedules the checks", ["compact-hash-check-time"], switches: ["compact-hash-check-enabled"]),
         .. Ignored("there is one storage format for all etcd versions", ["downgrade-check-time"]),

@@ -33,16 +33,25 @@ internal sealed class LeaseService(
     public override async Task<LeaseGrantResponse> LeaseGrant(LeaseGrantRequest request, ServerCallContext context)
     {
         var member = host.Require();
+        var isSafeToRepeat = request.ID == 0; // a repetition at worst leaves an unused lease, which expires
         while (request.ID == 0)
         {
             request.ID = BitConverter.ToInt64(RandomNumberGenerator.GetBytes(sizeof(long))) & long.MaxValue;
         }
 
         request.TTL = Math.Max(request.TTL, _ttlMin);
-        var response = await ProposeAsync<LeaseGrantResponse>(
-            member, context, new Command { LeaseGrant = request, Session = SessionMetadata.Stamp(context.GetHttpContext()) });
-        response.Header = member.CompleteHeader(response.Header);
-        return response;
+        try
+        {
+            var response = await ProposeAsync<LeaseGrantResponse>(
+                member, context, new Command { LeaseGrant = request, Session = SessionMetadata.Stamp(context.GetHttpContext()) });
+            response.Header = member.CompleteHeader(response.Header);
+            return response;
+        }
+        catch (RequestRejectedException rejection) when (isSafeToRepeat && rejection.Error.Kind == NodeErrorKind.Unavailable)
+        {
+            // Other writes with an unknown outcome get a code that no client retries; see ErrorConverter.
+            throw RpcErrors.Create(rejection.Error);
+        }
     }
 
     public override async Task<LeaseRevokeResponse> LeaseRevoke(LeaseRevokeRequest request, ServerCallContext context)

@@ -113,7 +113,7 @@ internal sealed record RunSettings
     public required int LeaseHolders { get; init; }
 
     /// <summary>Maximum number of leases that a leader revokes in one tick.</summary>
-    public required int LeasesRevokedPerTick { get; init; }
+    public required int LeasesRevokedPerSecond { get; init; }
 
     /// <summary>Limits for pending events. With small limits, watchers often become unsynced.</summary>
     public required WatchLimits Watching { get; init; }
@@ -202,7 +202,7 @@ internal sealed record RunSettings
             KeysPerIterationMax = random.Pick([0, 1, 256]),
             Watchers = OftenZero(4),
             LeaseHolders = suspendsLeaders ? random.Between(1, 3) : OftenZero(3),
-            LeasesRevokedPerTick = random.Pick([1, 200]),
+            LeasesRevokedPerSecond = random.Pick([10, 2_000]),
             Watching = new WatchLimits
             {
                 ChannelBytesMax = random.Pick([100, 1_000, 1_000_000]),

@@ -9,11 +9,12 @@ namespace Raft.Simulation.Checks;
 /// never reused.
 /// </summary>
 /// <param name="now">The simulated time in milliseconds.</param>
-internal sealed class LeaseChecker(Func<long> now)
+/// <param name="fastestTickMs">The tick interval of the member with the fastest clock.</param>
+internal sealed class LeaseChecker(Func<long> now, Func<int> fastestTickMs)
 {
     private const int TicksPerSecond = 10;
 
-    private readonly Dictionary<long, long> _guaranteedUntil = [];
+    private readonly Dictionary<long, (long RequestedAt, long TtlSeconds)> _renewals = [];
     private readonly Dictionary<long, long> _endedAt = [];
     private readonly HashSet<long> _maybeRevoked = [];
 
@@ -22,20 +23,18 @@ internal sealed class LeaseChecker(Func<long> now)
 
     /// <summary>
     /// Records a successful grant or renewal. The lease must then exist for its TTL, counted from the time of the request, even if the
-    /// leader changes. The TTL is measured on the fastest clock and reduced by one tick, because the first tick may occur immediately.
+    /// leader changes. Any member can be the leader, so the TTL is measured on the fastest clock.
     /// </summary>
     /// <param name="lease">The ID of the lease.</param>
     /// <param name="requestedAt">The time at which the request was sent.</param>
     /// <param name="ttlSeconds">The TTL in the response.</param>
-    /// <param name="tickMs">The tick interval of the fastest clock.</param>
-    public void OnRenewed(long lease, long requestedAt, long ttlSeconds, int tickMs)
+    public void OnRenewed(long lease, long requestedAt, long ttlSeconds)
     {
-        var until = requestedAt + (((ttlSeconds * TicksPerSecond) - 1) * tickMs);
-        _guaranteedUntil[lease] = Math.Max(until, _guaranteedUntil.GetValueOrDefault(lease));
+        _renewals[lease] = (Math.Max(requestedAt, _renewals.GetValueOrDefault(lease).RequestedAt), ttlSeconds);
         if (_endedAt.TryGetValue(lease, out var ended) && !_maybeRevoked.Contains(lease))
         {
             SafetyChecker.Verify(
-                ended >= until,
+                ended >= GuaranteedUntil(lease),
                 SafetyRule.Lease,
                 $"lease {lease} was renewed for {ttlSeconds} s by a request at {requestedAt} ms, but it ended at {ended} ms");
         }
@@ -45,7 +44,7 @@ internal sealed class LeaseChecker(Func<long> now)
     public void OnRevoking(long lease) => _maybeRevoked.Add(lease);
 
     /// <summary>Whether a lease is still guaranteed to exist.</summary>
-    public bool MustExist(long lease) => !_maybeRevoked.Contains(lease) && now() < _guaranteedUntil.GetValueOrDefault(lease);
+    public bool MustExist(long lease) => !_maybeRevoked.Contains(lease) && now() < GuaranteedUntil(lease);
 
     /// <summary>Called the first time that any member applies the expiry or revocation of a lease.</summary>
     public void OnEnded(long lease)
@@ -57,7 +56,10 @@ internal sealed class LeaseChecker(Func<long> now)
     /// <summary>Called when a member responds that a lease does not exist.</summary>
     public void CheckMissing(long lease) => VerifyEnded(lease, "is reported as missing");
 
+    private long GuaranteedUntil(long lease) =>
+        _renewals.TryGetValue(lease, out var last) ? last.RequestedAt + (last.TtlSeconds * TicksPerSecond * fastestTickMs()) : 0;
+
     private void VerifyEnded(long lease, string observation) => SafetyChecker.Verify(
         !MustExist(lease), SafetyRule.Lease,
-        $"lease {lease} {observation} at {now()} ms, but it was renewed until {_guaranteedUntil.GetValueOrDefault(lease)} ms");
+        $"lease {lease} {observation} at {now()} ms, but it was renewed until {GuaranteedUntil(lease)} ms");
 }

@@ -190,8 +190,7 @@ internal sealed class SimulatedLeaseHolder(ClusterUnderTest cluster, int number,
         Send($"revoke {_lease}", node => node.ProposeAsync(new Command { LeaseRevoke = request }), _ => Soon(Grant), Grant);
     }
 
-    private void OnRenewed(long requestedAt, long ttlSeconds) =>
-        cluster.Leases.OnRenewed(_lease, requestedAt, ttlSeconds, SimulatedMember.FastestTickMilliseconds);
+    private void OnRenewed(long requestedAt, long ttlSeconds) => cluster.Leases.OnRenewed(_lease, requestedAt, ttlSeconds);
 
     private void OnMissing()
     {

@@ -21,7 +21,7 @@ internal sealed class ClusterUnderTest
     public ClusterUnderTest(Scheduler scheduler, Trace trace, RunSettings settings, Components components, SeededRandom random)
     {
         (Scheduler, Trace, Settings, Components, _random) = (scheduler, trace, settings, components, random);
-        Leases = new LeaseChecker(() => scheduler.Now);
+        Leases = new LeaseChecker(() => scheduler.Now, () => Members.Min(static member => member.TickMilliseconds));
         Reference = new ReferenceStore(Leases.OnEnded);
         Network = new SimulatedNetwork(scheduler, trace, Members, random.Fork(), settings);
         Membership = new MembershipHistory(settings.Voters);
@@ -94,7 +94,8 @@ internal sealed class ClusterUnderTest
         SnapshotEntries = Settings.SnapshotEntries,
         CatchUpEntries = Settings.CatchUpEntries,
         LogRetentionMs = Settings.LogRetentionMilliseconds,
-        LeasesRevokedPerTick = Settings.LeasesRevokedPerTick,
+        LeasesRevokedPerSecond = Settings.LeasesRevokedPerSecond,
+        LeaseReconnectMs = 0, // The simulated leases are short, and would otherwise always get their full TTL.
         Watching = Settings.Watching,
         VersionRules = member.Software,
         HoldsClusterVersion = member.Software.Holds,

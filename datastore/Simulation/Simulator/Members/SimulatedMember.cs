@@ -20,9 +20,6 @@ namespace Raft.Simulation.Members;
 /// </summary>
 internal sealed class SimulatedMember : INetworkHost
 {
-    /// <summary>The tick interval of the fastest clock.</summary>
-    public const int FastestTickMilliseconds = 90;
-
     /// <summary>Maximum duration of an expensive command that runs in the background.</summary>
     private const int ExpensiveCommandMsMax = 300;
 
@@ -53,7 +50,7 @@ internal sealed class SimulatedMember : INetworkHost
         Software = cluster.Components.CreateSoftware();
         if (!cluster.Settings.MixesVersions || initialMembers is null)
             Software.Upgrade();
-        TickMilliseconds = random.Between(FastestTickMilliseconds, 110);
+        TickMilliseconds = random.Between(90, 110);
         cluster.Trace.AddMember(id);
         SegmentedLog.Create(Disk.Content, LogOptions, Identity);
         if (initialMembers is not null)

@@ -17,11 +17,13 @@ internal static class LeaseMutations
         new("leases are renewed without confirmation by a quorum", new WithRules(new SkipsQuorum())),
         new("a new leader uses the lease deadlines of its earlier leadership", new WithRules(new KeepsOldDeadlines())),
         new("a lease is renewed after its revocation was proposed", new WithRules(new RenewsRevokedLeases())),
+        new("a lease's time counts from a tick that has begun", new WithRules(new CountsPartialTicks())),
+        new("a lease takes over an age that a renewal has outdated", new WithRules(new AdoptsOutdatedAges())),
         new("followers renew leases without the leader", new WithLocalRenewals()),
         new(
             "leases expire after half of their time to live",
             new WithOptions(static options => options with { TickMs = 2 * options.TickMs })),
-        new("leases never expire", new WithOptions(static options => options with { LeasesRevokedPerTick = 0 })),
+        new("leases never expire", new WithOptions(static options => options with { LeasesRevokedPerSecond = 0 })),
     ];
 
     private sealed class WithRules(LeaseRules rules) : Components
@@ -47,6 +49,16 @@ internal static class LeaseMutations
     private sealed class RenewsRevokedLeases : LeaseRules
     {
         public override bool CanRenewExpired => true;
+    }
+
+    private sealed class CountsPartialTicks : LeaseRules
+    {
+        public override int PartialTicks => 0;
+    }
+
+    private sealed class AdoptsOutdatedAges : LeaseRules
+    {
+        public override bool IsAgeCurrent(bool isRenewed, bool isFromPreviousTerm) => isFromPreviousTerm;
     }
 
     private sealed class WithLocalRenewals : Components

@@ -14,11 +14,6 @@ internal sealed class LeaseHistoryChecker(Action<string> reportViolation)
     /// <summary>The prefix of all leased keys. It is followed by the lease ID.</summary>
     public const string Prefix = "lease/";
 
-    /// <summary>
-    /// How early a lease may expire. Members count time in 100 ms ticks, and the first tick may occur right after a grant.
-    /// </summary>
-    private const long ToleranceMicroseconds = 300_000;
-
     private readonly Lock _gate = new();
     private readonly Dictionary<long, Entry> _leases = [];
 
@@ -48,7 +43,7 @@ internal sealed class LeaseHistoryChecker(Action<string> reportViolation)
         lock (_gate)
         {
             var entry = GetEntry(lease);
-            entry.Until = Math.Max(entry.Until, requestedAt + (ttlSeconds * 1_000_000) - ToleranceMicroseconds);
+            entry.Until = Math.Max(entry.Until, requestedAt + (ttlSeconds * 1_000_000));
             if (entry.GoneAt is { } gone)
                 VerifyExpired(lease, entry, gone, "was missing");
         }

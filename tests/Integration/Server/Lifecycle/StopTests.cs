@@ -68,6 +68,7 @@ public sealed class StopTests
         var request = new PutRequest { Key = ByteString.CopyFromUtf8("k"), Value = ByteString.CopyFrom(new byte[100_000]) };
         await kv.PutAsync(request);
         await leader.Process!.SuspendAsync();
+        var grant = new Lease.LeaseClient(cluster.GetChannel(follower)).LeaseGrantAsync(new() { TTL = 60 }).ResponseAsync;
         var put = kv.PutAsync(request).ResponseAsync;
         await Until.TrueAsync("the put is forwarded", () => GetUnreadBytes(new Uri(leader.PeerUrl).Port) >= request.Value.Length / 2);
 
@@ -87,6 +88,9 @@ public sealed class StopTests
             var error = await Assert.ThrowsAsync<RpcException>(() => put);
             Assert.Equal(StatusCode.DataLoss, error.StatusCode);
             Assert.StartsWith("etcdserver: server stopped; the write may have taken effect", error.Status.Detail, StringComparison.Ordinal);
+
+            // A grant without an ID is safe to repeat, so its error lets clients try another member.
+            Assert.Equal(StatusCode.Unavailable, (await Assert.ThrowsAsync<RpcException>(() => grant)).StatusCode);
         }
 
         Assert.Equal(0, await stopping);

@@ -15,15 +15,15 @@ public sealed class LeaseDeadlinesTests
     {
         var deadlines = new LeaseDeadlines(TickMs, LeaseRules.Standard);
         deadlines.Start(now: 0);
-        deadlines.Apply(new LeaseChange(1, new GrantedLease(1, 3600)), now: 0);
+        deadlines.Apply(new LeaseChange(1, new GrantedLease(1, 3600)), applied: default, now: 0);
         for (var lease = 2; lease < 100_000; lease++)
         {
-            deadlines.Apply(new LeaseChange(lease, new GrantedLease(lease, 3600)), now: 1);
-            deadlines.Apply(new LeaseChange(lease, Lease: null), now: 1);
+            deadlines.Apply(new LeaseChange(lease, new GrantedLease(lease, 3600)), applied: default, now: 1);
+            deadlines.Apply(new LeaseChange(lease, Lease: null), applied: default, now: 1);
         }
 
         Assert.InRange(deadlines.Scheduled, 1, 2_000);
-        Assert.Equal([1L], deadlines.TakeExpired(now: 36_000, max: 10, retryTicks: 30));
+        Assert.Equal([1L], deadlines.TakeExpired(now: 36_002, max: 10, retryTicks: 30));
     }
 
     /// <summary>When the ID is reused, the expiry schedule still contains the deadline of the earlier lease.</summary>
@@ -32,11 +32,11 @@ public sealed class LeaseDeadlinesTests
     {
         var deadlines = new LeaseDeadlines(TickMs, LeaseRules.Standard);
         deadlines.Start(now: 0);
-        deadlines.Apply(new LeaseChange(7, new GrantedLease(7, 1)), now: 0);
-        deadlines.Apply(new LeaseChange(7, Lease: null), now: 5);
-        deadlines.Apply(new LeaseChange(7, new GrantedLease(7, 1)), now: 5);
+        deadlines.Apply(new LeaseChange(7, new GrantedLease(7, 1)), applied: default, now: 0);
+        deadlines.Apply(new LeaseChange(7, Lease: null), applied: default, now: 5);
+        deadlines.Apply(new LeaseChange(7, new GrantedLease(7, 1)), applied: default, now: 5);
 
-        Assert.Empty(deadlines.TakeExpired(now: 10, max: 10, retryTicks: 30));
-        Assert.Equal([7L], deadlines.TakeExpired(now: 15, max: 10, retryTicks: 30));
+        Assert.Empty(deadlines.TakeExpired(now: 12, max: 10, retryTicks: 30));
+        Assert.Equal([7L], deadlines.TakeExpired(now: 17, max: 10, retryTicks: 30));
     }
 }

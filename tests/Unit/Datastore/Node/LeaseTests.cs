@@ -20,9 +20,9 @@ public sealed class LeaseTests
         var cluster = new TestCluster().Elect();
         Grant(cluster, 7, ttl: 5);
         cluster.Complete(PutWithLease(cluster.Follower, "a", 7));
-        cluster.Tick((5 * TicksPerSecond) - 1);
-        Assert.Equal("1", cluster.Leader.Get("a"));
-        cluster.Tick(2);
+        cluster.Tick((5 * TicksPerSecond) + 1);
+        Assert.Equal("1", cluster.Leader.Get("a")); // the first tick can follow the grant at once, and the second one soon after
+        cluster.Tick();
         Assert.All(cluster.Running, member => Assert.Null(member.Get("a")));
         Assert.Equal(-1, cluster.Complete(TimeToLive(cluster.Leader, 7)).TTL);
         cluster.AssertSameState();
@@ -80,7 +80,7 @@ public sealed class LeaseTests
     public void A_backlog_of_expired_leases_does_not_starve_a_batched_revocation()
     {
         const int Large = 100;
-        var cluster = new TestCluster(members: 1, configure: options => options with { LeasesRevokedPerTick = 2 }).Elect();
+        var cluster = new TestCluster(members: 1, configure: options => options with { LeasesRevokedPerSecond = 20 }).Elect();
         GrantLargeLease(cluster, Large, ttl: 60);
         foreach (var lease in Enumerable.Range(1, 40))
             GrantWithKeys(cluster, lease, ttl: 2, keys: 10);
@@ -104,6 +104,18 @@ public sealed class LeaseTests
         Assert.Equal(0, cluster.Complete(Renew(cluster.Leader, 7)).TTL);
         var lease = cluster.Complete(TimeToLive(cluster.Leader, 7));
         Assert.Equal((0, 60), (lease.TTL, lease.GrantedTTL));
+    }
+
+    [Fact]
+    public void A_longer_heartbeat_revokes_more_batches_per_tick()
+    {
+        var cluster = new TestCluster(configure: options => options with { TickMs = 500 }).Elect();
+        GrantLargeLease(cluster, 7, ttl: 3600);
+        RevokeFirstBatch(cluster, 7);
+
+        cluster.Tick();
+
+        Assert.Equal(0, CountKeys(cluster.Leader));
     }
 
     [Fact]
@@ -153,7 +165,7 @@ public sealed class LeaseTests
         }
 
         Assert.Equal("1", cluster.Leader.Get("a"));
-        cluster.Tick(2 * TicksPerSecond);
+        cluster.Tick((2 * TicksPerSecond) + 2);
         Assert.Null(cluster.Leader.Get("a"));
     }
 
@@ -181,7 +193,7 @@ public sealed class LeaseTests
     }
 
     [Fact]
-    public void A_new_leader_resets_the_TTL_of_all_leases()
+    public void Below_cluster_version_7_a_transfer_resets_the_TTL_of_all_leases()
     {
         var cluster = new TestCluster().Elect();
         Grant(cluster, 7, ttl: 5);
@@ -190,7 +202,7 @@ public sealed class LeaseTests
         cluster.Settle();
         Assert.True(transfer.IsCompletedSuccessfully);
         cluster.Tick(48);
-        Assert.InRange(cluster.Complete(TimeToLive(cluster[2], 7)).TTL, 0, 5);
+        Assert.Equal(0, cluster.Complete(TimeToLive(cluster[2], 7)).TTL);
         cluster.Tick(5);
         Assert.Equal(-1, cluster.Complete(TimeToLive(cluster[2], 7)).TTL);
     }
@@ -218,17 +230,19 @@ public sealed class LeaseTests
         cluster.AssertSameState();
     }
 
-    [Fact]
-    public void The_number_of_leases_that_expire_in_one_tick_is_limited()
+    [Theory]
+    [InlineData(100, new[] { 32, 29, 26, 23, 20 })]
+    [InlineData(500, new[] { 20, 5, 0, 0, 0 })]
+    public void Leases_expire_at_a_limited_rate_per_second_whatever_the_heartbeat(int tickMs, int[] expected)
     {
-        var cluster = new TestCluster(configure: options => options with { LeasesRevokedPerTick = 10 }).Elect();
+        var cluster = new TestCluster(configure: options => options with { LeasesRevokedPerSecond = 30, TickMs = tickMs }).Elect();
         for (var lease = 1; lease <= 35; lease++)
         {
             Grant(cluster, lease, ttl: 2);
             cluster.Complete(PutWithLease(cluster.Leader, $"{lease}", lease));
         }
 
-        cluster.Tick((2 * TicksPerSecond) - 1);
+        cluster.Tick((2000 / tickMs) + 1);
         var remaining = new List<int>();
         for (var tick = 0; tick < 5; tick++)
         {
@@ -236,7 +250,7 @@ public sealed class LeaseTests
             remaining.Add(Enumerable.Range(1, 35).Count(lease => cluster.Leader.Get($"{lease}") is not null));
         }
 
-        Assert.Equal([25, 15, 5, 0, 0], remaining);
+        Assert.Equal(expected, remaining);
     }
 
     [Fact]
@@ -250,7 +264,7 @@ public sealed class LeaseTests
 
         cluster.Elect();
         Assert.Equal(5, cluster.Complete(TimeToLive(cluster.Follower, 7)).TTL);
-        cluster.Tick((5 * TicksPerSecond) + 1);
+        cluster.Tick((5 * TicksPerSecond) + 2);
         Assert.Null(cluster.Leader.Get("a"));
     }
 
