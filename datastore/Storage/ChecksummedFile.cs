@@ -62,4 +62,5 @@ internal static class ChecksummedFile
     PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull)]
 [JsonSerializable(typeof(IdentityFile.Document), TypeInfoPropertyName = "IdentityDocument")]
 [JsonSerializable(typeof(PeersFile.Document), TypeInfoPropertyName = "PeersDocument")]
+[JsonSerializable(typeof(RevisionAgesFile.Document), TypeInfoPropertyName = "RevisionAgesDocument")]
 internal sealed partial class StateJson : JsonSerializerContext;

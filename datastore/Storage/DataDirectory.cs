@@ -16,6 +16,7 @@ namespace Raft.Storage;
 /// lock          locked while the directory is open (flock)
 /// identity      the identity of the member, and the cluster version
 /// peers         the peers' data directory IDs
+/// revision-ages how old some revisions are, with periodic compaction
 /// log/          the write-ahead log
 /// store/        the RocksDB database
 /// forced        exists while --force-new-cluster has acted and is still set
@@ -228,6 +229,11 @@ public sealed class DataDirectory : IDisposable
 
     /// <summary>Replaces the peers' data directory IDs. They are durable when this method returns.</summary>
     public void WritePeerDirectories(IReadOnlyDictionary<ulong, ulong> directories) => PeersFile.Write(_root, directories);
+
+    /// <summary>Returns the ages that were last written for the current data, if any.</summary>
+    public IReadOnlyList<RevisionAge> ReadRevisionAges() => RevisionAgesFile.Read(_root, RequireIdentity().DirectoryId);
+
+    public void WriteRevisionAges(IReadOnlyList<RevisionAge> ages) => RevisionAgesFile.Write(_root, RequireIdentity().DirectoryId, ages);
 
     /// <summary>Opens the log of an initialized directory.</summary>
     /// <exception cref="CorruptLogException">The log is damaged. No files were modified.</exception>

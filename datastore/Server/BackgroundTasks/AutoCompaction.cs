@@ -7,6 +7,7 @@ using Raft.Node;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
 using Raft.Server.Options;
+using Raft.Storage;
 
 namespace Raft.Server.BackgroundTasks;
 
@@ -16,6 +17,11 @@ internal interface ICompactionTarget
     bool IsLeader { get; }
 
     (long Current, long Compacted) Revisions { get; }
+
+    IReadOnlyList<RevisionAge> ReadAges();
+
+    /// <exception cref="IOException">The disk is full or has failed.</exception>
+    void WriteAges(IReadOnlyList<RevisionAge> ages);
 
     /// <summary>Compacts the store on all members. Returns the error message, or null on success.</summary>
     Task<string?> CompactAsync(long revision);
@@ -33,18 +39,26 @@ internal sealed class AutoCompaction(AutoCompactionPolicy policy, ICompactionTar
     public static async Task RunAsync(
         AutoCompactionSettings settings, ICompactionTarget store, TimeProvider time, ILogger logger, CancellationToken stop)
     {
-        if (AutoCompactionPolicy.Create(settings) is not { } policy)
+        if (AutoCompactionPolicy.Create(settings, store.ReadAges()) is not { } policy)
         {
             return;
         }
 
         var compaction = new AutoCompaction(policy, store, time, logger);
         using var timer = new PeriodicTimer(policy.Interval, time);
-        do
+        try
         {
-            await compaction.RunOnceAsync();
+            do
+            {
+                await compaction.RunOnceAsync();
+            }
+            while (await timer.WaitForNextTickAsync(stop));
         }
-        while (await timer.WaitForNextTickAsync(stop));
+        catch (OperationCanceledException) when (stop.IsCancellationRequested)
+        {
+            // Also count the time since the last evaluation.
+            compaction.Record(time.GetElapsedTime(compaction._start), store.Revisions.Current);
+        }
     }
 
     /// <summary>Compacts the store if a compaction is due. A failed compaction is retried on the next call.</summary>
@@ -52,7 +66,7 @@ internal sealed class AutoCompaction(AutoCompactionPolicy policy, ICompactionTar
     {
         var now = time.GetElapsedTime(_start);
         var (current, compacted) = store.Revisions;
-        policy.Record(now, current);
+        Record(now, current);
         if (!store.IsLeader || policy.GetDueRevision(now, current) is not { } revision)
         {
             return;
@@ -70,10 +84,26 @@ internal sealed class AutoCompaction(AutoCompactionPolicy policy, ICompactionTar
 
         policy.Complete(now);
     }
+
+    private void Record(TimeSpan now, long revision)
+    {
+        try
+        {
+            if (policy.Record(now, revision) is { } ages)
+            {
+                store.WriteAges(ages);
+            }
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        {
+            // A compaction matters most when the volume is full.
+            logger.BackgroundTaskFailed("Saving the ages of the revisions", policy.Interval, error.Message);
+        }
+    }
 }
 
 /// <summary>Adapts a running node for automatic compaction.</summary>
-internal sealed class NodeCompactionTarget(Node.Node node) : ICompactionTarget
+internal sealed class NodeCompactionTarget(Node.Node node, DataDirectory directory) : ICompactionTarget
 {
     public bool IsLeader => node.Status.IsLeader;
 
@@ -85,6 +115,10 @@ internal sealed class NodeCompactionTarget(Node.Node node) : ICompactionTarget
             return (view.Revision, view.CompactedRevision);
         }
     }
+
+    public IReadOnlyList<RevisionAge> ReadAges() => directory.ReadRevisionAges();
+
+    public void WriteAges(IReadOnlyList<RevisionAge> ages) => directory.WriteRevisionAges(ages);
 
     public async Task<string?> CompactAsync(long revision)
     {

@@ -160,7 +160,7 @@ internal sealed class RunningMember : IAsyncDisposable
 
         member._space.Report();
         loop.Start(node);
-        member.StartBackgroundTasks(options, time);
+        member.StartBackgroundTasks(options, directory, time);
         var damage = new DamageResponse(node, store.Damage, transport, failed, time, member._logger);
         member._tasks.Start("Responding to damage", damage.RunAsync);
         return member;
@@ -217,7 +217,7 @@ internal sealed class RunningMember : IAsyncDisposable
         _tasks.Dispose();
     }
 
-    private void StartBackgroundTasks(ServerOptions options, TimeProvider time)
+    private void StartBackgroundTasks(ServerOptions options, DataDirectory directory, TimeProvider time)
     {
         var leadership = new LeadershipLog(_logger);
         var tokens = new TokenClock(Node.Store.Tokens, () => HasLeader, Node.ReadBarrierAsync);
@@ -244,7 +244,7 @@ internal sealed class RunningMember : IAsyncDisposable
             "Counting the keys", stop => KeyCounting.RunAsync(Node.Store, () => Node.Status.Consensus.Applied < logEnd, time, stop));
         _tasks.Start(
             "Automatic compaction",
-            stop => AutoCompaction.RunAsync(options.AutoCompaction, new NodeCompactionTarget(Node), time, _logger, stop));
+            stop => AutoCompaction.RunAsync(options.AutoCompaction, new NodeCompactionTarget(Node, directory), time, _logger, stop));
         // The operator raises the version itself, after it has verified the upgrade.
         if (options.InitialClusterState != InitialClusterState.Await)
         {

@@ -4,6 +4,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 using Raft.Server.BackgroundTasks;
 using Raft.Server.Options;
+using Raft.Storage;
 
 namespace Raft.ServerComponents.Tests;
 
@@ -57,6 +58,28 @@ public sealed class AutoCompactionPolicyTests
     }
 
     [Fact]
+    public async Task Only_the_time_for_which_the_member_has_run_counts_across_restarts()
+    {
+        var (halfHour, interval) = (TimeSpan.FromMinutes(30), TimeSpan.FromMinutes(6));
+        for (var start = 0; start < 3; start++)
+        {
+            Assert.Empty(_store.Requested);
+            await RunAsync(Compaction("periodic", "1h", out _), interval, halfHour);
+            _time.Advance(TimeSpan.FromDays(365));
+        }
+
+        Assert.Equal([1], _store.Requested);
+    }
+
+    [Fact]
+    public async Task Compacts_although_the_ages_cannot_be_saved()
+    {
+        _store.IsFull = true;
+        await RunAsync(Compaction("periodic", "10m", out var interval), interval, TimeSpan.FromMinutes(11));
+        Assert.Equal([1], _store.Requested);
+    }
+
+    [Fact]
     public async Task Retries_a_failed_compaction()
     {
         var compaction = Compaction("periodic", "10m", out var interval);
@@ -103,7 +126,7 @@ public sealed class AutoCompactionPolicyTests
     [InlineData("periodic", "0s")]
     [InlineData("revision", "0")]
     public void Automatic_compaction_is_disabled_by_default(string mode, string retention) =>
-        Assert.Null(AutoCompactionPolicy.Create(Settings(mode, retention)));
+        Assert.Null(AutoCompactionPolicy.Create(Settings(mode, retention), []));
 
     [Fact]
     public void Rejects_a_duration_in_revision_mode() =>
@@ -113,7 +136,7 @@ public sealed class AutoCompactionPolicyTests
 
     private AutoCompaction Compaction(string mode, string retention, out TimeSpan interval)
     {
-        var policy = AutoCompactionPolicy.Create(Settings(mode, retention))!;
+        var policy = AutoCompactionPolicy.Create(Settings(mode, retention), _store.Ages)!;
         interval = policy.Interval;
         return new(policy, _store, _time, NullLogger.Instance);
     }
@@ -145,6 +168,14 @@ public sealed class AutoCompactionPolicyTests
         public string? Problem { get; set; }
 
         public (long Current, long Compacted) Revisions => (Current, Compacted);
+
+        public IReadOnlyList<RevisionAge> Ages { get; private set; } = [];
+
+        public bool IsFull { get; set; }
+
+        public IReadOnlyList<RevisionAge> ReadAges() => Ages;
+
+        public void WriteAges(IReadOnlyList<RevisionAge> ages) => Ages = IsFull ? throw new IOException("No space left") : ages;
 
         public Task<string?> CompactAsync(long revision)
         {
