@@ -74,6 +74,7 @@ internal static class MemberChannel
             TargetHost = host,
             ApplicationProtocols = [SslApplicationProtocol.Http2],
             AllowTlsResume = false,
+            CertificateChainPolicy = TrustedAuthorities.CreateSystemPolicy(),
         };
         if (directory is null)
             return options;
@@ -83,7 +84,7 @@ internal static class MemberChannel
         {
             var trusted = new X509Certificate2Collection();
             trusted.ImportFromPem(PemText.Read(authorities));
-            new TrustedAuthorities(trusted, "ca.crt").ApplyTo(options).CertificateChainPolicy!.DisableCertificateDownloads = true;
+            new TrustedAuthorities(trusted, "ca.crt").ApplyTo(options);
         }
 
         var certificate = Path.Combine(directory, "tls.crt");

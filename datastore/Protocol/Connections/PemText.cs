@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 
@@ -17,6 +18,18 @@ public static class PemText
     /// <param name="keyFile">Null if the key is in the certificate's file.</param>
     public static X509Certificate2 ReadPair(string certificateFile, string? keyFile) =>
         X509Certificate2.CreateFromPem(Read(certificateFile), Read(keyFile ?? certificateFile));
+
+    /// <summary>Returns the first block whose label has an ending, such as PUBLIC KEY, or null. .NET refuses a text with two keys.</summary>
+    public static string? FindBlock(string pem, string labelEnd)
+    {
+        for (var rest = pem.AsSpan(); PemEncoding.TryFind(rest, out var block); rest = rest[block.Location.End..])
+        {
+            if (rest[block.Label].EndsWith(labelEnd, StringComparison.Ordinal))
+                return rest[block.Location].ToString();
+        }
+
+        return null;
+    }
 
     private static string Clean(string text) => text.Replace('\uFEFF', '\n');
 }

@@ -31,6 +31,13 @@ public sealed class TrustedAuthorities(X509Certificate2Collection authorities, s
         }
     }
 
+    /// <summary>
+    /// Trusts the system's CAs. Every handshake needs a policy from this class. Without one, the platform downloads the issuer that the
+    /// other side's certificate names, before any check of ours.
+    /// </summary>
+    public static X509ChainPolicy CreateSystemPolicy() =>
+        new() { DisableCertificateDownloads = true, RevocationMode = X509RevocationMode.NoCheck };
+
     /// <summary>Makes a client accept only servers with a certificate from these CAs. A failed handshake then names the reason.</summary>
     public SslClientAuthenticationOptions ApplyTo(SslClientAuthenticationOptions options)
     {
@@ -59,18 +66,21 @@ public sealed class TrustedAuthorities(X509Certificate2Collection authorities, s
             return "none was presented";
 
         X509Certificate2[] sent = presented is null ? [] : [.. presented.ChainPolicy.ExtraStore, .. PathOf(presented)];
-        var refusal = CheckWith(authorities, sent);
+        if (CheckWith(authorities, sent) is not { } refusal)
+            return null;
+
+        // The platform prefers a trusted copy of a CA, even if it has expired and the renewed one was sent.
+        var (current, currentSent) = (authorities.Where(IsCurrent).ToList(), Array.FindAll(sent, IsCurrent));
+        if (current.Count < authorities.Count && CheckWith(current, currentSent) is null)
+            return null;
 
         // Without key identifiers, the platform tries only one of the CAs with the issuer's name. A rotation has two.
-        var namesakes = authorities.GroupBy(authority => authority.Subject).Where(same => same.Count() > 1).SelectMany(same => same);
-        return refusal is null || namesakes.Any(one => CheckWith([one, .. Unlike(one, authorities)], Unlike(one, sent)) is null)
-            ? null
-            : refusal;
+        var namesakes = current.GroupBy(authority => authority.Subject).Where(same => same.Count() > 1).SelectMany(same => same);
+        return namesakes.Any(one => CheckWith([one, .. Unlike(one, current)], Unlike(one, currentSent)) is null) ? null : refusal;
 
         string? CheckWith(IEnumerable<X509Certificate2> trusted, X509Certificate2[] intermediates)
         {
             using var chain = new X509Chain { ChainPolicy = CreatePolicy(trusted) };
-            chain.ChainPolicy.DisableCertificateDownloads = true;
             chain.ChainPolicy.ExtraStore.AddRange(intermediates);
             _ = chain.Build(certificate);
             return FindFault(chain, certificate, use)
@@ -81,11 +91,15 @@ public sealed class TrustedAuthorities(X509Certificate2Collection authorities, s
             [.. all.Where(other => other.Subject != one.Subject)];
     }
 
+    private static bool IsCurrent(X509Certificate2 certificate) =>
+        certificate.NotBefore <= DateTime.Now && DateTime.Now <= certificate.NotAfter;
+
     private static List<X509Certificate2> PathOf(X509Chain chain) => [.. chain.ChainElements.Select(element => element.Certificate)];
 
     private static X509ChainPolicy CreatePolicy(IEnumerable<X509Certificate2> trusted)
     {
-        var policy = new X509ChainPolicy { TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck };
+        var policy = CreateSystemPolicy();
+        policy.TrustMode = X509ChainTrustMode.CustomRootTrust;
         policy.CustomTrustStore.AddRange(trusted.ToArray());
         return policy;
     }
@@ -111,10 +125,9 @@ public sealed class TrustedAuthorities(X509Certificate2Collection authorities, s
             & ~(X509ChainStatusFlags.PartialChain | X509ChainStatusFlags.UntrustedRoot);
 
         // The platform does not check the dates of the last certificate in a chain without a root.
-        var (anchor, now) = (path[length - 1], DateTime.Now);
         return faults switch
         {
-            _ when faults == X509ChainStatusFlags.NotTimeValid || now < anchor.NotBefore || now > anchor.NotAfter =>
+            _ when faults == X509ChainStatusFlags.NotTimeValid || !IsCurrent(path[length - 1]) =>
                 "it, or one of its CAs, has expired or is not valid yet",
             X509ChainStatusFlags.HasNotPermittedNameConstraint =>
                 "a CA's name constraints forbid one of its names; a common name with a dot counts as a host unless the certificate "

@@ -110,6 +110,7 @@ internal sealed class ClusterConnection : IDisposable
 
     private void LoadCertificates(SslClientAuthenticationOptions tls)
     {
+        tls.CertificateChainPolicy = TrustedAuthorities.CreateSystemPolicy();
         if (_get(Authority) is { } authority)
         {
             var trusted = new X509Certificate2Collection();

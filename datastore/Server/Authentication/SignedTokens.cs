@@ -136,7 +136,8 @@ internal sealed class SignedTokens
         if (settings.PrivateKeyFile.Length > 0)
         {
             privateKey = create();
-            privateKey.ImportFromPem(PemText.Read(settings.PrivateKeyFile));
+            var pem = PemText.Read(settings.PrivateKeyFile);
+            privateKey.ImportFromPem(PemText.FindBlock(pem, "PRIVATE KEY") ?? pem);
         }
 
         if (settings.PublicKeyFile.Length > 0)
@@ -163,7 +164,7 @@ internal sealed class SignedTokens
         }
 
         var key = create();
-        key.ImportFromPem(pem);
+        key.ImportFromPem(PemText.FindBlock(pem, "PUBLIC KEY") ?? pem);
         return key;
     }
 }

@@ -52,6 +52,7 @@ internal sealed class CertificateFiles
         {
             ServerCertificateContext = current.Certificate,
             ClientCertificateRequired = _files.DemandsCertificate,
+            CertificateChainPolicy = TrustedAuthorities.CreateSystemPolicy(),
             RemoteCertificateValidationCallback = (_, certificate, chain, _) =>
                 _refusals.Accepts(certificate, current.Check.CheckClient(certificate as X509Certificate2, chain)),
             AllowTlsResume = false,
@@ -73,6 +74,7 @@ internal sealed class CertificateFiles
         return new SslClientAuthenticationOptions
         {
             ClientCertificateContext = current.ClientCertificate ?? current.Certificate,
+            CertificateChainPolicy = TrustedAuthorities.CreateSystemPolicy(),
             RemoteCertificateValidationCallback = (stream, certificate, chain, errors) => _refusals.Accepts(
                 certificate, current.Check.CheckServer(certificate as X509Certificate2, chain, ((SslStream)stream).TargetHostName, errors)),
             AllowTlsResume = false,

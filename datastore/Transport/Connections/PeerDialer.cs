@@ -106,6 +106,7 @@ internal static class PeerDialer
             if (url.Scheme == Uri.UriSchemeHttps)
             {
                 var tls = options.ClientTls();
+                tls.CertificateChainPolicy ??= TrustedAuthorities.CreateSystemPolicy();
                 tls.TargetHost = url.IdnHost;
                 var secured = new SslStream(stream);
                 stream = secured;

@@ -16,8 +16,10 @@ internal static class StoreHttp
         // Limit the connection lifetime, so that a long-running archiver picks up DNS changes.
         var handler = new SocketsHttpHandler { AllowAutoRedirect = false, PooledConnectionLifetime = TimeSpan.FromMinutes(5) };
         handler.ConnectCallback = HostDialer.ConnectAsync;
+
+        // Unlike a member, a store may rely on its clients to download an intermediate certificate.
         if (caFile is not null)
-            LoadAuthorities(caFile).ApplyTo(handler.SslOptions);
+            LoadAuthorities(caFile).ApplyTo(handler.SslOptions).CertificateChainPolicy!.DisableCertificateDownloads = false;
         return handler;
     }
 

@@ -395,8 +395,8 @@ public sealed class AuthTests
         using var key = RSA.Create(2048);
         await using var cluster = new LocalCluster(ServerProgram.Raft, 3);
         var file = Path.Combine(cluster.Folder, "key.pem");
-        await File.WriteAllTextAsync(file, key.ExportPkcs8PrivateKeyPem());
-        var flags = new[] { "--bcrypt-cost=4", $"--auth-token=jwt,sign-method=RS256,priv-key={file},ttl=10m" };
+        await File.WriteAllLinesAsync(file, [key.ExportPkcs8PrivateKeyPem(), key.ExportSubjectPublicKeyInfoPem()]); // etcd accepts both
+        var flags = new[] { "--bcrypt-cost=4", $"--auth-token=jwt,sign-method=RS256,priv-key={file},pub-key={file},ttl=10m" };
         cluster.Members.ForEach(member => cluster.Start(member, options: flags));
         await cluster.WaitUntilReadyAsync();
         var member = cluster.Members[0];

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
@@ -14,11 +15,21 @@ public sealed class ChainTests : IDisposable
 {
     private readonly TlsFolder _tls = new();
 
+    /// <summary>The issuer URL of all certificates. Nothing may call it.</summary>
+    private readonly TcpListener _issuers = new(IPAddress.Loopback, 0);
+
+    public ChainTests() => _issuers.Start();
+
     public static TheoryData<int, int> Shapes => new() { { 1, 0 }, { 2, 0 }, { 2, 1 }, { 3, 0 }, { 3, 1 } };
 
     private string ChainFile => _tls.GetPath("chain.pem");
 
-    public void Dispose() => _tls.Dispose();
+    public void Dispose()
+    {
+        using (_tls)
+        using (_issuers)
+            Assert.False(_issuers.Pending(), "a certificate has caused a download");
+    }
 
     [Theory]
     [MemberData(nameof(Shapes))]
@@ -66,6 +77,37 @@ public sealed class ChainTests : IDisposable
         });
 
     [Fact]
+    public async Task Peers_that_trust_only_their_intermediate_CA_form_a_cluster()
+    {
+        var chain = new GeneratedChain(ChainKind.Plain, authorities: 2, anchor: 1, sendsRoot: false, $"http://{_issuers.LocalEndpoint}/ca");
+        chain.Write(ChainFile);
+        await File.WriteAllTextAsync(_tls.GetPath("peers.crt"), chain.Trusted.ExportCertificatePems());
+
+        await using var cluster = await LocalCluster.StartAsync(2,
+        [
+            .. _tls.Options, "--peer-client-cert-auth", $"--peer-cert-file={ChainFile}", $"--peer-key-file={ChainFile}",
+            $"--peer-trusted-ca-file={_tls.GetPath("peers.crt")}",
+        ]);
+
+        Assert.Contains(await cluster.WaitForLeaderAsync(), cluster.Members);
+    }
+
+    /// <summary>cert-manager writes the root to ca.crt. The cluster's chart therefore restricts the name.</summary>
+    [Theory]
+    [InlineData("", "200 200")]
+    [InlineData("sample-peer-tls.default", "000 000")]
+    public async Task Under_a_common_root_only_the_allowed_name_keeps_a_client_off_the_peer_port(string allowedName, string expected)
+    {
+        var client = Generate(authorities: 2, anchor: 0).First();
+        client.Write(ChainFile);
+        await File.AppendAllLinesAsync(_tls.AuthorityFile, ["", client.Trusted.ExportCertificatePems()]);
+        await using var cluster = await LocalCluster.StartAsync(
+            1, [.. _tls.Options, "--peer-client-cert-auth", $"--peer-cert-allowed-cn={allowedName}"]);
+
+        Assert.Equal(expected, await GetTwiceAsync(cluster));
+    }
+
+    [Fact]
     public async Task The_handshake_names_the_trusted_CAs()
     {
         await using var cluster = await LocalCluster.StartAsync(1, [.. _tls.Options, $"--trusted-ca-file={_tls.AuthorityFile}"]);
@@ -86,10 +128,10 @@ public sealed class ChainTests : IDisposable
         Assert.Matches("CA names\nCN ?= ?other\nCN ?= ?test authority", client.Output);
     }
 
-    private static IEnumerable<GeneratedChain> Generate(int authorities, int anchor) =>
+    private IEnumerable<GeneratedChain> Generate(int authorities, int anchor) =>
         from kind in Enum.GetValues<ChainKind>()
         from sendsRoot in (bool[])[false, true]
-        select new GeneratedChain(kind, authorities, anchor, sendsRoot);
+        select new GeneratedChain(kind, authorities, anchor, sendsRoot, $"http://{_issuers.LocalEndpoint}/ca");
 
     /// <summary>curl resumes the session of the first connection if the server lets it.</summary>
     private async Task<string> GetTwiceAsync(LocalCluster cluster)

@@ -15,6 +15,7 @@ internal enum ChainKind
     ExpiredAboveAnchor,
     MultiValuedSubject,
     PermittedName,
+    RenewedAuthority,
     OtherAuthority,
     ForgedLeaf,
     ForgedBelowAnchor,
@@ -40,12 +41,14 @@ internal sealed class GeneratedChain
     private readonly int _leaf;
     private readonly int _anchor;
     private readonly bool _sendsRoot;
+    private readonly string _issuerUrl;
 
     /// <param name="authorities">The number of CAs.</param>
     /// <param name="anchor">The position of the trusted one; 0 is the root.</param>
-    public GeneratedChain(ChainKind kind, int authorities, int anchor, bool sendsRoot)
+    /// <param name="issuerUrl">Where each certificate says that its issuer can be downloaded.</param>
+    public GeneratedChain(ChainKind kind, int authorities, int anchor, bool sendsRoot, string issuerUrl)
     {
-        (Kind, _leaf, _anchor, _sendsRoot) = (kind, authorities, anchor, sendsRoot);
+        (Kind, _leaf, _anchor, _sendsRoot, _issuerUrl) = (kind, authorities, anchor, sendsRoot, issuerUrl);
         for (var level = 0; level <= _leaf; level++)
             _path.Add(Create(level));
 
@@ -54,6 +57,7 @@ internal sealed class GeneratedChain
         Trusted = kind switch
         {
             ChainKind.OtherAuthority => [namesake],
+            ChainKind.RenewedAuthority => [Create(_leaf - 1, expiredCopyOf: _path[_leaf - 1].Key).Certificate, real],
             ChainKind.RotatedAuthority or ChainKind.ForgedLeaf or ChainKind.RevokedLeaf => sendsRoot ? [real, namesake] : [namesake, real],
             _ => [real],
         };
@@ -114,16 +118,16 @@ internal sealed class GeneratedChain
 
     private bool Is(ChainKind kind, bool isHere) => Kind == kind && isHere;
 
-    private (X509Certificate2 Certificate, ECDsa Key) Create(int level)
+    private (X509Certificate2 Certificate, ECDsa Key) Create(int level, ECDsa? expiredCopyOf = null)
     {
-        var (key, isLeaf) = (NewKey(), level == _leaf);
+        var (key, isLeaf) = (expiredCopyOf ?? NewKey(), level == _leaf);
         var subject = Is(ChainKind.MultiValuedSubject, isLeaf) ? WithUserId()
             : new(!isLeaf ? $"CN={this} {level}" : Kind == ChainKind.WrongName ? "CN=other" : $"CN={Name}");
         var request = new CertificateRequest(subject, key, HashAlgorithmName.SHA256);
         foreach (var extension in CreateExtensions(level))
             request.CertificateExtensions.Add(extension);
 
-        var isExpired = Is(ChainKind.ExpiredLeaf, isLeaf) || Is(ChainKind.ExpiredAnchor, level == _anchor)
+        var isExpired = expiredCopyOf is not null || Is(ChainKind.ExpiredLeaf, isLeaf) || Is(ChainKind.ExpiredAnchor, level == _anchor)
             || Is(ChainKind.ExpiredAboveAnchor, level < _anchor) || Is(ChainKind.ForgedUnderExpiredRoot, level < _anchor);
         var start = DateTimeOffset.UtcNow.AddDays(isExpired ? -3 : Is(ChainKind.FutureLeaf, isLeaf) ? 1 : -1);
         var isForged = Is(ChainKind.ForgedLeaf, isLeaf) || Is(ChainKind.ForgedBelowAnchor, level == _anchor + 1)
@@ -138,6 +142,7 @@ internal sealed class GeneratedChain
         const string CodeSigning = "1.3.6.1.5.5.7.3.3", Any = "2.5.29.37.0";
         var (isLeaf, isIssuer) = (level == _leaf, level == _leaf - 1);
         yield return new X509BasicConstraintsExtension(!isLeaf && !Is(ChainKind.IssuerIsNoAuthority, isIssuer), false, 0, critical: true);
+        yield return new X509AuthorityInformationAccessExtension(ocspUris: [_issuerUrl], caIssuersUris: [_issuerUrl]);
         if (Is(ChainKind.IssuerCannotSign, isIssuer))
             yield return new X509KeyUsageExtension(X509KeyUsageFlags.DigitalSignature, critical: true);
         if (Kind == ChainKind.AnyUsage || Is(ChainKind.WrongUsage, isLeaf) || Is(ChainKind.WrongUsageOfIssuer, isIssuer))
@@ -148,6 +153,8 @@ internal sealed class GeneratedChain
             yield break;
         var names = new SubjectAlternativeNameBuilder();
         names.AddDnsName(Kind == ChainKind.WrongName ? "*.other" : "*.service");
+        if (Kind == ChainKind.Plain)
+            names.AddIpAddress(System.Net.IPAddress.Loopback);
         yield return names.Build();
     }
 }
