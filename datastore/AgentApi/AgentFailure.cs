@@ -41,6 +41,9 @@ public enum AgentFailureReason
 
     /// <summary>A rollback was requested for a cluster with another ID.</summary>
     WrongCluster,
+
+    /// <summary>Several states fit the time of a rollback, because clocks were wrong.</summary>
+    TargetAmbiguous,
 }
 
 /// <param name="Message">States the cause and the remedy, and names the affected object.</param>
@@ -58,7 +61,8 @@ public sealed record AgentFailure(AgentFailureReason Reason, string Message)
     {
         AgentFailureReason.InvalidTask => AgentExitCodes.InvalidTask,
         AgentFailureReason.InternalError => AgentExitCodes.InternalError,
-        AgentFailureReason.VersionTooNew or AgentFailureReason.TargetUnreachable => AgentExitCodes.UnusableData,
+        AgentFailureReason.VersionTooNew or AgentFailureReason.TargetUnreachable or AgentFailureReason.TargetAmbiguous =>
+            AgentExitCodes.UnusableData,
         _ => IsDamage ? AgentExitCodes.UnusableData : AgentExitCodes.TemporaryFailure,
     };
 }

@@ -24,11 +24,17 @@ public sealed class RestoredState : IDisposable
 
     private readonly RocksStore _store;
     private readonly OfflineStateMachine _machine;
+    private readonly string _staging;
     private TargetedReplay? _replay;
+    private TimedReplay? _timedReplay;
 
-    private RestoredState(RocksStore store) => (_store, _machine) = (store, new OfflineStateMachine(store));
+    private RestoredState(RocksStore store, string staging) =>
+        (_store, _machine, _staging) = (store, new OfflineStateMachine(store), staging);
 
     public StatePosition Position => Read(static view => view.GetPosition());
+
+    /// <inheritdoc cref="TargetedReplay.NotedRevisions"/>
+    public IReadOnlyDictionary<ulong, long> NotedRevisions => _replay?.NotedRevisions ?? [];
 
     /// <summary>Restores the output of Archive/Snapshot into an empty directory. Reads the stream once, to its end.</summary>
     public static Task<RestoredState> FromArchiveAsync(string directory, Stream archive, CancellationToken cancellationToken) =>
@@ -71,14 +77,34 @@ public sealed class RestoredState : IDisposable
     /// <param name="onChange">Receives each change to a key, with the command that makes it.</param>
     public bool Replay(IEnumerable<RaftEntry> entries, ReplayTarget target, Action<Command, StoreEvent>? onChange) => ConvertErrors(() =>
     {
+        if (target.HasTimeUnixMs)
+        {
+            foreach (var entry in entries)
+                GetTimedReplay(target).Add(entry);
+            return false;
+        }
+
         var replay = GetReplay(target);
         foreach (var entry in entries)
             replay.Apply(entry, onChange);
         return replay.IsReached;
     });
 
-    /// <summary>Checks that the replay has reached the target. Call this after the last entry.</summary>
-    public void EnsureReached(ReplayTarget target) => GetReplay(target).EnsureReached();
+    /// <summary>Completes the replay, and checks that it has reached the target. Call this once, after the last entry.</summary>
+    public void EnsureReached(ReplayTarget target) => ConvertErrors(() =>
+    {
+        if (target.HasTimeUnixMs)
+        {
+            using var replay = GetTimedReplay(target);
+            replay.Complete();
+        }
+        else
+        {
+            GetReplay(target).EnsureReached();
+        }
+
+        return true;
+    });
 
     /// <summary>Opens a view of the current state. Dispose of it before this object.</summary>
     public StoreView OpenView() => _machine.OpenView();
@@ -121,6 +147,7 @@ public sealed class RestoredState : IDisposable
 
     public void Dispose()
     {
+        _timedReplay?.Dispose();
         _machine.Dispose();
         _store.Dispose();
     }
@@ -130,10 +157,10 @@ public sealed class RestoredState : IDisposable
         RocksStore? store = null;
         try
         {
-            store = RocksStore.Open(
-                CreateDirectory(directory, DataDirectory.StoreName), CreateDirectory(directory, DataDirectory.StagingName), Options);
+            var staging = CreateDirectory(directory, DataDirectory.StagingName);
+            store = RocksStore.Open(CreateDirectory(directory, DataDirectory.StoreName), staging, Options);
             await fillAsync(store).ConfigureAwait(false);
-            return ConvertErrors(() => new RestoredState(store));
+            return ConvertErrors(() => new RestoredState(store, staging));
         }
         catch (Exception error)
         {
@@ -171,6 +198,8 @@ public sealed class RestoredState : IDisposable
         using var view = _machine.OpenView();
         return read(view);
     });
+
+    private TimedReplay GetTimedReplay(ReplayTarget target) => _timedReplay ??= new(_machine, target.Clone(), _staging);
 
     private TargetedReplay GetReplay(ReplayTarget target) =>
         _replay is { } replay && replay.Target.Equals(target) ? replay : _replay = new TargetedReplay(_machine, target.Clone());

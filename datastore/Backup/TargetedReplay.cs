@@ -8,12 +8,12 @@ using Point = Raft.Protocol.V1.ReplayTarget.PointOneofCase;
 
 namespace Raft.Backup;
 
-/// <summary>Validates archived log entries and applies them until the state machine has reached a target.</summary>
+/// <summary>Validates archived log entries and applies them until the state machine has reached a revision or an index.</summary>
 internal sealed class TargetedReplay
 {
     private readonly OfflineStateMachine _machine;
 
-    /// <summary>The highest revision, index or time that the restored state may have.</summary>
+    /// <summary>The highest revision or index that the restored state may have.</summary>
     private readonly Int128 _limit;
 
     private bool _isNextPastTarget;
@@ -23,12 +23,15 @@ internal sealed class TargetedReplay
     {
         (_machine, Target) = (machine, target);
         _limit = TargetValue - (target.Exclusive ? 1 : 0);
-        using var view = machine.OpenView();
-        if (target.PointCase != Point.None && Select(view.Revision, machine.Applied.Index.Value, view.ClockUnixMs) > _limit)
-            throw Unreachable("the snapshot is", "Restore an older backup, or choose a later target.");
+        if (target.PointCase != Point.None && Select(machine.Revision, machine.Applied.Index.Value) > _limit)
+            throw PastTarget(machine, target);
+        Note();
     }
 
     public ReplayTarget Target { get; }
+
+    /// <summary>The revisions at those of the target's noted indexes that the replay has passed.</summary>
+    public Dictionary<ulong, long> NotedRevisions { get; } = [];
 
     /// <remarks>
     /// If the target revision is exclusive, the replay still applies preceding entries that do not create a revision, such as lease grants.
@@ -40,7 +43,10 @@ internal sealed class TargetedReplay
         _ => false,
     };
 
-    private Int128 TargetValue => Select(Target.Revision, Target.LogIndex, Target.TimeUnixMs);
+    private Int128 TargetValue => Select(Target.Revision, Target.LogIndex);
+
+    public static SnapshotException PastTarget(OfflineStateMachine machine, ReplayTarget target) =>
+        Unreachable(machine, target, "the snapshot is", "Restore an older backup, or choose a later target.");
 
     /// <param name="onChange">Receives each change to a key, with the command that makes it.</param>
     public void Apply(RaftEntry archived, Action<Command, StoreEvent>? onChange)
@@ -55,12 +61,7 @@ internal sealed class TargetedReplay
         if (!OfflineStateMachine.IsSupported(entry))
             throw RestoreErrors.VersionTooNew($"Log entry {archived.Index}");
 
-        _isNextPastTarget = Target.PointCase switch
-        {
-            Point.Revision => _machine.PreviewRevision(entry) > _limit,
-            Point.TimeUnixMs => OfflineStateMachine.GetTimeUnixMs(entry) > _limit,
-            _ => false,
-        };
+        _isNextPastTarget = Target.PointCase == Point.Revision && _machine.PreviewRevision(entry) > _limit;
         if (_isNextPastTarget)
             return;
         if (onChange is not null && _machine.PreviewChanges(entry) is ({ } command, var changes))
@@ -70,28 +71,35 @@ internal sealed class TargetedReplay
         }
 
         _machine.Apply(entry);
+        Note();
     }
 
     public void EnsureReached()
     {
         if (!IsReached && Target.PointCase is Point.LogIndex or Point.Revision)
-            throw Unreachable("the log ends", "Choose an earlier target.");
+            throw Unreachable(_machine, Target, "the log ends", "Choose an earlier target.");
     }
 
-    private Int128 Select(long revision, ulong logIndex, long timeUnixMs) => Target.PointCase switch
+    private static SnapshotException Unreachable(OfflineStateMachine machine, ReplayTarget target, string subject, string advice)
     {
-        Point.Revision => revision,
-        Point.LogIndex => logIndex,
-        _ => timeUnixMs,
-    };
-
-    private SnapshotException Unreachable(string subject, string advice)
-    {
-        using var view = _machine.OpenView();
-        var unit = Target.PointCase switch { Point.Revision => "revision", Point.LogIndex => "log index", _ => "time" };
+        using var view = machine.OpenView();
+        var point = target.PointCase switch
+        {
+            Point.Revision => $"revision {target.Revision}",
+            Point.LogIndex => $"log index {target.LogIndex}",
+            _ => $"time {target.TimeUnixMs}",
+        };
         return new(
             SnapshotProblem.TargetUnreachable,
-            $"Cannot restore the state {(Target.Exclusive ? "before" : "at")} {unit} {TargetValue}: {subject} at revision {view.Revision}, "
-            + $"log index {_machine.Applied.Index.Value} and time {view.ClockUnixMs} (Unix milliseconds). {advice}");
+            $"Cannot restore the state {(target.Exclusive ? "before" : "at")} {point}: {subject} at revision {view.Revision}, "
+            + $"log index {machine.Applied.Index.Value} and time {view.ClockUnixMs} (Unix milliseconds). {advice}");
+    }
+
+    private Int128 Select(long revision, ulong logIndex) => Target.PointCase == Point.Revision ? revision : logIndex;
+
+    private void Note()
+    {
+        if (Target.NotedIndexes.Contains(_machine.Applied.Index.Value))
+            NotedRevisions[_machine.Applied.Index.Value] = _machine.Revision;
     }
 }

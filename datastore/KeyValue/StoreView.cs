@@ -113,9 +113,10 @@ public sealed class StoreView : IDisposable
     }
 
     /// <summary>Returns the revision for a time, or the time of a revision. Does not check permissions.</summary>
-    public LocateResponse Locate(LocateRequest request, IReadObserver? read = null)
+    /// <param name="nowUnixMs">The current time, if it is known.</param>
+    public LocateResponse Locate(LocateRequest request, IReadObserver? read = null, long nowUnixMs = 0)
     {
-        var response = request.HasTimeUnixMs ? RevisionTimes.Find(new MeteredReader(Reader, read), State, request.TimeUnixMs)
+        var response = request.HasTimeUnixMs ? RevisionTimes.Find(new MeteredReader(Reader, read), State, request.TimeUnixMs, nowUnixMs)
             : request.Revision < Math.Max(1, CompactedRevision) || request.Revision > Revision ? new()
             : new() { Revision = request.Revision, TimeUnixMs = RevisionTimes.Of(Reader, request.Revision).KnownEnd };
         response.Header = new ResponseHeader { Revision = Revision };

@@ -46,9 +46,12 @@ public sealed class OfflineStateMachine : IDisposable
     public static bool IsSupported(LogEntry entry) =>
         Enum.IsDefined(entry.Kind) && ReadCommand(entry) is not { OperationCase: Command.OperationOneofCase.None };
 
-    /// <summary>Returns the time to which an entry advances the replicated clock, or 0 if it does not affect the clock.</summary>
-    public static long GetTimeUnixMs(LogEntry entry) =>
-        ReadCommand(entry) is { } command && StoreTransaction.IsSupported(command) ? command.TimeUnixMs : 0;
+    /// <summary>Returns the timestamp of an entry, or 0 if it does not affect the replicated clock.</summary>
+    public static long GetTimeUnixMs(RaftEntry entry) =>
+        entry is { Kind: (uint)EntryKind.Command, Data.IsEmpty: false } && CommandReader.Read(entry.Data.Memory) is var command
+        && StoreTransaction.IsSupported(command)
+            ? command.TimeUnixMs
+            : 0;
 
     public StoreView OpenView() => _store.OpenView();
 

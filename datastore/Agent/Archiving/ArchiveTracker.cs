@@ -81,7 +81,7 @@ internal sealed class ArchiveTracker(Action<AgentStatus> report, TimeProvider ti
             {
                 State = state,
                 Since = state == _progress.State ? _progress.Since : time.GetUtcNow(),
-                RecoverableFrom = bases.LastOrDefault()?.RecoverableFrom,
+                RecoverableFrom = bases.LastOrDefault()?.Manifest.CompletedAt,
                 BackupIndex = (long)backupIndex,
                 BytesSinceBackup = chain.Segments.Where(segment => segment.Name.Last > backupIndex).Sum(static segment => segment.Bytes),
             };

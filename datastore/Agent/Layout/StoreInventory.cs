@@ -49,7 +49,7 @@ internal static class StoreInventory
             return cluster;
 
         var chain = (await LogArchive.ReadAsync(repository, cluster.Cluster, cancellationToken)).Newest;
-        var (from, to) = (chain?.SelectBases(catalog.Backups).LastOrDefault()?.RecoverableFrom, chain?.Head?.CompleteAt);
+        var (from, to) = (chain?.SelectBases(catalog.Backups).LastOrDefault()?.Manifest.CompletedAt, chain?.Head?.CompleteAt);
         return cluster with
         {
             // Copying a bucket changes the modification times.

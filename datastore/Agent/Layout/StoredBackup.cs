@@ -18,6 +18,10 @@ internal enum BackupIntegrity
 internal sealed record StoredBackup(
     BackupLocation Location, BackupManifest Manifest, BackupIntegrity Integrity, ulong? DamagedLogIndex = null)
 {
-    /// <summary>The earliest target time for a restore that starts from this backup.</summary>
-    public DateTimeOffset RecoverableFrom => Manifest.Clock > Manifest.CompletedAt ? Manifest.Clock : Manifest.CompletedAt;
+    /// <summary>
+    /// Whether the backup is old enough by the clocks of both the agent and the members. A timestamp in the future is ignored: it is
+    /// wrong, and it stays the highest one in all later backups.
+    /// </summary>
+    public bool IsOlderThan(int days, DateTimeOffset now) =>
+        (now - Manifest.CompletedAt).TotalDays >= days && (Manifest.Clock > now || (now - Manifest.Clock).TotalDays >= days);
 }

@@ -15,6 +15,13 @@ internal sealed class ChainReader(BackupRepository repository, BackupSafeguards 
 
     private ulong Index => _position?.Index ?? backup.Manifest.LogIndex;
 
+    /// <summary>Like <see cref="ReadAsync"/>, but returns nothing if no chain continues the backup.</summary>
+    public static IAsyncEnumerable<IReadOnlyList<RaftEntry>> ReadAfter(
+        BackupRepository repository, BackupSafeguards safeguards, StoredBackup backup, LogChain? chain, ulong last,
+        CancellationToken cancellationToken) => chain is null
+        ? AsyncEnumerable.Empty<IReadOnlyList<RaftEntry>>()
+        : new ChainReader(repository, safeguards, backup, chain).ReadAsync(last, cancellationToken);
+
     /// <summary>Reads up to an index or to the end of the chain, one segment at a time.</summary>
     public async IAsyncEnumerable<IReadOnlyList<RaftEntry>> ReadAsync(
         ulong last, [EnumeratorCancellation] CancellationToken cancellationToken)

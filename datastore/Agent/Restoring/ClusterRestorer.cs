@@ -55,8 +55,10 @@ internal sealed class ClusterRestorer(
 
         // Add the named backup explicitly, because the listing may not include it yet.
         var backups = catalog.Backups.Prepend(named).DistinctBy(static backup => backup.Location);
-        var planner = new ReplayPlanner([.. backups.OrderByDescending(static backup => backup.Manifest.LogIndex)], archive);
-        return await TryPlansAsync(member, planner.Plan(named, origin.Target), unreadable: [], named, cancellationToken);
+        var planner = new ReplayPlanner(
+            repository, safeguards, [.. backups.OrderByDescending(static backup => backup.Manifest.LogIndex)], archive);
+        var plans = await planner.PlanAsync(named, origin.Target, cancellationToken);
+        return await TryPlansAsync(member, plans, unreadable: [], named, cancellationToken);
     }
 
     private async Task<RestoreResult?> RestoreNewestAsync(
@@ -65,7 +67,8 @@ internal sealed class ClusterRestorer(
         var cluster = await ClusterSearch.FindAsync(repository, origin, cancellationToken);
         var catalog = await BackupCatalog.ReadAsync(repository, cluster, previous: null, cancellationToken);
         var archive = await LogArchive.ReadAsync(repository, cluster, cancellationToken);
-        var plans = new ReplayPlanner(catalog.Backups, archive).Plan(named: null, origin.Target).ToList();
+        var planner = new ReplayPlanner(repository, safeguards, catalog.Backups, archive);
+        var plans = (await planner.PlanAsync(named: null, origin.Target, cancellationToken)).ToList();
 
         // With an explicit target, all backups lead to the same state, so unreadable ones matter only if none is usable.
         var isLatest = origin.Target is { Time: null, Revision: null, LogIndex: null };
@@ -88,7 +91,9 @@ internal sealed class ClusterRestorer(
             try
             {
                 var result = await RestoreAsync(member, plan, log, cancellationToken);
-                return result is null || damage is null ? result : result with { Warning = DescribeFallback(damage) };
+                return result is null || damage is null
+                    ? result
+                    : result with { Warning = $"{result.Warning} {DescribeFallback(damage)}".TrimStart() };
             }
             catch (Exception error) when (error.ToFailure().IsDamage && error != log.ReadFailure)
             {
@@ -106,7 +111,7 @@ internal sealed class ClusterRestorer(
         throw failure is null
             ? new AgentException(
                 AgentFailureReason.TargetUnreachable,
-                $"The target precedes the oldest backup ({oldest?.RecoverableFrom:u}, revision {oldest?.Manifest.Revision}); choose a "
+                $"The target precedes the oldest backup ({oldest?.Manifest.CompletedAt:u}, revision {oldest?.Manifest.Revision}); choose a "
                 + "later target.")
             : new AgentException(failure.Reason, failure.Message);
     }
@@ -128,7 +133,15 @@ internal sealed class ClusterRestorer(
             Target = plan.Target,
         };
         await call.SendSnapshotAsync(start, snapshot);
-        return ToResult(folder.Uri, await log.RunAsync(call, cancellationToken));
+        var response = await log.RunAsync(call, cancellationToken);
+        var result = ToResult(folder.Uri, response);
+        if (result is null || plan.Candidates?.Describe(response.NotedRevisions) is not { } candidates)
+            return result;
+
+        var warning = $"The clocks disagree, so several states fit the time: {candidates}. The restore has taken the last one. For another "
+            + "one, restore again with its revision as the target.";
+        logger.LogWarning("{Warning}", warning);
+        return result with { Warning = warning, IsTimeAmbiguous = true };
     }
 
     private async Task<RestoreResult?> ImportAsync(Bootstrap.BootstrapClient member, string name, CancellationToken cancellationToken)

@@ -2,8 +2,6 @@
 
 using Raft.Agent.Layout;
 using Raft.AgentApi;
-using Raft.Consensus;
-using Raft.Node;
 using Raft.Protocol.V1;
 
 namespace Raft.Agent.Restoring;
@@ -16,22 +14,12 @@ internal sealed class LogTransfer(BackupRepository repository, BackupSafeguards 
 
     public async Task<InitializeFromResponse> RunAsync(RestoreCall call, CancellationToken cancellationToken)
     {
-        var passedTime = false;
-        await using var segments = ReadSegments(cancellationToken).GetAsyncEnumerator(cancellationToken);
-        while (!passedTime && await TryMoveNextAsync(segments))
-        {
+        await using var segments = ChainReader.ReadAfter(repository, safeguards, plan.Backup, plan.Chain, plan.LastIndex, cancellationToken)
+            .GetAsyncEnumerator(cancellationToken);
+        while (await TryMoveNextAsync(segments))
             await call.SendEntriesAsync(segments.Current);
-            passedTime = plan.Target.HasTimeUnixMs && segments.Current.Any(entry => GetTimeUnixMs(entry) > plan.Target.TimeUnixMs);
-        }
 
-        // The member cannot distinguish an idle cluster from an incomplete log, so the agent checks time targets.
-        if (plan.Target.HasTimeUnixMs && !passedTime
-            && (ReadFailure is not null || plan.CompleteAt.ToUnixTimeMilliseconds() < plan.Target.TimeUnixMs))
-        {
-            throw ReadFailure ?? plan.Unreachable();
-        }
-
-        // The member checks all other targets. An unreadable segment is irrelevant if the target precedes it.
+        // The member checks the target. An unreadable segment is irrelevant if the target precedes it.
         try
         {
             return await call.CompleteAsync();
@@ -41,10 +29,6 @@ internal sealed class LogTransfer(BackupRepository repository, BackupSafeguards 
             throw ReadFailure;
         }
     }
-
-    private IAsyncEnumerable<IReadOnlyList<RaftEntry>> ReadSegments(CancellationToken cancellationToken) => plan.Chain is null
-        ? AsyncEnumerable.Empty<IReadOnlyList<RaftEntry>>()
-        : new ChainReader(repository, safeguards, plan.Backup, plan.Chain).ReadAsync(plan.LastIndex, cancellationToken);
 
     private async Task<bool> TryMoveNextAsync(IAsyncEnumerator<IReadOnlyList<RaftEntry>> segments)
     {
@@ -58,7 +42,4 @@ internal sealed class LogTransfer(BackupRepository repository, BackupSafeguards 
             return false;
         }
     }
-
-    private static long GetTimeUnixMs(RaftEntry entry) => OfflineStateMachine.GetTimeUnixMs(
-        new LogEntry(new EntryId(new Term(entry.Term), new LogIndex(entry.Index)), (EntryKind)entry.Kind, entry.Data.Memory));
 }

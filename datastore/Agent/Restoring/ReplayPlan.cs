@@ -11,6 +11,9 @@ namespace Raft.Agent.Restoring;
 /// <param name="LastIndex">The index of the last entry that the replay may need.</param>
 internal sealed record ReplayPlan(StoredBackup Backup, LogChain? Chain, ReplayTarget Target, ulong LastIndex)
 {
+    /// <summary>Set if the user's target is a time.</summary>
+    public TimeCandidates? Candidates { get; init; }
+
     /// <summary>The last index that was archived after the backup without a gap.</summary>
     public ulong End => Chain?.Last ?? Backup.Manifest.LogIndex;
 

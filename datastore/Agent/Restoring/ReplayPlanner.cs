@@ -10,15 +10,21 @@ namespace Raft.Agent.Restoring;
 /// Lists the ways to reach a target, best first. Each plan has an explicit target, so a replay that ends too early is detected.
 /// </summary>
 /// <param name="backups">The backups, newest first.</param>
-internal sealed class ReplayPlanner(IReadOnlyList<StoredBackup> backups, LogArchive archive)
+internal sealed class ReplayPlanner(
+    BackupRepository repository, BackupSafeguards safeguards, IReadOnlyList<StoredBackup> backups, LogArchive archive)
 {
+    /// <inheritdoc cref="TimeSearch.Present"/>
+    public (ulong Index, DateTimeOffset Time)? Present { get; init; }
+
     /// <param name="named">The backup that the user has named, or null for the newest backup.</param>
     /// <param name="point">The target, or null for exactly the state of the named backup.</param>
-    public IEnumerable<ReplayPlan> Plan(StoredBackup? named, RecoveryPoint? point) => point switch
+    /// <exception cref="AgentException">The point is invalid, or it is a time that the archive does not cover.</exception>
+    public async Task<IEnumerable<ReplayPlan>> PlanAsync(StoredBackup? named, RecoveryPoint? point, CancellationToken stop) => point switch
     {
         null => ToIndex(named!.Manifest.LogIndex).OrderBy(plan => plan.Backup.Location != named.Location),
         { Time: null, Revision: null, LogIndex: null } => ToLatest(named),
-        { Time: { } time, Revision: null, LogIndex: null } => ToTime(time.ToUnixTimeMilliseconds() - (point.Exclusive ? 1 : 0)),
+        { Time: { } time, Revision: null, LogIndex: null } =>
+            await ToTimeAsync(time.ToUnixTimeMilliseconds() - (point.Exclusive ? 1 : 0), stop),
         { Time: null, Revision: > 0 and { } revision, LogIndex: null } => ToRevision(revision, point.Exclusive),
         { Time: null, Revision: null, LogIndex: > 0 and { } index } => ToIndex((ulong)(point.Exclusive ? index - 1 : index)),
         _ => throw new AgentException(
@@ -42,9 +48,17 @@ internal sealed class ReplayPlanner(IReadOnlyList<StoredBackup> backups, LogArch
     private IEnumerable<ReplayPlan> ToIndex(ulong index) =>
         backups.Where(backup => backup.Manifest.LogIndex <= index).Select(backup => Create(backup, index));
 
-    private IEnumerable<ReplayPlan> ToTime(long unixMs) => backups
-        .Where(backup => backup.Manifest.Clock.ToUnixTimeMilliseconds() <= unixMs)
-        .Select(backup => Create(backup, new ReplayTarget { TimeUnixMs = unixMs }, ulong.MaxValue));
+    private async Task<IEnumerable<ReplayPlan>> ToTimeAsync(long unixMs, CancellationToken stop)
+    {
+        if (await new TimeSearch(repository, safeguards, backups, archive, unixMs) { Present = Present }.RunAsync(stop) is not { } found)
+            return [];
+
+        // A replay that passes all candidates can name their revisions.
+        var target = new ReplayTarget { LogIndex = found.Last, NotedIndexes = { found.Indexes } };
+        return ToIndex(found.Last).Select(plan => plan with { Target = target, Candidates = found }).OrderBy(plan =>
+            plan.Backup.Manifest.LogIndex > found.Indexes.First()
+            || (plan.Chain?.GetReach(plan.Backup.Manifest.LogIndex) ?? plan.End) < found.Last);
+    }
 
     private IEnumerable<ReplayPlan> ToRevision(long revision, bool exclusive)
     {

@@ -20,6 +20,7 @@ internal sealed class BackupPruner(RetentionTask task, BackupRepository reposito
 
         var scheduled = catalog.Backups.Where(backup => backup.Manifest.Schedule == task.Schedule).ToList();
         var archive = await LogArchive.ReadAsync(repository, task.Cluster, cancellationToken);
+        now = Confirm(now, catalog, archive);
 
         // Point-in-time recovery requires an archive. Without one, ignore the recovery window unless it is the only rule.
         var withoutWindow = task.Policy with { RecoveryWindowDays = 0 };
@@ -48,8 +49,15 @@ internal sealed class BackupPruner(RetentionTask task, BackupRepository reposito
             segments,
             await FindAbsentAsync(remaining, cancellationToken),
             [.. pending.Select(static backup => backup.Location.BackupId).Take(RetentionResult.IdsMax)],
-            archive.Newest?.SelectBases(remaining).LastOrDefault()?.RecoverableFrom);
+            archive.Newest?.SelectBases(remaining).LastOrDefault()?.Manifest.CompletedAt);
     }
+
+    /// <summary>Returns the earlier of the agent's time and that of the members, so that one fast clock expires nothing.</summary>
+    private static DateTimeOffset Confirm(DateTimeOffset now, BackupCatalog catalog, LogArchive archive) =>
+        archive.Newest is { Head.CompleteAt: { } archived } chain && archived < now
+        && catalog.Backups.Take(2).Any(backup => backup.Manifest.LogIndex <= chain.Last) // otherwise, archiving has ended
+            ? archived
+            : now;
 
     private bool IsProtected(StoredBackup backup) => task.ProtectedBackupIds.Contains(backup.Location.BackupId);
 
@@ -61,7 +69,7 @@ internal sealed class BackupPruner(RetentionTask task, BackupRepository reposito
     private ulong GetWindowStartIndex(BackupCatalog catalog, DateTimeOffset now) => task.Policy.RecoveryWindowDays <= 0
         ? ulong.MaxValue
         : catalog.Backups.Where(static backup => backup.Integrity != BackupIntegrity.Damaged)
-            .FirstOrDefault(backup => (now - backup.RecoverableFrom).TotalDays >= task.Policy.RecoveryWindowDays)?.Manifest.LogIndex ?? 0;
+            .FirstOrDefault(backup => backup.IsOlderThan(task.Policy.RecoveryWindowDays, now))?.Manifest.LogIndex ?? 0;
 
     /// <summary>Returns the backups that would expire if another backup were completed now.</summary>
     private IReadOnlyList<StoredBackup> PredictExpired(List<StoredBackup> backups, RetentionSettings policy, DateTimeOffset now)

@@ -21,7 +21,7 @@ internal sealed record RetentionSelection(IReadOnlyList<StoredBackup> Expired, u
             return new RetentionSelection([], 0);
 
         // Keep all backups within the window, and the newest earlier one, which is needed to restore to the start of the window.
-        var windowBase = usable.FindIndex(backup => (now - backup.RecoverableFrom).TotalDays >= policy.RecoveryWindowDays);
+        var windowBase = usable.FindIndex(backup => backup.IsOlderThan(policy.RecoveryWindowDays, now));
         var inWindow = policy.RecoveryWindowDays <= 0 ? 1 : windowBase < 0 ? usable.Count : windowBase + 1;
         var kept = usable.Take(Math.Max(policy.Last, inWindow)).ToHashSet<StoredBackup>(ReferenceEqualityComparer.Instance);
         if (safeguards.FindLastVerified(usable) is { } verified)
@@ -39,7 +39,22 @@ internal sealed record RetentionSelection(IReadOnlyList<StoredBackup> Expired, u
             .Where(static backup => backup.Integrity == BackupIntegrity.Damaged));
         return new RetentionSelection([.. backups.Where(backup => !kept.Contains(backup)).Reverse()], firstNeededIndex);
 
-        IEnumerable<StoredBackup> SelectNewestPer(Func<DateTime, (int, int)> getPeriod, int periods) =>
-            usable.DistinctBy(backup => getPeriod(backup.Manifest.StartedAt.UtcDateTime)).Take(periods);
+        // A backup with a doubtful date is kept like the others, but it uses up no period, and displaces no backup from one.
+        IEnumerable<StoredBackup> SelectNewestPer(Func<DateTime, (int, int)> getPeriod, int periods)
+        {
+            HashSet<(int, int)> seen = [];
+            for (var number = 0; number < usable.Count && seen.Count < periods; number++)
+            {
+                if (IsOutOfOrder(usable, number) || seen.Add(getPeriod(usable[number].Manifest.StartedAt.UtcDateTime)))
+                    yield return usable[number];
+            }
+        }
+    }
+
+    /// <summary>Whether a backup's day and that of a neighbour are in the wrong order. Either one can be the wrong one.</summary>
+    private static bool IsOutOfOrder(List<StoredBackup> newestFirst, int number)
+    {
+        DateTime? DayOf(int other) => newestFirst.ElementAtOrDefault(other)?.Manifest.StartedAt.UtcDateTime.Date;
+        return DayOf(number - 1) < DayOf(number) || DayOf(number) < DayOf(number + 1);
     }
 }

@@ -31,7 +31,8 @@ internal sealed class ArchivedState(RestoredState state, IAsyncEnumerator<IReadO
         var archive = await LogArchive.WaitForAsync(repository, task.Cluster, task.IsArchiving ? liveIndex : 0, time, cancellationToken);
         var catalog = await BackupCatalog.ReadAsync(repository, task.Cluster, previous: null, cancellationToken);
         var damage = catalog.Unreadable is [var unreadable, ..] ? unreadable.Failure : null;
-        foreach (var plan in new ReplayPlanner(catalog.Backups, archive).Plan(named: null, task.Target))
+        var planner = new ReplayPlanner(repository, safeguards, catalog.Backups, archive) { Present = (liveIndex, time.GetUtcNow()) };
+        foreach (var plan in await planner.PlanAsync(named: null, task.Target, cancellationToken))
         {
             RestoredState state;
             try
@@ -44,13 +45,11 @@ internal sealed class ArchivedState(RestoredState state, IAsyncEnumerator<IReadO
                 continue;
             }
 
-            var entries = plan.Chain is null
-                ? AsyncEnumerable.Empty<IReadOnlyList<RaftEntry>>()
-                : new ChainReader(repository, safeguards, plan.Backup, plan.Chain).ReadAsync(liveIndex, cancellationToken);
+            var entries = ChainReader.ReadAfter(repository, safeguards, plan.Backup, plan.Chain, liveIndex, cancellationToken);
             var restored = new ArchivedState(state, entries.GetAsyncEnumerator(cancellationToken));
             try
             {
-                await restored.ReplayToTargetAsync(plan, liveIndex);
+                await restored.ReplayToTargetAsync(plan);
                 return restored;
             }
             catch
@@ -63,7 +62,7 @@ internal sealed class ArchivedState(RestoredState state, IAsyncEnumerator<IReadO
         throw damage is not null ? new AgentException(damage.Reason, damage.Message) : new AgentException(
             AgentFailureReason.TargetUnreachable,
             catalog.Backups is [.., var oldest]
-                ? $"The target precedes the oldest backup ({oldest.RecoverableFrom:u}, revision {oldest.Manifest.Revision})."
+                ? $"The target precedes the oldest backup ({oldest.Manifest.CompletedAt:u}, revision {oldest.Manifest.Revision})."
                 : "The cluster's history does not have the target, and the store has no backup of this cluster.");
     }
 
@@ -119,28 +118,18 @@ internal sealed class ArchivedState(RestoredState state, IAsyncEnumerator<IReadO
         }
     }
 
-    private async Task ReplayToTargetAsync(ReplayPlan plan, ulong liveIndex)
+    private async Task ReplayToTargetAsync(ReplayPlan plan)
     {
         while (!state.Replay(_segment, plan.Target))
         {
-            if (await log.MoveNextAsync())
-            {
-                _segment = log.Current;
-                continue;
-            }
-
-            // The log can end before a time if the cluster has been idle since.
-            if (plan.Target.HasTimeUnixMs
-                && (state.Position.LogIndex >= liveIndex || plan.CompleteAt.ToUnixTimeMilliseconds() >= plan.Target.TimeUnixMs))
-            {
-                return;
-            }
-
-            throw new AgentException(
+            _segment = await log.MoveNextAsync() ? log.Current : throw new AgentException(
                 AgentFailureReason.TargetUnreachable,
                 $"No archived log reaches the target. The closest earlier state is revision {Revision}, of {plan.CompleteAt:u}; choose "
                 + "that revision, or one that the cluster's history still has.");
         }
+
+        if (plan.Candidates?.Describe(state.NotedRevisions) is { } candidates)
+            throw HistoryTarget.Ambiguous(candidates);
     }
 
     /// <summary>Damage after the target only ends the replay. The cluster's history must then have the changes after the request.</summary>

@@ -11,14 +11,23 @@ namespace Raft.Agent.RollingBack;
 /// <param name="IsApproximate">Whether a log archive can be more exact.</param>
 internal sealed record HistoryTarget(long? Revision, string? Problem = null, bool IsApproximate = false)
 {
+    public static AgentException Ambiguous(string candidates) => new(
+        AgentFailureReason.TargetAmbiguous,
+        $"The clocks disagree, so several states fit the time: {candidates}. Nothing was changed. Compare their previews, and roll back "
+        + "to one of these revisions.");
+
+    /// <exception cref="AgentException">Several revisions fit the time.</exception>
     public static async Task<HistoryTarget> FindAsync(LiveCluster cluster, RecoveryPoint target)
     {
         if (target.Revision is { } revision)
             return await cluster.HasRevisionAsync(revision) ? new(revision) : new(null, $"Revision {revision} has been compacted");
 
         var found = await cluster.LocateAsync(new() { TimeUnixMs = target.Time!.Value.ToUnixTimeMilliseconds() });
+        var candidates = string.Join(", ", found.Candidates.Select(static candidate => $"revision {candidate}"));
         if (found.Revision > 0)
-            return new(found.Revision, IsApproximate: found.IsApproximate);
+            return candidates is "" ? new(found.Revision, IsApproximate: found.IsApproximate) : throw Ambiguous(candidates);
+        if (candidates is not "")
+            return new(null, $"The clocks disagree, so the time fits {candidates}, but also a state that the history lacks");
 
         var earliest = TimeArguments.Format(found.EarliestUnixMs) is { } time ? $" (it can return to {time} or later)" : "";
         return new(null, found.IsUndated

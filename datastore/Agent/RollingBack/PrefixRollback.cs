@@ -148,7 +148,9 @@ internal sealed class PrefixRollback(
         {
             await CompareAsync(cluster, tables, RollbackSource.Backup, state.Revision, state.ReadPairs(cluster.Range).ToAsyncEnumerable());
             deletions.Covered = Math.Max(deletions.Covered, Progress.RequestedRevision!.Value);
-            Progress = Progress with { TargetTime = state.Time };
+
+            // The state's clock is its highest timestamp, which may be wrong.
+            Progress = Progress with { TargetTime = state.Time > (target.Time ?? time.GetUtcNow()) ? null : state.Time };
         }
 
         if (task.IsPreview || !await deletions.TryCatchUpAsync())

@@ -28,10 +28,19 @@ internal sealed class ChangeQuery(MeteredReader reader, StoreState state, ListCh
         var page = new ListChangesResponse { OldestRevision = oldest, OldestUnixMs = RevisionTimes.Of(reader, oldest).End };
         var (last, bytes) = (request.Revision > 0 ? Math.Min(request.Revision, state.Revision) : state.Revision, 0L);
         using var scan = new ChangeScan(reader);
-        while (last > oldest && reader.Cost < PageCost)
+        var (costMax, hasEnd) = ((long)PageCost, request.SinceUnixMs <= 0);
+        while (last > oldest && reader.Cost < costMax)
         {
             var moments = RevisionTimes.ReadBack(reader, last).TakeWhile(moment => moment.Last > last - WindowRevisions).ToList();
-            oldest = Math.Max(oldest, moments.Find(moment => moment.End <= request.SinceUnixMs).Last);
+
+            // Finding the end reads many moments, so it waits until the end may be near. It is not part of the page's cost.
+            if (!hasEnd && moments.Exists(moment => moment.End <= request.SinceUnixMs))
+            {
+                var cost = reader.Cost;
+                oldest = Math.Max(oldest, RevisionTimes.FindPlaces(reader, state, request.SinceUnixMs, nowUnixMs: 0)[^1].Position);
+                (costMax, hasEnd) = (costMax + reader.Cost - cost, true);
+            }
+
             var first = Math.Max(oldest, last - WindowRevisions) + 1;
             foreach (var revision in ReadWindow(scan, first, last).Reverse().GroupBy(static found => found.Entry.Revision))
             {

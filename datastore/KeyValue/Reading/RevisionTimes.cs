@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using Raft.KeyValue.Layout;
+using Raft.Protocol;
 using Raft.Protocol.V1;
 
 namespace Raft.KeyValue.Reading;
@@ -8,6 +9,9 @@ namespace Raft.KeyValue.Reading;
 /// <summary>Relates revisions to times. No hash covers these times, and no response of etcd's API depends on them.</summary>
 internal static class RevisionTimes
 {
+    /// <summary>A search ends after this many consecutive moments before its time. They cover more than two hours.</summary>
+    private const int EarlierMomentsMax = 100_000;
+
     /// <summary>Enumerates the moments that begin at or before a revision, newest first.</summary>
     public static IEnumerable<WriteMoment> ReadBack(IStateReader reader, long revision)
     {
@@ -23,24 +27,53 @@ internal static class RevisionTimes
         ReadBack(reader, revision).FirstOrDefault() is var moment && moment.Last >= revision ? moment : default;
 
     /// <summary>Finds the last revision that had been written by a time.</summary>
-    /// <remarks>
-    /// Times can go back, because each comes from the member that received the write. A search from the newest revision is wrong by at most
-    /// the difference between the clocks since that time. A binary search could be misled by one wrong clock of any age.
-    /// </remarks>
-    public static LocateResponse Find(IStateReader reader, StoreState state, long unixMs)
+    /// <param name="nowUnixMs">The current time, or 0. It can contradict the times of the last writes.</param>
+    public static LocateResponse Find(IStateReader reader, StoreState state, long unixMs, long nowUnixMs)
     {
-        var later = new WriteMoment(state.Revision + 1, Last: 0, Start: long.MaxValue, End: 0);
-        foreach (var moment in ReadBack(reader, state.Revision).TakeWhile(moment => moment.Last >= state.CompactedRevision))
+        var places = FindPlaces(reader, state, unixMs, nowUnixMs);
+        var response = new LocateResponse();
+        if (places.Count > 1)
+            response.Candidates.AddRange(places.Reverse().Where(static place => place.IsExact).Select(static place => place.Position));
+
+        // The moment after the earliest place tells why that place is not exact, or how precise it is.
+        var (earliest, later) = (places[^1].Position, Present(state));
+        foreach (var moment in ReadHistory(reader, state).TakeWhile(moment => moment.Last > earliest))
+            later = moment;
+        if (places.All(static place => place.IsExact))
         {
-            if (moment.End > unixMs)
-                later = moment;
-            else if (moment.Last + 1 == later.First && later.Start > 0)
-                return new() { Revision = moment.Last, TimeUnixMs = moment.KnownEnd, IsApproximate = later.Start <= unixMs };
-            else
-                break;
+            (response.Revision, response.TimeUnixMs) = (places[0].Position, Of(reader, places[0].Position).KnownEnd);
+            response.IsApproximate = later.Start <= unixMs;
+        }
+        else
+        {
+            response.IsUndated = (later.Start > 0 ? later.First - 1 : later.Last) > Math.Max(1, state.CompactedRevision);
+            response.EarliestUnixMs = later.End;
         }
 
-        var lastUndated = later.Start > 0 ? later.First - 1 : later.Last;
-        return new() { IsUndated = lastUndated > Math.Max(1, state.CompactedRevision), EarliestUnixMs = later.End };
+        return response;
     }
+
+    /// <summary>Returns the revisions that fit a time, newest first. One that is not exact is a lower bound.</summary>
+    public static IReadOnlyList<Place> FindPlaces(IStateReader reader, StoreState state, long unixMs, long nowUnixMs)
+    {
+        // The moments can only be read backwards.
+        unixMs = Math.Clamp(unixMs, 1 - TimeLocator.Never, TimeLocator.Never - 1);
+        var (locator, later, earlierMoments) = (new TimeLocator(-unixMs - 1), Present(state), 0);
+        if (nowUnixMs > unixMs)
+            locator.Add(-nowUnixMs, new(state.Revision));
+        foreach (var moment in ReadHistory(reader, state).TakeWhile(_ => earlierMoments < EarlierMomentsMax))
+        {
+            locator.Add(-moment.End, new(moment.Last, IsExact: moment.Last + 1 == later.First && later.Start > 0));
+            (later, earlierMoments) = (moment, locator.IsLate ? earlierMoments + 1 : 0);
+        }
+
+        var beforeHistory = new Place(0, IsExact: false);
+        locator.Add(TimeLocator.Never, beforeHistory);
+        return locator.Complete(beforeHistory);
+    }
+
+    private static WriteMoment Present(StoreState state) => new(state.Revision + 1, Last: 0, Start: long.MaxValue, End: 0);
+
+    private static IEnumerable<WriteMoment> ReadHistory(IStateReader reader, StoreState state) =>
+        ReadBack(reader, state.Revision).TakeWhile(moment => moment.Last >= state.CompactedRevision);
 }

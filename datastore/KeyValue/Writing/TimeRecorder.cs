@@ -12,7 +12,7 @@ internal sealed class TimeRecorder(Overlay overlay, WriteMoment latest)
     public const int MomentMs = 100;
 
     /// <summary>A write whose clock is behind by less joins the latest moment, or two clocks would cause a record per write.</summary>
-    public const int ClockToleranceMs = 1000;
+    public const int ClockToleranceMs = Protocol.TimeLocator.ToleranceMs;
 
     private bool _isChanged;
 

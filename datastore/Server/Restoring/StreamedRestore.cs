@@ -83,14 +83,14 @@ internal sealed class StreamedRestore(MemberHost host, ServerOptions options, IL
                     throw BootstrapErrors.OtherIdentity(other);
                 }
             },
-            async directory => response.Restored = await RestoreAsync(directory, identity, start, requests, cancellationToken),
+            async directory => response = await RestoreAsync(directory, identity, start, requests, cancellationToken),
             cancellationToken);
         using var view = host.Require().Node.Store.OpenView();
         response.Revision = view.Revision;
         return response;
     }
 
-    private async Task<StatePosition> RestoreAsync(
+    private async Task<InitializeFromResponse> RestoreAsync(
         string directory, MemberIdentity identity, RestoreStart start, RestoreRequests requests, CancellationToken cancellationToken)
     {
         CheckSpace(directory, start);
@@ -111,7 +111,7 @@ internal sealed class StreamedRestore(MemberHost host, ServerOptions options, IL
         var position = state.Position;
         await state.FormClusterAsync(InitialIdentity.GetMembers(identity), bump, end.RootUser);
         logger.BackupRestored(position.Revision, position.LogIndex, bump);
-        return position;
+        return new() { Restored = position, NotedRevisions = { state.NotedRevisions.ToDictionary() } };
     }
 
     private static void CheckSpace(string directory, RestoreStart start)

@@ -10,7 +10,8 @@ using Raft.Server.Rpc;
 namespace Raft.Server.Services;
 
 /// <summary>Implements raft.v1.Revisions.</summary>
-internal sealed class RevisionsService(MemberHost host, CallerAuthenticator callers, ReadScheduler reads) : Revisions.RevisionsBase
+internal sealed class RevisionsService(MemberHost host, CallerAuthenticator callers, ReadScheduler reads, TimeProvider time)
+    : Revisions.RevisionsBase
 {
     public override async Task<ListChangesResponse> ListChanges(ListChangesRequest request, ServerCallContext context)
     {
@@ -35,7 +36,7 @@ internal sealed class RevisionsService(MemberHost host, CallerAuthenticator call
         var response = await reads.RunAsync(context.GetHttpContext(), member.Node.Store, (store, observer) =>
         {
             using var view = store.OpenView();
-            return view.Locate(request, observer);
+            return view.Locate(request, observer, time.GetUtcNow().ToUnixTimeMilliseconds());
         });
         response.Header = member.CompleteHeader(response.Header);
         return response;

@@ -64,6 +64,26 @@ public sealed class BackupPrunerTests
     }
 
     [Fact]
+    public async Task An_agent_with_a_fast_clock_keeps_the_recovery_window_of_the_archive()
+    {
+        await using var scenario = await BackupScenario.StartAsync();
+        await using var archiver = scenario.StartArchiver();
+        foreach (var id in (string[])["first", "second"])
+        {
+            await scenario.BackUpAsync(id);
+            await scenario.Writers.WaitForWritesAsync();
+        }
+
+        var now = DateTimeOffset.UtcNow;
+        await archiver.WaitUntilAsync("the head is written", progress => progress.RecoverableTo >= now);
+        using var repository = scenario.OpenRepository();
+        var task = scenario.Retention(new(RecoveryWindowDays: 7));
+        var pruner = new Agent.Retention.BackupPruner(task, repository, new(), new ScenarioLogger());
+
+        Assert.True(await pruner.RunAsync(now.AddYears(1), default) is { DeletedBackups: 0, DeletedSegments: 0 });
+    }
+
+    [Fact]
     public async Task Deletes_abandoned_data_after_a_day_but_never_the_data_of_an_unreadable_manifest()
     {
         await using var bucket = await TestBucket.CreateAsync(StoreKind.Volume);

@@ -26,6 +26,26 @@ public sealed class RetentionSelectionTests
         Assert.StartsWith(VerifiedLost, detected.Message, StringComparison.Ordinal);
     }
 
+    /// <summary>One backup a day, from day 1 to day 10. Three days of them must remain.</summary>
+    [Theory]
+    [InlineData("a write of day 2 is a year ahead", false, new ulong[] { 1, 2, 3, 4, 5, 6 })]
+    [InlineData("backup 9 is a year behind", false, new ulong[] { 1, 2, 3, 4, 5, 6 })]
+    [InlineData("backup 9 is a year behind", true, new ulong[] { 1, 2, 3, 4, 5 })]
+    [InlineData("backup 9 is a year ahead", true, new ulong[] { 1, 2, 3, 4, 5 })]
+    public void A_wrong_clock_neither_expires_a_needed_backup_nor_stops_the_retention(string fault, bool isDaily, ulong[] expired)
+    {
+        var start = new DateTimeOffset(2026, 1, 1, 12, 0, 0, TimeSpan.Zero);
+        var backups =
+            from day in Enumerable.Range(1, 10).Reverse()
+            let years = fault[0] == 'b' && day == 9 ? (fault.EndsWith("ahead", StringComparison.Ordinal) ? 1 : -1) : 0
+            let backup = SampleBackups.Create((ulong)day, start.AddDays(day).AddYears(years))
+            let clock = fault[0] == 'a' && day >= 2 ? start.AddYears(1) : start.AddDays(day)
+            select backup with { Manifest = backup.Manifest with { Clock = clock } };
+        var policy = isDaily ? new RetentionSettings(Daily: 3) : new(RecoveryWindowDays: 3);
+
+        Assert.Equal(expired, RetentionSelection.Create([.. backups], policy, start.AddDays(10), new()).Expired.Select(IndexOf));
+    }
+
     private static void CheckHistories(BackupSafeguards safeguards)
     {
         for (var seed = 0; seed < ScenarioSize.Select(300, 10_000); seed++)

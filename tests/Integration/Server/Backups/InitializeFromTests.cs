@@ -114,6 +114,18 @@ public sealed class InitializeFromTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_replay_to_a_time_passes_timestamps_that_the_earlier_and_the_later_ones_contradict()
+    {
+        long[] seconds = [10, 3600, 20, 25, 40, 1, 50];
+        var log = SyntheticBackup.CreateLog(
+            [.. seconds.Select(one => new Command { TimeUnixMs = 1000 * one, Put = new() { Key = Bytes("a") } })]);
+        var requests = CreateRequests(await SyntheticBackup.CreateSnapshotAsync(_cluster.Folder), [.. log]);
+        requests[0].Start.Target = new() { TimeUnixMs = 30_000 };
+
+        Assert.Equal(5, (await _target.RestoreAsync(requests)).Revision);
+    }
+
+    [Fact]
     [Trait("Scenario", "B6")]
     public async Task Restored_leases_restart_with_their_full_TTL_and_old_revisions_are_compacted()
     {

@@ -95,6 +95,34 @@ public sealed class RevisionTimesTests
     }
 
     [Fact]
+    public async Task A_write_with_a_slow_clock_hides_no_later_change_from_a_rollback_or_the_history()
+    {
+        foreach (var ms in (long[])[0, 10_000, 20_000, -3_600_000, 30_000])
+            Put(ms, "a");
+
+        Assert.True(_store.Locate(Start + 15_000) is { Revision: 3, Candidates: [] });
+        Assert.Equal(3, (await _store.SearchAsync("a", since: Start + 15_000)).Lines.Sum(line => line.Changes.Count));
+    }
+
+    [Fact]
+    public async Task A_time_that_has_passed_twice_has_two_candidates_and_the_history_starts_at_the_first()
+    {
+        foreach (var ms in (long[])[0, 10_000, 20_000, 30_000, 5_000, 12_000, 18_000])
+            Put(ms, "a");
+
+        Assert.True(_store.Locate(Start + 15_000) is { Revision: 7, Candidates: [3, 7] });
+        Assert.Equal(5, (await _store.SearchAsync("a", since: Start + 15_000)).Lines.Sum(line => line.Changes.Count));
+    }
+
+    [Fact]
+    public void The_current_time_contradicts_a_last_write_with_a_fast_clock()
+    {
+        Put(0, "a");
+        Put(3_600_000, "a");
+        Assert.Equal([2, 3], _store.Read(view => view.Locate(new() { TimeUnixMs = Start + 15_000 }, null, Start + 20_000)).Candidates);
+    }
+
+    [Fact]
     public async Task An_accident_is_one_line_among_heartbeats_and_its_time_leads_to_the_state_before_it()
     {
         for (var step = 0; step < 1500; step++)
@@ -179,7 +207,8 @@ public sealed class RevisionTimesTests
         public async Task AssertChangesAsync(TimedStore store)
         {
             var (limit, since) = (random.Next(1, random.Next(2) == 0 ? 5 : 300), random.Next(2) * random.NextInt64(Start, _now));
-            var oldest = Math.Max(_oldest, store.Locate(since).Revision);
+            var found = store.Locate(since);
+            var oldest = Math.Max(_oldest, found.Candidates.Append(found.Revision).Min());
             var expected = _changes.Where(change => change.Revision > oldest && change.Key[0] == 'a').Reverse().ToList();
             var listed = (await store.SearchAsync("a/", limit, values: true, since)).Lines.Select(line => line.Changes).ToList();
             Assert.Equal(
@@ -199,7 +228,9 @@ public sealed class RevisionTimesTests
             foreach (var time in _times.Skip(2).Select(time => time + random.Next(-200, 200)))
             {
                 var found = store.Locate(time);
-                if (found.Revision == 0)
+                if (found.Candidates.Count > 0)
+                    Assert.True(skewMs > TimeRecorder.ClockToleranceMs, "clocks that nearly agree have made a time ambiguous");
+                else if (found.Revision == 0)
                     Assert.True(RevisionAt(time - Tolerance) < Math.Max(2, _oldest) && !found.IsUndated);
                 else if (skewMs == 0 && !found.IsApproximate)
                     Assert.Equal(RevisionAt(time), found.Revision);
