@@ -63,8 +63,13 @@ certManager:
   enabled: false
   # Issuer of the server's and the operator's certificates, for example {name: clients, kind: ClusterIssuer}. Members trust its clients.
   issuerRef: {}
-  # Issuer of the peer certificate. It must have a CA that signs nothing else.
+  # Issuer of the peer certificate. It must have a CA that signs nothing else, preferably under a root of its own.
   peerIssuerRef: {}
+  privateKey:
+    # ECDSA or RSA. Vault's roles permit only RSA by default.
+    algorithm: ECDSA
+    # Size in bits. Default: 256 for ECDSA, and 2048 for RSA.
+    size: 0
   # Lifetime of the certificates, for example 2160h. Default: that of cert-manager.
   duration: ""
 

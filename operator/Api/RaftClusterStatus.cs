@@ -81,6 +81,10 @@ public sealed class RaftClusterStatus
     [Description("Pod template for new pods, as JSON, while that of the spec waits for a hold, an upgrade or the end of parking.")]
     public string? HeldTemplate { get; set; }
 
+    [Description("Certificate Secrets in use. They follow spec.tls once the running members can work with the new ones.")]
+    [XMapType(XMapType.Atomic)]
+    public SecretsStatus? Secrets { get; set; }
+
     [Description("Why the operator has withdrawn an additional pod that could not start.")]
     [XMapType(XMapType.Atomic)]
     public WithdrawalStatus? Withdrawal { get; set; }
@@ -291,6 +295,9 @@ public static class ConditionTypes
 
     /// <summary>The client mode admits clients without credentials. Absent until this first happens.</summary>
     public const string OpenAccess = "OpenAccess";
+
+    /// <summary>The peer port accepts the certificates of clients. Absent until this first happens.</summary>
+    public const string PeerPortExposed = "PeerPortExposed";
 
     /// <summary>A new cluster was not restored, although backups exist under its name. Absent for other clusters.</summary>
     public const string EarlierBackups = "EarlierBackups";

@@ -54,7 +54,7 @@ internal sealed class ClusterGrowth
     private int Nodes => _view.Observation.Nodes.Count(node => node.Accepts(_view.Desired.Cluster.Spec.Placement));
 
     /// <summary>A member whose PVC is marked for deletion cannot restart, so its move precedes the update.</summary>
-    private bool IsUpdateDue => _view.Desired is { Problems.Count: 0, Cluster.Spec.Updates.Hold: false }
+    private bool IsUpdateDue => _view.Desired is { Problems.Count: 0, Cluster.Spec.Updates.Hold: false } && !_view.Secrets.IsPending
         && _view.Upgrade.Record?.State is not (UpgradeStates.BackingUp or UpgradeStates.Stopped)
         && _regular.Exists(slot => slot.Pod is { } pod && pod.TemplateHash != _view.DesiredHash) && !_regular.Exists(_view.Move.IsDeleting);
 

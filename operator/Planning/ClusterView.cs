@@ -33,6 +33,7 @@ internal sealed class ClusterView
         Deferred = new DeferredSteps(history ?? StepHistory.Empty, now);
         Upgrade = new UpgradeView(desired.Cluster, observation, Slots);
         _restartRequest = RestartRequest.FindLatest(desired.Cluster, observation, now);
+        Secrets = new SecretSwitch(this);
         Move = new VolumeMove(this);
         Growth = new ClusterGrowth(this);
     }
@@ -81,6 +82,8 @@ internal sealed class ClusterView
     public DeferredSteps Deferred { get; }
 
     public UpgradeView Upgrade { get; }
+
+    public SecretSwitch Secrets { get; }
 
     public VolumeMove Move { get; }
 

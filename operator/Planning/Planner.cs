@@ -64,6 +64,7 @@ internal static class Planner
             new("pod without PVC", StuckPodRule.DeletePodWithoutClaim),
             new("volume move", VolumeMoveRule.DiscardEmptyVolume),
             new("leftover pod", StuckPodRule.DeletePodOfEarlierCluster),
+            new("certificates", SecretSwitchRule.ReplaceExpiredPod, Phases.Updating, Dependencies.CanReplacePods),
             new("quorum recovery", QuorumRecoveryRule.Advance, Phases.Healing),
             new("full restart", FullRestartRule.Decide, Phases.Updating, Dependencies.CanReplacePods),
         ]),
@@ -115,6 +116,7 @@ internal static class Planner
             new("rebalancing", PlacementRule.Rebalance, Phases.Updating, Dependencies.CanRestartMembers) { MovesMembers = true },
             new("scale out", ScaleOutRule.Wait, Phases.Scaling),
             new("volume move", VolumeMoveRule.Wait, Phases.Moving),
+            new("certificates", SecretSwitchRule.Wait),
         ]),
     ];
 

@@ -26,7 +26,7 @@ internal sealed class TemplateRelease
         _view = view;
         _existing = view.Observation.StatefulSet?.Spec?.Template;
         _recorded = ReadRecord();
-        _held = FindHeld();
+        _held = PodTemplateBuilder.WithSecretsOf(FindHeld(), view.Desired.Cluster);
         _admitsCanary = AdmitsCanary();
         Template = Select();
         Record = CreateRecord(_admitsCanary ? _held : Template);
@@ -37,7 +37,8 @@ internal sealed class TemplateRelease
     /// <inheritdoc cref="RaftClusterStatus.HeldTemplate"/>
     public string? Record { get; }
 
-    private bool IsOnHold => _view.Desired.Cluster.Spec.Updates.Hold;
+    /// <summary>Other changes wait for the spec's Secrets, because they may depend on them.</summary>
+    private bool IsOnHold => _view.Desired.Cluster.Spec.Updates.Hold || _view.Secrets.IsPending;
 
     private bool IsAsleep => _view.IsParked || _view.IsStartingPods;
 

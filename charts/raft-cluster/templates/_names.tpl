@@ -46,3 +46,19 @@ helm.sh/chart: {{ include "raft-cluster.label-value" (printf "%s-%s" .Chart.Name
 {{- end }}
 {{- toYaml $tls }}
 {{- end }}
+
+{{- /* Takes (list CONTEXT USE). It equals the name that the operator would issue, so the operator keeps its user after a switch. */}}
+{{- define "raft-cluster.common-name" -}}
+{{- $context := index . 0 -}}
+{{ printf "%s-%s-tls.%s" (include "raft-cluster.name" $context) (index . 1 | replace "operator" "client") $context.Release.Namespace | trunc 64 }}
+{{- end }}
+
+{{- /* The value of spec.serverOptions. cert-manager writes the root to ca.crt, which the peers may share with the clients. */}}
+{{- define "raft-cluster.server-options" -}}
+{{- $options := deepCopy (.Values.serverOptions | default dict) }}
+{{- $flags := $options.extraFlags | default dict }}
+{{- if and (.Values.certManager | default dict).enabled (not (get $flags "peer-cert-allowed-cn")) (not (get $flags "peer-cert-allowed-hostname")) }}
+{{- $_ := set $options "extraFlags" (set $flags "peer-cert-allowed-cn" (include "raft-cluster.common-name" (list . "peer"))) }}
+{{- end }}
+{{- toYaml $options }}
+{{- end }}

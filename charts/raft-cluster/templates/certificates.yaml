@@ -8,8 +8,12 @@
 {{- $issuer := merge (deepCopy $settings.issuerRef) $defaults }}
 {{- $peerIssuer := merge (deepCopy $settings.peerIssuerRef) $defaults }}
 {{- if deepEqual $issuer $peerIssuer }}
-{{- fail "certManager.peerIssuerRef needs a CA of its own, because every certificate of that CA has full access on the peer port" }}
+{{- fail "certManager.peerIssuerRef needs a CA of its own, because a certificate of that CA can get full access on the peer port" }}
 {{- end }}
+{{- $key := merge (deepCopy ($settings.privateKey | default dict)) (dict "algorithm" "ECDSA" "encoding" "PKCS8" "rotationPolicy" "Always") }}
+{{- $sizes := dict "ECDSA" 256 "RSA" 2048 }}
+{{- if not (hasKey $sizes $key.algorithm) }}{{ fail "certManager.privateKey.algorithm must be ECDSA or RSA" }}{{ end }}
+{{- $_ := set $key "size" ($key.size | default (get $sizes $key.algorithm) | int) }}
 {{- $name := include "raft-cluster.name" . }}
 {{- $tls := include "raft-cluster.tls" . | fromYaml }}
 {{- $peers := printf "%s-peers.%s.svc" $name .Release.Namespace }}
@@ -34,9 +38,8 @@ metadata:
   labels: {{- include "raft-cluster.labels" $ | nindent 4 }}
 spec:
   secretName: {{ get $tls (printf "%sSecretName" $use) | quote }}
-  {{- /* For the operator, this is the name of its user. It equals the name that the operator would issue, so a cluster can switch. */}}
-  commonName: {{ printf "%s-%s-tls.%s" $name ($use | replace "operator" "client") $.Release.Namespace | trunc 64 | quote }}
-  privateKey: {algorithm: ECDSA, size: 256, encoding: PKCS8, rotationPolicy: Always}
+  commonName: {{ include "raft-cluster.common-name" (list $ $use) | quote }}
+  privateKey: {{- toYaml $key | nindent 4 }}
   {{- with $settings.duration }}
   duration: {{ . | quote }}
   {{- end }}

@@ -136,13 +136,21 @@ spec:
         summary: The leader of cluster {{ $cluster }} is changing frequently.
         description: The leader has changed {{ `{{ $value | printf "%.0f" }}` }} times in 15 minutes. Requests fail or are delayed during each change.
         runbook_url: {{ $runbooks }}/RaftLeaderUnstable.md
+    - alert: RaftPeerPortExposed
+      expr: max by (namespace, cluster) (raft_cluster_condition{ {{- $of }}, type="PeerPortExposed", status="True"}) == 1
+      for: 30m
+      labels: {severity: warning}
+      annotations:
+        summary: The peer port of cluster {{ $cluster }} accepts the certificates of clients.
+        description: A client that can reach the peer port has full access, regardless of its user and roles.
+        runbook_url: {{ $runbooks }}/RaftPeerPortExposed.md
     - alert: RaftCertificateExpiring
       expr: min by (namespace, cluster, secret) (raft_certificate_expiry_timestamp_seconds{ {{- $of -}} }) - time() < 7 * 86400
       for: 1h
       labels: {severity: warning}
       annotations:
         summary: A certificate for cluster {{ $cluster }} expires soon.
-        description: The certificate in the Secret {{ `{{ $labels.secret }}` }} expires in {{ `{{ $value | humanizeDuration }}` }}. Connections will then fail.
+        description: The certificate in the Secret {{ `{{ $labels.secret }}` }}, or one of its CAs, expires in {{ `{{ $value | humanizeDuration }}` }}. Connections will then fail.
         runbook_url: {{ $runbooks }}/RaftCertificateExpiring.md
     # The timestamp is 0 until the first backup succeeds. Only a cluster with a schedule has an interval.
     - alert: RaftBackupStale

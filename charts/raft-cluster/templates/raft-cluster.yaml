@@ -22,11 +22,11 @@ spec:
   {{- with .Values.bootstrap }}
   bootstrap: {{ toJson . }}
   {{- end }}
-  {{- with .Values.serverOptions }}
+  {{- with $options := include "raft-cluster.server-options" . | fromYaml }}
   serverOptions:
     {{- range $option := list "heartbeatIntervalMilliseconds" "electionTimeoutMilliseconds" "snapshotCount" "quotaBackendBytes" }}
-    {{- if hasKey $.Values.serverOptions $option }}
-    {{ $option }}: {{ index $.Values.serverOptions $option | int64 }}
+    {{- if hasKey $options $option }}
+    {{ $option }}: {{ index $options $option | int64 }}
     {{- end }}
     {{- end }}
     {{- with .logLevel }}

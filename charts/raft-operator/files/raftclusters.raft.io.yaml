@@ -1186,7 +1186,10 @@ spec:
                       description: Revision of this cluster after the restore.
                     warning:
                       type: string
-                      description: Set if the restore skipped a damaged backup. The cluster may then lack writes that this backup contained.
+                      description: Set if the restore skipped a damaged backup, whose writes may then be missing, or if the target time was ambiguous.
+                    ambiguousTime:
+                      type: boolean
+                      description: True if several states fitted the target time, because clocks were wrong. The warning lists them.
                     mirror:
                       type: object
                       properties:
@@ -1456,6 +1459,26 @@ spec:
                 heldTemplate:
                   type: string
                   description: Pod template for new pods, as JSON, while that of the spec waits for a hold, an upgrade or the end of parking.
+                secrets:
+                  type: object
+                  properties:
+                    server:
+                      type: string
+                      description: Secret with the members' server certificate.
+                    peer:
+                      type: string
+                      description: Secret with the members' peer certificate.
+                    operator:
+                      type: string
+                      description: Secret with the operator's client certificate.
+                    issuedByOperator:
+                      type: boolean
+                      description: Whether the operator issues and renews these certificates.
+                    replacesExpired:
+                      type: boolean
+                      description: True while all members restart at once, because their previous certificates had expired.
+                  description: Certificate Secrets in use. They follow spec.tls once the running members can work with the new ones.
+                  x-kubernetes-map-type: atomic
                 withdrawal:
                   type: object
                   properties:

@@ -51,14 +51,14 @@ internal sealed class SecretStore(IKubernetesClient kubernetes, IEnumerable<IInf
     /// <summary>Evicts a deleted cluster's Secrets from the cache.</summary>
     public void Forget(RaftCluster cluster)
     {
-        foreach (var name in CertificateNames.Of(cluster).All)
+        foreach (var name in CertificateNames.InSpec(cluster).All.Union(CertificateNames.Of(cluster).All))
             _secrets.TryRemove(new ObjectKey(cluster.Metadata.NamespaceProperty, name), out _);
     }
 
     private static StoredSecret Convert(RaftCluster cluster, V1Secret secret)
     {
-        var (names, name) = (CertificateNames.Of(cluster), secret.Metadata.Name);
-        return new StoredSecret(
-            secret.Metadata.ResourceVersion, SecretReader.Read(secret), name == names.Client || name == names.Peer ? secret.Data : null);
+        var name = secret.Metadata.Name;
+        var isCredential = CertificateNames.InUseOrSpec(cluster).Any(names => name == names.Client || name == names.Peer);
+        return new StoredSecret(secret.Metadata.ResourceVersion, SecretReader.Read(secret), isCredential ? secret.Data : null);
     }
 }

@@ -148,7 +148,7 @@ internal sealed class ClusterObserver(
     {
         if (!cluster.Spec.Tls.Enabled)
             return [];
-        var stored = await Task.WhenAll(CertificateNames.Of(cluster).All
+        var stored = await Task.WhenAll(CertificateNames.InUseOrSpec(cluster).SelectMany(names => names.All).Distinct()
             .Where(name => MayExist<V1Secret>(ClusterNames.Of(cluster), name, previous))
             .Select(name => secrets.ReadAsync(cluster, name, cancellationToken))).ConfigureAwait(false);
         return [.. stored.OfType<StoredSecret>().Select(secret => secret.View)];

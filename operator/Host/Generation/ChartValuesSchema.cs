@@ -54,6 +54,10 @@ internal static class ChartValuesSchema
             "enabled": { "type": "boolean" },
             "issuerRef": {{Issuer}},
             "peerIssuerRef": {{Issuer}},
+            "privateKey": {
+              "type": "object",
+              "properties": { "algorithm": { "type": "string" }, "size": { "type": "integer", "minimum": 0 } }
+            },
             "duration": { "type": "string", "pattern": "^([0-9]+[hms])*$" }
           }
         }

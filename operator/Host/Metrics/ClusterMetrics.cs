@@ -4,6 +4,7 @@ using System.Collections.Concurrent;
 using Raft.Metrics;
 using Raft.Operator.Api;
 using Raft.Operator.Extensions.Caching;
+using Raft.Operator.Planning.Certificates;
 using Raft.Operator.Planning.Observation;
 using Raft.Operator.Planning.Quotas;
 using Raft.Operator.Planning.Reporting;
@@ -35,7 +36,7 @@ internal sealed class ClusterMetrics
             "raft_cluster_phase", "1 for the current phase of a RaftCluster.", ["phase"],
             report => report.Phase is { } phase ? [([phase], 1)] : []);
         Observe(
-            "raft_certificate_expiry_timestamp_seconds", "Certificate expiry time in seconds since the Unix epoch.", ["secret"],
+            "raft_certificate_expiry_timestamp_seconds", "Expiry time of a certificate or of its CAs, whichever is first.", ["secret"],
             report => report.Certificates.Select(certificate => (new[] { certificate.Secret }, certificate.ExpiresAt)));
         ObserveBackups(
             "raft_backup_last_completed_timestamp_seconds", "Completion time of the newest usable backup, or 0 if there is none.",
@@ -82,8 +83,9 @@ internal sealed class ClusterMetrics
             status.Phase,
             [
                 .. from secret in secrets
-                where secret.Certificate is not null && status.Phase != Phases.Hibernated
-                select (secret.Name, (double)secret.Certificate!.NotAfter.ToUnixTimeSeconds()),
+                where secret.ExpiresAt is not null && status.Phase != Phases.Hibernated
+                    && CertificateNames.Of(cluster).All.Contains(secret.Name)
+                select (secret.Name, (double)secret.ExpiresAt!.Value.ToUnixTimeSeconds()),
             ],
             status.Phase == Phases.Hibernated ? null : BackupSummary.Create(backups, status.ClusterId));
 

@@ -15,7 +15,13 @@ namespace Raft.Operator.Planning.Certificates;
 internal sealed record CertificateNames(
     string Authority, string PeerAuthority, string Server, string Peer, string Client, bool IssuedByOperator)
 {
-    public static CertificateNames Of(RaftCluster cluster)
+    /// <summary>Returns the Secrets in use. They differ from those of the spec until the operator has accepted a change.</summary>
+    public static CertificateNames Of(RaftCluster cluster) =>
+        cluster.Status?.Secrets is { Server: { } server, Peer: { } peer, Operator: { } client, IssuedByOperator: var isIssued }
+            ? InSpec(cluster) with { Server = server, Peer = peer, Client = client, IssuedByOperator = isIssued == true }
+            : InSpec(cluster);
+
+    public static CertificateNames InSpec(RaftCluster cluster)
     {
         var name = cluster.Metadata.Name;
         // The peer CA's Secret is not named NAME-peer-ca, because that name would collide with the client CA of a cluster named NAME-peer.
@@ -25,6 +31,9 @@ internal sealed record CertificateNames(
             : new CertificateNames(
                 authority, peerAuthority, $"{name}-server-tls", $"{name}-peer-tls", $"{name}-client-tls", IssuedByOperator: true);
     }
+
+    /// <summary>Returns the Secrets in use, followed by those of the spec if they differ.</summary>
+    public static IEnumerable<CertificateNames> InUseOrSpec(RaftCluster cluster) => new[] { Of(cluster), InSpec(cluster) }.Distinct();
 
     /// <summary>The Secrets that must exist before a pod can start.</summary>
     public ImmutableArray<string> Leaves => [Server, Peer, Client];

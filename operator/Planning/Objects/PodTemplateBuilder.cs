@@ -14,6 +14,8 @@ internal static class PodTemplateBuilder
 {
     public static readonly TimeSpan GracePeriod = TimeSpan.FromSeconds(30);
 
+    private const string ServerVolume = "server-tls", PeerVolume = "peer-tls";
+
     private const string ReadyPath = "/readyz/follows_leader";
 
     /// <summary>Builds the template and adds its hash as an annotation.</summary>
@@ -62,6 +64,27 @@ internal static class PodTemplateBuilder
             [Labels.FencedClusterIds] = string.Join(',', clusterIds),
         };
         return template with { Metadata = template.Metadata with { Annotations = annotations } };
+    }
+
+    /// <summary>Returns the certificate Secrets that a pod mounts, or null if it has none.</summary>
+    public static (string Server, string Peer)? FindSecrets(V1PodSpec? pod)
+    {
+        string? Find(string volume) => pod?.Volumes?.FirstOrDefault(one => one.Name == volume)?.Secret?.SecretName;
+        return (Find(ServerVolume), Find(PeerVolume)) is ({ } server, { } peer) ? (server, peer) : null;
+    }
+
+    /// <summary>Gives an earlier template the Secrets in use, because its own may have expired, or be unknown to the operator.</summary>
+    public static V1PodTemplateSpec WithSecretsOf(V1PodTemplateSpec template, RaftCluster cluster)
+    {
+        var names = CertificateNames.Of(cluster);
+        if (FindSecrets(template.Spec) is not { } mounted || mounted == (names.Server, names.Peer))
+            return template;
+
+        var copy = KubernetesJson.Deserialize<V1PodTemplateSpec>(KubernetesJson.Serialize(template));
+        foreach (var volume in copy.Spec.Volumes.Where(one => one.Name is ServerVolume or PeerVolume))
+            volume.Secret.SecretName = volume.Name == ServerVolume ? names.Server : names.Peer;
+        copy.SetAnnotation(Labels.TemplateHash, Hash(copy));
+        return copy;
     }
 
     private static V1PodTemplateSpec WithReadyPath(V1PodTemplateSpec template, string path)
@@ -155,8 +178,8 @@ internal static class PodTemplateBuilder
             .. cluster.Spec.Tls.Enabled
                 ? new[]
                 {
-                    new V1VolumeMount { Name = "server-tls", MountPath = $"{ServerFlags.TlsPath}/server", ReadOnlyProperty = true },
-                    new V1VolumeMount { Name = "peer-tls", MountPath = $"{ServerFlags.TlsPath}/peer", ReadOnlyProperty = true },
+                    new V1VolumeMount { Name = ServerVolume, MountPath = $"{ServerFlags.TlsPath}/server", ReadOnlyProperty = true },
+                    new V1VolumeMount { Name = PeerVolume, MountPath = $"{ServerFlags.TlsPath}/peer", ReadOnlyProperty = true },
                 }
                 : [],
         ],
@@ -191,7 +214,7 @@ internal static class PodTemplateBuilder
     private static List<V1Volume>? Volumes(RaftCluster cluster)
     {
         var certificates = CertificateNames.Of(cluster);
-        return cluster.Spec.Tls.Enabled ? [Mount("server-tls", certificates.Server), Mount("peer-tls", certificates.Peer)] : null;
+        return cluster.Spec.Tls.Enabled ? [Mount(ServerVolume, certificates.Server), Mount(PeerVolume, certificates.Peer)] : null;
 
         V1Volume Mount(string name, string secret) => new()
         {

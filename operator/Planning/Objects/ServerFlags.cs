@@ -76,6 +76,19 @@ internal static class ServerFlags
     public static bool HasCompactionFlags(RaftClusterSpec spec) =>
         spec.ServerOptions?.ExtraFlags?.Keys.Any(name => name is "auto-compaction-mode" or "auto-compaction-retention") == true;
 
+    /// <summary>Whether the peer port accepts the names of a trusted certificate.</summary>
+    public static bool AllowsPeer(RaftClusterSpec spec, string? commonName, IEnumerable<string> subjectNames)
+    {
+        string[] Read(string flag) => spec.ServerOptions?.ExtraFlags?.TryGetValue(flag, out var names) == true
+            ? names.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)
+            : [];
+
+        var (commonNames, hosts) = (Read("peer-cert-allowed-cn"), Read("peer-cert-allowed-hostname"));
+        return commonNames.Length + hosts.Length == 0 || commonNames.Contains(commonName)
+            || hosts.SelectMany(host => new[] { host, $"*.{host.Split('.', 2)[^1]}" })
+                .Intersect(subjectNames, StringComparer.OrdinalIgnoreCase).Any();
+    }
+
     private static IEnumerable<string> ClientUrls(RaftCluster cluster, string scheme, string internalName)
     {
         var names = cluster.Spec.ClientService?.ExternalNames is { Count: > 0 } externalNames ? externalNames : [internalName];

@@ -24,6 +24,9 @@ internal sealed record PodView
 
     public string? Image { get; init; }
 
+    /// <summary>The certificate Secrets that the pod mounts, or null without TLS.</summary>
+    public (string Server, string Peer)? Secrets { get; init; }
+
     public string? Ip { get; init; }
 
     /// <summary>The node that the pod is scheduled on, or null if the pod is unscheduled.</summary>
@@ -86,6 +89,7 @@ internal sealed record PodView
             RestartedAt = pod.GetAnnotation(Labels.RestartedAt),
             FencedClusterIds = pod.GetAnnotation(Labels.FencedClusterIds),
             Image = pod.Spec?.Containers?.FirstOrDefault(container => container.Name == ClusterNames.Container)?.Image,
+            Secrets = Objects.PodTemplateBuilder.FindSecrets(pod.Spec),
             Ip = pod.Status?.PodIP,
             Node = pod.Spec?.NodeName,
             OutageToleration = pod.Spec?.Tolerations?.FirstOrDefault(ToleratesOutage) is not { } toleration ? TimeSpan.Zero

@@ -18,6 +18,15 @@ internal sealed record SecretView
     /// <summary>Digests of the trusted CAs in <c>ca.crt</c>.</summary>
     public ImmutableArray<string> Trusted { get; init; } = [];
 
+    /// <summary>The CAs in <c>ca.crt</c>.</summary>
+    public ImmutableArray<AuthorityName> Authorities { get; init; } = [];
+
+    /// <summary>The issuers of the certificates in <c>tls.crt</c>.</summary>
+    public ImmutableArray<AuthorityName> Issuers { get; init; } = [];
+
+    /// <summary>When <see cref="Certificate"/> or one of the CAs that it depends on expires.</summary>
+    public DateTimeOffset? ExpiresAt { get; init; }
+
     /// <summary>The next CA during a rotation, which is trusted but not yet used for signing. Set only for CA Secrets.</summary>
     public CertificateView? NextAuthority { get; init; }
 
@@ -34,6 +43,16 @@ internal sealed record SecretView
     public bool CanBePruned { get; init; }
 
     public required Ownership Ownership { get; init; }
+
+    /// <summary>Whether <c>ca.crt</c> has a CA of the other Secret's certificate. This checks neither signatures nor dates.</summary>
+    public bool Trusts(SecretView other) =>
+        other.Certificate is { } leaf && (Trusted.Contains(leaf.Digest) || other.Issuers.Any(issuer => Authorities.Any(issuer.Matches)));
+}
+
+/// <summary>Identifies a CA. A renewed CA keeps its subject, and a new key changes the key identifier, which is optional.</summary>
+internal sealed record AuthorityName(string Subject, string? KeyId)
+{
+    public bool Matches(AuthorityName other) => Subject == other.Subject && (KeyId is null || other.KeyId is null || KeyId == other.KeyId);
 }
 
 /// <summary>The certificate properties that the planner uses.</summary>

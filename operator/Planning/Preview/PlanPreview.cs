@@ -34,6 +34,8 @@ internal sealed record PlanPreview(IReadOnlyList<PreviewedStep> Steps, int Lowes
     /// <param name="storeBytes">The size of the store, which decides whether smaller volumes suffice.</param>
     public static PlanPreview Create(RaftCluster cluster, ClusterObservation objects, DateTimeOffset now, long storeBytes = 0)
     {
+        // The preview cannot read Secrets, so it assumes that those of the spec are accepted.
+        cluster.Status.Secrets = null;
         var (desired, predicted) = (new DesiredState(cluster), new PredictedCluster(cluster, objects, now, storeBytes));
         var (steps, lowest) = (new List<PreviewedStep>(), predicted.GetTolerance());
         string? move = null;

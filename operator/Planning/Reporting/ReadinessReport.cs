@@ -25,6 +25,10 @@ internal static class ReadinessReport
 
         var now = view.Now.UtcDateTime;
         var repairedAt = FindRepairEnd(view, conditions);
+
+        // This comes first, because Secrets that lock the operator out look like a lost quorum.
+        if ((view.Secrets.Refusal ?? view.Secrets.Mismatch) is { } distrust)
+            return ReadyState.Stalled(new(false, "SecretsNotTrusted", distrust));
         foreach (var (type, status, seconds) in Stalls.Where(stall => !view.IsParked || stall.Type == ConditionTypes.SpecValid))
         {
             // The change that gives a full cluster more space must not fail because the cluster is full.

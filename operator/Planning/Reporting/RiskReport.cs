@@ -27,6 +27,7 @@ internal static class RiskReport
             (ConditionTypes.NearQuota, Quota(view)),
             (ConditionTypes.VolumeAtRisk, Volumes(view)),
             (ConditionTypes.OpenAccess, OpenAccess(view.Desired.Cluster.Spec)),
+            (ConditionTypes.PeerPortExposed, PeerPort(view)),
             (ConditionTypes.EarlierBackups, EarlierBackups(view)),
         ];
         foreach (var (type, problem) in warnings)
@@ -70,6 +71,13 @@ internal static class RiskReport
     private static Finding? OpenAccess(RaftClusterSpec spec) => ClientModes.IsRelaxed(spec.Tls.ClientMode) && spec.Auth?.Enabled == false
         ? new(true, "NoAuthentication", "every client that can reach the port has full access; set spec.auth.enabled to true, or limit "
             + "the clients with spec.networkPolicy")
+        : null;
+
+    /// <summary>A correction counts only once all members run with it.</summary>
+    private static Finding? PeerPort(ClusterView view) => view.Secrets.ExposesPeerPort
+        ? new(true, "SharedAuthority", "ca.crt in the peer Secret also accepts the certificates of clients, which can thus bypass users "
+            + "and roles on the peer port; set peer-cert-allowed-cn in spec.serverOptions.extraFlags, or give the peers their own CA")
+        : Finding.Read(view.Status.Conditions, ConditionTypes.PeerPortExposed) is { Status: true } earlier && !view.IsRolledOut ? earlier
         : null;
 
     private static Finding? Quota(ClusterView view)

@@ -12,6 +12,9 @@ internal static class RolloutReport
     {
         if (PreconditionRule.FindProblems(view).Count > 0)
             return new Finding(null, "Invalid", "the spec is invalid");
+        if (view.Secrets.IsPending)
+            return new Finding(false, "Held", "updates wait until the Secrets in spec.tls can be used");
+
         // Unlike ClusterView.IsOutdated, compare the pods with the desired template even while updates are on hold.
         var outdated = view.Slots
             .Where(slot => slot.Pod is { } pod && pod.TemplateHash != view.DesiredHash)

@@ -48,6 +48,7 @@ internal static class StatusReport
             ClusterVersion = view.Upgrade.ClusterVersion,
             Upgrade = upgrade,
             HeldTemplate = isReadable && view.Desired.Problems.Count == 0 ? view.Release.Record : view.Status.HeldTemplate,
+            Secrets = isReadable ? view.Secrets.Record : view.Status.Secrets,
             Withdrawal = view.Growth.Withdrawal,
             RebalancedAt = PlacementRule.FindRoundStart(view, restartsMember: rule.MovesMembers),
             Backup = backups is null ? null : backups.Status with { Former = BackupSummary.FindFormerRanges(view) },

@@ -33,15 +33,17 @@ internal static class CertificateRule
     {
         if (!view.Desired.Cluster.Spec.Tls.Enabled)
             return null;
-        var names = CertificateNames.Of(view.Desired.Cluster);
-        return names.IssuedByOperator
-            ? view.Deferred.FirstDue(TrustDomains(view, names).Select(domain => Issue(view, domain)))
-            : WaitForMissingSecret(view, names);
+        var issued = CertificateNames.InUseOrSpec(view.Desired.Cluster).Where(names => names.IssuedByOperator);
+        return view.Deferred.FirstDue(issued.SelectMany(names => TrustDomains(view, names)).Select(domain => Issue(view, domain)))
+            ?? SecretSwitchRule.Accept(view) ?? WaitForMissingSecret(view, CertificateNames.Of(view.Desired.Cluster));
     }
 
+    public static Step.Wait WaitFor(string secret) =>
+        new($"waiting for secret {secret}, which must contain tls.crt, tls.key and ca.crt", RequeueIntervals.Medium);
+
     private static Step.Wait? WaitForMissingSecret(ClusterView view, CertificateNames names) =>
-        names.Leaves.FirstOrDefault(name => FindSecret(view, name)?.Certificate is null) is { } missing
-            ? new Step.Wait($"waiting for secret {missing}, which must contain tls.crt, tls.key and ca.crt", RequeueIntervals.Medium)
+        !names.IssuedByOperator && names.Leaves.FirstOrDefault(name => FindSecret(view, name)?.Certificate is null) is { } missing
+            ? WaitFor(missing)
             : null;
 
     private static Step.IssueCertificates? Issue(ClusterView view, TrustDomain domain)

@@ -5,11 +5,14 @@ using Raft.Operator.Api;
 using Raft.Operator.Host.Tests.Kubernetes;
 using Raft.Operator.Planning;
 using Raft.Operator.Planning.Certificates;
+using Raft.Operator.Planning.Objects;
 
 namespace Raft.Operator.Host.Tests.Charts;
 
 public sealed class ClusterChartTests(ApiServer server)
 {
+    private const string TwoIssuers = "certManager.issuerRef.name=clients,certManager.peerIssuerRef.name=peers";
+
     [Fact]
     public async Task The_default_values_create_a_valid_cluster_with_three_members()
     {
@@ -102,6 +105,10 @@ public sealed class ClusterChartTests(ApiServer server)
         Assert.Equal(CertificateNames.ServerSubjects(cluster), Subjects(secrets.Server));
         Assert.Equal(CertificateNames.PeerSubjects(cluster), Subjects(secrets.Peer));
         Assert.Contains("192.0.2.1", certificates[secrets.Server].IpAddresses);
+        Assert.Equal(new() { ["algorithm"] = "ECDSA", ["size"] = "256" }, KeyOf(certificates[secrets.Peer]));
+
+        // With a common root in ca.crt, only the name distinguishes a peer from a client.
+        Assert.Equal([secrets.Peer], secrets.Leaves.Where(name => ServerFlags.AllowsPeer(cluster.Spec, certificates[name].CommonName, [])));
         Assert.Equal(32379, new DesiredState(cluster).ClientService.Spec.Ports.Single().NodePort);
 
         IEnumerable<string> Subjects(string secret) =>
@@ -109,13 +116,29 @@ public sealed class ClusterChartTests(ApiServer server)
     }
 
     [Theory]
+    [InlineData("", "2048")]
+    [InlineData(",certManager.privateKey.size=4096", "4096")]
+    public async Task The_key_algorithm_is_a_value(string settings, string size)
+    {
+        var text = await Helm.RunAsync(
+            "template", "charted", Repository.Find("charts/raft-cluster"), "--show-only=templates/certificates.yaml", "--set",
+            $"certManager.enabled=true,{TwoIssuers},certManager.privateKey.algorithm=RSA{settings}");
+        Assert.All(text.Split("---\n", StringSplitOptions.RemoveEmptyEntries), document => Assert.Equal(
+            new() { ["algorithm"] = "RSA", ["size"] = size }, KeyOf(KubernetesYaml.Deserialize<Certificate>(document).Spec)));
+    }
+
+    [Theory]
+    [InlineData(TwoIssuers + ",certManager.privateKey.algorithm=Ed25519", "must be ECDSA or RSA")]
     [InlineData("certManager.issuerRef.name=a", "peerIssuerRef.name")]
     [InlineData("certManager.issuerRef.name=a,certManager.peerIssuerRef.name=a,certManager.peerIssuerRef.kind=Issuer", "CA of its own")]
-    public async Task Certificates_need_two_issuers(string issuers, string cause)
+    public async Task Certificates_need_two_issuers_and_a_supported_key(string issuers, string cause)
     {
         var error = await Assert.ThrowsAsync<InvalidOperationException>(() => RenderAsync("--set", $"certManager.enabled=true,{issuers}"));
         Assert.Contains(cause, error.Message, StringComparison.Ordinal);
     }
+
+    private static Dictionary<string, string> KeyOf(CertificateSpec spec) =>
+        spec.PrivateKey.Where(field => field.Key is "algorithm" or "size").ToDictionary();
 
     private static async Task<RaftCluster> RenderAsync(params string[] settings)
     {
@@ -133,6 +156,10 @@ public sealed class ClusterChartTests(ApiServer server)
         public string SecretName { get; set; } = "";
 
         public IDictionary<string, string> IssuerRef { get; set; } = new Dictionary<string, string>();
+
+        public string CommonName { get; set; } = "";
+
+        public IDictionary<string, string> PrivateKey { get; set; } = new Dictionary<string, string>();
 
         public IList<string> DnsNames { get; set; } = [];
 

@@ -42,6 +42,7 @@ public sealed partial class AlertTests
             [Condition("Available", false), Condition("Degraded", true), Condition("QuorumLost", false)],
             [Condition("Available", false), Condition("Degraded", true), Condition("QuorumLost", true)]),
         new("RaftQuorumAtRisk", [Condition("QuorumAtRisk", true)], [Condition("QuorumAtRisk", false)]),
+        new("RaftPeerPortExposed", [Condition("PeerPortExposed", true)], [Condition("PeerPortExposed", false)]),
         new("RaftVolumeDeleting", [Condition("VolumeDeleting", true)], [Condition("VolumeDeleting", false)]),
         new("RaftMemberDown", [$"up{{{OfMember}}} 0x200"], [$"up{{{OfMember}}} 1x200"], Label: ("pod", "db-0")),
         new("RaftDegraded",

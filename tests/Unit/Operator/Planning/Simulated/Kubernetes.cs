@@ -230,6 +230,7 @@ internal sealed class Kubernetes(Random random, ClusterNames names)
         RestartedAt = pod.RestartedAt,
         FencedClusterIds = pod.FencedClusterIds,
         Image = pod.Image,
+        Secrets = Planning.Objects.PodTemplateBuilder.FindSecrets(pod.Template.Spec),
         Ip = pod.Running ? "10.0.0.1" : null,
         Node = pod.Node?.Name,
         NodeLost = pod.DeletionTimestamp is null ? null : pod.NodeLost,

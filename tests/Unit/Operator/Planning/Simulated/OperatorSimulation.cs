@@ -53,6 +53,7 @@ internal sealed class OperatorSimulation
     public List<string> Timeline { get; } = [];
     public List<Step> Steps { get; } = [];
     public List<ClusterEvent> Events { get; } = [];
+    public List<SecretView> Secrets { get; } = [];
     /// <summary>The result of the next verification of a canary.</summary>
     public CanaryVerdict Verdict { get; set; }
 
@@ -121,6 +122,7 @@ internal sealed class OperatorSimulation
             Bootstrap = Agent.Observe(),
             Backups = new([.. Agent.Backups], []),
             Objects = [.. Kubernetes.Objects],
+            Secrets = [.. Secrets],
             Comparison = Kubernetes.Now - _comparison?.StartedAt >= HashDuration ? _comparison! with { Verdict = Verdict } : _comparison,
             VolumeTrial = VolumeMove.HasBegun(Cluster) ? _trial : new(),
             Warnings = pods.Where(pod => Kubernetes.Claims.GetValueOrDefault(pod.Ordinal)?.CanBind == false)
@@ -192,6 +194,7 @@ internal sealed class OperatorSimulation
         Upgrade = status.Upgrade,
         HeldTemplate = status.HeldTemplate,
         Withdrawal = status.Withdrawal,
+        Secrets = status.Secrets,
     };
 
     private void WriteStatus(RaftClusterStatus derived)
@@ -208,6 +211,8 @@ internal sealed class OperatorSimulation
         }
 
         Cluster.Status = derived;
+        if (previous.Secrets != derived.Secrets)
+            Desired = new DesiredState(Cluster); // it caches the pod template
     }
 
     /// <summary>Executes a step with the same live reads and preconditions as the real executor.</summary>

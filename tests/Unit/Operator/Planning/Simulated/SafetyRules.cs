@@ -60,6 +60,10 @@ internal sealed class SafetyRules(OperatorSimulation simulation)
         if (simulation.Raft.Voters.Any(voter => voter.Ordinal == ordinal && IsHeldByPod(voter))
             && _runningVoters.Count(other => other != ordinal) < _quorumSize)
             return "deletes data that the quorum needs";
+
+        // As the manual says, members with expired certificates restart all at once.
+        if (simulation.Cluster.Status.Secrets?.ReplacesExpired == true)
+            return null;
         if (!_runningVoters.Contains(ordinal))
             return null;
         // Without a quorum, the member cannot serve requests anyway.
