@@ -86,7 +86,7 @@ internal sealed class TimeSearch(
         var (started, clock) = (backup.Manifest.StartedAt.ToUnixTimeMilliseconds(), ClockOf(backup));
         var at = new Place((long)backup.Manifest.LogIndex);
 
-        // The clock stands in for the missing entries, unless it only repeats the backup's own time.
+        // The clock represents the missing entries, unless it only repeats the backup's own time.
         if (!_place.IsExact && (clock <= unixMs || !IsEarly(backup) || clock - started > TimeLocator.ToleranceMs))
             _locator.Add(clock, _place);
 

@@ -19,7 +19,7 @@ public static class PemText
     public static X509Certificate2 ReadPair(string certificateFile, string? keyFile) =>
         X509Certificate2.CreateFromPem(Read(certificateFile), Read(keyFile ?? certificateFile));
 
-    /// <summary>Returns the first block whose label has an ending, such as PUBLIC KEY, or null. .NET refuses a text with two keys.</summary>
+    /// <summary>Returns the first block whose label has an ending, such as PUBLIC KEY. .NET refuses a text with two keys.</summary>
     public static string? FindBlock(string pem, string labelEnd)
     {
         for (var rest = pem.AsSpan(); PemEncoding.TryFind(rest, out var block); rest = rest[block.Location.End..])

@@ -21,7 +21,7 @@ internal abstract class AutoCompactionPolicy
     };
 
     /// <summary>Records the current revision. Followers do this too, because they may become the leader later.</summary>
-    /// <returns>What the policy needs after a restart, or null.</returns>
+    /// <returns>The state that the policy needs after a restart, or null.</returns>
     public virtual IReadOnlyList<RevisionAge>? Record(TimeSpan now, long revision) => null;
 
     /// <summary>Returns the revision to compact to, or null if no compaction is due.</summary>

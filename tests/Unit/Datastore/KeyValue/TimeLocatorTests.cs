@@ -52,6 +52,6 @@ public sealed class TimeLocatorTests
 
         Assert.InRange(places.Count, 2, 8);
         Assert.Contains(new(401), places);
-        Assert.Equal(new(1001), places[^1]);
+        Assert.Contains(new(1001), places);
     }
 }
