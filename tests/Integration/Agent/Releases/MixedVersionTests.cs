@@ -66,11 +66,12 @@ public sealed class MixedVersionTests
     [InlineData(Release.Second, 65)]
     [InlineData(Release.Third, 76)]
     [InlineData(Release.Fourth, 76)]
+    [InlineData(Release.Fifth, 76)]
     public async Task Upgrades_and_rolls_back_until_the_version_rises(string release, int exitCode)
     {
-        var old = new Release(release).Server;
+        var old = new Release(release).Server.With(release == Release.Fifth ? ["--log-retention=0"] : []);
         await using var cluster = await LocalCluster.StartAsync(old.With(FrequentSnapshots), size: 3);
-        if (release == Release.Fourth)
+        if (release is Release.Fourth or Release.Fifth)
             await cluster.WaitForLatestVersionAsync();
         await RollAsync(cluster, WithoutSpareLog.With("--hold-cluster-version"), old, WithoutSpareLog);
 
@@ -80,16 +81,6 @@ public sealed class MixedVersionTests
         await ReplaceAsync(cluster, last, old);
         Assert.Equal(exitCode, await last.Process.WaitForExitAsync());
         Assert.Matches("Start the version that wrote|A newer version of this software wrote", last.Process.Output);
-    }
-
-    [Fact]
-    public async Task Upgrades_the_fifth_release_and_rolls_back_to_it()
-    {
-        var old = new Release(Release.Fifth).Server.With("--log-retention=0");
-        await using var cluster = await LocalCluster.StartAsync(old.With(FrequentSnapshots), size: 3);
-        await cluster.WaitForLatestVersionAsync();
-
-        await RollAsync(cluster, WithoutSpareLog.With("--hold-cluster-version"), old, WithoutSpareLog);
     }
 
     [Fact]
