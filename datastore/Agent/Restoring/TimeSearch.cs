@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using Raft.Agent.Layout;
-using Raft.AgentApi;
 using Raft.Node;
 using Raft.Protocol;
 

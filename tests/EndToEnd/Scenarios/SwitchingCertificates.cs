@@ -5,7 +5,6 @@ using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using k8s;
 using k8s.Models;
-using Raft.EndToEnd.Tests.Environment;
 
 namespace Raft.EndToEnd.Tests.Scenarios;
 

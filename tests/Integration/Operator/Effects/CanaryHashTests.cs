@@ -10,7 +10,6 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Raft.Operator.Api;
 using Raft.Operator.Effects.Certificates;
-using Raft.Operator.Effects.Execution;
 using Raft.Operator.Effects.Members;
 using Raft.Operator.Planning;
 using Raft.Operator.Planning.Observation;
