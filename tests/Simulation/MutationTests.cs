@@ -21,6 +21,7 @@ public class MutationTests
         ["leases are renewed without confirmation by a quorum"] = 33,
         ["a new leader uses the lease deadlines of its earlier leadership"] = 19,
         ["a lease is renewed after its revocation was proposed"] = 17,
+        ["a lease takes over an age that a renewal has outdated"] = 79,
         ["a member is left behind even if all disks are slow"] = 32,
         ["a slow leader stays"] = 61,
         ["the log moves on during a snapshot transfer"] = 10,

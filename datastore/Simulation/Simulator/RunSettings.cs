@@ -112,7 +112,7 @@ internal sealed record RunSettings
 
     public required int LeaseHolders { get; init; }
 
-    /// <summary>Maximum number of leases that a leader revokes in one tick.</summary>
+    /// <summary>Maximum number of leases that a leader revokes in one second.</summary>
     public required int LeasesRevokedPerSecond { get; init; }
 
     /// <summary>Limits for pending events. With small limits, watchers often become unsynced.</summary>
@@ -156,6 +156,10 @@ internal sealed record RunSettings
         TransferChance = 0,
         MixesVersions = false,
     };
+
+    /// <summary>Returns these settings with many planned transfers. Amid other faults, few leases would live to see one.</summary>
+    public RunSettings WithFrequentTransfers() =>
+        WithoutFaults() with { Voters = 3, ChangeChance = 0, TransferChance = 1_000, LeaseHolders = 6 };
 
     public static RunSettings Draw(SeededRandom random)
     {

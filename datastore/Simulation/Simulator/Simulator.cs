@@ -38,7 +38,7 @@ internal sealed class Simulator : ISimulator
         Trace = new Trace(() => Now, keepsTrace, timeline);
         _random = new SeededRandom(seed);
         components ??= Components.Standard;
-        var settings = components.Settings(RunSettings.Draw(_random.Fork()));
+        var settings = components.Settings(DrawSettings(seed, _random));
         Trace.Start($"seed {seed} {settings}");
         _cluster = new ClusterUnderTest(_scheduler, Trace, settings, components, _random);
         _history = new ClientHistory(_cluster.Reference);
@@ -59,7 +59,7 @@ internal sealed class Simulator : ISimulator
     }
 
     /// <summary>Returns the settings derived from a seed.</summary>
-    public static RunSettings SettingsOf(ulong seed) => RunSettings.Draw(new SeededRandom(seed).Fork());
+    public static RunSettings SettingsOf(ulong seed) => DrawSettings(seed, new SeededRandom(seed));
 
     public long Now => _scheduler.Now;
 
@@ -82,6 +82,12 @@ internal sealed class Simulator : ISimulator
     };
 
     private Configuration LatestConfiguration => _cluster.Membership.LatestConfiguration;
+
+    private static RunSettings DrawSettings(ulong seed, SeededRandom random)
+    {
+        var settings = RunSettings.Draw(random.Fork());
+        return seed % 16 == 15 ? settings.WithFrequentTransfers() : settings;
+    }
 
     /// <summary>Runs the seed until the cluster has recovered.</summary>
     /// <exception cref="SafetyViolationException">An invariant was violated, or the cluster did not recover.</exception>

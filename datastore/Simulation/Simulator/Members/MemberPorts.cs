@@ -32,10 +32,14 @@ internal sealed class MemberPorts(ClusterUnderTest cluster, SimulatedMember memb
         cluster.Network.SendSnapshot(message, ((SimulatedStore.Snapshot)snapshot).Content, completed);
     }
 
-    public Task<ForwardResponse> ForwardAsync(MemberId leader, ForwardRequest request, CancellationToken cancellation) =>
-        cluster.Network.CallAsync(
+    public async Task<ForwardResponse> ForwardAsync(MemberId leader, ForwardRequest request, CancellationToken cancellation)
+    {
+        if (request.LeaseAges is not null)
+            await cluster.Network.DelayAsync().ConfigureAwait(false);
+        return await cluster.Network.CallAsync(
                 member.Id, leader, node => node.HandleForwardedAsync(request), request.CalculateSize(), request.LeaseKeepAlive is not null)
-            .WaitAsync(cancellation);
+            .WaitAsync(cancellation).ConfigureAwait(false);
+    }
 
     public Task<LogIndex> ReadIndexAsync(MemberId leader, CancellationToken cancellation) =>
         cluster.Network.CallAsync(member.Id, leader, node => node.ReadIndexAsync(), isRead: true);

@@ -15,6 +15,7 @@ internal sealed class SimulatedNetwork(
 {
     private const int LargeSnapshotMs = 5_000;
     private const int AbandonMsMax = 500;
+    private const int LateCallMsMax = 1_500;
 
     private readonly HashSet<(MemberId From, MemberId To)> _interrupted = [];
     private readonly Dictionary<(MemberId From, MemberId To), (long At, long Order)> _lastArrival = [];
@@ -135,6 +136,14 @@ internal sealed class SimulatedNetwork(
             if (_calls.Remove(call))
                 response.SetException(new ForwardingException(isDefinite, "the connection was lost"));
         }
+    }
+
+    /// <summary>Waits before a call that can be large, and that other messages then overtake.</summary>
+    public Task DelayAsync()
+    {
+        var delay = new TaskCompletionSource();
+        scheduler.Schedule(_isHealed ? 0 : random.Between(0, LateCallMsMax), delay.SetResult);
+        return delay.Task;
     }
 
     /// <summary>
