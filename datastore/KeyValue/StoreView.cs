@@ -102,12 +102,12 @@ public sealed class StoreView : IDisposable
 
     /// <summary>Returns one page of the changes to a range, which the caller must be permitted to read.</summary>
     public StoreResult<ListChangesResponse> ListChanges(
-        ListChangesRequest request, AuthIdentity? identity = null, IReadObserver? read = null)
+        ListChangesRequest request, AuthIdentity? identity = null, IReadObserver? read = null, long nowUnixMs = 0)
     {
         if (Check(new() { Key = request.Key, RangeEnd = request.RangeEnd }, identity) is { } error)
             return error;
 
-        var response = new ChangeQuery(new MeteredReader(Reader, read), State, request, read).Run();
+        var response = new ChangeQuery(new MeteredReader(Reader, read), State, request, read, nowUnixMs).Run();
         response.Header = new ResponseHeader { Revision = Revision };
         return response;
     }

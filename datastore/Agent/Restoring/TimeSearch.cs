@@ -73,8 +73,18 @@ internal sealed class TimeSearch(
         if (_place.IsExact && Present?.Time.ToUnixTimeMilliseconds() is { } now && now > unixMs && (ulong)_place.Position == end)
             _locator.Add(now, _place);
         var places = _locator.Complete(_place);
-        return places[^1].IsExact ? new(places) : _gap is null ? null : throw _gap;
+        return places[^1].IsExact ? new(places) : _gap is null ? null : throw NameOtherPlaces(_gap, new(places));
     }
+
+    /// <summary>An earlier candidate may lack writes from before the time, so only the user can choose it.</summary>
+    private static AgentException NameOtherPlaces(AgentException gap, TimeCandidates candidates) => !candidates.Indexes.Any() ? gap : new(
+        gap.Reason,
+        $"{gap.Message} The clocks disagree, so the time also fits log index {string.Join(" or ", candidates.Indexes)}. To restore such a "
+        + "state, use its index or revision as the target.",
+        gap)
+    {
+        ReachableIndex = gap.ReachableIndex,
+    };
 
     private static long ClockOf(StoredBackup backup) => backup.Manifest.Clock.ToUnixTimeMilliseconds();
 

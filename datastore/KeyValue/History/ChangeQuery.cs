@@ -11,7 +11,8 @@ namespace Raft.KeyValue.History;
 
 /// <summary>Lists one page of the changes to a range, newest first.</summary>
 /// <remarks>Cursors only move forward, so the query reads a window of revisions at a time, and moves that window back.</remarks>
-internal sealed class ChangeQuery(MeteredReader reader, StoreState state, ListChangesRequest request, IReadObserver? observer)
+internal sealed class ChangeQuery(
+    MeteredReader reader, StoreState state, ListChangesRequest request, IReadObserver? observer, long nowUnixMs)
 {
     private const int WindowRevisions = 128;
 
@@ -37,7 +38,7 @@ internal sealed class ChangeQuery(MeteredReader reader, StoreState state, ListCh
             if (!hasEnd && moments.Exists(moment => moment.End <= request.SinceUnixMs))
             {
                 var cost = reader.Cost;
-                oldest = Math.Max(oldest, RevisionTimes.FindPlaces(reader, state, request.SinceUnixMs, nowUnixMs: 0)[^1].Position);
+                oldest = Math.Max(oldest, RevisionTimes.FindPlaces(reader, state, request.SinceUnixMs, nowUnixMs)[^1].Position);
                 (costMax, hasEnd) = (costMax + reader.Cost - cost, true);
             }
 

@@ -42,7 +42,7 @@ internal static class RevisionTimes
         if (places.All(static place => place.IsExact))
         {
             (response.Revision, response.TimeUnixMs) = (places[0].Position, Of(reader, places[0].Position).KnownEnd);
-            response.IsApproximate = later.Start <= unixMs;
+            response.IsApproximate = later.Start <= unixMs || IsInOldestMoment(reader, state, response.Revision);
         }
         else
         {
@@ -71,6 +71,10 @@ internal static class RevisionTimes
         locator.Add(TimeLocator.Never, beforeHistory);
         return locator.Complete(beforeHistory);
     }
+
+    /// <summary>The times that could contradict this moment have been compacted, so it may come from a slow clock.</summary>
+    private static bool IsInOldestMoment(IStateReader reader, StoreState state, long revision) =>
+        state.CompactedRevision > 1 && ReadBack(reader, revision).FirstOrDefault().First <= state.CompactedRevision;
 
     private static WriteMoment Present(StoreState state) => new(state.Revision + 1, Last: 0, Start: long.MaxValue, End: 0);
 

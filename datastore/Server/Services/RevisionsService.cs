@@ -21,7 +21,7 @@ internal sealed class RevisionsService(MemberHost host, CallerAuthenticator call
         var result = await reads.RunAsync(context.GetHttpContext(), member.Node.Store, (store, observer) =>
         {
             using var view = store.OpenView();
-            return view.ListChanges(request, identity, observer);
+            return view.ListChanges(request, identity, observer, time.GetUtcNow().ToUnixTimeMilliseconds());
         });
         RpcErrors.ThrowIfError(result.Error);
         result.Response!.Header = member.CompleteHeader(result.Response.Header);

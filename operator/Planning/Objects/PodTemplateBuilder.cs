@@ -83,6 +83,11 @@ internal static class PodTemplateBuilder
         var copy = KubernetesJson.Deserialize<V1PodTemplateSpec>(KubernetesJson.Serialize(template));
         foreach (var volume in copy.Spec.Volumes.Where(one => one.Name is ServerVolume or PeerVolume))
             volume.Secret.SecretName = volume.Name == ServerVolume ? names.Server : names.Peer;
+
+        // The earlier allowlist has the names from the earlier Secrets.
+        var server = copy.Spec.Containers.First(one => one.Name == ClusterNames.Container);
+        var allowlist = ServerFlags.Of(cluster).Where(ServerFlags.IsPeerAllowlist);
+        server.Args = [.. server.Args.Where(one => !ServerFlags.IsPeerAllowlist(one)), .. allowlist];
         copy.SetAnnotation(Labels.TemplateHash, Hash(copy));
         return copy;
     }

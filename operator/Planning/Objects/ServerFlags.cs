@@ -76,6 +76,9 @@ internal static class ServerFlags
     public static bool HasCompactionFlags(RaftClusterSpec spec) =>
         spec.ServerOptions?.ExtraFlags?.Keys.Any(name => name is "auto-compaction-mode" or "auto-compaction-retention") == true;
 
+    /// <summary>Whether an argument restricts the names in the certificates of peers.</summary>
+    public static bool IsPeerAllowlist(string argument) => argument.StartsWith("--peer-cert-allowed-", StringComparison.Ordinal);
+
     /// <summary>Whether the peer port accepts the names of a trusted certificate.</summary>
     public static bool AllowsPeer(RaftClusterSpec spec, string? commonName, IEnumerable<string> subjectNames)
     {

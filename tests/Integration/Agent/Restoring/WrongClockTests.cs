@@ -81,6 +81,24 @@ public sealed class WrongClockTests
         Assert.Contains($"revision {backup.Revision + 2}, revision {backup.Revision + 6}.", error.Message, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task The_error_names_the_earlier_candidate_if_the_archive_ends_with_a_slow_clock()
+    {
+        await using var scenario = await BackupScenario.StartAsync();
+        await scenario.Writers.StopAsync();
+        var backup = await scenario.BackUpAsync("first");
+        int[] seconds = [10, 20, 40, 50, -3600];
+        var times = seconds.Select(one => backup.CompletedAt.AddSeconds(one)).ToList();
+        await ReplaceLogAsync(scenario, backup, times, times[^1]);
+        var task = new RollbackTask(scenario.Location, scenario.Members, "/", new(backup.CompletedAt.AddSeconds(30)), "");
+        using var repository = scenario.OpenRepository();
+
+        var error = await Assert.ThrowsAsync<AgentException>(() => ArchivedState.RestoreAsync(
+            task, repository, new(), ulong.MaxValue, Path.Combine(scenario.Cluster.Folder, "scratch"), TimeProvider.System, default));
+
+        Assert.Contains($"also fits log index {backup.LogIndex + 2}.", error.Message, StringComparison.Ordinal);
+    }
+
     /// <summary>Entry N is written at minute N. Backups follow the entries 10, 20 and so on, and the target is after entry 35.</summary>
     [Theory]
     [Trait("Starts", "nothing")]

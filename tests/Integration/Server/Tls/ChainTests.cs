@@ -89,7 +89,8 @@ public sealed class ChainTests : IDisposable
             $"--peer-trusted-ca-file={_tls.GetPath("peers.crt")}",
         ]);
 
-        Assert.Contains(await cluster.WaitForLeaderAsync(), cluster.Members);
+        await Until.TrueAsync("both members know a leader", () =>
+            cluster.Members.TrueForAll(member => member.Process!.Output.Contains("is the leader", StringComparison.Ordinal)));
     }
 
     /// <summary>cert-manager writes the root to ca.crt. The cluster's chart therefore restricts the name.</summary>

@@ -123,6 +123,27 @@ public sealed class RevisionTimesTests
     }
 
     [Fact]
+    public void The_current_time_keeps_an_old_write_with_a_fast_clock_out_of_the_recent_changes()
+    {
+        foreach (var ms in (long[])[0, 1_000, 3_600_000, 3_000, 4_000])
+            Put(ms, "a");
+        var request = new ListChangesRequest { Key = Bytes("a"), SinceUnixMs = Start + 8_000 };
+
+        Assert.Empty(_store.Read(view => view.ListChanges(request, nowUnixMs: Start + 10_000).Response!).Changes);
+    }
+
+    [Fact]
+    public void The_oldest_time_of_a_compacted_history_leaves_the_decision_to_the_archive()
+    {
+        foreach (var ms in (long[])[0, 10_000, 20_000, -3_600_000, 30_000, 40_000])
+            Put(ms, "a");
+        _store.Apply(Start + 50_000, new CompactionRequest { Revision = 5 });
+
+        Assert.True(_store.Locate(Start + 5_000) is { Revision: 5, IsApproximate: true });
+        Assert.True(_store.Locate(Start + 35_000) is { Revision: 6, IsApproximate: false });
+    }
+
+    [Fact]
     public async Task An_accident_is_one_line_among_heartbeats_and_its_time_leads_to_the_state_before_it()
     {
         for (var step = 0; step < 1500; step++)

@@ -74,10 +74,13 @@ public sealed class SecretSwitchTests
     }
 
     [Fact]
-    public void A_parked_cluster_wakes_with_any_Secrets()
+    public void A_parked_cluster_wakes_with_any_Secrets_and_their_allowlist()
     {
+        AllowPeer("old-peer");
+        _run.Settle();
         Provide("new", "others", "other peers");
         Request("new");
+        AllowPeer("new-peer");
         _run.ChangeSpec(spec => spec.Hibernated = true);
         _run.RunUntil(() => _run.Plan().Step is Step.Nothing);
 
@@ -85,6 +88,9 @@ public sealed class SecretSwitchTests
         _run.RunUntil(() => _run.Kubernetes.Pods.Count == 3);
 
         Assert.Equal(["new-peer"], MountedSecrets);
+        Assert.Equal(
+            "--peer-cert-allowed-cn=new-peer",
+            _run.Kubernetes.StatefulSet!.Spec.Template.Spec.Containers[0].Args.Single(one => one.Contains("allowed-cn")));
         _run.Settle();
     }
 
