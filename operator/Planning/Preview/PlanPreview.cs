@@ -46,14 +46,22 @@ internal sealed record PlanPreview(IReadOnlyList<PreviewedStep> Steps, int Lowes
             cluster.Status = plan.Status;
             var view = new ClusterView(desired, predicted.Observe(), now);
             move ??= view.Move.IsInPlace ? InPlace : view.Move.NeedsTemporaryMember ? "WithTemporaryMember" : null;
-            if (plan.Step is Step.ScaleStatefulSet scale && scale.Replicas > desired.Replicas && LacksSpareNode(view))
-                return End($"spec.placement leaves no node for the temporary member; add a node{VolumeMove.OfferInPlace(cluster)}");
+            if (plan.Step is Step.ScaleStatefulSet scale && scale.Replicas > objects.Pods.Length && LacksNodes(view, scale.Replicas))
+            {
+                return End(scale.Replicas > desired.Replicas
+                    ? $"spec.placement leaves no node for the temporary member; add a node{VolumeMove.OfferInPlace(cluster)}"
+                    : $"spec.placement leaves no node for member {scale.Replicas} of {desired.Replicas}; add nodes");
+            }
+
             if (!plan.Step.Changes && isStatusNew)
                 continue;
             if (plan.Status.Conditions!.FirstOrDefault(one => one.Reason == VolumeReport.TooSmall) is { } refusal && !plan.Step.Changes)
                 return End(refusal.Message);
             if (!plan.Step.Changes)
-                return End(plan.Step is Step.Nothing && plan.Status.Phase != Phases.Deleting ? null : plan.Step.Reason);
+            {
+                var isFinished = plan.Step is Step.Nothing && plan.Status.Phase != Phases.Deleting;
+                return End(isFinished ? RolloutReport.FindHold(cluster) : plan.Step.Reason);
+            }
 
             var isPredictable = predicted.TryApply(plan.Step);
             steps.Add(new(plan.Step.EventReason, plan.Step.Reason, predicted.GetTolerance()));
@@ -67,7 +75,7 @@ internal sealed record PlanPreview(IReadOnlyList<PreviewedStep> Steps, int Lowes
         PlanPreview End(string? obstacle) => new(steps, lowest, obstacle) { Move = move };
     }
 
-    private static bool LacksSpareNode(ClusterView view) =>
-        view is { Move.NeedsTemporaryMember: true, Observation.Nodes: [_, ..] nodes, Desired.Cluster.Spec.Placement: { } placement }
-        && placement.RequireSpread is not null && nodes.Count(node => node.Accepts(placement)) <= view.Desired.Replicas;
+    private static bool LacksNodes(ClusterView view, int pods) =>
+        view is { Observation.Nodes: [_, ..] nodes, Desired.Cluster.Spec.Placement: { } placement }
+        && placement.RequireSpread is not null && nodes.Count(node => node.Accepts(placement)) < pods;
 }

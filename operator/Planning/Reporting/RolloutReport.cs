@@ -8,6 +8,13 @@ namespace Raft.Operator.Planning.Reporting;
 /// <summary>Reports rolling updates in the <see cref="ConditionTypes.UpToDate"/> condition.</summary>
 internal static class RolloutReport
 {
+    /// <summary>Describes the update that waits for spec.updates.hold, or returns null if there is none.</summary>
+    public static string? FindHold(RaftCluster cluster) =>
+        cluster is { Spec.Updates.Hold: true, Status.Conditions: { } conditions }
+        && conditions.Any(one => one is { Type: ConditionTypes.UpToDate, Reason: "Held" })
+            ? "an update of the pods waits for spec.updates.hold"
+            : null;
+
     public static Finding Create(ClusterView view, Rule rule, Step step)
     {
         if (PreconditionRule.FindProblems(view).Count > 0)

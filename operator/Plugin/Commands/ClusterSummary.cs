@@ -60,7 +60,11 @@ internal sealed record ClusterSummary(
         if (status.Access?.Problem is { } problem)
             yield return new("AccessNotApplied", problem, "remove the cause; the operator then tries again");
 
-        foreach (var condition in status.Conditions ?? [])
+        if (RolloutReport.FindHold(cluster) is { } hold)
+            yield return new("Held", hold, "to continue, set spec.updates.hold to false");
+
+        // A blocked upgrade comes first, because it explains its unhealthy canary.
+        foreach (var condition in (status.Conditions ?? []).OrderBy(one => one.Type != ConditionTypes.UpgradeBlocked))
         {
             var isExpected = (status.Phase == Phases.Creating && condition.Reason is ConditionReport.Creating)
                 || condition.Reason is Phases.Hibernated or ClusterView.Waking;

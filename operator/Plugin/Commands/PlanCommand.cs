@@ -195,7 +195,7 @@ internal static class PlanCommand
         {
             Console.WriteLine(preview.Move == PlanPreview.InPlace
                 ? "The members move in place: each one leaves before its successor joins."
-                : "The members move with a temporary member, which needs one more pod and volume.");
+                : "The move needs a temporary member, with one more pod and volume.");
         }
 
         if (preview.Obstacle is not null)

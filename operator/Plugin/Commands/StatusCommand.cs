@@ -11,6 +11,8 @@ namespace Raft.Operator.Plugin.Commands;
 
 internal static class StatusCommand
 {
+    private const int AttemptsMax = 3;
+
     private static readonly Option<bool> Watch = new("--watch", "-w") { Description = "Print the status again whenever it changes." };
 
     public static Command Create() =>
@@ -26,7 +28,7 @@ internal static class StatusCommand
         string? name = null, previous = null;
         do
         {
-            var summary = await ClusterSummary.ReadAsync(call, await call.GetClusterAsync(name));
+            var summary = await ReadAsync(call, name);
             var json = KubernetesJson.Serialize(summary);
             if (json != previous && !call.TryPrint(summary))
             {
@@ -40,6 +42,24 @@ internal static class StatusCommand
             (name, previous) = (summary.Name, json);
         }
         while (call.Get(Watch) && await timer.WaitForNextTickAsync(call.Stop));
+    }
+
+    /// <summary>
+    /// Reads again if the operator has reported while the members were asked. During an update, the member that was down in the earlier
+    /// report and the one that is down now would otherwise look like a lost quorum.
+    /// </summary>
+    private static async Task<ClusterSummary> ReadAsync(Invocation call, string? name)
+    {
+        var cluster = await call.GetClusterAsync(name);
+        for (var attempt = 1; ; attempt++)
+        {
+            var (summary, version) = (await ClusterSummary.ReadAsync(call, cluster), cluster.Metadata.ResourceVersion);
+            if (summary.Stale != true || attempt == AttemptsMax)
+                return summary;
+            cluster = await call.GetClusterAsync(summary.Name);
+            if (cluster.Metadata.ResourceVersion == version)
+                return summary;
+        }
     }
 
     private static void Print(ClusterSummary summary)

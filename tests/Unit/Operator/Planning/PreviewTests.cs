@@ -60,5 +60,26 @@ public sealed class PreviewTests
             Assert.Equal((null, tolerance.Value), (preview.Obstacle, preview.LowestTolerance));
     }
 
+    [Fact]
+    public void Ends_at_a_member_for_which_the_placement_leaves_no_node()
+    {
+        var run = new OperatorSimulation(1, TestResources.Cluster(configure: spec => spec.Placement = new() { RequireSpread = "Nodes" }));
+        run.Kubernetes.Scheduler.Nodes.AddRange(Enumerable.Range(0, 3).Select(number => new WorkerNode($"{number}", "zone")));
+        run.Settle();
+        run.ChangeSpec(spec => spec.Replicas = 5);
+
+        Assert.StartsWith("spec.placement leaves no node", PlanPreview.Create(run.Cluster, run.Observe(), run.Kubernetes.Now).Obstacle);
+    }
+
+    [Fact]
+    public void Names_the_hold_for_which_an_update_waits()
+    {
+        var run = new OperatorSimulation(1, TestResources.Cluster());
+        run.Settle();
+        run.ChangeSpec(spec => (spec.Version, spec.Updates.Hold) = ("2", true));
+
+        Assert.EndsWith("waits for spec.updates.hold", PlanPreview.Create(run.Cluster, run.Observe(), run.Kubernetes.Now).Obstacle);
+    }
+
     private static T Copy<T>(T value) => KubernetesJson.Deserialize<T>(KubernetesJson.Serialize(value!));
 }
