@@ -5,6 +5,7 @@ namespace Raft.Protocol.V1;
 public partial class ArchiveSnapshotRequest { static ArchiveSnapshotRequest() => UnknownFields.Discard(ref _parser); }
 public partial class CloseSessionRequest { static CloseSessionRequest() => UnknownFields.Discard(ref _parser); }
 public partial class EnsurePasswordRequest { static EnsurePasswordRequest() => UnknownFields.Discard(ref _parser); }
+public partial class DrainRequest { static DrainRequest() => UnknownFields.Discard(ref _parser); }
 public partial class FollowRequest { static FollowRequest() => UnknownFields.Discard(ref _parser); }
 public partial class ForceNewClusterRequest { static ForceNewClusterRequest() => UnknownFields.Discard(ref _parser); }
 public partial class IdentityRequest { static IdentityRequest() => UnknownFields.Discard(ref _parser); }

@@ -46,7 +46,7 @@ public sealed class HistoryTests
     [Theory]
     [InlineData("--help", 0, "--since")]
     [InlineData("--prefx", ServerCommand.InvalidSettings, "unknown flag")]
-    [InlineData("--prefix", ServerCommand.InvalidSettings, "argument missing")]
+    [InlineData("--prefix", ServerCommand.InvalidSettings, "KEY is missing")]
     public async Task Explains_its_usage(string argument, int code, string text)
     {
         var result = await ServerCommand.RunAsync("history", argument);
