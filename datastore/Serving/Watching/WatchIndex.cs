@@ -9,17 +9,12 @@ namespace Raft.Serving.Watching;
 /// Finds the watchers of a key. Single-key watchers are kept in a hash table and range watchers in an interval tree, so a search does not
 /// visit watchers of other keys.
 /// </summary>
-/// <remarks>
-/// The tree is a sorted array, in which each node contains the maximum range end in its subtree. The tree is rebuilt on the next search
-/// after a range has been added, or after half of the ranges have been removed. Rebuilds are rare, because all watchers of the same range
-/// share a node.
-/// </remarks>
 internal sealed class WatchIndex
 {
     private readonly Dictionary<ByteString, HashSet<Watcher>> _keys = new(KeyComparer.Instance);
     private readonly Dictionary<ByteString, HashSet<Watcher>>.AlternateLookup<ReadOnlySpan<byte>> _keysBySpan;
     private readonly Dictionary<WatchedRange, HashSet<Watcher>> _ranges = [];
-    private RangeNode[]? _tree;
+    private readonly RangeTree _tree = new();
 
     public WatchIndex() => _keysBySpan = _keys.GetAlternateLookup<ReadOnlySpan<byte>>();
 
@@ -42,7 +37,7 @@ internal sealed class WatchIndex
         if (!_ranges.TryGetValue(watcher.Range, out var ranged))
         {
             _ranges.Add(watcher.Range, ranged = []);
-            _tree = null;
+            _tree.Add(watcher.Range, ranged);
         }
 
         ranged.Add(watcher);
@@ -63,11 +58,8 @@ internal sealed class WatchIndex
                 return;
             if (ranged.Count == 0)
             {
-                // The node stays in the tree without watchers. A rebuild after each removal would take quadratic time if every event of a
-                // revision removes a watcher.
                 _ranges.Remove(watcher.Range);
-                if (_tree is { } tree && _ranges.Count <= tree.Length / 2)
-                    _tree = null;
+                _tree.Remove(watcher.Range);
             }
         }
 
@@ -92,58 +84,6 @@ internal sealed class WatchIndex
     {
         if (_keysBySpan.TryGetValue(key, out var watchers))
             found.AddRange(watchers);
-        if (_ranges.Count == 0)
-            return;
-        var tree = _tree ??= BuildTree();
-        Find(tree, 0, tree.Length, key, found);
-    }
-
-    private static void Find(RangeNode[] tree, int start, int end, ReadOnlySpan<byte> key, List<Watcher> found)
-    {
-        while (start < end)
-        {
-            var middle = (start + end) >>> 1;
-            var node = tree[middle];
-            if (node.GreatestEnd is { } greatest && key.SequenceCompareTo(greatest.Span) >= 0)
-                return;
-            Find(tree, start, middle, key, found);
-            if (key.SequenceCompareTo(node.Range.First.Span) < 0)
-                return;
-            if (node.Range.Contains(key))
-                found.AddRange(node.Watchers);
-            start = middle + 1;
-        }
-    }
-
-    private RangeNode[] BuildTree()
-    {
-        var tree = _ranges.Select(static entry => new RangeNode(entry.Key, entry.Value)).ToArray();
-        Array.Sort(tree, static (left, right) => left.Range.First.Span.SequenceCompareTo(right.Range.First.Span));
-        SetGreatestEnds(tree, 0, tree.Length);
-        return tree;
-    }
-
-    /// <returns>The maximum range end in the subtree, or null if the subtree contains an open-ended range.</returns>
-    private static ByteString? SetGreatestEnds(RangeNode[] tree, int start, int end)
-    {
-        if (start >= end)
-            return ByteString.Empty;
-        var middle = (start + end) >>> 1;
-        var children = Max(SetGreatestEnds(tree, start, middle), SetGreatestEnds(tree, middle + 1, end));
-        return tree[middle].GreatestEnd = Max(children, tree[middle].Range.End);
-    }
-
-    private static ByteString? Max(ByteString? left, ByteString? right) =>
-        left is null || right is null ? null
-        : left.Span.SequenceCompareTo(right.Span) >= 0 ? left : right;
-
-    private sealed class RangeNode(WatchedRange range, HashSet<Watcher> watchers)
-    {
-        public WatchedRange Range => range;
-
-        public HashSet<Watcher> Watchers => watchers;
-
-        /// <summary>The maximum range end in this node's subtree, or null if the subtree contains an open-ended range.</summary>
-        public ByteString? GreatestEnd { get; set; }
+        _tree.Find(key, found);
     }
 }
