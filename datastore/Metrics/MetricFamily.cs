@@ -37,9 +37,12 @@ public sealed class MetricFamily<T> : MetricFamily
 
     /// <summary>
     /// Returns the series with these label values, creating it with a value of 0 if necessary. Hot paths should cache the result. Series
-    /// are never removed, so label values must not be client-controlled.
+    /// stay until they are removed, so label values must not be client-controlled.
     /// </summary>
     public T With(params ReadOnlySpan<string> values) => _series.GetOrAdd(LabelFormatter.Format(_labels, values), _create);
+
+    /// <summary>Stops reporting a series. Later changes to a cached one have no effect.</summary>
+    public void Remove(params ReadOnlySpan<string> values) => _series.TryRemove(LabelFormatter.Format(_labels, values), out _);
 
     internal override void Write(MetricWriter writer)
     {

@@ -196,7 +196,7 @@ public sealed class PeerTransport : IPeers, IForwarder, IAsyncDisposable
                 if (!peerUrls.TryGetValue(id, out var urls))
                 {
                     peers.Remove(id);
-                    TrackBackgroundTask(peer.DisposeAsync().AsTask());
+                    TrackBackgroundTask(RemoveAsync(id, peer));
                 }
                 else if (!urls.SequenceEqual(peer.Urls))
                 {
@@ -216,6 +216,18 @@ public sealed class PeerTransport : IPeers, IForwarder, IAsyncDisposable
             }
 
             _peers = peers.ToImmutable();
+        }
+    }
+
+    private async Task RemoveAsync(MemberId id, Peer peer)
+    {
+        await peer.DisposeAsync().ConfigureAwait(false);
+        lock (_updating)
+        {
+            if (!_peers.ContainsKey(id) && !_stop.IsCancellationRequested)
+            {
+                TransportMetrics.RemovePeer(_options.Self, id);
+            }
         }
     }
 

@@ -48,6 +48,20 @@ public static class TransportMetrics
         _ = RoundTripSeconds.With(peer);
     }
 
+    /// <summary>Removes the series of a member that has left the cluster, which would otherwise look disconnected.</summary>
+    internal static void RemovePeer(MemberId self, MemberId peer)
+    {
+        MetricFamily<Counter>[] counters =
+            [SentBytes, ReceivedBytes, SendFailures, ReceiveFailures, SnapshotsSent, SnapshotsFailed, SnapshotsReceived];
+        foreach (var family in counters)
+        {
+            family.Remove(peer.ToString());
+        }
+
+        RoundTripSeconds.Remove(peer.ToString());
+        ActivePeers.Remove(self.ToString(), peer.ToString());
+    }
+
     internal static T With<T>(this MetricFamily<T> family, MemberId peer)
         where T : ISeries => family.With(peer.ToString());
 }
