@@ -55,7 +55,11 @@ internal static class ServerApplication
             startLogger.SettingNotice(warning);
         }
 
-        builder.WebHost.UseSockets(sockets => sockets.MaxReadBufferSize = options.Memory.SocketBufferBytes);
+        builder.WebHost.UseSockets(sockets =>
+        {
+            sockets.MaxReadBufferSize = options.Memory.SocketBufferBytes;
+            sockets.CreateBoundListenSocket = ConnectionSetup.CreateListenSocket;
+        });
         builder.WebHost.ConfigureKestrel(
             kestrel => ListenerConfiguration.Configure(kestrel, options, clientCertificates, peerCertificates));
         builder.Services.AddSingleton(new PeerCertificates(peerCertificates));
@@ -102,6 +106,7 @@ internal static class ServerApplication
         services.AddSingleton<LoadTable>();
         services.AddSingleton<CallAccounting>();
         services.AddSingleton<WatchScheduler>();
+        services.AddSingleton<RenewalLimiter>();
         services.AddSingleton<SnapshotExports>();
         services.AddSingleton<Readiness>();
         services.AddHostedService<StartupNotifier>();

@@ -1,11 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using System.Net;
 using System.Net.Security;
+using System.Net.Sockets;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
+using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 
 namespace Raft.Server.Connections;
 
@@ -50,6 +53,24 @@ internal static class ConnectionSetup
             limits.Http2.KeepAlivePingDelay = TimeSpan.FromSeconds(Math.Max(1, interval.TotalSeconds));
             limits.Http2.KeepAlivePingTimeout = TimeSpan.FromSeconds(Math.Max(1, timeout.TotalSeconds));
         }
+    }
+
+    /// <summary>
+    /// Creates a listening socket whose connections inherit TCP keep-alive, with etcd's period. HTTP/1 has no pings, so the watch of a
+    /// client that has vanished would otherwise stay until its next event.
+    /// </summary>
+    public static Socket CreateListenSocket(EndPoint endpoint)
+    {
+        var socket = SocketTransportOptions.CreateDefaultBoundListenSocket(endpoint);
+        if (endpoint is IPEndPoint)
+        {
+            socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
+            socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, 30);
+            socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, 10);
+            socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveRetryCount, 6);
+        }
+
+        return socket;
     }
 
     /// <summary>Closes connections gracefully (see <see cref="GracefulConnection"/>). Call this before TLS is enabled.</summary>

@@ -10,10 +10,10 @@ namespace Raft.Server.Services;
 /// Processes the lease renewals on one stream concurrently and responds in request order. Concurrent renewals share a ReadIndex round,
 /// whereas sequential processing would need one round per renewal.
 /// </summary>
-/// <param name="renewAsync">Renews one lease.</param>
+/// <param name="startAsync">Waits until a renewal may start, and returns it.</param>
 internal sealed class LeaseRenewals(
     IAsyncStreamReader<LeaseKeepAliveRequest> requests, IServerStreamWriter<LeaseKeepAliveResponse> responses,
-    Func<LeaseKeepAliveRequest, Task<LeaseKeepAliveResponse>> renewAsync)
+    Func<LeaseKeepAliveRequest, CancellationToken, ValueTask<Task<LeaseKeepAliveResponse>>> startAsync)
 {
     /// <summary>Maximum number of renewals in flight. At this limit, the server stops reading requests.</summary>
     public const int InFlightMax = 256;
@@ -53,7 +53,7 @@ internal sealed class LeaseRenewals(
             while (await requests.MoveNext(cancellation))
             {
                 await _inFlight.Writer.WaitToWriteAsync(cancellation);
-                _inFlight.Writer.TryWrite(renewAsync(requests.Current));
+                _inFlight.Writer.TryWrite(await startAsync(requests.Current, cancellation));
             }
         }
         catch (Exception error)

@@ -19,8 +19,8 @@ namespace Raft.Server.Services;
 
 /// <summary>Implements etcdserverpb.Lease.</summary>
 internal sealed class LeaseService(
-    MemberHost host, ServerOptions options, CallerAuthenticator callers, ReadScheduler reads, WriteGate writes, TimeProvider time)
-    : Lease.LeaseBase
+    MemberHost host, ServerOptions options, CallerAuthenticator callers, ReadScheduler reads, WriteGate writes, RenewalLimiter renewals,
+    TimeProvider time) : Lease.LeaseBase
 {
     /// <summary>The number of permission checks after which a read reports its progress (see <see cref="ReadScheduler"/>).</summary>
     private const int KeysPerReport = 2_000;
@@ -81,7 +81,13 @@ internal sealed class LeaseService(
         using var leaderless = LeaderMonitor.Start(member, context, options, ended);
         try
         {
-            await new LeaseRenewals(requestStream, responseStream, request => RenewAsync(member, request)).RunAsync(ended.Token);
+            var stream = new LeaseRenewals(
+                requestStream, responseStream, (request, stop) => renewals.StartAsync(() => RenewAsync(member, request), stop));
+            await stream.RunAsync(ended.Token);
+        }
+        catch (Exception error) when (RpcErrors.FromRejection(error) is { } status)
+        {
+            throw status;
         }
         catch (Exception error) when (error is OperationCanceledException or IOException)
         {
@@ -172,7 +178,7 @@ internal sealed class LeaseService(
     /// </summary>
     private static async Task<LeaseKeepAliveResponse> RenewAsync(RunningMember member, LeaseKeepAliveRequest request)
     {
-        var response = await RpcErrors.RunAsync(() => member.Node.RenewLeaseAsync(request));
+        var response = await member.Node.RenewLeaseAsync(request);
         response.Header = member.CompleteHeader(null);
         return response;
     }
