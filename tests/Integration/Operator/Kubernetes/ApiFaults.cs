@@ -14,6 +14,7 @@ namespace Raft.Operator.Host.Tests.Kubernetes;
 internal sealed class ApiFaults : DelegatingHandler
 {
     private readonly ConcurrentDictionary<string, int> _writes = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, string> _lastWrites = new(StringComparer.Ordinal);
     private CancellationTokenSource _connections = new();
     private volatile bool _isDown;
     private int _gone;
@@ -63,7 +64,7 @@ internal sealed class ApiFaults : DelegatingHandler
         if (connection.IsCancellationRequested)
             throw new HttpRequestException("the API server has closed the connection");
         if (write is not null && response.IsSuccessStatusCode)
-            _writes.AddOrUpdate(write, 1, (_, count) => count + 1);
+            Record(request.RequestUri.AbsolutePath, write);
         if (isWatch && response.IsSuccessStatusCode)
             response.Content = Delay(response.Content, connection);
         return response;
@@ -73,6 +74,15 @@ internal sealed class ApiFaults : DelegatingHandler
     {
         _connections.Dispose();
         base.Dispose(disposing);
+    }
+
+    /// <summary>An upgrade writes the new template twice: for the canary, and for all members. The held template lies between.</summary>
+    private void Record(string path, string write)
+    {
+        var isRelease = path.Contains("/statefulsets/", StringComparison.Ordinal)
+            && _writes.ContainsKey(write) && _lastWrites.GetValueOrDefault(path) != write;
+        _lastWrites[path] = write;
+        _writes.AddOrUpdate(isRelease ? $"again: {write}" : write, 1, (_, count) => count + 1);
     }
 
     private void EndConnections() => Interlocked.Exchange(ref _connections, new CancellationTokenSource()).Cancel();

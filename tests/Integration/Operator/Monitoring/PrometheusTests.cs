@@ -128,6 +128,7 @@ public sealed partial class PrometheusTests(ApiServer server) : IAsyncLifetime
         from alert in _rules.Alerts
         from Match selector in Selector().Matches(alert.Expr)
         where alert.Name != "RaftPrefixQuotaNearlyReached" // the operator cannot reach these members; see QuotaMetricsTests
+        where alert.Name != "RaftPeerPortExposed" // only the user's own Secrets can give that condition; see SecretSwitchTests
         select ProblemLabel().Replace(selector.Value, "");
 
     /// <summary>Sends writes, reads and invalid requests until canceled.</summary>
