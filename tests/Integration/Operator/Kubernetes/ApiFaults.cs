@@ -76,7 +76,7 @@ internal sealed class ApiFaults : DelegatingHandler
         base.Dispose(disposing);
     }
 
-    /// <summary>An upgrade writes the new template twice: for the canary, and for all members. The held template lies between.</summary>
+    /// <summary>An upgrade writes the new template for the canary, then the held one, and then the new one again.</summary>
     private void Record(string path, string write)
     {
         var isRelease = path.Contains("/statefulsets/", StringComparison.Ordinal)
