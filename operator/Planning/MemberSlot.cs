@@ -58,7 +58,15 @@ internal sealed record MemberSlot
     public bool Working => Serving && IsReady && Pod is { Terminating: false };
 
     /// <summary>Whether the pod is ready, or stays out of the client Service only because its member is joining or leaving.</summary>
-    public bool IsReady => Pod is { Ready: true } || (ReportsReady && (!IsVoter || Identity!.Status!.DrainingFor is not null));
+    public bool IsReady =>
+        Pod is { Ready: true } || (ReportsReady && (!IsVoter || Identity!.Status!.DrainingFor is not null || AwaitsFirstProbe));
+
+    /// <summary>
+    /// Whether the pod is the first one on its volume, and has never been ready. A learner fails the probe, so this lasts until the first
+    /// probe after its promotion.
+    /// </summary>
+    private bool AwaitsFirstProbe => Pod is { } pod && (pod.ReadyChangedAt ?? pod.CreatedAt) - pod.CreatedAt < StartTimeout
+        && (Volume?.CreatedAt - pod.CreatedAt)?.Duration() < TimeSpan.FromSeconds(5);
 
     /// <summary>Whether the member itself is ready. Kubernetes may not have probed it yet.</summary>
     public bool ReportsReady => Identity?.Status?.IsReady == true && Pod is { Problem: null, Terminating: false };

@@ -80,10 +80,13 @@ internal sealed record VolumeView
     /// <summary>Returns the smallest volume that a store would not nearly fill, even if it does not compress.</summary>
     public static long BytesFor(long storeBytes) => (storeBytes / FullPercent * 100) + OverheadBytes;
 
+    public DateTimeOffset? CreatedAt { get; init; }
+
     /// <summary>Creates the view of a PVC. Returns null if the PVC does not belong to this cluster.</summary>
     public static VolumeView? From(V1PersistentVolumeClaim claim, ClusterNames names) =>
         names.ClaimOrdinal(claim.Metadata.Name) is not { } ordinal ? null : new VolumeView
         {
+            CreatedAt = claim.Metadata.CreationTimestamp is { } created ? DateTime.SpecifyKind(created, DateTimeKind.Utc) : null,
             Ordinal = ordinal,
             Name = claim.Metadata.Name,
             Uid = claim.Metadata.Uid,
