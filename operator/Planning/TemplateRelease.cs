@@ -74,7 +74,7 @@ internal sealed class TemplateRelease
         return needsSettings ? _view.TemplateWith(ImageOf(_held)) : _held;
     }
 
-    /// <summary>The only exception to the hold, the backup and the canary: the held image fails, and there is no quorum.</summary>
+    /// <summary>Returns the image that bypasses the hold, the backup and the canary if a failing image prevents a quorum.</summary>
     private string? FindCorrectedImage()
     {
         var image = _view.Upgrade.Record is { State: UpgradeStates.BackingUp } upgrade ? upgrade.To : _view.Upgrade.Image;
